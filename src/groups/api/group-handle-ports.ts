@@ -2,7 +2,7 @@
 import type { Clock } from '../../base/clock.ts';
 import type { FilesContext } from '../files/file-api-interfaces.ts';
 import type { PeerId } from '../../base/ids.ts';
-import type { SharedKeeperConnections } from '../keepers/client/shared-keeper-connections.ts';
+import type { KeeperRegistry } from '../keepers/client/keeper-registry.ts';
 import type { Invites } from '../../pals/invites.ts';
 import type { PastMembership } from '../membership/membership-log.ts';
 
@@ -34,7 +34,7 @@ export interface HandlePort {
   readonly clock: Clock;
   readonly invites: Invites;
   readonly files: FilesContext;
-  readonly keepers: SharedKeeperConnections;
+  readonly keepers: KeeperRegistry;
   /** Makes a link to the group that any member can honour. The group of a user's devices has no invites. */
   linkForAnyMember?(options: LinkOptions): Promise<string>;
   /**

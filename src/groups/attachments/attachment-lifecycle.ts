@@ -70,7 +70,8 @@ export class AttachmentLifecycle extends LazyGroupFiles {
    * keepers, by which time the keeper client's code has loaded.
    */
   #keeperFiles: KeeperFiles | undefined;
-  readonly #keeperFilesPort: KeeperFilesPort;
+  readonly #keeperFilesPort: Omit<KeeperFilesPort, 'links'>;
+  readonly #keepers: HandlePort['keepers'];
   readonly #takenBack: FileGarbageCollector;
   readonly #forwarded: CrossGroupFileCopier;
   readonly #group: Host;
@@ -141,8 +142,8 @@ export class AttachmentLifecycle extends LazyGroupFiles {
       saved: (prefix) => group.saved(prefix),
       save: (values, isErasure) => this.#saveNotes(values, isErasure),
     });
+    this.#keepers = keepers;
     this.#keeperFilesPort = {
-      links: keepers,
       clock,
       storeIdAt: (keeper) => group.shell?.storeIdAt(keeper),
       sent: () =>
@@ -198,7 +199,12 @@ export class AttachmentLifecycle extends LazyGroupFiles {
   onUpdate(update: GroupUpdate, isNew: boolean = true): void {
     if (update.type === 'keepers') {
       if (this.#group.protocol.eraser !== undefined) this.#takenBack.keptAt(update.keepers.map(({ id }) => id));
-      return (this.#keeperFiles ??= new keeperCode$.value!.KeeperFiles(this.#keeperFilesPort)).use(update.keepers);
+      const code = keeperCode$.value!;
+      this.#keeperFiles ??= new code.KeeperFiles({
+        ...this.#keeperFilesPort,
+        links: code.connectionsOf(this.#keepers),
+      });
+      return this.#keeperFiles.use(update.keepers);
     }
     if (!this.#updateIndex(update)) return;
     this.#takenBack.changed();

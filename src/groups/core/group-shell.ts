@@ -9,7 +9,7 @@ import type { Clock } from '../../base/clock.ts';
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { LazyGroupFiles } from '../files/group-files-lazy-import.ts';
-import type { SharedKeeperConnections } from '../keepers/client/shared-keeper-connections.ts';
+import type { KeeperRegistry } from '../keepers/client/keeper-registry.ts';
 import type { MemberHostedStores } from '../keepers/server/member-hosted-stores.ts';
 import type { NodeLimits } from '../../base/limits.ts';
 import { dataIn, encodePayload, viewBytes } from '../../marks/payload-cbor-codec.ts';
@@ -54,7 +54,7 @@ export interface GroupShellPort {
   readonly limits: NodeLimits;
   /** Draws a random secret for a key rotation. */
   readonly newSecret: () => Uint8Array;
-  readonly keepers: SharedKeeperConnections;
+  readonly keepers: KeeperRegistry;
   readonly memberStores: MemberHostedStores;
   /** Signs with this device's identity key. */
   readonly sign: (message: Uint8Array) => Uint8Array;

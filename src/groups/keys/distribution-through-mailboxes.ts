@@ -9,13 +9,12 @@
  *   - If a received box does not contain all current secrets, its receiver sends all of them back to the box's sender.
  *
  * A box holds a list of secrets and signed statements. The author of its last statement is the sender of the box.
+ * This file queues the boxes in an outbox, and `mailbox-poster.ts` posts them.
  */
 import type { PeerId } from '../../base/ids.ts';
-import { backoff } from '../../base/util/backoff.ts';
 import { MAX_MAILBOX_ITEM_BYTES } from '../keepers/server/wire.ts';
-import type { Post } from '../keepers/server/wire.ts';
 import { encodePayload } from '../../marks/payload-cbor-codec.ts';
-import { BOX_OVERHEAD_BYTES, sealBox } from './sealed-box.ts';
+import { BOX_OVERHEAD_BYTES } from './sealed-box.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import { authorOf, SECRET_BYTES, shortHash } from './group-crypto.ts';
 import type { Keyring } from './group-crypto.ts';
@@ -24,7 +23,7 @@ import type { Keyring } from './group-crypto.ts';
  * The sealed boxes of one key rotation, one request for epoch secrets, one answer to such a request, or one goodbye.
  * `at` lists the keepers that they were posted to.
  */
-interface OutboxEntry {
+export interface OutboxEntry {
   readonly atMs: number;
   /**
    * The plaintext of each sealed box. A box is encrypted only when it is uploaded to a keeper's mailbox, for the
@@ -56,30 +55,12 @@ export interface KeyDistributionPort {
   readonly ring: Keyring;
   now(): number;
   save(key: string, value: unknown): void;
-  post(keeper: PeerId, post: Post): void;
   /** Called if a statement is too large for a sealed box, so that nothing was sent. */
   tooLarge(): void;
 }
 
-/** The keepers that are reachable now, and the status of the group's store at them. */
-export interface ReachableKeepers {
-  /** The reachable keepers that already store some of the group's data under the current group key. */
-  readonly keeping: readonly PeerId[];
-  /** All reachable keepers, including those that store nothing under the current group key yet. */
-  readonly answering: readonly PeerId[];
-  /**
-   * Whether a member has asked a keeper to make the store for this device's group key read-only. Members do that after
-   * a key rotation, so it shows that there is a newer epoch secret than this device has.
-   */
-  readonly isClosed: boolean;
-}
-
-/**
- * The storage keys under which a device saves its outbox (the sealed boxes that it posts to keepers), and the time at
- * which a keeper last answered.
- */
+/** The storage key under which a device saves its outbox: the sealed boxes that it posts to keepers. */
 const OUTBOX_KEY = 'keeper-mail';
-const LAST_ANSWER_KEY = 'keeper-heard';
 /**
  * To distribute a new epoch secret, for example, a device queues one item for the whole group, and posts it as sealed
  * boxes to the other devices' mailboxes at keepers. This is the most such items in the queue, beyond which the oldest
@@ -92,17 +73,9 @@ const MAX_BROADCASTS = 8;
  * requesting device (our choice). A device whose answer was dropped asks again.
  */
 const MAX_ANSWERS = 32;
-const DAY_MS: number = 24 * 60 * 60 * 1000;
+export const DAY_MS: number = 24 * 60 * 60 * 1000;
 /** How long keepers of release 9ff840f retain a sealed box, in ms. */
-const MAILBOX_TTL_MS: number = 30 * DAY_MS;
-/**
- * After a key rotation, members make the group's old store at a keeper read-only. A device that sees this, and lacks
- * the new epoch secret, waits this long for a sealed box with it before it asks the members, in ms (our choice). It is
- * a little less than the 5 s between two ticks, so that the wait ends within about one tick.
- */
-const CLOSED_MS = 4_000;
-/** The first back-off before posting again to a keeper that refuses, in ms. It doubles, up to a day. */
-const FIRST_BACKOFF_MS = 5_000;
+export const MAILBOX_TTL_MS: number = 30 * DAY_MS;
 /**
  * The marker at the end of each sealed box whose content continues in another box. Receivers treat a box without any
  * epoch secret as a request for the secrets. The marker has the length of a secret, so that a box with it is not
@@ -120,7 +93,6 @@ const MAX_REMOVALS_BYTES = 12_000;
 export class MailboxKeyDistribution {
   readonly #port: KeyDistributionPort;
   #outbox: readonly OutboxEntry[];
-  #lastAnswerMs: number;
   /**
    * For each keeper, the id of the store that the group was last known to use there; the id changes with the group key.
    * `isSeen` is true if the keeper has confirmed that this store exists, at some time since this device opened the
@@ -128,29 +100,25 @@ export class MailboxKeyDistribution {
    */
   readonly #stores = new Map<PeerId, { readonly id: string; readonly isSeen: boolean }>();
   /**
-   * When to ask members for the epoch secrets, in ms since 1970. It is set when a member has made the group's store at
-   * a keeper read-only, which reveals a key rotation that this device has missed. `Infinity` once this device has
-   * asked.
-   */
-  #askMs: number | undefined;
-  /**
    * The devices to which this device has sent its current epoch secrets, in reply to a sealed box whose list of secrets
    * was incomplete. `secrets` has the hashes of the secrets that were sent. Each device gets only one such reply until
    * the secrets change. Otherwise two devices with different secrets would reply to each other for ever.
    */
   #answered = { secrets: '', devices: new Set<PeerId>() };
-  readonly #backoffs = new Map<PeerId, { readonly refusals: number; readonly sinceMs: number }>();
 
-  /** @param hadKeepers whether the group used keepers in an earlier run */
-  constructor(port: KeyDistributionPort, saved: ReadonlyMap<string, unknown>, hadKeepers: boolean) {
+  constructor(port: KeyDistributionPort, saved: ReadonlyMap<string, unknown>) {
     this.#port = port;
     this.#outbox = (saved.get(OUTBOX_KEY) as readonly OutboxEntry[] | undefined) ?? [];
-    this.#lastAnswerMs = (saved.get(LAST_ANSWER_KEY) as number | undefined) ?? (hadKeepers ? -Infinity : Infinity);
   }
 
-  /** Whether this device has queued a sealed box that it has yet to post to that keeper. */
-  isWaiting(keeper: PeerId): boolean {
-    return this.#outbox.some(({ at }) => !at.includes(keeper));
+  get outbox(): readonly OutboxEntry[] {
+    return this.#outbox;
+  }
+
+  /** The id of the group's store at a keeper, if the keeper has confirmed since the group opened that it exists. */
+  confirmedStoreAt(keeper: PeerId): string | undefined {
+    const known = this.#stores.get(keeper);
+    return known?.isSeen === true ? known.id : undefined;
   }
 
   /**
@@ -218,44 +186,8 @@ export class MailboxKeyDistribution {
     this.writeSecrets(writer);
   }
 
-  /**
-   * Marks all of this device's queued sealed boxes to be posted to a keeper again, with back-off, after the keeper
-   * refused a box, disconnected before it got one, or lost its data.
-   */
-  postFailed(keeper: PeerId): void {
-    if (!this.#outbox.some(({ at }) => at.includes(keeper))) return;
-    const nowMs = this.#port.now();
-    const before = this.#backoffs.get(keeper);
-    const refusals = before === undefined || nowMs > before.sinceMs + 2 * DAY_MS ? 1 : before.refusals + 1;
-    this.#backoffs.set(keeper, { refusals, sinceMs: nowMs });
-    this.#save(this.#outbox.map((entry) => ({ ...entry, at: entry.at.filter((one) => one !== keeper) })));
-  }
-
-  /**
-   * Posts the queued sealed boxes to the keepers that lack them. It first queues a request for the epoch secrets if
-   * this device may have missed one: it has reached no keeper for about a month, or members have made its store at a
-   * keeper read-only, as they do after a key rotation.
-   */
-  flush({ keeping, answering, isClosed }: ReachableKeepers): void {
-    if (answering.length === 0) return;
-    const nowMs = this.#port.now();
-    const wasAway = nowMs - this.#lastAnswerMs > MAILBOX_TTL_MS - DAY_MS;
-    if (Math.abs(nowMs - this.#lastAnswerMs) >= DAY_MS) this.#port.save(LAST_ANSWER_KEY, (this.#lastAnswerMs = nowMs));
-    this.#askMs = isClosed ? (this.#askMs ?? nowMs + CLOSED_MS) : undefined;
-    const isLeftBehind = nowMs >= (this.#askMs ?? Infinity);
-    if (isLeftBehind) this.#askMs = Infinity;
-    if (wasAway || isLeftBehind) this.askForSecrets();
-    for (const keeper of answering)
-      if (this.isWaiting(keeper) && !this.#isBackingOff(keeper, nowMs)) this.#post(keeper, keeping.includes(keeper));
-  }
-
-  #isBackingOff(keeper: PeerId, nowMs: number): boolean {
-    const { refusals = 0, sinceMs = 0 } = this.#backoffs.get(keeper) ?? {};
-    return refusals > 1 && nowMs >= sinceMs && nowMs < sinceMs + backoff(FIRST_BACKOFF_MS, refusals - 2, DAY_MS);
-  }
-
   #write(statements: readonly Uint8Array[], secrets: readonly Uint8Array[], to?: PeerId): void {
-    if (this.#receivers(to).length === 0) return;
+    if (this.receivers(to).length === 0) return;
     const parts = partsOf(statements, secrets);
     if (parts === undefined) return this.#port.tooLarge();
     const nowMs = this.#port.now();
@@ -276,37 +208,11 @@ export class MailboxKeyDistribution {
       ...all.filter((entry) => entry.to === undefined).slice(-MAX_BROADCASTS),
       ...all.filter((entry) => entry.to !== undefined).slice(-MAX_ANSWERS),
     ]);
-    this.#save(all.filter((entry) => kept.has(entry)));
-  }
-
-  /**
-   * Encrypts the queued sealed boxes that this keeper has not got yet, and posts them to its mailboxes.
-   * @param hasStore whether the keeper has a store for the current group key
-   */
-  #post(keeper: PeerId, hasStore: boolean): void {
-    const { ring, members } = this.#port;
-    const known = this.#stores.get(keeper);
-    const outbox = this.#outbox.map((one) => {
-      const before = known?.isSeen === true ? known.id : new Map(one.shelves).get(keeper);
-      const store = hasStore ? ring.storeAtKeeper(keeper)?.id : before;
-      // Skip sealed boxes that were already posted to this keeper. Also post nothing if this device knows of no store
-      // that the group has at this keeper: the peer is then only a friend whom nobody has asked to be a keeper for the
-      // group.
-      if (one.at.includes(keeper) || store === undefined) return one;
-      for (const [to, bytes] of one.letters ?? [])
-        if (members.mayRead(to)) this.#port.post(keeper, { to, bytes, shelf: store });
-      for (const [to, key] of this.#receivers(one.to))
-        for (const part of one.parts ?? []) {
-          const bytes = sealBox(key, part, ring.sealedBoxTag);
-          if (bytes !== undefined) this.#port.post(keeper, { to, bytes, shelf: store });
-        }
-      return { ...one, at: [...one.at, keeper] };
-    });
-    if (outbox.some((one, i) => one !== this.#outbox[i])) this.#save(outbox);
+    this.saveOutbox(all.filter((entry) => kept.has(entry)));
   }
 
   /** The other devices that may get secrets, each with its public key for sealed boxes. */
-  #receivers(only: PeerId | undefined): readonly (readonly [PeerId, Uint8Array])[] {
+  receivers(only: PeerId | undefined): readonly (readonly [PeerId, Uint8Array])[] {
     const { our, members } = this.#port;
     return [...members.members.keys()].flatMap((device) => {
       const isFor = device !== our && (only === undefined || device === only) && members.mayRead(device);
@@ -315,9 +221,9 @@ export class MailboxKeyDistribution {
     });
   }
 
-  #save(entry: readonly OutboxEntry[]): void {
-    this.#outbox = entry;
-    this.#port.save(OUTBOX_KEY, entry);
+  saveOutbox(outbox: readonly OutboxEntry[]): void {
+    this.#outbox = outbox;
+    this.#port.save(OUTBOX_KEY, outbox);
   }
 }
 

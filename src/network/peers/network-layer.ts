@@ -95,12 +95,6 @@ export interface NetworkLayerOptions {
   readonly makeLinks?: ((options: LinksOptions) => AnyLinks) | undefined;
 }
 
-/**
- * The most peers to keep links to when the node connects to every member that it learns of, with `discover('all')`
- * (our choice). That leaves most of a node's 256 links, the default limit, for other uses.
- */
-export const MAX_MEMBERS = 64;
-
 export class NetworkLayer {
   readonly router: MessageRouter;
   readonly overlays: Overlays;
@@ -127,13 +121,7 @@ export class NetworkLayer {
    * Addresses that other peers gave for a peer without its signature, by that peer's id. They are only hints for dials.
    */
   readonly #addressHints = new Map<PeerId, readonly string[]>();
-  #discovers: boolean | 'all';
-  /**
-   * The links that are kept only because the node connects to every member that it learns of, with `discover('all')`.
-   * Maps each peer to the function that releases its link, ordered by when the node last heard of the peer, oldest
-   * first.
-   */
-  readonly #members = new Map<PeerId, () => void>();
+  #discovers: boolean;
   #stopStun: () => void = () => undefined;
 
   /**
@@ -144,7 +132,7 @@ export class NetworkLayer {
     const { identity, config, store, clock, random, host, events } = options;
     const { limits, network } = config;
     this.#discovers = config.discover;
-    const discovers = (): boolean => this.#discovers !== false;
+    const discovers = (): boolean => this.#discovers;
     const isPal = (peer: PeerId): boolean => this.isPal(peer);
     this.#options = options;
     this.#guard = new UntrustedAddressGuard({
@@ -415,15 +403,9 @@ export class NetworkLayer {
     return () => releases.forEach((release) => release());
   }
 
-  /**
-   * Changes whether this node dials strangers that other peers introduce. With `all`, it also keeps a link to every
-   * peer whose address record the caller then passes to {@link linkTo}.
-   */
-  discover(how: boolean | 'all'): void {
-    this.#discovers = how;
-    if (how === 'all') return;
-    for (const release of this.#members.values()) release();
-    this.#members.clear();
+  /** Changes whether this node dials strangers that other peers introduce. */
+  discover(isOn: boolean): void {
+    this.#discovers = isOn;
   }
 
   /** Where this node would dial a peer, best first. */
@@ -437,21 +419,14 @@ export class NetworkLayer {
   }
 
   /**
-   * Keeps a link to the peer with this address record, if the node is set to connect to every member that it learns of,
-   * with `discover('all')`. The addresses get the same checks as any stranger's. An invalid record is ignored.
+   * Notes a signed address record. Its addresses get the same checks as any stranger's.
+   * @returns the record's peer, or `undefined` if the record is invalid or this node's own
    */
-  linkTo(record: Uint8Array): void {
+  learnRecord(record: Uint8Array): PeerId | undefined {
     const checked = this.#addresses.checkContact(record);
-    if (this.#discovers !== 'all' || !checked.ok || checked.contact.peer === this.#options.identity.id) return;
-    const { peer } = checked.contact;
+    if (!checked.ok || checked.contact.peer === this.#options.identity.id) return undefined;
     this.#addresses.learn(record);
-    const release = this.#members.get(peer) ?? this.need(peer, Symbol('member'));
-    this.#members.delete(peer);
-    this.#members.set(peer, release);
-    if (this.#members.size <= MAX_MEMBERS) return;
-    const [oldest, releaseOldest] = this.#members.entries().next().value!;
-    this.#members.delete(oldest);
-    releaseOldest();
+    return checked.contact.peer;
   }
 
   /** Whether our user added that peer. */

@@ -1,9 +1,9 @@
 /**
  * The browser's stub of the control socket. `#control` in package.json picks this file there, and server.ts on Node.
  */
-import type { ControlPort, ControlServer } from './control-socket-node-interface.ts';
+import type { ControlServer, NodeParts } from './control-socket-node-interface.ts';
 
-export function openControl(_dir: string, _port: ControlPort): Promise<ControlServer | undefined> {
+export function openControl(_dir: string, _parts: NodeParts): Promise<ControlServer | undefined> {
   return Promise.resolve(undefined);
 }
 

@@ -1,8 +1,12 @@
 /** The interface through which the control socket uses its node. */
-import type { App } from '../app-handle.ts';
+import type { App, RunningApp } from '../app-handle.ts';
+import type { Clock } from '../../base/clock.ts';
+import type { GroupManager } from '../../groups/group-manager.ts';
 import type { SavedGroup } from '../../groups/invites/group-registry-agent.ts';
 import type { KeeperUsage } from '../../groups/keepers/server/wire.ts';
 import type { PalLinkStatus } from '../../network/peers/connections/pal-link-status.ts';
+import type { NetworkLayer } from '../../network/peers/network-layer.ts';
+import type { Host } from '../../runtime/host/host.ts';
 import type { HearsayNode } from '../hearsay-node.ts';
 import type { RemotePort } from './remote-agent-config-client.ts';
 
@@ -32,6 +36,22 @@ export interface PalOutlook extends PalLinkStatus {
   readonly name?: string;
 }
 
+/** The parts of a node from which `controlPortOf` builds its {@link ControlPort}. */
+export interface NodeParts {
+  readonly node: HearsayNode;
+  /** A live view of the running apps, topics and groups, by name. */
+  readonly apps: ReadonlyMap<string, RunningApp>;
+  readonly host: Pick<Host, 'peek'>;
+  readonly peers: Pick<NetworkLayer, 'outlook' | 'router'>;
+  /** Returns `undefined` until the node's start has created its groups. */
+  readonly groups: () => Pick<GroupManager, 'directory' | 'nameOf'> | undefined;
+  readonly clock: Clock;
+  /** The node's option `network`. */
+  readonly network: string;
+  /** Resolves once the node has started. Requests on the control socket are not executed before that. */
+  readonly started: Promise<void>;
+}
+
 export interface ControlPort {
   readonly dir: string;
   readonly node: HearsayNode;
@@ -52,8 +72,6 @@ export interface ControlPort {
   readonly kept: () => KeeperUsage | undefined;
   /** Access to the config of agents on other nodes. */
   readonly remote: RemotePort;
-  /** Resolves once the node has started. Requests on the control socket are not executed before that. */
-  readonly started: Promise<void>;
 }
 
 export interface ControlServer {

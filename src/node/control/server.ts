@@ -10,7 +10,8 @@ import type { Observable } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
 import { controlPath, MAX_REQUEST_BYTES } from './socket-path.ts';
-import type { ControlPort, ControlServer } from './control-socket-node-interface.ts';
+import { controlPortOf } from './control-port.ts';
+import type { ControlServer, NodeParts } from './control-socket-node-interface.ts';
 import type { ControlReply } from './protocol.ts';
 import type { RequestHandler } from './request-handler.ts';
 
@@ -44,7 +45,7 @@ const MAX_WAITING = 1_000;
  * @returns `undefined` on Windows, which has no such sockets
  * @throws HearsayError `HEARSAY_BAD_CONFIG` for a path that is too long, `HEARSAY_LISTEN_FAILED`
  */
-export async function openControl(dir: string, port: ControlPort): Promise<ControlServer | undefined> {
+export async function openControl(dir: string, parts: NodeParts): Promise<ControlServer | undefined> {
   // Use the global `process`, since importing `node:process` opens the standard streams, which adds 8 ms to each start.
   if (process.platform === 'win32') return undefined;
   const path = controlPath(dir);
@@ -53,9 +54,9 @@ export async function openControl(dir: string, port: ControlPort): Promise<Contr
   const startedMs = performance.now();
   let handler: RequestHandler | undefined;
   const answer = async (line: string): Promise<string | Observable<() => string>> => {
-    await port.started;
+    await parts.started;
     const code = await loadHandler();
-    return (handler ??= new code.RequestHandler(port, startedMs)).answer(line);
+    return (handler ??= new code.RequestHandler(controlPortOf(dir, parts), startedMs)).answer(line);
   };
   const server = createServer((socket) => {
     sockets.add(socket);

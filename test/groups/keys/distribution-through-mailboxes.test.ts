@@ -1,6 +1,7 @@
 /** The sealed boxes of a device leave, or somebody learns that they did not. */
 import { expect, test } from '@jest/globals';
 import { MailboxKeyDistribution } from '../../../src/groups/keys/distribution-through-mailboxes.ts';
+import { MailboxPoster } from '../../../src/groups/keys/mailbox-poster.ts';
 import { boxPublicKeyOf } from '../../../src/groups/keys/sealed-box.ts';
 import type { MembershipLog } from '../../../src/groups/membership/membership-log.ts';
 import { Keyring, shortHash } from '../../../src/groups/keys/group-crypto.ts';
@@ -26,27 +27,25 @@ function annsMail(statementBytes: number, saved: ReadonlyMap<string, unknown> = 
     sealedBoxKey: () => boxPublicKeyOf(SECRET),
   } as unknown as MembershipLog;
   const seen = { posts: [] as Post[], tooLarge: 0, nowMs: 0 };
-  const mail = new MailboxKeyDistribution(
-    {
-      our: ANN,
-      members,
-      ring,
-      now: () => seen.nowMs,
-      save: () => undefined,
-      post: (_keeper, post) => void seen.posts.push(post),
-      tooLarge: () => void (seen.tooLarge += 1),
-    },
-    saved,
-    false,
-  );
-  return { mail, seen };
+  const port = {
+    our: ANN,
+    members,
+    ring,
+    now: () => seen.nowMs,
+    save: () => undefined,
+    post: (_keeper: PeerId, post: Post) => void seen.posts.push(post),
+    tooLarge: () => void (seen.tooLarge += 1),
+  };
+  const mail = new MailboxKeyDistribution(port, saved);
+  const poster = new MailboxPoster(port, mail, saved, false);
+  return { mail, poster, seen };
 }
 
 test('a statement that fits no sealed box is reported, and the largest one that fits leaves', () => {
   const outcomes = [4_007, 4_008].map((bytes) => {
-    const { mail, seen } = annsMail(bytes);
+    const { mail, poster, seen } = annsMail(bytes);
     mail.writeSecrets();
-    mail.flush(AT_CAT);
+    poster.flush(AT_CAT);
     return [seen.posts.map((post) => post.bytes.length <= 4_096), seen.tooLarge];
   });
   expect(outcomes).toEqual([
@@ -56,21 +55,21 @@ test('a statement that fits no sealed box is reported, and the largest one that 
 });
 
 test('a sealed box that a keeper refuses still waits, and is posted again after ever longer pauses', () => {
-  const { mail, seen } = annsMail(200);
+  const { mail, poster, seen } = annsMail(200);
   mail.writeSecrets();
   for (; seen.nowMs < 60_000; seen.nowMs += 1_000) {
-    mail.flush(AT_CAT);
-    mail.postFailed(CAT);
-    expect(mail.isWaiting(CAT)).toBe(true);
+    poster.flush(AT_CAT);
+    poster.postFailed(CAT);
+    expect(poster.isWaiting(CAT)).toBe(true);
   }
   expect(seen.posts).toHaveLength(5);
 });
 
 test('a writer who lacks a secret gets it once, and one who has them all gets nothing', () => {
-  const { mail, seen } = annsMail(200);
+  const { mail, poster, seen } = annsMail(200);
   const posts = [SECRET, new Uint8Array(32).fill(2), new Uint8Array(32).fill(2)].map((secret) => {
     mail.answer([BY_BOB, secret]);
-    mail.flush(AT_CAT);
+    poster.flush(AT_CAT);
     return seen.posts.length;
   });
   expect(posts).toEqual([0, 1, 1]);
@@ -78,7 +77,7 @@ test('a writer who lacks a secret gets it once, and one who has them all gets no
 
 test('sealed boxes that release 9ff840f saved still leave', () => {
   const bytes = Uint8Array.of(1, 2, 3);
-  const { mail, seen } = annsMail(200, new Map([['keeper-mail', [{ atMs: 0, letters: [[BOB, bytes]], at: [] }]]]));
-  mail.flush(AT_CAT);
+  const { poster, seen } = annsMail(200, new Map([['keeper-mail', [{ atMs: 0, letters: [[BOB, bytes]], at: [] }]]]));
+  poster.flush(AT_CAT);
   expect(seen.posts).toMatchObject([{ to: BOB, bytes }]);
 });

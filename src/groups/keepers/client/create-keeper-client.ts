@@ -1,9 +1,12 @@
 /** Builds the parts of a group's keeper client that a page loads on demand, and connects them to the group's core. */
 import type { PeerId } from '../../../base/ids.ts';
 import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';
+import type { MailboxKeyDistribution } from '../../keys/distribution-through-mailboxes.ts';
+import { MailboxPoster } from '../../keys/mailbox-poster.ts';
 import { Uploads } from '../redaction/uploaded-message-index.ts';
 import { hashOfItem } from '../server/item-hash.ts';
 import { FormerKeepers } from './former-keepers.ts';
+import { KeeperFollowUp } from './keeper-follow-up.ts';
 import type { GroupKeepersPort, KeeperRequest } from './keeper-ports.ts';
 import type { KeeperSyncPort } from './keeper-sync-port.ts';
 import { KeeperSync } from './keeper-sync.ts';
@@ -16,6 +19,8 @@ import { RetiredStores } from './retired-stores.ts';
 export interface SelectionPort {
   /** The saved cursors in the keepers' chains, as they were when the group opened. */
   readonly cursors: ReadonlyMap<string, ChainCursor | undefined>;
+  /** The outbox of sealed boxes. */
+  readonly mail: MailboxKeyDistribution;
   /**
    * Saves this device's read position in a chain at a keeper.
    * @param cursor `null` if the chain must be read again, and `undefined` to delete the saved cursor
@@ -32,13 +37,13 @@ export interface SelectionPort {
    * published only by a member who has since left the group or been removed. The group's keepers are then chosen anew.
    */
   exhausted(): void;
-  /** Called when a keeper has lost data that this device put there. */
-  lost(keeper: PeerId): void;
 }
 
 export interface KeeperClient {
   readonly sync: KeeperSync;
   readonly former: FormerKeepers;
+  readonly poster: MailboxPoster;
+  readonly followUp: KeeperFollowUp;
   /**
    * The index of this device's uploads, which schedules their redaction at keepers. `undefined` unless the group's
    * protocol version erases messages.
@@ -59,10 +64,11 @@ const REASONS = {
 
 export function createKeeperClient(port: GroupKeepersPort, selection: SelectionPort): KeeperClient {
   const { ring } = port;
-  const { saveCursor, isInside, isFriend } = selection;
+  const { mail, saveCursor, isInside, isFriend } = selection;
   const request = (one: KeeperRequest): void => void port.outcome().keeperRequests.push(one);
   const save = (key: string, value: unknown): void => void port.outcome().saves.push([key, value]);
   const former = new FormerKeepers({ ...port, save });
+  const poster = posterFor(port, selection);
   const uploads = port.isErasing
     ? new Uploads(
         {
@@ -104,10 +110,27 @@ export function createKeeperClient(port: GroupKeepersPort, selection: SelectionP
     accuse: (keeper, what) => {
       // A keeper that has lost uploaded items may also have lost the sealed boxes that this device posted to its
       // mailboxes, so those are posted again.
-      if (what === 'lost') selection.lost(keeper);
+      if (what === 'lost') poster.postFailed(keeper);
       const reason = `a friend who keeps for this group ${REASONS[what]}`;
       port.outcome().updates.push({ type: 'event', event: { name: 'keeper', person: keeper, reason } });
     },
   };
-  return { sync: new KeeperSync(syncPort, FIRST, selection.cursors), former, uploads };
+  const sync = new KeeperSync(syncPort, FIRST, selection.cursors);
+  const followUp = new KeeperFollowUp(port, { sync, mail, poster, uploads, isFriend });
+  return { sync, former, poster, followUp, uploads };
+}
+
+function posterFor(port: GroupKeepersPort, { mail, cursors }: SelectionPort): MailboxPoster {
+  return new MailboxPoster(
+    {
+      members: port.members,
+      ring: port.ring,
+      now: () => port.now(),
+      save: (key, value) => void port.outcome().saves.push([key, value]),
+      post: (keeper, post) => void port.outcome().keeperRequests.push({ type: 'post', keeper, post }),
+    },
+    mail,
+    port.saved,
+    cursors.size > 0,
+  );
 }

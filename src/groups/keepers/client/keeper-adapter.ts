@@ -19,17 +19,20 @@ export class KeeperAdapter {
     const { keeper } = request;
     const { our, keepers, members, returned, redacted } = this.#port;
     if (request.type === 'find') return keepers.find(keeper, request.addresses);
-    if (request.type === 'post')
-      return keepers.post(keeper, request.post, (refused) => {
-        if (refused !== undefined) returned(keeper);
-      });
     if (request.type === 'drop') return members.drop(request.storeId);
     // The module that syncs a group with keepers is imported lazily, and `keeperCode$` holds it once it has loaded. The
     // remaining types of request originate only in that module, so it must have loaded by now.
     const code = keeperCode$.value!;
+    const connections = code.connectionsOf(keepers);
+    if (request.type === 'post')
+      return connections.post(keeper, request.post, (refused) => {
+        if (refused !== undefined) returned(keeper);
+      });
     if (request.type === 'redact')
-      return void code.redact(keepers, our, request.job).then((how) => redacted(request.job, how));
-    (this.#stores ??= new code.StoreRequests(this.#port)).perform(request);
+      return void code.redact(connections, our, request.job).then((how) => redacted(request.job, how));
+    (this.#stores ??= new code.StoreRequests(this.#port, connections, code.memberStoreClient(members))).perform(
+      request,
+    );
   }
 
   /**

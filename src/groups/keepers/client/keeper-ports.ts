@@ -8,7 +8,7 @@ import type { Redacted, Redaction } from '../redaction/uploaded-message-index.ts
 import type { MemberHostedStores } from '../server/member-hosted-stores.ts';
 import type { Post, Put } from '../server/wire.ts';
 import type { AnnouncedKeepers } from './announced-keepers.ts';
-import type { SharedKeeperConnections } from './shared-keeper-connections.ts';
+import type { KeeperRegistry } from './keeper-registry.ts';
 import type { KeeperSync } from './keeper-sync.ts';
 
 /** A request of `KeeperSync` about one encrypted store. */
@@ -63,7 +63,7 @@ export interface GroupKeepersPort {
 
 export interface KeeperAdapterPort {
   readonly our: PeerId;
-  readonly keepers: SharedKeeperConnections;
+  readonly keepers: KeeperRegistry;
   readonly members: MemberHostedStores;
   isMember(peer: PeerId): boolean;
   /**

@@ -8,6 +8,8 @@ import type { KeeperStoreClient } from './keeper-store-client.ts';
 
 export class StoreRequests {
   readonly #port: KeeperAdapterPort;
+  readonly #atKeepers: KeeperStoreClient;
+  readonly #atMembers: KeeperStoreClient;
   /**
    * This device's subscriptions to the group's encrypted stores at keepers and members. Maps each store's id to the
    * function that unsubscribes from it.
@@ -22,16 +24,18 @@ export class StoreRequests {
    */
   #lent: string | undefined;
 
-  constructor(port: KeeperAdapterPort) {
+  constructor(port: KeeperAdapterPort, atKeepers: KeeperStoreClient, atMembers: KeeperStoreClient) {
     this.#port = port;
+    this.#atKeepers = atKeepers;
+    this.#atMembers = atMembers;
   }
 
   perform(request: StoreRequest): void {
     const { keeper } = request;
-    const { keepers, runEvent } = this.#port;
+    const { runEvent } = this.#port;
     const storeId = request.type === 'put' ? request.put.shelf : request.storeId;
     if (request.type === 'follow') return this.#follow(keeper, storeId, request.isInside);
-    const links: KeeperStoreClient = this.#inside.has(storeId) ? this.#port.members : keepers;
+    const links = this.#inside.has(storeId) ? this.#atMembers : this.#atKeepers;
     switch (request.type) {
       case 'unfollow':
         this.#followed.get(storeId)?.();
@@ -81,14 +85,14 @@ export class StoreRequests {
   }
 
   #follow(keeper: PeerId, storeId: string, isInside: boolean): void {
-    const { our, keepers, members, runEvent } = this.#port;
+    const { our, members, runEvent } = this.#port;
     this.#followed.get(storeId)?.();
     if (isInside) this.#inside.add(storeId);
     if (keeper === our) {
       this.#lent = storeId;
       this.membersChanged();
     }
-    const end = (isInside ? members : keepers).follow(keeper, storeId, {
+    const end = (isInside ? this.#atMembers : this.#atKeepers).follow(keeper, storeId, {
       linked: () => runEvent((keeperSync) => keeperSync.linked(storeId)),
       receivedState: (state) => {
         if (state.addresses !== undefined) this.#port.introduced(keeper, state.addresses);

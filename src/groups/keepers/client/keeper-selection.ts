@@ -6,11 +6,12 @@
 import type { PeerId } from '../../../base/ids.ts';
 import { mix32 } from '../../../base/random.ts';
 import type { FormerKeepers } from './former-keepers.ts';
-import type { Keeper } from '../../group-types.ts';
 import type * as KeeperCode from './keeper-chunk.ts';
+import type { KeeperFollowUp } from './keeper-follow-up.ts';
 import type { GroupKeepersPort } from './keeper-ports.ts';
 import type { KeeperSync } from './keeper-sync.ts';
 import { MailboxKeyDistribution } from '../../keys/distribution-through-mailboxes.ts';
+import type { MailboxPoster } from '../../keys/mailbox-poster.ts';
 import type { Redacted, Redaction, Uploads } from '../redaction/uploaded-message-index.ts';
 import { UNREDACTED } from '../../core/saved-group.ts';
 import type { ChainCursor } from './remote-store-state.ts';
@@ -74,14 +75,9 @@ export class KeeperSelection {
    */
   isReading = false;
   readonly #mail: MailboxKeyDistribution;
-  /**
-   * The keepers' ids and the epoch secrets' hashes, joined into one string to detect a change of either. After a
-   * change, the id of the group's current store at each keeper is recorded anew for sending sealed boxes: a keeper
-   * accepts a sealed box from a non-friend only with the id of an existing store.
-   */
-  #notedStores = '';
-  /** The list of keepers that was last reported to the app, as JSON, so that only changes are reported. */
-  #reported = '[]';
+  /** Posts the queued sealed boxes to keepers. {@link attach} creates it. */
+  #poster: MailboxPoster | undefined;
+  #followUp: KeeperFollowUp | undefined;
   /**
    * For each keeper whose addresses members have published, the addresses that this device last gave to connection
    * management so that it can dial the keeper. They are given again only if they change.
@@ -107,11 +103,9 @@ export class KeeperSelection {
         ring,
         now: () => port.now(),
         save: (key, value) => void port.outcome().saves.push([key, value]),
-        post: (keeper, post) => void port.outcome().keeperRequests.push({ type: 'post', keeper, post }),
         tooLarge: () => port.outcome().updates.push({ type: 'event', event: { name: 'too-large', reason: TOO_LARGE } }),
       },
       saved,
-      keys.length > 0,
     );
   }
 
@@ -132,13 +126,15 @@ export class KeeperSelection {
     if (this.#sync !== undefined) return;
     const client = code.createKeeperClient(this.#port, {
       cursors: this.#cursors,
+      mail: this.#mail,
       saveCursor: (key, cursor) => void this.#port.outcome().saves.push([CURSORS + key, cursor]),
       isInside: (keeper) => this.#isInside(keeper),
       isFriend: (keeper) => this.#friends.includes(keeper),
       exhausted: () => this.reviewSoon('told'),
-      lost: (keeper) => this.returned(keeper),
     });
     this.#former = client.former;
+    this.#poster = client.poster;
+    this.#followUp = client.followUp;
     this.#uploads = client.uploads;
     this.#sync = client.sync;
     for (const [name, replica] of this.#replicas) this.#sync.add(name, replica);
@@ -149,7 +145,7 @@ export class KeeperSelection {
    * the group, and this device has downloaded all the data that the keeper has for the group.
    */
   get hasAll(): boolean {
-    return this.#keepers.some(({ hasAll }) => hasAll);
+    return this.#followUp?.keepers.some(({ hasAll }) => hasAll) === true;
   }
 
   add(name: string, replica: Replica): void {
@@ -194,11 +190,7 @@ export class KeeperSelection {
     outcome().keeperRequests.push({ type: 'drop', keeper: our, storeId: ring.storeAtMember(our).id });
   }
 
-  /**
-   * Calls `act` with the object that syncs the group with its keepers, and then does the follow-up work. It sends
-   * queued sealed boxes to the keepers' mailboxes, starts any pending erasure of taken-back messages at the keepers,
-   * and tells the app if the list of keepers or their status has changed.
-   */
+  /** Calls `act` with the object that syncs the group with its keepers, and then runs {@link KeeperFollowUp}. */
   run(act: (keeperSync: KeeperSync) => void): void {
     // The keeper client's code has not loaded yet. Members act as keepers for each other's shared data, such as Yjs
     // documents, and may store changes that this device lacks. So if the app has such data open, report that reading
@@ -206,30 +198,7 @@ export class KeeperSelection {
     if (this.#sync === undefined) return void (this.isReading = this.#port.shared.size > 0);
     act(this.#sync);
     this.isReading = this.#sync.isReading;
-    const ids = [...this.#sync.keepers.keys()];
-    const stores = `${ids.join()} ${this.#port.members.secrets.join()}`;
-    if (stores !== this.#notedStores) for (const id of ids) this.#mail.noteStore(id, true);
-    this.#notedStores = stores;
-    this.#mail.flush({ keeping: ids, answering: this.#sync.answering, isClosed: this.#sync.isClosed });
-    this.#uploads?.startDue(this.#sync.answering, (keeper) => this.#sync!.isPutting(keeper, 'log'));
-    const keepers = this.#keepers;
-    const announced = JSON.stringify(keepers);
-    if (announced !== this.#reported) this.#port.outcome().updates.push({ type: 'keepers', keepers });
-    this.#reported = announced;
-    if (this.#port.announced.hasPending) this.#port.announced.announce(ids.filter((id) => this.#friends.includes(id)));
-  }
-
-  /**
-   * The list of keepers that is reported to the app. A keeper's `hasAll` flag means that it has all of this device's
-   * data. The flag stays false while taken-back content is being erased at that keeper, and while this device has
-   * sealed boxes left to upload to it. Those boxes matter after a key rotation: they carry the new secret, without
-   * which members cannot find the group's new store at the keeper.
-   */
-  get #keepers(): readonly Keeper[] {
-    return [...(this.#sync?.keepers ?? [])].map(([id, hasAll]) => ({
-      id,
-      hasAll: hasAll && !this.#mail.isWaiting(id) && this.#uploads?.isBusy(id) !== true,
-    }));
+    this.#followUp?.run();
   }
 
   /**
@@ -278,7 +247,7 @@ export class KeeperSelection {
 
   /** Notes that a keeper refused a mailbox item, or was gone before it got one. */
   returned(keeper: PeerId): void {
-    this.#mail.postFailed(keeper);
+    this.#poster?.postFailed(keeper);
   }
 
   /** Sets the user's friends, who are the candidates for the group's keepers, and chooses the keepers anew. */

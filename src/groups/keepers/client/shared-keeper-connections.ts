@@ -7,18 +7,12 @@ import type { PeerId } from '../../../base/ids.ts';
 import { keepNewest } from '../../../base/util/fifo-eviction.ts';
 import { isPersonName } from '../../../marks/name-validation.ts';
 import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';
-import type { RemoteAgents, RemoteWatch } from '../../../runtime/broadcast/remote-agent-interfaces.ts';
+import type { RemoteWatch } from '../../../runtime/broadcast/remote-agent-interfaces.ts';
+import type { KeeperConnections, KeeperRegistry, MailboxReader } from './keeper-registry.ts';
 import { KeeperStoreClient } from './keeper-store-client.ts';
 import type { KeeperStoreEvents } from './keeper-store-client.ts';
 import { isMailboxItem, POST, RELEASE, TOOK } from '../server/wire.ts';
 import type { Post } from '../server/wire.ts';
-
-/**
- * A callback that receives each item that a keeper delivers from this device's mailbox.
- * @param took the callback calls this function once the item's content is on disk. The keeper then deletes the item
- * @returns whether the callback could decrypt the item
- */
-export type MailboxReader = (bytes: Uint8Array, took: () => void) => boolean;
 
 /**
  * The most mailbox items from one keeper that are held in memory because no open group could decrypt them: as many as
@@ -44,69 +38,37 @@ interface Gate {
   readonly waiting: Set<() => void>;
 }
 
-/** Passes a peer's addresses to connection management. */
-interface LinksByAddress {
-  told(peer: PeerId, addresses: readonly string[]): void;
+/** Returns the node's connections to keepers, and creates them at the first call. */
+export function connectionsOf(registry: KeeperRegistry): SharedKeeperConnections {
+  if (registry.connections instanceof SharedKeeperConnections) return registry.connections;
+  return (registry.connections = new SharedKeeperConnections(registry));
 }
 
-export class SharedKeeperConnections extends KeeperStoreClient {
-  readonly #friends = new Set<PeerId>();
-  readonly #listeners = new Set<() => void>();
+export class SharedKeeperConnections extends KeeperStoreClient implements KeeperConnections {
+  readonly #registry: KeeperRegistry;
   readonly #gates = new Map<PeerId, Gate>();
-  readonly #links: LinksByAddress | undefined;
   /** The display name of each keeper's user. */
   readonly #names = new Map<PeerId, string>();
-  readonly #our: PeerId;
-  readonly #readers = new Set<MailboxReader>();
   /**
    * Mailbox items that none of this node's running groups could decrypt, by keeper and then by the item's sequence
    * number in the mailbox. They are kept because the group that they are meant for may be started later.
    */
   readonly #unopened = new Map<PeerId, Map<number, Uint8Array>>();
 
-  /**
-   * @param topic the keeper agent's topic on the wire
-   * @param links dials keepers that are no friends of this user
-   */
-  constructor(our: PeerId, peers: RemoteAgents, topic: string, links?: LinksByAddress) {
-    super(peers, topic);
-    this.#links = links;
-    this.#our = our;
+  constructor(registry: KeeperRegistry) {
+    super(registry.peers, registry.topic);
+    this.#registry = registry;
   }
 
-  /** The peers that the user has added. */
-  get friends(): readonly PeerId[] {
-    return [...this.#friends];
-  }
-
-  /**
-   * Gives connection management the addresses that members have announced for a keeper, so that it can dial the keeper.
-   */
-  find(keeper: PeerId, addresses: readonly string[]): void {
-    this.#links?.told(keeper, addresses);
-  }
-
-  /** The display name of a keeper's user, if the keeper has sent it. */
   nameOf(friend: PeerId): string | undefined {
     return this.#names.get(friend);
   }
 
-  /** Calls back when the friends change. @returns a function that unsubscribes */
-  onFriends(changed: () => void): () => void {
-    this.#listeners.add(changed);
-    return () => void this.#listeners.delete(changed);
-  }
-
-  palChanged({ type, peer }: { readonly type: string; readonly peer: PeerId }): void {
-    // The event `near` means that the peer has added this user as a pal. A keeper tells its user's display name only to
-    // its pals, when they subscribe. So if the peer is a keeper that has not sent the name yet, each group subscribes
-    // to its store there again.
-    const gate = type === 'near' ? this.#gates.get(peer) : undefined;
+  befriendedBy(peer: PeerId): void {
+    // A keeper tells its user's display name only to its pals, when they subscribe. So if the peer is a keeper that has
+    // not sent the name yet, each group subscribes to its store there again.
+    const gate = this.#gates.get(peer);
     if (gate?.isOpen === true && gate.isIntroduced !== true) for (const start of [...gate.followers]) start();
-    if (type !== 'meet' && type !== 'part') return;
-    if (type === 'meet') this.#friends.add(peer);
-    else this.#friends.delete(peer);
-    for (const changed of [...this.#listeners]) changed();
   }
 
   /**
@@ -189,24 +151,21 @@ export class SharedKeeperConnections extends KeeperStoreClient {
     this.peers.poke(keeper, this.topic, mark, encodePayload(data), done);
   }
 
-  /** Offers a reader all mailbox items, also earlier ones that are unread. @returns a function that unsubscribes */
-  onMailboxItems(reads: MailboxReader): () => void {
-    this.#readers.add(reads);
+  offerUnopened(reads: MailboxReader): void {
     for (const [keeper, items] of this.#unopened)
       for (const [number, bytes] of [...items]) if (reads(bytes, this.#took(keeper, number))) items.delete(number);
-    return () => void this.#readers.delete(reads);
   }
 
   #watchMailbox(keeper: PeerId): RemoteWatch {
     const items = new Map<number, Uint8Array>();
     this.#unopened.set(keeper, items);
-    return this.peers.watch(keeper, this.topic, `/letters/${this.#our}`, {
+    return this.peers.watch(keeper, this.topic, `/letters/${this.#registry.our}`, {
       acked: () => items.clear(),
       fact: (_mark, payload) => {
         const item = dataIn(payload);
         if (!isMailboxItem(item)) return;
         const { number, bytes } = item;
-        for (const reads of [...this.#readers]) if (reads(bytes, this.#took(keeper, number))) return;
+        for (const reads of [...this.#registry.readers]) if (reads(bytes, this.#took(keeper, number))) return;
         items.set(number, bytes);
         keepNewest(items, MAX_UNOPENED);
       },

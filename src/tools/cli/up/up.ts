@@ -23,6 +23,7 @@ import { Shutdown } from '../shutdown.ts';
 import { note, print } from '../terminal-output.ts';
 import type { Terminal } from '../terminal-output.ts';
 import { encodingWarning, expectWholeLine, textStream } from '../input-text-decoding.ts';
+import { MemberLinks } from './member-links.ts';
 import { openInBrowser } from './open-browser.ts';
 import { verboseLogger } from './verbose-logger.ts';
 import { addressOf, configs, nodeOptions, passwordWarnings } from './options.ts';
@@ -171,6 +172,7 @@ class UpSession {
     } = this.#given;
     let talking: NodeJS.Timeout | undefined;
     let disconnect = (): void => undefined;
+    const members = new MemberLinks(this.#dialling);
     const apply = async (next: UpSettings): Promise<void> => {
       const scheme = this.#given.tlsCert === undefined ? 'ws' : 'wss';
       const addresses = await Promise.all(next.connect.map((address) => addressOf(address, scheme)));
@@ -179,14 +181,15 @@ class UpSession {
       const before = disconnect;
       disconnect = this.#dialling.contact(addresses);
       before();
-      this.#dialling.discover(next.update);
+      this.#dialling.discover(next.update !== false);
+      members.enable(next.update === 'all');
       clearInterval(talking);
       if (next.period > 0 && !this.#shutdown.isRequested)
         talking = setInterval(() => void this.#send(app, randomMessage()), next.period * 1_000);
     };
     const update = this.#given.updateAll === true ? 'all' : this.#given.update === true;
     await apply({ period, update, connect: [] });
-    await this.#node.run(UP, settingsAgent({ period, update, connect: [] }, apply, this.#peerLists(app)));
+    await this.#node.run(UP, settingsAgent({ period, update, connect: [] }, apply, this.#peerLists(app, members)));
     if (stdin === true) void this.#sendInput(app).then(() => this.#shutdown.request());
     await this.#shutdown.requested;
     clearInterval(talking);
@@ -200,13 +203,13 @@ class UpSession {
    * is `anybody`, and only those of linked peers that share the topic. It does not reveal the peers that it has added
    * as pals, except those that were added automatically because the option `--connect` named their address.
    */
-  #peerLists(app: GossipApp<TopicMarks>): PeerLists {
+  #peerLists(app: GossipApp<TopicMarks>, members: MemberLinks): PeerLists {
     const [node, dialling] = [this.#node, this.#dialling];
     let isPublic = false;
     app.config$.subscribe(({ tell }) => (isPublic = tell === 'anybody'));
     return {
       linked: () => node.peers,
-      received: (record) => dialling.linkTo(record),
+      received: (record) => members.linkTo(record),
       shared: () => {
         const { peers = [] } = (isPublic ? node.metrics().apps.find(({ name }) => name === app.name) : undefined) ?? {};
         const [friends, named] = [new Set(node.pals.targets()), new Set(node.pals.targets(CONNECT_LIST))];

@@ -3,7 +3,10 @@ import { expect, test } from '@jest/globals';
 import { StoreRequests } from '../../../../src/groups/keepers/client/keeper-request-sender.ts';
 import type { KeeperAdapterPort } from '../../../../src/groups/keepers/client/keeper-ports.ts';
 import type { PeerId } from '../../../../src/base/ids.ts';
-import type { KeeperStoreEvents } from '../../../../src/groups/keepers/client/keeper-store-client.ts';
+import type {
+  KeeperStoreClient,
+  KeeperStoreEvents,
+} from '../../../../src/groups/keepers/client/keeper-store-client.ts';
 
 const [ANN, CAT, DAN] = ['a', 'c', 'd'].map((digit) => digit.repeat(64) as PeerId) as [PeerId, PeerId, PeerId];
 
@@ -16,9 +19,9 @@ test('a question to a keeper whose link is lost ends with the link', () => {
       return () => undefined;
     },
     ask: (_keeper: PeerId, storeId: string) => () => void ended.push(storeId),
-  };
-  const port = { our: ANN, keepers, members: keepers, runEvent: () => undefined } as unknown as KeeperAdapterPort;
-  const talk = new StoreRequests(port);
+  } as unknown as KeeperStoreClient;
+  const port = { our: ANN, runEvent: () => undefined } as unknown as KeeperAdapterPort;
+  const talk = new StoreRequests(port, keepers, keepers);
   talk.perform({ type: 'ask', keeper: DAN, storeId: 'another', chain: 'log' });
   talk.perform({ type: 'follow', keeper: CAT, storeId: 'trip', isInside: false });
   talk.perform({ type: 'ask', keeper: CAT, storeId: 'trip', chain: 'log' });

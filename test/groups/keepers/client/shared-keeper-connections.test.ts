@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { PeerId } from '../../../../src/base/ids.ts';
-import { SharedKeeperConnections } from '../../../../src/groups/keepers/client/shared-keeper-connections.ts';
+import { KeeperRegistry } from '../../../../src/groups/keepers/client/keeper-registry.ts';
+import { connectionsOf } from '../../../../src/groups/keepers/client/shared-keeper-connections.ts';
 import type { KeeperStoreEvents } from '../../../../src/groups/keepers/client/keeper-store-client.ts';
 import { encodePayload } from '../../../../src/marks/payload-cbor-codec.ts';
 import type { RemoteAgents, Watcher } from '../../../../src/runtime/broadcast/remote-agent-interfaces.ts';
@@ -35,7 +36,7 @@ const follower = (heard: string[], name: string): KeeperStoreEvents => ({
 
 test('a friend with an older version gets one question for all groups', () => {
   const [friend, heard] = [new Friend(), [] as string[]];
-  const links = new SharedKeeperConnections(ANN, friend, 'keeper');
+  const links = connectionsOf(new KeeperRegistry(ANN, friend, 'keeper'));
   const ends = ['1', '2', '3'].map((storeId) => links.follow(CAT, storeId, follower(heard, storeId)));
   friend.open.get('/shelf/1')!.acked('forbidden');
   expect([friend.asked, [...friend.open.keys()]]).toEqual([1, ['/shelf/1']]);
@@ -50,7 +51,7 @@ test('a friend with an older version gets one question for all groups', () => {
 
 test('what is no state of a store never reaches a group', () => {
   const [friend, heard] = [new Friend(), [] as string[]];
-  new SharedKeeperConnections(ANN, friend, 'keeper').follow(CAT, '1', follower(heard, '1'));
+  connectionsOf(new KeeperRegistry(ANN, friend, 'keeper')).follow(CAT, '1', follower(heard, '1'));
   const watcher = friend.open.get('/shelf/1')!;
   for (const data of [null, 7, {}, { isClosed: true, chains: { a: [1] } }, { isClosed: 1, chains: {} }])
     watcher.fact('shelf', encodePayload(data));
@@ -62,7 +63,7 @@ test('what is no state of a store never reaches a group', () => {
 test('a reader gets at most two megabytes at once, whatever the keeper sends', () => {
   const friend = new Friend();
   const read: (readonly [number, number])[] = [];
-  new SharedKeeperConnections(ANN, friend, 'keeper').read(CAT, '1', 'log', 0, (items, last) =>
+  connectionsOf(new KeeperRegistry(ANN, friend, 'keeper')).read(CAT, '1', 'log', 0, (items, last) =>
     read.push([items.length, last]),
   );
   const watcher = friend.open.get('/shelf/1/log/0')!;
@@ -74,7 +75,8 @@ test('a reader gets at most two megabytes at once, whatever the keeper sends', (
 
 test('a sealed box goes to the group that can open it, also if that opens later, and is taken out once it is on disk', () => {
   const friend = new Friend();
-  const links = new SharedKeeperConnections(ANN, friend, 'keeper');
+  const registry = new KeeperRegistry(ANN, friend, 'keeper');
+  const links = connectionsOf(registry);
   links.follow(CAT, '1', follower([], '1'));
   friend.open.get('/shelf/1')!.acked(undefined);
   const mailbox = friend.open.get(`/letters/${ANN}`)!;
@@ -89,11 +91,11 @@ test('a sealed box goes to the group that can open it, also if that opens later,
       took();
       return true;
     };
-  links.onMailboxItems(opens(1));
+  registry.onMailboxItems(opens(1));
   send(1);
   send(2);
   expect([opened, friend.poked]).toEqual([[1], ['took']]);
-  links.onMailboxItems(opens(2));
+  registry.onMailboxItems(opens(2));
   expect([opened, friend.poked]).toEqual([
     [1, 2],
     ['took', 'took'],
@@ -102,20 +104,21 @@ test('a sealed box goes to the group that can open it, also if that opens later,
 
 test('nothing is asked of a friend whom our user has dropped, so nobody dials that one any more', () => {
   const friend = new Friend();
-  const links = new SharedKeeperConnections(ANN, friend, 'keeper');
-  links.palChanged({ type: 'meet', peer: CAT });
+  const registry = new KeeperRegistry(ANN, friend, 'keeper');
+  const links = connectionsOf(registry);
+  registry.palChanged({ type: 'meet', peer: CAT });
   const end = links.follow(CAT, '1', follower([], '1'));
   // As groups do.
-  links.onFriends(() => end());
+  registry.onFriends(() => end());
   friend.open.get('/shelf/1')!.acked(undefined);
   expect([...friend.open.keys()]).toEqual(['/shelf/1', `/letters/${ANN}`]);
-  links.palChanged({ type: 'part', peer: CAT });
+  registry.palChanged({ type: 'part', peer: CAT });
   expect([...friend.open.keys()]).toEqual([]);
 });
 
 test('nothing is asked of a keeper, friend or not, once no group uses it', () => {
   const friend = new Friend();
-  const links = new SharedKeeperConnections(ANN, friend, 'keeper');
+  const links = connectionsOf(new KeeperRegistry(ANN, friend, 'keeper'));
   const ends = ['1', '2'].map((storeId) => links.follow(CAT, storeId, follower([], storeId)));
   friend.open.get('/shelf/1')!.acked(undefined);
   ends[0]!();

@@ -121,7 +121,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
         'if (given.length > 0) {',
         'if (given.length > 0) { return;',
       ),
-      change('groups/keys/distribution-through-mailboxes.ts', 'if (wasAway || isLeftBehind) this.askForSecrets();'),
+      change('groups/keys/mailbox-poster.ts', 'if (wasAway || isLeftBehind) this.#mail.askForSecrets();'),
     ],
     checker: 'keepers-deliver',
     seed: 15,

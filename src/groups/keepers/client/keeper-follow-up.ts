@@ -1,0 +1,67 @@
+/** The work that follows each step of a group's sync with its keepers. It is part of the keeper client. */
+import type { PeerId } from '../../../base/ids.ts';
+import type { Keeper } from '../../group-types.ts';
+import type { MailboxKeyDistribution } from '../../keys/distribution-through-mailboxes.ts';
+import type { MailboxPoster } from '../../keys/mailbox-poster.ts';
+import type { Uploads } from '../redaction/uploaded-message-index.ts';
+import type { GroupKeepersPort } from './keeper-ports.ts';
+import type { KeeperSync } from './keeper-sync.ts';
+
+interface ClientParts {
+  readonly sync: KeeperSync;
+  readonly mail: MailboxKeyDistribution;
+  readonly poster: MailboxPoster;
+  readonly uploads: Uploads | undefined;
+  readonly isFriend: (keeper: PeerId) => boolean;
+}
+
+export class KeeperFollowUp {
+  readonly #port: GroupKeepersPort;
+  readonly #parts: ClientParts;
+  /**
+   * The keepers' ids and the epoch secrets' hashes, joined into one string to detect a change of either. After a
+   * change, the id of the group's current store at each keeper is recorded anew for sending sealed boxes: a keeper
+   * accepts a sealed box from a non-friend only with the id of an existing store.
+   */
+  #notedStores = '';
+  /** The list of keepers that was last reported to the app, as JSON, so that only changes are reported. */
+  #reported = '[]';
+
+  constructor(port: GroupKeepersPort, parts: ClientParts) {
+    this.#port = port;
+    this.#parts = parts;
+  }
+
+  /**
+   * Posts queued sealed boxes to the keepers' mailboxes, starts any pending erasure of taken-back messages at the
+   * keepers, and tells the app if the list of keepers or their status has changed.
+   */
+  run(): void {
+    const { sync, mail, poster, uploads, isFriend } = this.#parts;
+    const ids = [...sync.keepers.keys()];
+    const stores = `${ids.join()} ${this.#port.members.secrets.join()}`;
+    if (stores !== this.#notedStores) for (const id of ids) mail.noteStore(id, true);
+    this.#notedStores = stores;
+    poster.flush({ keeping: ids, answering: sync.answering, isClosed: sync.isClosed });
+    uploads?.startDue(sync.answering, (keeper) => sync.isPutting(keeper, 'log'));
+    const keepers = this.keepers;
+    const announced = JSON.stringify(keepers);
+    if (announced !== this.#reported) this.#port.outcome().updates.push({ type: 'keepers', keepers });
+    this.#reported = announced;
+    if (this.#port.announced.hasPending) this.#port.announced.announce(ids.filter((id) => isFriend(id)));
+  }
+
+  /**
+   * The list of keepers that is reported to the app. A keeper's `hasAll` flag means that it has all of this device's
+   * data. The flag stays false while taken-back content is being erased at that keeper, and while this device has
+   * sealed boxes left to upload to it. Those boxes matter after a key rotation: they carry the new secret, without
+   * which members cannot find the group's new store at the keeper.
+   */
+  get keepers(): readonly Keeper[] {
+    const { sync, poster, uploads } = this.#parts;
+    return [...sync.keepers].map(([id, hasAll]) => ({
+      id,
+      hasAll: hasAll && !poster.isWaiting(id) && uploads?.isBusy(id) !== true,
+    }));
+  }
+}
