@@ -417,7 +417,10 @@ export interface AgentEvent {
  * )
  */
 export type Deferred = (bowl: Bowl) => Effect | readonly Effect[] | undefined | void;
-/** Nothing, one effect, several, or a function that makes them. */
+/**
+ * A value that an agent's handler returns, or that its promise or Observable yields: no effect, one effect, a list of
+ * effects, or a function that computes effects from the bowl.
+ */
 export type Emission = Effect | readonly Effect[] | Deferred | undefined | void;
 /**
  * The result of a handler. The agent gets no other event until a promise settles, for `limits.handlerTimeoutMs` at
@@ -520,8 +523,8 @@ export interface WrappedObject {
    */
   isInside(): boolean;
   /**
-   * Calls of an object's shared methods are gossiped as rumors. This extracts a call's argument from the data of such a
-   * rumor.
+   * When `withGossip` wraps a plain object, calls of its methods are sent to other nodes as rumors. This extracts the
+   * argument of the method call from the data of such a rumor.
    */
   argumentOf(data: unknown): unknown;
 }

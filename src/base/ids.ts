@@ -64,7 +64,10 @@ export function writeHex(hex: string, into: Uint8Array, at: number, count: numbe
   for (let i = 0; i < count; i += 1) into[at + i] = byteOf(hex, i);
 }
 
-/** The most bytes per call of `String.fromCharCode`: each digit is an argument, and too many overflow the stack. */
+/**
+ * The most bytes to convert to hex in one call of `String.fromCharCode`. Each hex digit is passed as a separate
+ * argument, and too many arguments overflow the stack.
+ */
 const MAX_HEX_BYTES = 1_024;
 
 /** Encodes `count` bytes at offset `at` as lower-case hex. By default, a whole id. */

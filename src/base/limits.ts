@@ -31,7 +31,8 @@ export interface Limits {
    */
   readonly maxPals: number;
   /**
-   * Events queued for one agent. At the limit, the agent refuses pokes. Gossip waits on disk instead.
+   * The most events that may be queued for one agent. While the queue is full, the agent refuses pokes (requests).
+   * Incoming gossip messages are not refused: they stay in the log on disk until the agent can handle them.
    * @defaultValue 10,000
    */
   readonly maxQueuedEvents: number;
@@ -139,7 +140,10 @@ const FIXED_LIMITS = {
    * enough time for one dial to fail and another to succeed).
    */
   neighborTimeoutMs: 10_000,
-  /** Timers of one agent. The same limit applies to the Observables that its handlers have returned, until they end. */
+  /**
+   * The most timers that one agent may have set at once. An agent's handlers may return Observables of effects, and
+   * this is also the most such Observables that may be active at once. The two are counted separately.
+   */
   maxTimers: 10_000,
   /** Signed address records that the node's address book retains of peers whom you have not added. */
   maxAddressRecords: 500,

@@ -43,7 +43,10 @@ export interface AppMetrics {
   readonly published: number;
   readonly received: number;
   readonly relayed: number;
-  /** The app's subscribers, the peers that it subscribes to, and pals with pending messages. */
+  /**
+   * Traffic counts for each peer that subscribes to this app, that this app subscribes to, or that is a pal to which
+   * this node has yet to send some of the app's messages.
+   */
   readonly peers: readonly PeerMetrics[];
 }
 
@@ -54,7 +57,7 @@ export interface PeerMetrics {
   readonly told: number;
   /** Messages that this node first received from the peer. */
   readonly heard: number;
-  /** Duplicates that the peer sent. */
+  /** The number of messages that the peer sent although this node already had them. */
   readonly copies: number;
   /** Messages that this node did not send, because the peer already had them. */
   readonly spared: number;

@@ -11,7 +11,11 @@
 export type RegisterVersion = Readonly<Record<string, number>>;
 export type Register = readonly [value: unknown, version: RegisterVersion];
 export type Registers = Readonly<Record<string, Register>>;
-/** Ranks a register's value by how much trust it grants. Only the order of the ranks matters. */
+/**
+ * Scores how permissive `value` is for the trust setting named `key`: a higher hop limit, for example, scores higher.
+ * If two of the user's devices write a setting concurrently, the value with the lower score wins. Only the order of the
+ * scores matters.
+ */
 export type Permissiveness = (key: string, value: unknown) => number;
 
 /** The length of the id prefix, in hex digits, that tells one person's devices apart. */

@@ -177,8 +177,9 @@ export class GroupManager {
   }
 
   /**
-   * A sentence for the node's reachability report (`Reach`) that says whether friends get this node's messages while it
-   * is offline.
+   * A sentence for the user that says whether friends can still get this node's group messages while it is offline,
+   * which depends on the groups' keepers. It is part of the node's report on how peers can reach it. `undefined` if no
+   * open group has another person in it.
    */
   get offlineText(): string | undefined {
     return offlineText(...this.running.handles);
@@ -294,7 +295,11 @@ export class GroupManager {
   }
 }
 
-/** Loads the code for schemas in parallel with that for groups, so that a schema costs no second round trip. */
+/**
+ * Imports two modules that are loaded on demand: the one that validates messages against an app's schema, and the one
+ * that implements groups. A browser fetches them in parallel, so that opening a group with a schema takes no extra
+ * round trip.
+ */
 const loadForSchema = (): Promise<unknown> => Promise.all([loadSchemaCode(), import('./group-chunk.ts')]);
 
 /**

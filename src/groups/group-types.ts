@@ -93,7 +93,10 @@ export interface Proposal {
    * the id of the proposed owner.
    */
   readonly by: PeerId;
-  /** True if a former owner signed two conflicting handovers: this one, and the one that this device has accepted. */
+  /**
+   * True if a former owner handed the group over twice, by two conflicting succession statements: the one behind this
+   * proposal, and another that this device has already accepted.
+   */
   readonly isRival: boolean;
 }
 

@@ -64,8 +64,8 @@ export interface GroupProtocol {
    */
   readonly hasEdits: boolean;
   /**
-   * A message that was copied from another group can name its original by hash, so that duplicate copies are
-   * recognised.
+   * True if a message can carry the hash of an original that it is a copy of. Messages are copied when a group replaces
+   * one in which the user wrote alone, and the hash lets members recognise duplicate copies of one original.
    */
   readonly hasOrigins: boolean;
   /** Members send delivery receipts. */
@@ -74,7 +74,12 @@ export interface GroupProtocol {
   readonly hasMap: boolean;
   /** Apps can run in the group, and write entries of their own to its message log. */
   readonly hasApps: boolean;
-  /** Neighbours compare the tips of their hash chains, and a device repairs a fork of its own. */
+  /**
+   * Whether members detect a fork in a device's message log: two different messages that the device has signed with the
+   * same sequence number. During anti-entropy, a neighbour sends the device the hash of the last message that it has
+   * from that device. If the hash does not match the device's own log, the device signs the conflicting messages again
+   * under new numbers.
+   */
   readonly detectsForks: boolean;
   /** A device can claim a member who joined separately as a device of the same person. */
   readonly claimsDevices: boolean;

@@ -48,7 +48,8 @@ function viewOf(value: object): ReadonlyMap<PropertyKey, unknown> {
   const view = new Map<PropertyKey, unknown>();
   for (let owner: object = value; Object.getPrototypeOf(owner) !== null; owner = Object.getPrototypeOf(owner) as object)
     for (const key of Object.getOwnPropertyNames(owner)) {
-      // Skip an error's `stack`: it differs between two runs of the schema even if their outputs are otherwise equal.
+      // Leave an `Error`'s stack trace out of the comparison: two errors that are otherwise equal have different traces
+      // if they were created by different calls.
       if (view.has(key) || (key === 'stack' && value instanceof Error)) continue;
       const isMethod = key === 'toJSON' || key === 'toString';
       const isState = owner === value || Object.getOwnPropertyDescriptor(owner, key)?.get !== undefined;

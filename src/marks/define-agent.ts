@@ -12,7 +12,10 @@ export type PokeSchemas = Readonly<Record<Mark, Schema>>;
 /** The function that answers each peek, by path. */
 export type PeekReaders = Readonly<Record<Path, (bowl: Bowl) => unknown>>;
 
-/** A poke that has passed its schema: one case for each mark. */
+/**
+ * A poke whose data have been validated against the schema for its mark. The type is a discriminated union with one
+ * member for each mark in `P`, the agent's table of schemas.
+ */
 export type Poked<P> = { readonly [M in keyof P]: { readonly mark: M; readonly data: OutputOf<P[M]> } }[keyof P];
 
 /**
@@ -67,7 +70,8 @@ export function defineAgent<P extends PokeSchemas = Record<never, never>, R = Re
   const { pokes = {}, peeks = {}, onPoke, ...handlers } = definition;
   expectObject('pokes', pokes);
   expectObject('peeks', peeks);
-  // The lookups use Maps: in a plain object, a peer's mark `constructor` would find an inherited property.
+  // Look up marks and paths in Maps, because peers choose those names. In a plain object, a name such as `constructor`
+  // would match a property inherited from `Object.prototype`.
   const schemas = new Map<Mark, Schema>(Object.entries(pokes));
   const readers = new Map<Path, PeekReaders[Path]>(Object.entries(peeks));
   for (const [mark, schema] of schemas)

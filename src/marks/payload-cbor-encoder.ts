@@ -11,7 +11,10 @@ import { toHalf } from './half-precision-float.ts';
 import { MAJOR, MAX_DEPTH, SIMPLE } from './payload-cbor-constants.ts';
 import { MAX_SHARED_BYTES, Slab } from '../base/util/slab.ts';
 
-/** Size of the buffer that a writer reuses. Larger payloads are written into a pooled buffer. */
+/**
+ * The size of the output buffer that the CBOR encoder reuses from one payload to the next. For a larger payload, it
+ * borrows a buffer from the buffer pool.
+ */
 const REUSED_BYTES = 32 * 1024;
 /** Longest text that is encoded without allocating, in UTF-16 units. */
 const SHORT_TEXT_UNITS = 4096;
@@ -21,8 +24,8 @@ const MAX_UINT64 = 2n ** 64n - 1n;
 const LONE_SURROGATE = /\p{Surrogate}/u;
 const encoder = new TextEncoder();
 /**
- * A cache of short field names in UTF-8, since an app's objects repeat the same few names. It is as large as the
- * decoder's cache.
+ * A cache of the UTF-8 encodings of short object keys, which saves work because an app's objects repeat the same few
+ * keys. It holds as many keys as the corresponding cache in the CBOR decoder.
  */
 const knownKeys = new Map<string, Uint8Array>();
 const MAX_KNOWN_KEYS = 64;
@@ -142,7 +145,8 @@ export function copyData(data: unknown): unknown {
   for (const key of Object.keys(data)) {
     const value = copyData((data as typeof copy)[key]);
     if (value === undefined) continue;
-    // Defines an own property, even if Object.prototype has a setter of that name.
+    // If the key names a property of `Object.prototype`, such as `__proto__`, plain assignment could call an inherited
+    // setter. `Object.defineProperty` always creates an own property on the copy.
     if (key in copy) Object.defineProperty(copy, key, { value, writable: true, enumerable: true, configurable: true });
     else copy[key] = value;
   }
@@ -159,7 +163,7 @@ class Writer {
   #headroom = 0;
   #maxBytes = 0;
   #maxDepth = 0;
-  /** The containers around the current value. */
+  /** The objects and arrays within which the value that is being encoded is nested, outermost first. */
   readonly #ancestors: object[] = [];
   /** The keys and indexes that lead to the current value. */
   readonly #path: (string | number)[] = [];

@@ -47,7 +47,10 @@ export function encodeRumor(mark: Mark, payload: Uint8Array): WireRumor {
   return encodeRumorInPlace(mark, (headroom) => concat([new Uint8Array(headroom), payload]));
 }
 
-/** Builds a rumor without copying its payload. @param encode returns the payload after `headroom` free bytes */
+/**
+ * Builds a rumor without copying its payload, by writing the rumor's header into the buffer that holds the payload.
+ * @param encode must return a buffer that starts with `headroom` unused bytes for the header, followed by the payload
+ */
 export function encodeRumorInPlace(mark: Mark, encode: (headroom: number) => Uint8Array): WireRumor {
   if (last.mark !== mark) last = { mark, name: encoder.encode(mark) };
   const { name } = last;

@@ -55,7 +55,9 @@ export function validate(schema: Schema, value: unknown): Validated {
       return isStandard(schema) ? readResult(answer as StandardSchemaV1.Result<unknown>) : { ok: true, value: answer };
     // The schema's promise is never awaited, and its unhandled rejection would end the process.
     Promise.resolve(answer).catch(() => undefined);
-    // When a check throws, zod retries asynchronously and returns a promise. `safeParse` rethrows the original error.
+    // Zod also returns a promise if a synchronous check throws, because it then retries the validation asynchronously.
+    // To tell this case from a schema that really is asynchronous, validate again with zod's synchronous `safeParse`,
+    // which throws the check's own error.
     if (isZod(schema)) schema.safeParse(value);
   } catch (error) {
     if (!ASYNC_IN_ZOD.test(messageOf(error))) return { ok: false, reason: reasonOf(messageOf(error)) };

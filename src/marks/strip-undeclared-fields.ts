@@ -16,7 +16,10 @@ import { MAX_DEPTH } from './payload-cbor-constants.ts';
 import { validate } from './schema-validation.ts';
 import type { Schema } from './schema-validation.ts';
 
-/** The schema's output and the data to send, or why they are invalid. */
+/**
+ * The result of validating outgoing data against a schema. On success, `value` is the schema's output, and `toSend` is
+ * the original data without the fields that the schema drops. On failure, `reason` says why the data are invalid.
+ */
 export type CheckedToSend =
   | { readonly ok: true; readonly value: unknown; readonly toSend: unknown }
   | { readonly ok: false; readonly reason: string };

@@ -132,7 +132,10 @@ export type AppOf<A extends Agent> =
       : UndeclaredAppOf<A>;
 type UndeclaredAppOf<A extends Agent> = SchemasOf<A> extends infer S extends MarkSchemas ? GossipApp<S> : App;
 
-/** The members that the public facade of an app exposes. */
+/**
+ * The names of the properties and methods of the `App` interface. For an agent without gossip, `node.run` returns an
+ * object that exposes only these, which hides the internals of the implementing class.
+ */
 const APP: Readonly<Record<keyof App, true>> = {
   name: true,
   poke: true,
@@ -167,7 +170,10 @@ export const MAX_START_EVENTS = 100;
  * no restrictions, because a group's messages reach all members.
  */
 const GROUP_CONFIG: GossipConfig = Object.freeze({ hops: 15, hear: 'anybody', tell: 'anybody', pass: false });
-/** Events that a peer can trigger with every message, so that only the 1st, 2nd, 4th, 8th … occurrence is emitted. */
+/**
+ * The names of the error events that a peer could trigger with every message that it sends. To avoid flooding the app,
+ * only the 1st, 2nd, 4th, 8th … occurrence of each event is emitted for each peer.
+ */
 const REPEATED: ReadonlySet<string> = new Set(['bad-payload', 'bad-rumor', 'invalid-data']);
 
 /** Implements `App`, `GossipApp` and `ObjectApp`. For an agent without gossip, the rumor streams never emit. */
@@ -198,15 +204,19 @@ export class RunningApp implements App {
   };
   readonly #config = new ReplaySubject<GossipConfig>(1);
   /**
-   * Events that `events$` replays to late subscribers. It holds `incomplete` for as long as an app in a group is
-   * missing messages.
+   * Events that `events$` replays to each new subscriber. The only such event is `incomplete`, which reports that an
+   * app in a group is missing messages. It stays in this array until the event `complete` reports that none are missing
+   * any more.
    */
   readonly #stickyEvents: AgentEvent[] = [];
   readonly events$: Observable<AgentEvent> = merge(this.#events, this.#startEvents, this.#stickyEvents);
   readonly published$: Observable<Rumor & Publication> = this.#watched(this.#rumors.published);
   readonly received$: Observable<Rumor> = this.#watched(this.#rumors.received);
   readonly relayed$: Observable<Rumor> = this.#watched(this.#rumors.relayed);
-  /** True if `node.run` started the agent, so it is neither a service of the node nor a topic. */
+  /**
+   * True if the user started the agent with `node.run`. False for the node's built-in agents, and for those that
+   * `node.join` starts for topics.
+   */
   isOfUser = false;
   /** True while `published$`, `received$` or `relayed$` has a subscriber. */
   isFollowed = false;
@@ -264,7 +274,8 @@ export class RunningApp implements App {
   }
 
   peek(path: string): unknown {
-    // For compatibility with existing callers, the path may be omitted if the agent is not under `withGossip`.
+    // For an agent that is not wrapped in `withGossip`, `peek` accepts a missing `path`, so that existing code which
+    // calls it without one still works.
     if (path !== undefined || this.gossips) expectText('path', path);
     if (!this.#open) throw notRunning(this.name);
     if (this.isGroup) return path === CONFIG_PEEK ? GROUP_CONFIG : undefined;

@@ -1,4 +1,7 @@
-/** The seam through which the simulator replaces parts of a node. Types only. */
+/**
+ * The interface by which the simulator injects its own random source, links and secrets into a node. This file has only
+ * types.
+ */
 import type { Random } from '../base/random.ts';
 import type { AnyLinks } from '../transport/links/links.ts';
 import type { LinksOptions } from '../transport/links/options.ts';

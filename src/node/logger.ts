@@ -22,7 +22,10 @@ export interface Logger {
   debug(fields: LogFields, text: string): void;
   /** Logs routine events of the node, such as changes of its links and pals, and its attempts to dial peers. */
   info(fields: LogFields, text: string): void;
-  /** Called for faults and refusals of other peers, and for dropped rumors. */
+  /**
+   * Logs warnings, for example that a peer violated the protocol, that this node refused a connection, or that rumors
+   * were dropped before an offline pal received them.
+   */
   warn(fields: LogFields, text: string): void;
   /** Called for faults of this node and its agents. */
   error(fields: LogFields, text: string): void;

@@ -164,7 +164,7 @@ export interface OverlayOptions {
   readonly shuffleIntervalMs?: number;
 }
 
-/** Valid options with their defaults. */
+/** The options of `createNode` after validation, with defaults filled in for those that the caller omitted. */
 export interface CheckedOptions {
   readonly name: string | undefined;
   readonly listen: readonly string[];
@@ -185,7 +185,10 @@ export interface CheckedOptions {
   readonly network: string;
   /** The key derived from the network's password, if there is one. */
   readonly networkKey: Uint8Array | undefined;
-  /** The parts of multiaddrs that the node ignores: `/p2p/…`. */
+  /**
+   * Each address in the options that is a libp2p multiaddr with a part that hearsay does not use, together with that
+   * part, such as a libp2p peer id (`/p2p/…`).
+   */
   readonly ignored: readonly { readonly address: string; readonly part: string }[];
 }
 

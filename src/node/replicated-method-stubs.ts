@@ -7,7 +7,9 @@ import { HearsayError } from '../base/errors.ts';
 type Call = (data?: unknown) => Promise<void>;
 
 /**
- * Builds `app.call`. The functions work without `this`, so the wrapped object can use them in place of its own methods.
+ * Builds `app.call` for an object under `withGossip`. It has one function for each replicated method, which publishes a
+ * call of that method to all nodes. The functions do not depend on `this`, so they still work when they are copied to
+ * another object, such as the replicated object itself.
  */
 export function callsOf(
   wrapped: WrappedObject,

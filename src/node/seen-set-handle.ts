@@ -20,7 +20,10 @@ export interface SeenHandle {
 
 const loadTransfer = /* @__PURE__ */ lazily(() => import('../store/seen/seen-export-import.ts'));
 
-/** The most entries that `restore` writes in one commit, the same as when a seen-set is restored from a file. */
+/**
+ * The most entries of the seen-set that `SeenHandle.restore` writes to the store in one commit. An import of the
+ * seen-set from a file uses the same batch size.
+ */
 const BATCH_SIZE = 1000;
 
 export function seenHandle(store: Store, agent: string): SeenHandle {

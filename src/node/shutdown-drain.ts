@@ -28,7 +28,10 @@ export class ShutdownDrain {
     this.#nudge = nudge;
   }
 
-  /** Waits until `wait` calls back, or the timeout expires. */
+  /**
+   * Starts an asynchronous operation by calling `wait` with a completion callback. Resolves when that callback is
+   * called, or when the timeout given to the constructor expires, whichever comes first.
+   */
   atMost(wait: Wait): Promise<void> {
     return new Promise((resolve) => {
       const cancel = this.#clock.after(this.#timeoutMs, resolve);

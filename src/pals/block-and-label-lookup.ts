@@ -7,8 +7,9 @@ import type { PeerId } from '../base/ids.ts';
 import type { PeopleLookup } from './pals-handle.ts';
 
 /**
- * @param peek reads from the pals agent. It returns `undefined` while the agent is not running, and then nobody is
- *   trusted
+ * Creates the functions that tell whether the user has blocked a peer, or has given it a label.
+ * @param peek queries the agent that stores the friend graph. It returns `undefined` while that agent is not running,
+ *   and every peer other than the user's own devices then counts as blocked and as having no labels
  */
 export function trustOf(peek: (path: string) => unknown, known: Pick<PeopleLookup, 'devicesOf' | 'isOurs'>): Trust {
   const devicesOf = (peer: PeerId): readonly PeerId[] => [...new Set([peer, ...known.devicesOf(peer)])];

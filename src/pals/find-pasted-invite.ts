@@ -34,7 +34,10 @@ export interface FoundLink {
   readonly candidates: Iterable<string>;
 }
 
-/** Finds everything that begins like an invite, since a truncated copy may precede the whole link. */
+/**
+ * Finds the invite links in text that the user pasted. It returns several matches and not only the first, because the
+ * text may contain a truncated copy of a link before the complete one.
+ */
 export function findLinks(pasted: unknown): readonly FoundLink[] {
   if (typeof pasted !== 'string' || pasted.length > MAX_TEXT_LENGTH) return [];
   // Quoted-printable (RFC 2045) decoding is tried in addition to the text as pasted, not in its place, since a link

@@ -81,7 +81,8 @@ export interface InviteContent extends Pick<Invite, 'token' | 'expiresMs' | 'nam
   /** The inviter's addresses, best first. The invite takes the first eight dialable ones, so not 0.0.0.0 or port 0. */
   readonly addresses: readonly string[];
   /**
-   * The purpose of the invite link. Without a purpose, the link has format version 1, which every release can redeem.
+   * The action that the invite link allows, such as joining a group or linking another of the user's devices. If this
+   * field is absent, the link is encoded in format version 1, which every release can redeem.
    */
   readonly for?: InvitePurpose | undefined;
 }

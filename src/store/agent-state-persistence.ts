@@ -170,7 +170,11 @@ export async function readAgentState(
   return savedAgent(state);
 }
 
-/** Converts loaded database entries to a `SavedAgent`. @returns `undefined` if the agent never ran here */
+/**
+ * Returns the state that was read from the database for one agent, in the form from which the runtime restarts that
+ * agent.
+ * @returns `undefined` if the agent has never run on this node
+ */
 export function savedAgent({ ran, ...saved }: PreloadedState): SavedAgent | undefined {
   return ran ? saved : undefined;
 }

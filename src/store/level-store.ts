@@ -225,8 +225,9 @@ export class LevelStore implements Store {
       return;
     }
     this.#states.take(changes.agent);
-    // The event's rumor ids enter the seen-set at once, and stay if the write fails: this process did receive the
-    // rumor.
+    // Add the event's changes to the next journal write. This also puts the ids of the event's rumors into the
+    // in-memory seen-set at once. They stay there even if the write fails, because this process has received those
+    // rumors all the same.
     this.#openBatch.add(changes, done);
     if (changes.isErasure === true) this.#purge(changes.agent);
     this.#schedule();

@@ -54,11 +54,11 @@ export class CommitBatch {
    */
   readonly values: Map<string, Uint8Array> = new Map();
   /**
-   * The batch's updates of the seen-set, as packed id records (seen/id-record.ts): one array for each event that has
-   * any.
+   * The updates of the seen-set that this journal record will write, in the binary format of seen/id-record.ts. There
+   * is one byte array for each agent event that changed the seen-set.
    */
   readonly #ids: Uint8Array[] = [];
-  /** Callbacks that run once the batch is on disk or has failed. */
+  /** Callbacks that run once this journal record has been written to disk, or the write has failed. */
   readonly waiting: (() => void)[] = [];
 
   constructor(port: BatchPort) {

@@ -135,7 +135,10 @@ export interface Store {
    * @throws HearsayError `HEARSAY_STORE_FAILED` if the journal cannot be searched
    */
   findRumors(agent: string): Promise<readonly RumorPart[]>;
-  /** Reads bytes of a rumor log at a journal position. `done` gets `undefined` if their segment was dropped. */
+  /**
+   * Reads `bytes` bytes of an agent's logged rumors from the journal, starting at `position`. The callback `done` gets
+   * `undefined` if that part of the journal has already been deleted.
+   */
   readRumor(position: number, bytes: number, done: (record: Uint8Array | undefined) => void): void;
   /**
    * The position before which the journal should be truncated, or `undefined` while the journal is within its size

@@ -206,7 +206,10 @@ class MemoryConnection implements Connection {
   /** How many messages in the inbox have arrived. The others are still in flight. */
   #arrived = 0;
   #paused = false;
-  /** This end sends nothing more. */
+  /**
+   * True once this end of the connection has begun to close, or the connection has broken. From then on, `send`
+   * discards its messages.
+   */
   #closing = false;
   /** True once the connection is broken, after which this end of it neither sends nor reads. */
   #broken = false;

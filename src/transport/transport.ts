@@ -91,7 +91,10 @@ export interface Visitor {
 
 /** A listener on an address that others can dial. */
 export interface Listening {
-  /** The address to dial, with the real port. */
+  /**
+   * The address that peers can dial to reach this listener. If port 0 was requested, it has the port that was actually
+   * assigned.
+   */
   readonly address: string;
   /** Stops accepting. Existing connections stay open. */
   close(): Promise<void>;

@@ -191,8 +191,9 @@ export function sameConfig(one: unknown, other: unknown): boolean {
 }
 
 /**
- * Describes the saved fields that differ from the config given in code, as in "hops: saved 1, given 2". Empty if there
- * are none.
+ * Compares an agent's gossip config as saved on disk with the one that the app passes in code, and describes the fields
+ * that differ, as in "hops: saved 1, given 2". Fields that were not saved are skipped. Returns an empty string if none
+ * differ.
  */
 export function describeDifferences(saved: unknown, given: GossipConfig): string {
   const show = (value: unknown): string => {
@@ -205,7 +206,11 @@ export function describeDifferences(saved: unknown, given: GossipConfig): string
     .join('; ');
 }
 
-/** The rule that the value breaks, if any. */
+/**
+ * Validates one field of a gossip config.
+ * @returns the unmet requirement as text for an error message, such as "to be true, false or stem"; `undefined` if the
+ *   field is valid
+ */
 function ruleBroken(field: string, value: unknown, maxHops: number): string | undefined {
   switch (field) {
     case 'hops':

@@ -22,7 +22,8 @@ import { isWeakEd25519Key, isWeakX25519Key } from './weak-keys.ts';
 
 type Curve = 'Ed25519' | 'X25519';
 
-// `hash` is not imported by name: unsupported versions of Node lack it, and must reach the error in platform/node.ts.
+// Old versions of Node have no `hash` in `node:crypto`, so a named import of it would make this module fail to load.
+// Reading it as a property lets platform/node.ts run, and tell the user that their version of Node is unsupported.
 const { hash } = crypto;
 
 /** The most Ed25519 public keys that are cached as `KeyObject`s: as many as a group can have devices. */
@@ -42,7 +43,10 @@ const AEAD = 'chacha20-poly1305';
 const TAG_BYTES = 16;
 const AEAD_OPTIONS = { authTagLength: TAG_BYTES } as const;
 
-/** Creates the primitives. Their results are byte for byte those of noble.ts. */
+/**
+ * Creates the cryptographic primitives for Node. They give exactly the same results as the implementation for browsers,
+ * in `noble.ts`.
+ */
 export function makePrimitives(): Primitives {
   return { isSame, ...digests(), ...signatures(), ...agreement(), ...aead() };
 }

@@ -36,7 +36,8 @@ const INVALID_PROBES = [
   'da99e28ba529cdde35a25fba9059e78ecaee239f99755b9b1aa4f65df00803e2a740471e19e5af796b8edcce2d1b69fbe40981a710e31583aaee7ff4f87e0b05',
   // A test signature (R, S) whose point R is not encoded canonically: y = p + 1, where p is the field prime.
   'eeffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f58d453ec84dba31cfaf6deefdf3bb44b935052b9ef89d0fdbf032368e620160b',
-  // A test signature (R, S) whose scalar S is not reduced modulo the order of the Ed25519 group.
+  // An invalid Ed25519 signature, for checking that WebCrypto rejects it. Its second half, the scalar S, is not reduced
+  // modulo the group order, as RFC 8032 requires.
   '5866666666666666666666666666666666666666666666666666666666666666576431b7988737166aa2584bf90acd495b2dd7f3249d4c1a64bbfcf5bc16ad16',
 ];
 
@@ -47,7 +48,11 @@ export class SignaturePreverifier {
   readonly #verified = new Map<string, Uint8Array>();
   #isStrict: Promise<boolean> | undefined;
 
-  /** Verifies a signature and caches a success for {@link take}. Copies its arguments at once. Never rejects. */
+  /**
+   * Verifies an Ed25519 signature asynchronously with WebCrypto. A valid signature is cached, so that a later
+   * synchronous verification can look it up with {@link take} instead of repeating the work. The arguments are copied
+   * before this method returns, so the caller may reuse their buffers. Never rejects.
+   */
   async verify(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): Promise<void> {
     if (publicKey.length !== 32 || signature.length !== 64 || message.length > MAX_MESSAGE_BYTES) return;
     const [name, signed, proof] = [readHex(publicKey, 0), new Uint8Array(message), new Uint8Array(signature)];
@@ -62,8 +67,9 @@ export class SignaturePreverifier {
       this.#verified.set(name + readHex(proof, 0, 64), signed);
       keepNewest(this.#verified, MAX_CACHED);
     } catch {
-      // No WebCrypto, no Ed25519 in it, or a key that is not on the curve: nothing is cached, and the synchronous
-      // `ed25519Verify` decides.
+      // The runtime lacks WebCrypto or its Ed25519 support, or the public key is not a point on the curve. The error
+      // can be ignored: no result is cached, so the caller later verifies the signature itself, with the synchronous
+      // `ed25519Verify`.
     }
   }
 

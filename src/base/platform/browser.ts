@@ -168,7 +168,11 @@ export function crc32(bytes: Uint8Array, start: number = 0): number {
 
 /** The only key of the IndexedDB database that holds the seed of the node's identity: `seed` in ASCII. */
 const SEED_KEY: Uint8Array = Uint8Array.from([0x73, 0x65, 0x65, 0x64]);
-/** The identity seeds of this page's nodes, by `dir`, so that `restoreSeed` can write a deleted one again. */
+/**
+ * An in-memory copy of the secret seed from which each node in this page derives its identity, keyed by the node's
+ * `dir` option. If the browser or the user deletes a seed from IndexedDB while the node runs, {@link restoreSeed} saves
+ * it again from this copy.
+ */
 const seeds = new Map<string, Uint8Array>();
 
 /**

@@ -13,7 +13,10 @@ interface Range {
   readonly lt?: Uint8Array;
   readonly lte?: Uint8Array;
   readonly reverse?: boolean;
-  /** The maximum number of entries. Only `all()` honours it. */
+  /**
+   * The most entries to read from the key range. It applies only when the range is read in one call, with the
+   * iterator's `all()` method, and is ignored when iterating step by step.
+   */
   readonly limit?: number;
 }
 

@@ -30,7 +30,9 @@ const POOLS: readonly Pool[] = [
 ];
 /** Buffers up to this size are not pooled, because allocating them is cheap. */
 export const MAX_UNPOOLED_BYTES: number = 8 * 1024;
-/** The reference count of each lent buffer. */
+/**
+ * The reference count of each buffer that the pool has handed out. A buffer can be reused once its count falls to 0.
+ */
 const refCounts = new WeakMap<ArrayBufferLike, { count: number }>();
 
 /** A test hook. Tests overwrite returned buffers with garbage, to expose any use after release. */
@@ -44,7 +46,10 @@ export function lend(leastBytes: number): ArrayBuffer {
   return buffer;
 }
 
-/** Increments the reference count of a buffer from the pool, for one more holder who will give it back. */
+/**
+ * Increments the reference count of a buffer from the buffer pool. Each call must be matched by one more call to
+ * {@link giveBack}, which decrements the count, before the buffer can be reused.
+ */
 export function share(buffer: ArrayBuffer): void {
   refCounts.get(buffer)!.count += 1;
 }

@@ -23,7 +23,7 @@ export class Alarm {
     });
   }
 
-  /** Cancels the pending deadline. The alarm can be set again. */
+  /** Cancels the pending deadline, so that the timer does not fire. A new deadline can be set afterwards. */
   clear(): void {
     this.#cancel();
     if (this.#atMs !== -Infinity) this.#atMs = Infinity;

@@ -41,7 +41,10 @@ export function postponeTurnEnd(): void {
   isPostponed = waiting !== undefined;
 }
 
-/** Calls `work` in the next event-loop turn. The callbacks of {@link atTurnEnd} run after that turn's last `work`. */
+/**
+ * Schedules `work` for the next turn of the event loop. Callbacks that are registered during that turn with
+ * {@link atTurnEnd}, such as those that flush links, run once all the work scheduled here for that turn is done.
+ */
 export function takeTurn(work: () => void): void {
   const number = (taken += 1);
   nextTurn(() => {

@@ -1,4 +1,7 @@
-/** The replicas that an app has shared with `group.share`, by name. They are registered with the core in batches. */
+/**
+ * Holds, by name, the replicas that an app has added to a group with `group.share`, such as Yjs documents. Replicas
+ * that are added in quick succession are passed to the group's state machine together, in one call.
+ */
 import { expectKey, expectMethods } from '../../base/argument-checks.ts';
 import type { GroupCore } from '../core/group-core.ts';
 import type { Shared } from '../group-types.ts';
@@ -8,7 +11,10 @@ const REPLICA: readonly (keyof Replica)[] = ['summary', 'lacks', 'missing', 'mer
 
 export class AppReplicaRegistry {
   readonly all: Map<string, Replica> = new Map<string, Replica>();
-  /** The replicas that the app has just shared, and that have yet to be registered with the group's core. */
+  /**
+   * The replicas that the app has passed to `group.share`, and that have yet to be registered with the group's core for
+   * anti-entropy, by name. They are registered together in a microtask.
+   */
   readonly #next = new Map<string, Replica>();
   readonly #command: (run: (core: GroupCore) => void) => Promise<void>;
   #shared: Promise<void> | undefined;
@@ -35,7 +41,10 @@ export class AppReplicaRegistry {
     return Object.assign(stop, { changed: () => this.#try((core) => core.changed(name)) });
   }
 
-  /** Resolves once the core knows every replica that was passed to {@link share}. */
+  /**
+   * Resolves once every replica that the app has shared so far, such as a Yjs document, is registered with the group's
+   * state machine for anti-entropy.
+   */
   whenShared(): Promise<void> {
     return this.#shared ?? this.#command(() => undefined);
   }
@@ -47,7 +56,9 @@ export class AppReplicaRegistry {
     return this.#command((core) => core.share(replicas));
   }
 
-  /** Runs a command, and ignores its failure, since the group may be closing. */
+  /**
+   * Calls `run` with the group's core, as one event of that core. A failure is ignored, since the group may be closing.
+   */
   #try(run: (core: GroupCore) => void): void {
     this.#command(run).catch(() => undefined);
   }

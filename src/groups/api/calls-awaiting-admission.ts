@@ -21,7 +21,10 @@ const ADMISSION_MS = 5_000;
 
 type Stage = 'switching' | 'joining' | 'ready';
 
-/** The part of a group's handle that joining needs. */
+/**
+ * The fields and methods of the app's `Group` object that are needed to delay the app's calls until this device has
+ * been admitted to the group.
+ */
 export interface CallsAwaitingAdmissionHost {
   readonly name: string;
   readonly shell: GroupShell | undefined;
@@ -112,8 +115,8 @@ export class CallsAwaitingAdmission<T> {
     await this.sendPending();
     this.stage$.next('ready');
     this.isLive = true;
-    // Before its admission, members did not know this device and could not show it as online, so it sends a heartbeat
-    // again.
+    // Send a heartbeat now, so that the members show this device as online. Its earlier heartbeats could not achieve
+    // that, because the members did not know the device until it was admitted to the group.
     this.#heartbeats.beat(true);
   }
 

@@ -63,7 +63,8 @@ export class Closing {
   /** Closes the group. Repeated calls return the same promise, which resolves once the group has closed. */
   close(): Promise<void> {
     if (this.#closing === undefined) {
-      // A running `leave` finishes first. Interrupting it would retain a group of which this device is no member.
+      // If a call of `leave` is in progress, let it finish before closing. Interrupting it could leave the group's data
+      // on this device although the device is no longer a member.
       this.#closing = Promise.resolve(this.#leaving)
         .catch(() => undefined)
         .then(() => this.#stop());

@@ -1,4 +1,7 @@
-/** The interfaces between a group's handle, its node, and the documents that depend on it. Types only. */
+/**
+ * The interfaces through which a group's handle works with its node, and with resources that depend on the group, such
+ * as open Yjs documents. Types only.
+ */
 import type { Clock } from '../../base/clock.ts';
 import type { FilesContext } from '../files/file-api-interfaces.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -45,7 +48,8 @@ export interface HandlePort {
   /** Tells the node that the user is leaving the named group, and which of the user's devices are leaving. */
   leaves(name: string, devices: readonly PeerId[]): Promise<void>;
   /**
-   * Whether the user has accepted an invite link to the group, and this device's new grant may not have arrived yet.
+   * Whether this device has accepted an invite link to a group that it already knew, as when it rejoins after a
+   * removal, and has not yet seen the membership statement that admits it again.
    */
   isAwaited(name: string): boolean;
   /**

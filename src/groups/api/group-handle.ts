@@ -123,7 +123,10 @@ export class GroupHandle<T = unknown> implements Group<T> {
   readonly close: Group['close'] = () => this.#closing.close();
   /** Sends a message like the public `send`, but validates it by the schema in the first argument. @internal */
   readonly sendAs: Sending<T>['send'] = (...given) => this.#sending.send(...given);
-  /** Edits a message like the public `edit`, but validates the data by the schema in the first argument. @internal */
+  /**
+   * Edits a message as `Group.edit` does, but validates the new data against a schema that the caller passes as the
+   * first argument. @internal
+   */
   readonly editAs: Sending<T>['edit'] = (...given) => this.#sending.edit(...given);
   /** Appends an entry to this device's message log, and resolves once it is on disk. @internal */
   readonly append: Sending<T>['append'] = (...given) => this.#sending.append(...given);
@@ -204,7 +207,10 @@ export class GroupHandle<T = unknown> implements Group<T> {
     return this.#shell.members.roles?.roleOf(this.#port.our) === 'reader';
   }
 
-  /** Returns the object that removes members and leaves the group. Its code loads on demand. @internal */
+  /**
+   * Returns the helper that implements two operations of this group: removing a member, and leaving the group. The
+   * helper's module is imported lazily. @internal
+   */
   async departures(): Promise<RemoveAndLeaveOperations> {
     const code = rareCalls ?? (await loadRareCalls());
     return (this.#departures ??= new code.RemoveAndLeaveOperations(this, this.#port));

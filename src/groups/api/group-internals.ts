@@ -14,9 +14,16 @@ import type { PersonalStore } from '../history/read-marks-and-mutes.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
 import type { EphemeralMessage } from '../messages/wire-format-codecs.ts';
 
-/** Runs commands that may use only the named properties and methods of the group's core. */
+/**
+ * Lets code outside a group's core (its state machine) run a function on it. The type parameter `Members` lists the
+ * properties and methods of the core that the function may use.
+ */
 interface Commands<Members extends keyof GroupCore> {
-  /** Runs one event. Resolves once its changes are on disk. @throws HearsayError if the core refuses it */
+  /**
+   * Calls `run` with the group's state machine (its core), and saves all changes that `run` makes in one atomic write.
+   * Resolves once they are on disk.
+   * @throws HearsayError if the state machine rejects the operation, as when this device is not a member of the group
+   */
   command(run: (core: Pick<GroupCore, Members>) => void): Promise<void>;
 }
 
@@ -59,8 +66,8 @@ export interface DocumentGroup
 }
 
 /**
- * A group as the web page and the `hearsay` command see it. They ask whether an action is allowed before they offer it
- * to the user.
+ * The methods and fields of a group's handle that the web page and the `hearsay` command use to check whether an
+ * action, such as removing a person, is allowed before they offer it to the user.
  */
 export interface ShownGroup extends Pick<Group, 'people'>, Commands<'mayRemove'> {
   readonly protocol: GroupProtocol;
@@ -80,7 +87,10 @@ export interface DeviceGroup
   readonly shell: GroupShell | undefined;
   departures(): Promise<RemoveAndLeaveOperations>;
   readonly personal: PersonalStore<unknown>;
-  /** Whether all current and former devices of the group are among `ours`. */
+  /**
+   * Whether every device that is or ever was a member of the group is in the given list. Callers pass the user's own
+   * devices, to check that nobody else has been in the group.
+   */
   isOnlyOf(ours: readonly PeerId[]): boolean;
   /** For a newcomer: resolves once this device is a member and has the history, or after this time. */
   joined(withinMs: number): Promise<void>;

@@ -17,7 +17,7 @@ export class MemberAndSyncState {
     this.#our = our;
   }
 
-  /** Whether this device is, or was, in the group as far as it knows. */
+  /** Whether this device appears in its own copy of the group's roster, as a current or a former member. */
   get isKnown(): boolean {
     return this.people.some(({ devices }) => devices.includes(this.#our));
   }

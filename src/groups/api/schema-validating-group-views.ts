@@ -100,8 +100,9 @@ function guardOf([first, ...others]: readonly Schema[], data: unknown): Schema {
 }
 
 /**
- * Computes a schema's fingerprint, which is equal for schemas of equal structure, and whether the schema contains
- * functions.
+ * Computes a fingerprint of a validation schema (`look`), which is equal for schemas of equal structure. `hasCode` is
+ * true if the schema may contain functions, such as custom checks. Two such schemas can have the same fingerprint and
+ * yet accept different values.
  */
 function fingerprintOf(schema: Schema): { readonly look: unknown; readonly hasCode: boolean } {
   const seen = new Map<unknown, number>();

@@ -4,7 +4,10 @@
 import { lazily } from '../../base/util/lazy-import.ts';
 import type * as code from './schema-chunk.ts';
 
-/** The module `schema-chunk.ts`, which is loaded before any group gets a schema. */
+/**
+ * The lazily imported module that validates a group's messages against the app's schema. It is `undefined` until
+ * loaded, and is always loaded before a group is given a schema.
+ */
 export let schemaCode: typeof code | undefined;
 
 export const loadSchemaCode: () => Promise<void> = /* @__PURE__ */ lazily(async () => {

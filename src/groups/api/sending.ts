@@ -62,7 +62,11 @@ export class Sending<T> {
     await this.#group.files.erased();
   }
 
-  /** Appends an entry. Resolves once it is on disk, and so are the files that it forwards from other groups. */
+  /**
+   * Appends an entry to the group's message log, and resolves once it is on disk. If the entry has attachments whose
+   * files this device stores for another group, it also waits until those files have been copied into this group's
+   * storage.
+   */
   append(fields: MessageFields, isBatched?: boolean): Promise<void> {
     return this.#group.files.secure(fields.data, () => this.#group.command((core) => core.append(fields), isBatched));
   }

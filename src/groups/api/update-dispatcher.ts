@@ -1,4 +1,7 @@
-/** Drives the parts of a group's handle: dispatches the shell's updates and the periodic tick to them. */
+/**
+ * Receives the updates that a group's I/O adapter reports, such as new messages, and passes them to the components
+ * behind the app's `Group` object, such as its history, presence and attachments. It also runs their periodic work.
+ */
 import { Subject } from 'rxjs';
 import type { Subscription } from 'rxjs';
 import type { Clock } from '../../base/clock.ts';
@@ -53,7 +56,10 @@ export interface UpdateDispatcherPort<T> {
 }
 
 export class UpdateDispatcher<T> {
-  /** The group's current I/O adapter. It is unset until the dispatcher first subscribes to an adapter's updates. */
+  /**
+   * The I/O adapter that currently runs the group's state machine, and whose updates this class passes on to the app.
+   * It is unset until the first call of {@link follow}.
+   */
   shell!: GroupShell;
   /**
    * The members' ephemeral messages for `hearsay/yjs`: changes of documents, and cursors. The group's handle does not
@@ -90,7 +96,8 @@ export class UpdateDispatcher<T> {
     view.history.reread({ muted: group.personal.muted });
     this.#updates = shell.updates$.subscribe({
       next: (update) => this.#dispatch(update),
-      // The shell has failed for good, so the handle closes.
+      // An error on this stream means that the group's I/O adapter has failed permanently. So emit a `stopped` event,
+      // and close the app's `Group` object.
       error: ({ message: reason = 'the agent has ended' }: Error) => {
         group.warn({ name: 'stopped', reason });
         group.close().catch(() => undefined);

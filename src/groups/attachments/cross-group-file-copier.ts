@@ -7,7 +7,10 @@ import type { LazyGroupFiles } from '../files/group-files-lazy-import.ts';
 
 export interface CrossGroupFileCopierPort {
   readonly files: Pick<LazyGroupFiles, 'take'>;
-  /** Whether a message of this device has the file, and is not taken back. */
+  /**
+   * Whether this device has sent a message with this file as an attachment to the group that the file would be copied
+   * into, and has not taken that message back.
+   */
   isSentHere(file: string): boolean;
   /**
    * The node's other open groups from which the file might be copied. For each, `files` gives access to that group's

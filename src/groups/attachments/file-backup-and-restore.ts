@@ -34,7 +34,10 @@ export interface LeftOutFile {
    * the file is only used in a shared document, or was attached but never sent.
    */
   readonly name?: string;
-  /** `no-room`: a backup holds 64 MiB of files. `not-here`: this device has no complete, intact copy. */
+  /**
+   * The reason why the file is not in the backup. `no-room`: it did not fit within the backup's limit of 64 MiB for all
+   * files. `not-here`: this device has no complete, intact copy of it.
+   */
   readonly reason: 'no-room' | 'not-here';
 }
 

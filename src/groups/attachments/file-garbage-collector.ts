@@ -80,8 +80,8 @@ export class FileGarbageCollector {
   }
 
   /**
-   * Call it when the group's messages may name other files than before. It clears the cached list of messages that were
-   * taken back.
+   * Clears the cached list of messages that were taken back. Call it whenever the set of files that are attached to the
+   * group's messages may have changed.
    */
   changed(): void {
     this.#messages = undefined;
@@ -98,7 +98,10 @@ export class FileGarbageCollector {
     return this.#spent.includes(key.slice(0, SPENT_CHARACTERS)) && !this.#isNamed(file);
   }
 
-  /** Whether a message or a document names the file. */
+  /**
+   * Whether the file is still referenced, either as the attachment of a message, or from the group's saved values,
+   * which include its Yjs documents.
+   */
   #isNamed(file: string): boolean {
     if (this.#index.usesOf(file).length > 0) return true;
     return filesIn(Object.values(this.#port.saved(''))).has(file.slice(0, HASH_DIGITS));
@@ -141,7 +144,10 @@ export class FileGarbageCollector {
     return { attachments: ours.map(({ attachment }) => attachment), done: () => this.#note(ids, keeper) };
   }
 
-  /** Records the group's current keepers, which may get this user's files. */
+  /**
+   * Adds the group's current keepers to a saved list of the keepers to which this user's files may have been uploaded.
+   * When the user takes back a message, its files have to be deleted at those keepers, too.
+   */
   keptAt(keepers: readonly PeerId[]): void {
     if (!this.#port.hasFolder || keepers.every((keeper) => this.#keepers.includes(keeper))) return;
     this.#keeperIds = [...new Set([...this.#keepers, ...keepers])].slice(1 - MAX_LOCATIONS);
@@ -164,7 +170,11 @@ export class FileGarbageCollector {
     if (!hasFolder) this.#delete(Object.keys(this.#port.saved(DISCARDED_FILES)));
   }
 
-  /** Deletes saved values, and purges them from the database's files. @param more values to save in the same commit */
+  /**
+   * Deletes the group's saved values with these keys, and also purges the old data from the database's files on disk.
+   * Does nothing if `keys` is empty.
+   * @param more other values to save atomically with the deletion
+   */
   #delete(keys: readonly string[], more: object = {}): void {
     if (keys.length > 0) this.#port.save({ ...more, ...Object.fromEntries(keys.map((key) => [key, undefined])) }, true);
   }

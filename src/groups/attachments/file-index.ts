@@ -82,7 +82,10 @@ export class FileIndex {
     return this.#people.get(device) ?? device;
   }
 
-  /** Resets the index to these stored entries, which are decoded at the first query. */
+  /**
+   * Clears the index of which messages refer to which files, and sets the entries of the message log from which to
+   * rebuild it. The entries are not decoded and indexed until the index is first queried.
+   */
   restore(entries: readonly Entry[]): void {
     for (const all of [this.#gone, this.#indexed, this.#byFile, this.#byMessage, this.#changes, this.#copies])
       all.clear();
@@ -171,8 +174,8 @@ export class FileIndex {
       try {
         if (!this.#gone.has(idOf(entry.author, entry.number))) this.#add(entry);
       } catch {
-        // The entry cannot be decoded, because it was just deleted from disk. Skip it: the core is about to report that
-        // it was dropped.
+        // The entry cannot be decoded, because it was just deleted from disk. Skip it, since the group's state machine
+        // is about to report that the entry is no longer in the message log.
       }
     this.#gone.clear();
   }
@@ -184,8 +187,9 @@ export class FileIndex {
     );
     if (changes === undefined && attachments.length === 0) return false;
     const id = idOf(entry.author, entry.number);
-    // An entry that is indexed already is added again when it stops being void. Report that as a change, since its
-    // attachments count from now on.
+    // An entry is ignored while its author counts as a reader, a member who may not write. If later membership
+    // statements show that the author was allowed to write it, the entry is added a second time. It is indexed already,
+    // but report a change, since its attachments are no longer ignored.
     if (this.#indexed.has(id)) return true;
     const message = changes?.id ?? id;
     this.#indexed.set(id, message);

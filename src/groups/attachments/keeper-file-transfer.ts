@@ -45,7 +45,10 @@ const encoder = new TextEncoder();
 
 export interface FileCipher {
   readonly storeId: string;
-  /** Encrypts one part of the file deterministically, so that another device can resume the upload. */
+  /**
+   * Encrypts one of the parts in which a file is uploaded to a keeper. `part` is its index. Every device produces the
+   * same ciphertext for it, so one device can resume an upload that another began.
+   */
   seal(part: number, bytes: Uint8Array): Uint8Array;
   /**
    * A file is uploaded to a keeper in parts of up to 32 KiB, each encrypted separately. This decrypts the part with the
@@ -90,10 +93,14 @@ export interface KeeperFilesPort {
   sent(): readonly SentFile[];
   /** A file's content. `undefined` if this device does not have all of it. */
   content(file: string): Promise<Uint8Array | undefined>;
-  /** Taken-back files that the keeper may still have. Call `done` once they are deleted there. */
+  /**
+   * The files that the user attached to messages which were since taken back, and that this keeper may still store.
+   * Call the result's `done` once the keeper has deleted them.
+   */
   takenBack(keeper: PeerId): { readonly attachments: readonly Attachment[]; done(): void } | undefined;
   /**
-   * Reports the group's keepers for `group.keepers`, whenever the set of keepers or the files that they have change.
+   * Passes the list of the group's keepers to the app, which reads it as `group.keepers`. Called whenever the list
+   * changes, including its details on which of the user's files each keeper lacks.
    */
   list(keepers: readonly Keeper[]): void;
 }

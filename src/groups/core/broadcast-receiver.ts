@@ -1,4 +1,7 @@
-/** Decrypts and verifies what members broadcast to everybody who is online, for a group's core. */
+/**
+ * Decrypts and verifies the log entries and ephemeral messages that a group receives by flooding, and passes them on to
+ * the group's core.
+ */
 import type { PeerId } from '../../base/ids.ts';
 import type { Entry } from '../messages/message-log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';

@@ -42,7 +42,10 @@ export class CommandCommitBatcher {
     else if (count === MAX_BATCH) this.flush();
   }
 
-  /** Runs the queued commands. Call it ahead of every other event, so that events keep the order of their calls. */
+  /**
+   * Runs the app's queued commands, such as sending a message, on the group's core now. Call it before giving the core
+   * any other event, so that the event does not overtake commands that were issued earlier.
+   */
   flush(): void {
     const all = this.#waiting;
     if (all.length === 0) return;

@@ -52,7 +52,10 @@ export interface OwnDevice {
   readonly sign: (message: Uint8Array) => Uint8Array;
 }
 
-/** The properties that several components of a group's core all need in their ports. */
+/**
+ * The dependencies that several components of a group's state machine have in common, such as the device's id, the logs
+ * and the clock.
+ */
 interface Common extends Pick<CoreComponents, 'our' | 'saved' | 'members' | 'log' | 'ring' | 'sync'> {
   now(): number;
   outcome(): EventOutcome;

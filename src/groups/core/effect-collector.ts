@@ -6,8 +6,8 @@ export class EffectCollector {
   /** The wall clock when the event began, in ms since 1970. */
   nowMs: number;
   /**
-   * The effects that the event has collected. {@link begin} resets them, and they stay readable until the next event
-   * begins.
+   * The effects, such as writes and outgoing messages, that the group's core has produced while handling its latest
+   * event. They stay readable after that event, until {@link begin} clears them for the next one.
    */
   outcome!: EventOutcome;
 
@@ -25,7 +25,11 @@ export class EffectCollector {
     this.outcome.saves.push([key, value]);
   }
 
-  /** Refuses the whole event, so that it has no effects. Of several reasons, the first is reported. */
+  /**
+   * Rejects the event that the group's state machine is handling, such as a command that the user may not give. All
+   * effects of that event are discarded: nothing is saved or sent. If this is called more than once in an event, only
+   * the first reason is reported.
+   */
   refuse(reason: string): void {
     this.outcome.refused ??= reason;
   }

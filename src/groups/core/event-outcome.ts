@@ -13,7 +13,10 @@ export interface EventOutcome {
    * shell then performs none of the event's effects.
    */
   refused: string | undefined;
-  /** The writes of the event's commit. `undefined` deletes a key. */
+  /**
+   * The keys and values that this event writes to the group's persistent state, all in one atomic write. A value of
+   * `undefined` deletes its key.
+   */
   readonly saves: (readonly [key: string, value: unknown])[];
   /**
    * True if `saves` delete content that was taken back, or the whole group. The database then has to purge the deleted

@@ -305,7 +305,10 @@ export class GroupCore {
     if (isChanged || added.length > 0) sync.changed();
   }
 
-  /** The current limits on stored messages. They are lowered when the messages of others exceed the disk quota. */
+  /**
+   * The current limits on the messages that this device stores for the group. The device lowers them by itself when
+   * messages from other members no longer fit into the group's disk quota.
+   */
   get retention(): Retention {
     return this.#parts.kept.retention;
   }

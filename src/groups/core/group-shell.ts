@@ -115,7 +115,10 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
   readonly #updates = new Subject<GroupUpdate>();
   readonly #keepers: KeeperAdapter;
   #stopFindingKeepers: () => void = () => undefined;
-  /** When the last attempt to load the keepers' code began, in ms. */
+  /**
+   * The wall-clock time, in ms, of the last attempt to import the lazily loaded module through which a group uses
+   * keepers. It limits how often a failed import is retried.
+   */
   #loadedAtMs = -Infinity;
   readonly #receipts: ReceiptSender;
   readonly #batched = new CommandCommitBatcher({
@@ -297,10 +300,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     return this.#core.members;
   }
 
-  /**
-   * The log entries of the apps that run in the group. They may include entries whose commit has not reached the disk
-   * yet.
-   */
+  /** The entries that apps running in the group have written to its message log. The newest may not be on disk yet. */
   get apps(): AppEntryManager {
     return this.#core.apps;
   }
@@ -315,7 +315,10 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     return this.#core.map.values;
   }
 
-  /** Whether a neighbour has sent its summaries, and this device has everything that they name. */
+  /**
+   * Whether this device has caught up with the group: it knows from anti-entropy which data at least one neighbour has,
+   * it has no unanswered request for missing data, and it is not downloading from a keeper.
+   */
   get isCaughtUp(): boolean {
     return this.#core.isCaughtUp;
   }
@@ -443,7 +446,8 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
       return this.files.asked(from, payload, answer);
     const sealed = mark === SYNC ? viewBytes(payload) : undefined;
     if (sealed === undefined) return answer('forbidden');
-    // If the core refuses the anti-entropy packet, its sender gets only `forbidden`, and not the real reason.
+    // Whatever the reason for which the group's core rejects this anti-entropy packet, the sender receives only the
+    // generic error `forbidden`.
     const done: CommandAnswer = (refused) => answer(refused && 'forbidden');
     this.#runEvent((core) => core.received(from, sealed), done, true);
   }
@@ -538,7 +542,10 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     }
   }
 
-  /** Coalesces an event's writes: the last value of each key, and no delete of a key that was never stored. */
+  /**
+   * Encodes the changes that one event made to the group's saved values, for writing to disk. If a key changed several
+   * times, only its last change is kept. The deletion of a key that is not stored is omitted.
+   */
   #toWrite(saves: EventOutcome['saves']): readonly ValueChange[] {
     const changes: ValueChange[] = [];
     for (const [key, value] of saves.length > 1 ? new Map(saves) : saves)
@@ -572,7 +579,7 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     if (this.#core.keepers.needsCode) this.#loadKeepers();
   }
 
-  /** The other members that are no neighbours. */
+  /** The other members of the group that are not currently this device's neighbours in the group's overlay. */
   get #distant(): readonly PeerId[] {
     return distantMembers(this.members, this.our, this.topic.neighbours);
   }

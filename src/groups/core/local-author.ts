@@ -93,7 +93,11 @@ export class LocalAuthor {
     else sync.changed();
   }
 
-  /** Broadcasts an ephemeral message. @returns its sequence number, or `undefined` if the message is refused */
+  /**
+   * Broadcasts an ephemeral message.
+   * @returns its sequence number, or `undefined` if it is not sent because `kind` is too long, this device is not a
+   *   member, or this device has exceeded its rate limit
+   */
   sendEphemeral(kind: string, data: unknown): number | undefined {
     const { event, keepers, membership, ephemeral, shared } = this.#port;
     if (kind !== 'gone' && kind !== 'got') membership.rotateIfStale();

@@ -63,7 +63,8 @@ export const closedBlocksKey = (author: PeerId): string => `closed-blocks/${auth
 type Found = Entry | ClosedBlock<Entry>;
 
 /**
- * An author's consecutive messages that are saved under one database key: a full batch (a block), or a single message.
+ * One author's consecutive log entries that are saved under a single database key: either a full block of 256 entries,
+ * or one entry on its own.
  */
 interface StoredRun extends SavedRun {
   readonly first: number;

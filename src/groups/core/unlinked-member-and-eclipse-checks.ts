@@ -3,7 +3,10 @@ import type { PeerId } from '../../base/ids.ts';
 import { ENOUGH_NEIGHBORS } from '../../network/hyparview/protocol/neighbor-search.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 
-/** The other members that are no neighbours. The spare keys of backups are never online, and are left out. */
+/**
+ * Lists the group's other member devices that are not among this device's neighbours in the overlay. A backup's spare
+ * key has a grant like a device, but is never online, so it is left out.
+ */
 export function distantMembers(log: MembershipLog, our: PeerId, neighbours: readonly PeerId[]): readonly PeerId[] {
   const near = new Set([our, ...neighbours]);
   return [...log.members.keys()].filter((device) => !near.has(device) && log.isIn(device) && !log.isSpare(device));

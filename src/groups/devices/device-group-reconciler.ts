@@ -236,7 +236,8 @@ export class DeviceGroupReconciler implements OwnDevices {
     await Promise.all(
       groups.map((group) => this.#groups.admitTo(group, isSpoken(group.shell!, speaks) ? [device] : [])),
     );
-    // Reconcile first, so that the new device finds the user's read marks in the device map.
+    // Sync this device's state with the device map before replying to the new device, so that it finds the user's read
+    // marks there (how far the user has read in each group).
     await this.reconciled();
     return { ...credentialsOf(this.#group), person: this.#group.person ?? our, name };
   }
@@ -371,7 +372,8 @@ export class DeviceGroupReconciler implements OwnDevices {
       [DEVICE + our]: isAhead ? deviceName + UPDATE_NOTICE : deviceName,
     });
     await this.#reconcileName();
-    // A failure with the friends or with a revocation must not keep the groups from being reconciled.
+    // Sync the user's friend list with the device map, and retry any unfinished revocation of a backup. If either
+    // fails, the user's groups must still be synced afterwards.
     const [friends, revoked] = await Promise.allSettled([this.#friends.reconcile(), this.revocation.retry()]);
     const isDone = friends.status === 'fulfilled' && revoked.status === 'fulfilled' && revoked.value;
     return (await this.#groups.reconcile(this.#retries)) && isDone;

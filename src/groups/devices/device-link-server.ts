@@ -27,9 +27,15 @@ export interface DeviceLinkServerPort {
 interface Link {
   readonly confirm: Parameters<Me['link']>[0]['confirm'];
   readonly expiresMs: number;
-  /** The devices that have presented this link, each with the latest answer to it. */
+  /**
+   * The devices that have used this invite link to ask to become one of the user's devices, each with this node's
+   * latest reply: a confirmation code while the user decides, and then an admission or a refusal.
+   */
   readonly requests: Map<PeerId, DeviceLinkAnswer>;
-  /** Serialises the confirmations, so that the user is asked about one device at a time. */
+  /**
+   * The end of a promise chain that handles the devices which present this invite link, one after another. So the user
+   * is asked to approve only one new device at a time.
+   */
   queue: Promise<void>;
 }
 
@@ -98,8 +104,9 @@ function isUsed({ requests }: Link): boolean {
 }
 
 /**
- * A six-digit confirmation code. It is drawn after the request has arrived, so nobody can choose an identity key that
- * matches it.
+ * Generates the random six-digit code that the user compares on both screens when linking a new device. It is generated
+ * only after the new device has asked to be linked, so an attacker cannot pick an identity key that yields a given
+ * code.
  */
 function newCode(): string {
   const [a = 0, b = 0, c = 0, d = 0] = primitives().randomBytes(4);

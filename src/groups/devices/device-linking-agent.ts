@@ -103,7 +103,8 @@ export function meAgent(port: MeAgentPort): Agent {
       try {
         return (await port.onDeviceList(bowl.src, data, bowl.saved)) ?? refuse('forbidden');
       } catch (error) {
-        // No room for more pals. The friend sends its device list again on its next connection.
+        // A friend has sent the list of its devices, but adding them as pals would exceed the node's limit on pals. The
+        // friend sends the list again when it next connects.
         if ((error as HearsayError).code === 'HEARSAY_OVERLOADED') return refuse('full');
         throw error;
       }

@@ -60,7 +60,8 @@ export async function requestDeviceLink(
   showCode: (code: string) => void,
 ): Promise<DeviceWelcome & { readonly by: PeerId }> {
   const { our, clock, peers, topic, deviceName, connect } = port;
-  // The other device decides whether the link has expired: this device's clock may be ahead.
+  // Pass 0 as the current time to skip the expiry check, because this device's clock may be ahead. The device that made
+  // the invite link checks whether it has expired.
   const { inviter, addresses, token } = parseInvite(link, 0, 'device');
   if (inviter === our) throw failed('HEARSAY_BAD_INVITE', 'This device made the link. Open it on the new one.');
   await connect(addresses, inviter);

@@ -98,8 +98,8 @@ export class DeviceLinking {
       answer: (path, answer) => void this.#command({ type: 'answer', path, answer }).catch(() => undefined),
     });
     const link = await this.linkServer.open(confirm);
-    // Reconcile now, so that the map that the user's devices replicate lists all groups and friends when the new device
-    // comes.
+    // Start updating the device map (the key-value map that the user's devices share) with this device's groups and
+    // friends now, so that the new device finds them all there when it joins.
     void myDevices.reconciled();
     return link;
   }

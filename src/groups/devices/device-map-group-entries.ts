@@ -35,7 +35,8 @@ export function withoutGroup(id: string): Readonly<Record<string, null>> {
 }
 
 /**
- * Whether a device has declared that it speaks this version of the group protocol. Up to v2, it need not declare that.
+ * Whether one of the user's devices is known to support this version of the group protocol. All devices support v1 and
+ * v2. For a later version, the device must have recorded its support in the device map.
  */
 export function speaks(map: DeviceMap, device: PeerId, version: number): boolean {
   return !isAboveV2({ rules: version }) || isSpoken({ rules: version }, Number(map.get(SPEAKS + device)));

@@ -16,7 +16,10 @@ export const GROUP = 'group/';
  * release 9ff840f would find them there, and run them as v2.
  */
 export const NEWER_GROUP = 'newer-group/';
-/** The key prefix for each device's newest group protocol version. Release 9ff840f writes none, and speaks v2. */
+/**
+ * The prefix of the device map's keys under which each device records the newest group protocol version that it
+ * supports. A device on release 9ff840f writes no such key, and supports versions up to v2.
+ */
 export const SPEAKS = 'speaks/';
 export const PAL = 'pal/';
 /**
@@ -69,7 +72,10 @@ export const leftKey = (group: string, device: PeerId): string => `left/${group}
 export class DeviceMap {
   readonly #group: DeviceGroup;
   #map: ReadonlyMap<string, unknown> = new Map();
-  /** This device's writes that the replicated map does not show yet. */
+  /**
+   * The values, by key, that this device is still writing to the device map. Reads look here first, so that they see a
+   * new value before its write has finished.
+   */
   readonly #pending = new Map<string, unknown>();
 
   constructor(group: DeviceGroup) {

@@ -38,7 +38,10 @@ export interface GroupListSyncPort {
  */
 export interface DeviceGroupView {
   readonly members: MembershipLog;
-  /** The user's current devices, without backup keys. */
+  /**
+   * The user's devices that are currently members of the device group. The spare keys in the user's backups have grants
+   * in that group too, but are not listed.
+   */
   readonly inside: readonly PeerId[];
   /** Requests another reconciliation of this device's groups with those of the user's other devices. */
   changed(): void;
@@ -86,10 +89,15 @@ export class GroupListSync {
   readonly #wereOpen = new Set<string>();
   readonly #followed = new WeakSet<DeviceGroup>();
   /**
-   * The texts of each group's latest warnings, so that each reconciliation with the device map does not repeat them.
+   * For each of the user's groups, the texts of the latest warnings that the app was given, such as that one of the
+   * user's devices could not be admitted. They are remembered so that a retry that fails in the same way does not
+   * repeat the warning.
    */
   readonly #lastReports = new WeakMap<DeviceGroup, Set<string>>();
-  /** Ids of the groups that this device had at the last reconciliation. */
+  /**
+   * The ids of the groups that this device was in when it last reconciled its groups with the device map. A group that
+   * has appeared since then is taken to be one that the user joined by hand.
+   */
   #had: ReadonlySet<string> | undefined;
   readonly #closed$ = new ReplaySubject<void>(1);
 
@@ -104,7 +112,10 @@ export class GroupListSync {
     return this.#devices.inside.length + this.#out.length > 1;
   }
 
-  /** Devices and backup keys that are no longer the user's. */
+  /**
+   * The ids of the devices, and of the spare keys in backups, that were once added to the user's device group but are
+   * not members now: they were removed, or the membership rules reject their admission.
+   */
   get #out(): readonly PeerId[] {
     const { members, uncounted } = this.#devices.members;
     return [...[...members.values()].flatMap(({ device, isIn }) => (isIn ? [] : device)), ...uncounted];
@@ -309,8 +320,8 @@ export class GroupListSync {
    */
   async #readmit(group: DeviceGroup): Promise<void> {
     const saved = this.#port.directory.groups.get(group.name);
-    // If this device was removed from the user's devices, an invite that it accepts is for itself alone, so it must not
-    // admit the others.
+    // Readmit the user's other devices only if this device is still a member of the user's device group. If it was
+    // removed from there, an invite that it accepts is for this device alone.
     if (saved === undefined || !this.#devices.inside.includes(this.#port.our)) return;
     const id = idOfGroup(saved);
     // Clear the record that this device left the group. If that fails, the user's other devices go on hiding the group
@@ -340,8 +351,8 @@ export class GroupListSync {
     const same = directory.groups.get(name);
     const verdict = same && (await this.#mayReplace(name, same, group, replaces));
     return running.enter(id, async () => {
-      // Skip the group if this device has it by now: the user may have joined it by an invite link during the wait
-      // above.
+      // Do not join the group if this device is already in it: the user may have joined it by an invite link while this
+      // method was awaiting the calls above.
       if (this.#here.has(id)) return true;
       if (verdict === 'yes') {
         (await running.replace(name, group, DEFAULT_RETENTION)).release();
@@ -418,7 +429,8 @@ export class GroupListSync {
     if (this.#followed.has(handle)) return handle;
     this.#followed.add(handle);
     let grants: unknown;
-    // The group's stream of people also emits when somebody goes online or offline. React only to membership changes.
+    // `people$` lists the group's members, and also emits when one of them goes online or offline. Ignore those
+    // emissions, and react only when the membership has changed.
     const hasOtherMembers = (): boolean => grants !== (grants = handle.shell!.members.members);
     merge(handle.people$.pipe(filter(hasOtherMembers)), handle.personal.changes$)
       .pipe(takeUntil(this.#closed$))

@@ -9,10 +9,10 @@ import type { RunningGroups } from '../lifecycle/group-startup-and-upgrade.ts';
 import { shortHash } from '../keys/group-crypto.ts';
 import type { PeerId } from '../../base/ids.ts';
 
-/** A friend's report that devices are lost. */
+/** A friend's report that some of that friend's own devices are lost, and should be removed from groups. */
 export interface DeviceLoss {
   readonly lost: readonly PeerId[];
-  /** The devices that the friend still has, without the lost ones. */
+  /** The devices that a friend still uses, according to that friend's report that other devices of theirs are lost. */
   readonly inside: readonly PeerId[];
   /**
    * The groups from which the friend's remaining devices will remove the friend's lost devices, so that this node need

@@ -184,12 +184,18 @@ export class MeHandle implements Me {
     await this.#myDevices?.reconciled();
   }
 
-  /** All devices of the friend who has this device, according to the friend's signed list. */
+  /**
+   * Returns the current devices of the friend who owns the device `peer`, according to the signed list of devices that
+   * the friend has sent. If no such list names `peer`, returns only `peer`.
+   */
   devicesOf(peer: PeerId): readonly PeerId[] {
     return this.#friends.get(peer)?.inside ?? [peer];
   }
 
-  /** The remaining devices of a friend who has removed their first device, whose id still names the person. */
+  /**
+   * A person's id is the id of their first device, even after they remove that device. For a friend who has removed it,
+   * returns the friend's remaining devices. Otherwise returns an empty list.
+   */
   heirsOf(person: PeerId): readonly PeerId[] {
     if (this.#friends.has(person)) return [];
     return [...this.#friends.values()].find(({ creator }) => creator === person)?.inside ?? [];

@@ -25,8 +25,9 @@ export interface RevocationPort {
 }
 
 /**
- * A backup's entry in the device map. The entry's key in the map contains the id of the backup's grant in the device
- * group.
+ * The record of one backup in the key-value map that a user's devices share. A backup contains a signing key that lets
+ * a restored device join the user's other devices. The record's name in the map contains the id of the membership
+ * statement that authorised that signing key.
  */
 interface BackupEntry {
   readonly by: PeerId;
@@ -56,7 +57,10 @@ interface KnownGrants {
 interface Unfinished {
   /** The device that made the backup. */
   readonly by: PeerId;
-  /** The ids of the groups in which the backup has yet to be revoked. */
+  /**
+   * The ids of the groups in which the backup has yet to be revoked, so that it can no longer admit a restored device
+   * to them.
+   */
   readonly groups: readonly string[];
 }
 
@@ -75,7 +79,10 @@ const MAX_DETAILED = 32;
 
 export class Revocation {
   readonly #port: RevocationPort;
-  /** The ids of the backups that a call of `node.me.revoke` is revoking right now. Background retries skip them. */
+  /**
+   * The ids of the backups for which a call of `node.me.revoke` is in progress. The background task that completes
+   * failed or interrupted revocations skips these backups.
+   */
   readonly #inCall = new Set<string>();
 
   constructor(port: RevocationPort) {
@@ -212,7 +219,10 @@ export class Revocation {
     return due().length === 0;
   }
 
-  /** The revocations that this device has yet to apply to some groups, by the backup's id. */
+  /**
+   * The backups that the user has revoked, but whose spare key this device has yet to remove from some of the user's
+   * groups. Maps each backup's id to a record that lists those groups.
+   */
   get #unfinished(): ReadonlyMap<string, Unfinished> {
     const saved = Object.entries(this.#port.handle.saved(REVOKING));
     return new Map(saved.map(([key, intent]) => [key.slice(REVOKING.length), intent as Unfinished]));
@@ -251,7 +261,10 @@ export class Revocation {
     return results;
   }
 
-  /** Revokes a backup in one group. */
+  /**
+   * Revokes a backup's access to one group, by ending the grant of the spare key that the backup contains.
+   * @returns a report for the user if the backup may still have access to the group, and otherwise an empty list
+   */
   async #revokeIn(opened: OpenedGroup, { grants, key }: KnownGrants): Promise<StillThere[]> {
     const { name, id, handle } = opened;
     if (handle === undefined) return [stillThere(name, 'failed', [])];
@@ -287,8 +300,8 @@ export class Revocation {
     const all = await groups.openAll();
     await this.#catchUp([handle, ...all.flatMap((group) => group.handle ?? [])], lost, isUrgent);
     const { members } = handle.shell!;
-    // The holder of a restored device probably also has the backup that it was restored from, so that backup's spare
-    // key is removed, too.
+    // If the lost device was set up from a backup, whoever has the device now probably has that backup, too. So also
+    // remove the backup's spare key from the groups, since it could admit another device.
     const origins = members.grants.flatMap(({ device, under }) => (device === lost && under ? under.device : []));
     const devices = [lost, ...origins.filter((device) => members.isSpare(device))];
     const elsewhere = groups.elsewhere(lost).map(({ name }) => stillThere(name, 'not-in-group', [lost]));
@@ -339,8 +352,8 @@ export class Revocation {
   async #catchUp(groups: readonly DeviceGroup[], lost: PeerId, isUrgent: boolean): Promise<void> {
     const unheard = await Promise.all(
       groups.map(async (group) => {
-        // Sync every group, even one in which the lost device seems to be no member: the statement that admitted it may
-        // not have arrived yet.
+        // The user is revoking one of their devices (`lost`). Sync every group, even one in which that device does not
+        // appear to be a member, because the statement that admitted it may not have reached this device yet.
         const isIn = (): boolean => group.shell!.members.isIn(lost);
         const people = await (await group.departures()).unheard(() => (isIn() ? [lost] : []), isUrgent || !isIn());
         return isIn() ? people : [];

@@ -28,10 +28,16 @@ export interface MyTrustPort {
   readonly pals: PalsHandle;
   readonly invites: Invites;
   readonly store: Store;
-  /** The saved values of the agent `hearsay/me`. */
+  /**
+   * Returns the persistent key-value state of `hearsay/me`, the built-in agent behind `node.me`. That state includes
+   * this device's copy of the settings that the user's devices share, such as blocked peers.
+   */
   saved(): ReadonlyMap<string, unknown>;
   save(key: string, value: unknown): Promise<void>;
-  /** The device map and the current devices. `undefined` while there is no device group. */
+  /**
+   * The key-value map that the user's devices share, and (`inside`) the ids of the devices that currently belong to the
+   * user. `undefined` while this node has no device group.
+   */
   devices(): { readonly map: DeviceMap; readonly inside: readonly PeerId[] } | undefined;
   /**
    * Notifies the running apps that the settings which the user's devices share (blocked peers and each app's gossip
@@ -197,7 +203,8 @@ export class TrustSettingsSync {
         if (devices.length > 0) await invites.command({ type, devices });
       }
     } finally {
-      // Save the new app configs even if blocking a peer has failed because the list of blocked peers is full.
+      // Save the apps' gossip settings (such as `hear` and `tell`) that were merged from the user's other devices, even
+      // if blocking a peer has just failed, as it does when the list of blocked peers is full.
       const configs = news.filter(([key]) => key.startsWith(APP_TRUST));
       await Promise.all(configs.map((entry) => save(...entry))).finally(trustChanged);
     }

@@ -1,7 +1,13 @@
-/** Distinguishes the user's apps from the other agents in the node's database, such as groups. */
+/**
+ * Records and checks which of the agents that have state in the node's database are apps that the user runs, so that
+ * backups can include them. The other agents are hearsay's own, such as those that store groups.
+ */
 import type { Store } from '../../store/store.ts';
 
-/** The prefix of the database's metadata keys that mark an agent as an app. */
+/**
+ * The prefix of the database keys which record that an agent is one of the user's apps, and not an internal agent such
+ * as a group's. The agent's name follows it. Backups include the agents that have such a key.
+ */
 const APP_MARKER_PREFIX = 'app/';
 
 /**

@@ -12,7 +12,7 @@ export interface ChunkRequest extends ChunkRange {
    * requester can match the data to this request.
    */
   readonly number: number;
-  /** The one-time key that encrypts the response. */
+  /** A one-time key that the requester chooses. The responding member encrypts the requested file data with it. */
   readonly key: Uint8Array;
   /** The cipher that the requester prefers, by its number in `transfer-encryption.ts`. */
   readonly form: number;

@@ -71,7 +71,10 @@ interface PendingRequest extends ChunkRange {
    * the response is complete gives an estimate of the bandwidth.
    */
   readonly bytesBefore: number;
-  /** When the last piece of the response arrived. */
+  /**
+   * The time at which bytes of the response to this request most recently arrived; `undefined` until the first bytes
+   * arrive.
+   */
   heardMs: number | undefined;
 }
 
@@ -112,7 +115,11 @@ class Download {
     this.#states[chunk + 1] = state;
   }
 
-  /** Records the result of a chunk's verification, unless the download was restarted since the chunk arrived. */
+  /**
+   * Sets the state of a received chunk after its hash was checked: written to storage if it was intact, or missing
+   * again if it was corrupt. Does nothing if the chunk no longer awaits that check, as when the download was restarted
+   * meanwhile.
+   */
   checked(chunk: number, state: number): void {
     if (this.#states[chunk + 1] === HERE) this.set(chunk, state);
   }
@@ -215,7 +222,10 @@ export class DownloadScheduler {
     return this.#awaited.has(file);
   }
 
-  /** Moves a file's download to the chunk that the app is reading, so that this chunk is requested next. */
+  /**
+   * Tells the scheduler which chunk of a file the app is reading, so that the file's download continues from that
+   * chunk.
+   */
   read(file: string, chunk: number, nowMs: number): void {
     this.#of(file)?.read(chunk);
     this.#ask(nowMs);
@@ -237,7 +247,10 @@ export class DownloadScheduler {
     return this.#of(file)?.has(chunk) === true;
   }
 
-  /** How many chunks are missing, and how many members deliver them. `undefined` if the download has not begun. */
+  /**
+   * Returns the progress of a file's download: `left` is the number of chunks that are still missing, and `from` is the
+   * number of members that are supplying chunks. `undefined` if the download has not begun.
+   */
   progress(file: string): { readonly left: number; readonly from: number } | undefined {
     const download = this.#of(file);
     return download && { left: download.left, from: download.sources.size };
@@ -248,7 +261,10 @@ export class DownloadScheduler {
     return [...this.#windows.keys()].every((peer) => this.#of(file)?.lacking.has(peer) === true);
   }
 
-  /** Sets the online members, in order of preference. */
+  /**
+   * Sets the members that are online, and can therefore be asked for file chunks. Members are asked in the order in
+   * which they were added, so list the preferred ones first.
+   */
   setPeers(peers: readonly { readonly peer: PeerId; readonly isRelayed: boolean }[], nowMs: number): void {
     const online = new Set(peers.map(({ peer }) => peer));
     for (const peer of [...this.#windows.keys()]) if (!online.has(peer)) this.#lose(peer);

@@ -87,7 +87,10 @@ export interface FilesPort {
   /** The online devices of members, without this one. */
   online(): readonly PeerId[];
   isMember(device: PeerId): boolean;
-  /** Sends a chunk request to a member. Calls `answer` once. */
+  /**
+   * Sends a member a request for a chunk of a file. Calls `answer` once, with the reason if the request was refused,
+   * and otherwise with `undefined`.
+   */
   tell(to: PeerId, request: Uint8Array, answer: (refused: string | undefined) => void): void;
   /** The person who sent a file. `undefined` if no stored message names the file. */
   ownerOf(file: string): PeerId | undefined;

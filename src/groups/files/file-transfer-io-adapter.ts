@@ -65,11 +65,17 @@ interface Load {
   /** The person who sent the file, whose share of the quota it counts against. */
   by: string;
   hashes: Uint8Array | undefined;
-  /** The monotonic time from which keepers may be asked for the file, in ms. */
+  /**
+   * The earliest time, in ms on the monotonic clock, at which this download may ask the group's keepers for the file.
+   * It gives members time to supply the file first, and spaces out retries at keepers.
+   */
   keepersMs: number;
   /** True if no keeper had the file at the last attempt. */
   isNotKept: boolean;
-  /** The number of calls that asked for the file, without those that were aborted. */
+  /**
+   * A reference count for the file's download: the number of calls that have requested the file, minus those that were
+   * cancelled through their `AbortSignal`. The download stops when a cancellation brings it to 0.
+   */
   callers: number;
 }
 
@@ -100,7 +106,10 @@ export class Files {
    * Closing this adapter calls them, since a stream that the app supplied may never end.
    */
   readonly #taking = new Set<(error: Error) => void>();
-  /** The file whose download finished or began last. It is never evicted, however large it is. */
+  /**
+   * The file that most recently finished downloading, or began to download automatically. When files are deleted to
+   * stay within the disk quota, this one is spared, however large it is.
+   */
   #newest = '';
   /** True once the app was warned that not all automatic downloads fit the quota. */
   #isFull = false;
@@ -314,7 +323,8 @@ export class Files {
       if (found === undefined) return answer(LACKS);
       const [sealedAs, sealed] = await seal(form, key, found);
       giveBack(found.buffer);
-      // Acknowledge the request only now, so that the acknowledgement shares a network frame with the chunk's data.
+      // Acknowledge the member's request for a file chunk only after the chunk has been read and encrypted, so that the
+      // acknowledgement and the chunk's data can leave in the same network frame.
       answer();
       this.#port.bulkTransfers.send(from, number, sealedAs, sealed);
     } catch {
@@ -344,7 +354,8 @@ export class Files {
   async #check(file: string): Promise<void> {
     const wasWhole = this.isWhole(file);
     await this.#store.check?.(file).catch(notRead);
-    // The file was deleted or the group closed meanwhile, so no download may begin.
+    // The group may have closed, or the file may have been deleted, while its integrity was being checked above. In
+    // that case throw, so that the caller does not start to download the file again.
     if (this.#isClosed || (wasWhole && this.#deleting.has(file))) throw gone(file);
   }
 
@@ -399,7 +410,8 @@ export class Files {
   #tick(): void {
     this.peersChanged();
     this.#scheduler.tick(monotonicMs());
-    // Members may have gone offline, and each download's progress reports how many members supply the file.
+    // Report each download's progress again, even if no data have arrived. A report includes the number of members who
+    // supply the file, which changes when members go offline.
     for (const load of this.#loads.values()) {
       this.#reportProgress(load);
       this.#askKeepers(load).catch((cause: unknown) => this.#fail(load.file, cause));

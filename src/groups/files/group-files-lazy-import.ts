@@ -78,9 +78,16 @@ export class LazyGroupFiles {
   readonly #port: GroupFilesPort;
   #limits: FilesLimits = {};
   #files: Promise<Files> | undefined;
-  /** Resolves when the deletions so far are over. Never rejects. */
+  /**
+   * Resolves when all deletions of attachments of taken-back messages that have been started have succeeded or failed.
+   * Never rejects.
+   */
   #deletions: Promise<void> | undefined;
-  /** True after {@link close}. Only a call by the app reopens the group's file store. A member's request does not. */
+  /**
+   * True from a call of {@link close} until the storage for the group's files is opened again. The local app can reopen
+   * that storage, for example by attaching a file, but another member's request for a file is refused while this is
+   * true.
+   */
   #isClosed = false;
   /** True if the app has opened the group, and the downloads of the last run have yet to be resumed. */
   #mayResume = false;
@@ -94,8 +101,8 @@ export class LazyGroupFiles {
   use({ keep, ...limits }: FilesLimits): void {
     this.#limits = { ...this.#limits, ...(keep !== undefined && { quota: keep }), ...limits };
     this.#mayResume = true;
-    // Resume the downloads a microtask later, once the group's messages are loaded: they show whether the group has any
-    // files.
+    // Resume unfinished file downloads in a microtask, when the group's messages have been loaded. The file store is
+    // opened for that only if one of those messages has an attachment.
     void Promise.resolve().then(() => this.peersChanged());
   }
 
@@ -179,12 +186,19 @@ export class LazyGroupFiles {
     return this.#isClosed || this.hasEnded;
   }
 
-  /** Whether this group could store the file, and does not have all of it. */
+  /**
+   * Whether this device has no complete copy of the file in this group's file store. Always false if the file could not
+   * be stored there, because the node has no directory for files or the group is closed.
+   */
   async lacks(file: string): Promise<boolean> {
     return this.#port.dir !== undefined && !this.#isClosed && !(await this.#open()).isWhole(file);
   }
 
-  /** Reads a file for another group. @param mayLoad whether to download it if it is incomplete */
+  /**
+   * Returns one of this group's files, so that it can be copied into another group to which the user has forwarded it.
+   * @param mayLoad whether to download the file if this device does not have all of it. If false, the result for an
+   *   incomplete file is `undefined`
+   */
   async lend(file: string, mayLoad: boolean): Promise<Blob | undefined> {
     if (this.#isClosed) return undefined;
     const files = await this.#open();
@@ -221,7 +235,8 @@ export class LazyGroupFiles {
     if (this.#port.dir === undefined || this.#isClosed) return;
     const erasures = this.#port.erasures();
     if (erasures.files.length === 0) return erasures.done();
-    // If the file store is not open yet, opening it is enough: that deletes the files of taken-back messages, too.
+    // If the group's file store is not open yet, just open it, because opening it also deletes the files that were
+    // attached to taken-back messages.
     const erased = this.#files?.then((files) => this.#erase(files)) ?? this.#open();
     erased.catch((cause: unknown) => this.#warnNotErased(cause));
   }

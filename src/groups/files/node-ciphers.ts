@@ -36,8 +36,8 @@ export function openAes(
   if (left < 0) return Promise.resolve(undefined);
   const decipher = createDecipheriv(AES, key, nonce);
   const [opened, tag]: [Uint8Array[], Uint8Array[]] = [[], []];
-  // Separate the ciphertext from the authentication tag that follows it. The pieces may be split anywhere, even within
-  // the tag.
+  // The encrypted input is the ciphertext followed by the AES-GCM authentication tag, and arrives as a list of buffers
+  // (`pieces`). Decrypt the ciphertext and collect the tag, which may itself span several buffers.
   for (const piece of pieces) {
     opened.push(decipher.update(piece.subarray(0, left)));
     tag.push(piece.subarray(left));

@@ -48,7 +48,10 @@ const GROWTH_DIVISOR = 4;
  */
 const SAMPLE_PERIOD_MS = 3_000;
 
-/** The highest bandwidth and the lowest delay of one sample period. */
+/**
+ * The best measurements of the link to one member, taken during a few seconds of downloading files: the highest
+ * bandwidth, and the shortest time from a request to the first bytes of its response.
+ */
 interface Best {
   bytesPerMs: number;
   waitMs: number;

@@ -29,9 +29,10 @@ export function preferredCipher(): number {
 }
 
 /**
- * Encrypts a response.
- * @param preferred the requester's cipher
- * @returns the cipher used, and the ciphertext
+ * Encrypts the bytes of a file that another member has requested from this device.
+ * @param preferred the number that identifies the cipher which that member asked for. If this platform lacks that
+ *   cipher, ChaCha20-Poly1305 is used
+ * @returns the number of the cipher that was used, and the ciphertext in one or more pieces
  */
 export async function seal(
   preferred: number,
@@ -49,7 +50,8 @@ export async function open(
   key: Uint8Array,
   pieces: readonly Uint8Array[],
 ): Promise<readonly Uint8Array[] | undefined> {
-  // A page on plain HTTP has no AES, and never requests it. If it gets a response in AES anyway, decryption fails.
+  // A browser page served over plain HTTP has no WebCrypto, and so no AES. It never asks for an AES-encrypted response,
+  // and if one arrives anyway, this function returns `undefined`.
   if (form === AES && hasAes()) return openAes(key, NONCE, pieces);
   const bytes = form === CHACHA ? primitives().open(key, NONCE, concat(pieces), NONE) : undefined;
   return bytes && [bytes];

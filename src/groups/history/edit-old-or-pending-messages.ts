@@ -53,7 +53,8 @@ export function changeOutsideHistory(
     isTakeBack(one) &&
     [id, entry?.origin].includes(one.changes!.id) &&
     members.members.get(one.author)?.person === author.person;
-  // Only the author's own devices can take the message back, so the messages of other people need not be decoded.
+  // Check whether the message has already been taken back. Only its author's devices can do that, so search only their
+  // messages, which avoids decoding those of other people.
   const own = devices.filter(({ person }) => person === author.person).map(({ device }) => log.messagesBy(device));
   if ([tombstones, ...own].some((entries) => entries.some(isItsTakeBack))) return undefined;
   if (entry === undefined) return isTakenBack && number <= log.floor(author.device) ? { id, isTakenBack } : undefined;

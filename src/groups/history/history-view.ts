@@ -22,7 +22,10 @@ export class HistoryView<T> {
     return this.#list$;
   });
   #isListing = false;
-  /** True once the app has opened the group, and so has chosen how many messages to show. */
+  /**
+   * True once the app has opened the group. Only on that first opening can the option `latest` limit how many past
+   * messages the app sees.
+   */
   #isOpened = false;
 
   constructor(history: History<T>) {
@@ -54,7 +57,10 @@ export class HistoryView<T> {
     return Promise.resolve();
   }
 
-  /** Emits messages that have entered the history. */
+  /**
+   * Emits on `messages$` the messages that were just added to the group's history, and schedules an update of
+   * `history$`.
+   */
   show(messages: readonly Message<T>[]): void {
     this.listSoon();
     for (const message of messages) this.#new.next(message);

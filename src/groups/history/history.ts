@@ -51,7 +51,10 @@ interface Stored<T> {
   rank: number;
   /** The message has been emitted to the app. */
   isShown: boolean;
-  /** The app has had an `invalid` event for this message. */
+  /**
+   * True once the app has been told, by an `invalid` event, that this message's data do not match the app's schema. It
+   * prevents a second such event.
+   */
   isReported: boolean;
   /** The message as the app sees it, or `undefined` if it is hidden. */
   message: Message<T> | undefined;
@@ -69,8 +72,9 @@ export class History<T> {
   #schema: StandardSchemaV1<unknown, T> | undefined;
   #order = new CausalOrder();
   /**
-   * The visible messages in order. Dropped messages are only marked at first, and are removed from this list later in
-   * bulk.
+   * The messages that the app can see, in the group's total order. A message that leaves the history, as when it is
+   * pruned, stays in this array for a while with its `isDropped` flag set. Such messages are removed many at a time, so
+   * that each removal takes amortised constant time.
    */
   #list: Stored<T>[] = [];
   #droppedInList = 0;
@@ -293,7 +297,10 @@ export class History<T> {
     this.#receipts = new Receipts(saved);
   }
 
-  /** All delivery receipts by person, as plain data to save. */
+  /**
+   * The delivery receipts for this user's messages, as plain data to save. For each other person and each of the user's
+   * devices, they give the sequence number up to which that person has received that device's messages.
+   */
   get receipts(): Readonly<Record<PeerId, ReceiptNumbers>> {
     return this.#receipts.all;
   }
@@ -424,7 +431,10 @@ export class History<T> {
     this.#shown = undefined;
   }
 
-  /** Whether the message sorts before the visible history, among older messages that are not shown yet. */
+  /**
+   * Whether the message sorts before the point at which the history shown to the app begins. The app may be shown only
+   * the newest messages at first, and then sees such a message only after asking for older ones.
+   */
   #isEarly({ rank, entry }: Stored<T>): boolean {
     return this.#older.lines.size > 0 && entry.number > 0 && rank < (this.#fromRank ?? -Infinity);
   }

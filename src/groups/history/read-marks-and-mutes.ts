@@ -19,7 +19,10 @@ import { isRecord } from '../sync/summaries.ts';
  * Read marks: for each author, by a prefix of its id, the sequence number of the last message that the user has read.
  */
 type Marks = Readonly<Record<string, number>>;
-/** A mute that applies on all of the user's devices. The higher version wins, and at equal versions muting does. */
+/**
+ * Whether the user has muted one person, as a setting that all of the user's devices replicate. Each mute or unmute
+ * increments `version`. If two devices disagree, the higher version wins, and at equal versions the muted state wins.
+ */
 type Mute = readonly [isMuted: boolean, version: number];
 type Values = Readonly<Record<string, unknown>>;
 
@@ -121,7 +124,10 @@ export class PersonalStore<T> {
     if (await this.#raiseMarks(this.#lastNumbers)) this.#changes.next();
   }
 
-  /** Call it when the user has just joined, so that the messages so far do not count as unread. */
+  /**
+   * Excludes all messages that this device has received so far from the user's unread messages. Call it when the user
+   * has just joined the group.
+   */
   async setBaseline(): Promise<void> {
     this.#baseline = this.#lastNumbers;
     this.#port.changed([]);
@@ -162,7 +168,10 @@ export class PersonalStore<T> {
     return { ...marks, got: Object.keys(got).length > MAX_RECEIPT_DEVICES ? {} : got, mutes: this.#mutes };
   }
 
-  /** Merges the read marks, receipts and mutes from another device of this user. */
+  /**
+   * Merges into this device's state what another of the user's devices knows about the group: how far the user has read
+   * each author's messages, which members have confirmed receiving the user's messages, and whom the user has muted.
+   */
   async merge(state: unknown): Promise<void> {
     const { read, baseline, got, mutes } = isRecord(state) ? state : ({} as Values);
     for (const [person, numbers] of entriesOf(got))
@@ -191,7 +200,11 @@ export class PersonalStore<T> {
     return this.#port.command((core) => core.save({ [MARKS]: this.#marks, [BASELINE]: this.#baseline }));
   }
 
-  /** Advances the read marks, and saves them. @returns whether any mark rose */
+  /**
+   * Advances the user's read marks to the given ones, where those are higher, and saves them. A read mark is the
+   * sequence number of the last message that the user has read from one author.
+   * @returns whether any read mark advanced
+   */
   async #raiseMarks(marks: Marks): Promise<boolean> {
     const before = this.#marks ?? {};
     const higher = Object.entries(marks).filter(([author, last]) => last > (before[author] ?? 0));

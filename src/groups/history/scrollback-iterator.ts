@@ -15,8 +15,8 @@ export class ScrollbackIterator {
   }
 
   /**
-   * Adds messages that are older than the visible history.
-   * @param entries each author's must be sorted by sequence number
+   * Adds stored messages that are older than those which the app currently sees, so that it can scroll back to them.
+   * @param entries the messages to add. Those of any one author must be in ascending order of sequence number
    */
   add(entries: readonly Entry[]): void {
     let [author, line]: [PeerId | undefined, Entry[]] = [undefined, []];
@@ -56,7 +56,10 @@ export class ScrollbackIterator {
     return all;
   }
 
-  /** Forgets a message that is no longer stored. */
+  /**
+   * Removes a message from those that this iterator has yet to yield. Call it when the message has been deleted from
+   * the group's message log.
+   */
   drop({ author, number }: Pick<Entry, 'author' | 'number'>): void {
     const line = this.lines.get(author);
     if (line === undefined) return;

@@ -24,7 +24,10 @@ export class SenderResolver {
     this.self = { id: our, name, me: true };
   }
 
-  /** Replaces the known people, the muted ones, or both. An `undefined` argument leaves that list unchanged. */
+  /**
+   * Updates the data from which the sender of each message is looked up: the list of the group's people with their
+   * devices, and the ids of the people whom the user has muted. Passing `undefined` for either leaves it unchanged.
+   */
   update(people: readonly KnownPerson[] | undefined, muted: ReadonlySet<PeerId> = this.#muted): void {
     if (people !== undefined)
       this.#people = new Map(people.flatMap((person) => person.devices.map((device) => [device, person])));

@@ -17,7 +17,10 @@ const HISTORY_MS = 5_000;
  * member. This is how long it waits for that answer, in ms (our choice).
  */
 const RECHECK_MS = 2_000;
-/** How long a returning device waits for the delivery of its earlier goodbye, in ms (our choice). */
+/**
+ * A device that rejoins a group must first finish delivering the goodbye (its removal of itself) by which it left that
+ * group. This is the longest that it waits for the delivery, in ms (our choice).
+ */
 const GOODBYE_WAIT_MS = 20_000;
 
 export class GroupJoiner {

@@ -56,7 +56,10 @@ export interface SavedGroup extends GroupCredentials {
   readonly person?: PeerId;
   /** The invite that admitted this device, as the hash of its token. */
   readonly invite?: string;
-  /** The member who admitted this device by an invite that, unlike the default, does not make the two friends. */
+  /**
+   * The id and addresses of the member who admitted this device. Set only if the invite link was of a kind that admits
+   * a newcomer to the group without also making the newcomer a friend of that member.
+   */
   readonly guestOf?: PeerContact;
   /** The maker of the any-member invite link, if another member admitted this device on the maker's behalf. */
   readonly invitedBy?: PeerContact;
@@ -178,14 +181,17 @@ export type DirectoryCommand =
    * member has received this device's goodbye.
    */
   | { readonly type: 'farewell'; readonly name: string }
-  /** Saves this device's goodbyes and last sequence number, in case it returns to the group that it has just left. */
+  /**
+   * After this device has left a group, saves the statements by which it removed itself, and the sequence number and
+   * Lamport timestamp of its last message there. They are needed if the device joins that group again.
+   */
   | { readonly type: 'past'; readonly name: string; readonly past: PastMembership }
   | { readonly type: 'farewell-over'; readonly id: string }
   /** Records the id of the data directory in which the node runs. A copy of the directory has another id. */
   | { readonly type: 'folder'; readonly id: string }
   /**
-   * Deletes the invites that release 8aa7245 saved in this agent, after they were migrated to the node's table of
-   * invites.
+   * Deletes the invites that release 8aa7245 kept among this agent's saved values. It is sent once they have been
+   * copied to the node-wide store of invites, which newer releases use instead.
    */
   | { readonly type: 'moved' };
 
@@ -209,7 +215,10 @@ export interface DirectoryPort {
 
 /** The prefix of the storage keys of saved groups. */
 export const GROUP = 'group/';
-/** The prefix of the storage keys of pending leaves: groups that were left, and whose members lack the goodbye. */
+/**
+ * The prefix of the storage keys of groups that this device has left, but whose members have yet to receive its goodbye
+ * (the statement by which it removed itself).
+ */
 export const PENDING_LEAVE = 'farewell/';
 /**
  * The most groups that keep running after they were left, to deliver the goodbye (our choice). A user is unlikely to
@@ -362,8 +371,8 @@ function moveTo(folder: string, saved: ReadonlyMap<string, unknown>): readonly E
 }
 
 /**
- * Decodes a person's or device's name from a path.
- * @returns `undefined` if it is invalid
+ * Decodes the name of a person or a device from a URL-encoded segment of a subscription path.
+ * @returns `undefined` if the encoding is malformed, or the result is not a valid name
  */
 export function decodeName(encoded: string): string | undefined {
   try {

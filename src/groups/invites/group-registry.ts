@@ -1,6 +1,7 @@
 /**
- * A typed interface to the agent `groups`: the saved list of this node's groups, and requests to the same agent on
- * peers.
+ * A typed interface to the built-in agent named `groups`, which every node runs. Through it, other code reads and
+ * changes the saved list of this node's groups, and sends requests to that agent on other nodes, as when redeeming an
+ * invite.
  */
 import { filter, from, ignoreElements, map, merge, Observable, Subject, throwIfEmpty } from 'rxjs';
 import type { Agent } from '../../base/agent.ts';
@@ -94,7 +95,7 @@ export class GroupRegistry {
     this.#changes.next();
   }
 
-  /** The local name of the first group that fits. */
+  /** The local name of the first saved group for which the predicate `fits` is true; `undefined` if there is none. */
   nameOf(fits: (group: SavedGroup) => boolean): string | undefined {
     return [...this.groups].find(([, group]) => fits(group))?.[0];
   }
@@ -149,7 +150,8 @@ export class GroupRegistry {
         this.command({ type: 'cancel', peer, path }).catch(() => undefined);
       };
     });
-    // `merge` subscribes to the answers before it asks, so that none is missed.
+    // RxJS's `merge` subscribes to its arguments in order. The stream of the peer's answers comes before the request,
+    // so that no answer is missed.
     return merge(cancellation, answers, from(this.command({ type: 'ask', peer, path, shown })).pipe(ignoreElements()));
   }
 }

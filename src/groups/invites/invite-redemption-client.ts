@@ -36,11 +36,14 @@ export interface InviterPort {
   connect(addresses: readonly string[], peer: PeerId): Promise<void>;
 }
 
-/** The steps of joining a group by one invite link: at its inviter, or at any member. */
+/**
+ * The steps by which this device joins a group with a given invite link. There is one implementation for links that
+ * only the inviter can honour, and one for links with which any member can admit the newcomer.
+ */
 export interface JoinRoute {
   /** A hash that identifies the invite without revealing its token. */
   readonly hash: string;
-  /** The id of the group, if the link names it. */
+  /** The id of the group to join, if the invite link contains that id. */
   readonly groupId?: string;
   /**
    * The ids and addresses of members that the newcomer can dial even if it has no friend in the group. `guestOf` is the

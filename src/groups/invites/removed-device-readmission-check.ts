@@ -22,7 +22,10 @@ export function expelledIn({ expulsions }: MembershipLog): readonly string[] | u
   return expulsions?.map(shortIdOf);
 }
 
-/** Whether another person has removed the device, and the invite's maker did not know that when making the invite. */
+/**
+ * Whether `device` was removed from the group by someone other than its own user, in a removal that the inviter did not
+ * yet know of when it created this invite.
+ */
 export function isExpelledSince({ expelled }: SavedInvite, { expulsions }: MembershipLog, device: PeerId): boolean {
   return expulsions?.some((one) => one.device === device && expelled?.includes(shortIdOf(one)) === false) === true;
 }

@@ -22,9 +22,12 @@ import type { NewSecret, Removal, SignedStatement } from '../membership/statemen
 const TAG_BYTES = 8;
 
 export interface Secrets {
-  /** All `secret` statements that count. */
+  /** All statements that rotate the group key (type `secret`) and that the membership rules accept. */
   readonly counted: readonly SignedStatement<NewSecret>[];
-  /** The `secret` statements that make the current group key. */
+  /**
+   * The key rotations (`secret` statements) that no other rotation has replaced. Each names an epoch secret by its
+   * hash, and the current group key is derived from those secrets.
+   */
   readonly current: readonly SignedStatement<NewSecret>[];
 }
 
@@ -246,7 +249,10 @@ function voidedIn({ grants, counted, stored }: MembershipState): readonly string
     .map(({ id }) => id);
 }
 
-/** A grant, the grant of its signer, and so on up to the creator. */
+/**
+ * Returns the sequence of admissions that led to a grant: the grant itself, then the grant of the device that signed
+ * its `add` statement, and so on up to the grant of the group's creator.
+ */
 export function lineOf(grant: EvaluatedGrant | undefined): readonly EvaluatedGrant[] {
   const line: EvaluatedGrant[] = [];
   for (let one = grant; one !== undefined; one = one.under) line.push(one);

@@ -31,8 +31,8 @@ export interface OutboxEntry {
    */
   readonly parts?: readonly Uint8Array[];
   /**
-   * The only receiver of these sealed boxes, if they answer that device's request for epoch secrets. Absent if all
-   * devices get them.
+   * Set if this outbox entry answers one device's request for the secrets from which the group key is derived: it is
+   * that device, which alone receives the answer. Absent if the entry is for all devices of the group.
    */
   readonly to?: PeerId;
   /**
@@ -55,7 +55,10 @@ export interface KeyDistributionPort {
   readonly ring: Keyring;
   now(): number;
   save(key: string, value: unknown): void;
-  /** Called if a statement is too large for a sealed box, so that nothing was sent. */
+  /**
+   * Called if statements and epoch secrets could not be sent to other devices through keepers' mailboxes, because one
+   * of the statements does not fit into a sealed box.
+   */
   tooLarge(): void;
 }
 

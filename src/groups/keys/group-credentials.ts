@@ -50,7 +50,8 @@ export function versionOf({ rules = 1 }: Pick<GroupCredentials, 'rules'>): numbe
 
 /**
  * Whether a node supports the group's protocol version.
- * @param newest the newest version that the node speaks. `NaN` speaks none
+ * @param newest the newest version of the group protocol that the node supports. If it is `NaN`, the result is always
+ *   `false`
  */
 export function isSpoken(group: Pick<GroupCredentials, 'rules'>, newest: number = NEWEST_PROTOCOL): boolean {
   return versionOf(group) <= newest;
@@ -95,7 +96,10 @@ export function secretDigitsOf(rules: number): number {
   return rules < 3 ? 32 : 64;
 }
 
-/** The name of a group's topic, which only holders of the credentials know. It also commits to the creator. */
+/**
+ * Derives the name of a group's topic from its credentials, so only those who hold them know the name. The creator's id
+ * is part of the derivation, so credentials that name another creator lead to another topic.
+ */
 export function topicOf(credentials: GroupCredentials): string {
   return `group/${readHex(nameFor('group', credentials), 0, 24)}`;
 }
@@ -118,7 +122,10 @@ export function idOfGroup({ began, ...credentials }: GroupCredentials): string {
     .slice(0, 32);
 }
 
-/** The signing context of the group's version, and then of each earlier version that it has had. */
+/**
+ * Returns one signing context for each protocol version that the group has used: first for its current version, then
+ * for those from before its upgrades, newest first.
+ */
 export function contextsOf({ began, ...credentials }: GroupCredentials, kind?: SignedKind): readonly Uint8Array[] {
   const now = versionOf(credentials);
   return [3, 2, 1]

@@ -63,7 +63,12 @@ export function shortHash(bytes: Uint8Array): string {
     .slice(0, 2 * LINK_BYTES);
 }
 
-/** The short hash of a v1 or v2 message in bytes, by which the next message links to it. Empty for the first one. */
+/**
+ * In group protocols v1 and v2, each message contains a hash of its author's previous message, which chains the log.
+ * Computes that hash: the first 16 bytes of the SHA-256.
+ * @param before the previous message as it was signed. `undefined` for an author's first message, which gives an empty
+ *   result
+ */
 export function linkTo(before: Uint8Array | undefined): Uint8Array {
   return before === undefined ? new Uint8Array(0) : primitives().sha256(before).slice(0, LINK_BYTES);
 }
@@ -102,8 +107,9 @@ export function shortHashOfMessage(signed: Uint8Array): string {
 }
 
 /**
- * Whether a link of a hash chain names this message. The link is in hex: a whole SHA-256 in group protocol v3, and its
- * first half before.
+ * Whether `link` is the hash of the message `signed`. Each message in an author's hash-chained log refers to the
+ * previous one by such a hash.
+ * @param link in hex: a whole SHA-256 hash in group protocol v3, and the first half of one in earlier versions
  */
 export function isLinkTo(link: string, signed: Uint8Array): boolean {
   return link !== '' && primitives().sha256Hex(headerOf(signed)).startsWith(link);
@@ -138,7 +144,10 @@ export async function preverify(context: Uint8Array, bytes: Uint8Array): Promise
   await primitives().ed25519Preverify?.(author, concat([context, headerOf(bytes).subarray(BODY_AT)]), signature);
 }
 
-/** Interns the last author's id: its messages share one string, which maps then hash only once. */
+/**
+ * Caches the public key that {@link authorOf} last read from signed bytes, with its hex form, the peer id. Consecutive
+ * messages by one author then share one id string, so `Map` look-ups compute its hash only once.
+ */
 let lastAuthor = { key: new Uint8Array(AUTHOR_BYTES), id: '0'.repeat(2 * AUTHOR_BYTES) };
 
 export function authorOf(bytes: Uint8Array): PeerId {
@@ -239,8 +248,9 @@ export class Keyring {
   }
 
   /**
-   * Derives the group key. Call it when the members or the secrets have changed.
-   * @param hashes of the current epoch secrets, in order
+   * Derives the group key. Call it when the group's members or its epoch secrets have changed.
+   * @param hashes the hashes of the current epoch secrets, in order. If this device lacks one of those secrets, it is
+   *   left without a current group key
    */
   use(hashes: readonly string[]): void {
     const secrets = this.secrets(hashes);

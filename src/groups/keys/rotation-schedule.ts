@@ -18,7 +18,11 @@ const MONTH_MS: number = 30 * DAY_MS;
  */
 const LACKING_MS: number = 10 * 60 * 1000;
 
-/** The hashes of the current epoch secrets, and when this device first saw them. */
+/**
+ * Records when the current group key came into use on this device. `secrets` identifies that key: it has the hashes of
+ * the epoch secrets from which the key is derived, joined by commas. `sinceMs` is when this device first saw those
+ * hashes.
+ */
 export type EpochStart = readonly [secrets: string, sinceMs: number];
 
 export class RotationSchedule {
@@ -53,7 +57,9 @@ export class RotationSchedule {
   isDue(hasAll: boolean, isCaughtUp: boolean, nowMs: number): boolean {
     const [secrets, sinceMs] = this.#since;
     this.#lackingMs = hasAll ? Infinity : Math.min(this.#lackingMs, nowMs);
-    // Jitter from the device id and the epoch, so that the devices do not all rotate at once.
+    // A pseudo-random fraction between 0 and 1, derived from this device's id and the hashes of the current epoch
+    // secrets. It adds jitter to the deadlines below, so that the group's devices do not all rotate the group key at
+    // once.
     const share = mix32(parseInt(this.#our.slice(0, 8), 16) ^ parseInt(`0${secrets.slice(0, 8)}`, 16)) / 2 ** 32;
     if (!hasAll) return nowMs >= this.#lackingMs + (1 + share) * LACKING_MS;
     return isCaughtUp && nowMs >= sinceMs + MONTH_MS + share * DAY_MS;

@@ -22,7 +22,8 @@ export function stayOut(shell: GroupShell, our: PeerId): Subscription {
     // If this device is listed as a member again after it has left, it signs another removal of itself. A failure to
     // sign can be ignored: the device then does not consider its goodbye delivered, and goes on trying to leave.
     next: () => void shell.command((core) => core.membership.isIn && core.remove([our])).catch(() => undefined),
-    // An error of the group's update stream is ignored here, since `goodbyeDelivered$` reports it to the caller.
+    // Ignore an error of the group's update stream. {@link goodbyeDelivered$} reads the same stream, and passes the
+    // error on to the code that waits for this device's goodbye to be delivered.
     error: () => undefined,
   });
 }

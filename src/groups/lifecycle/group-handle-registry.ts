@@ -11,15 +11,18 @@ export type AnyHandle = GroupHandle<any>;
 interface OpenGroup {
   readonly opened: Promise<AnyHandle>;
   handle?: AnyHandle;
-  /** Set while the group closes. */
+  /**
+   * While the group is closing, a promise that settles when the attempt to close it succeeds or fails. Absent at other
+   * times.
+   */
   closing?: Promise<unknown>;
 }
 
 export class OpenGroupRegistry {
   readonly #entries = new Map<string, OpenGroup>();
   /**
-   * The promises of the groups that are closing. They are indexed by handle, since a new group may have the name
-   * already.
+   * For each group that is closing, a promise that settles when the attempt to close it ends. The map's key is the
+   * group's handle and not its local name, because a new group may already have taken that name.
    */
   readonly #closing = new WeakMap<AnyHandle, Promise<unknown>>();
 
@@ -45,8 +48,9 @@ export class OpenGroupRegistry {
   }
 
   /**
-   * The group of that name that is open or opening.
-   * @param open starts one if there is none
+   * Returns the handle of the group with this local name. Callers share one handle while the group is open or being
+   * opened. If the group is closing, the call waits for that to finish, and then reopens it.
+   * @param open opens the group; called only if the group is neither open nor being opened
    */
   get(name: string, open: () => Promise<AnyHandle>): Promise<AnyHandle> {
     const entry = this.#entries.get(name);
@@ -101,7 +105,10 @@ export class OpenGroupRegistry {
     closing.then(over, over);
   }
 
-  /** Unregisters the name only if it still maps to this entry: by now, another group may have the name. */
+  /**
+   * Removes a group from the registry of open groups. Does nothing if another group has since been registered under the
+   * same local name.
+   */
   #forget(name: string, entry: OpenGroup): void {
     if (this.#entries.get(name) === entry) this.#entries.delete(name);
   }

@@ -88,7 +88,10 @@ export class RunningGroups {
    * The new groups that are being saved, by group id. A second attempt to save the same group waits for the promise.
    */
   readonly #entering = new Map<string, Promise<unknown>>();
-  /** The {@link upgrade}s in progress, by local name. */
+  /**
+   * For each group that is being upgraded to a newer protocol version, by local name, a promise that resolves when that
+   * upgrade has succeeded or failed.
+   */
   readonly #upgrades = new Map<string, Promise<unknown>>();
   #pendingLeaves: PendingLeaves | undefined;
   /**
@@ -320,7 +323,8 @@ export class RunningGroups {
 
   async #start(name: string, keep: Retention, mayCreate: boolean = true): Promise<AnyHandle> {
     const code = await load();
-    // The user may have left the group, which deletes its record, while the code was loading.
+    // The `await` above imports the code for groups on demand. The user may have left this group meanwhile, which
+    // removes it from the node's saved list of groups.
     if (!mayCreate && !this.#directory.groups.has(name)) throw noGroupError(name);
     const { our: creator, groupProtocol: rules } = this.#port;
     if (!this.#directory.groups.has(name))

@@ -12,8 +12,8 @@ import type { PendingMessage } from '../history/history.ts';
 export const PENDING_COPY_PREFIX = 'waiting/';
 
 /**
- * The messages that were copied into this group from one that it replaced, and wait to be signed for this group, in
- * order.
+ * Returns, in order, the messages that were copied into this group when a private group was merged into it, and that
+ * this device has yet to sign again. They need new signatures because a signature is valid in only one group.
  */
 export function pendingCopiesIn(group: Pick<GroupShell, 'saved'>): readonly PendingMessage[] {
   const values = Object.entries(

@@ -66,7 +66,8 @@ export class PredecessorGroups {
     await old.commandEarlier((core) => core.wipe());
     await old.command((core) => core.wipe());
     await old.close();
-    // Read the group's saved record anew: the group may have been upgraded or replaced again meanwhile.
+    // Look the group up again in the node's list of groups, because it may have been upgraded or merged into another
+    // group during the awaits above.
     const { before } = this.#directory.groups.get(this.#name) ?? {};
     if (before !== undefined) await this.#directory.change(this.#name, { before: without(old.name, before) });
   }

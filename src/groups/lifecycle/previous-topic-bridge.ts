@@ -18,8 +18,9 @@ import { APP_VALUES } from '../core/saved-group.ts';
  */
 export async function bridgeToSuccessor(old: GroupShell, successor: GroupShell): Promise<void> {
   const brings = old.updates$.subscribe({ next: (news) => forward(news, old, successor), error: () => undefined });
-  // Members who are not pals know each other only from the previous topic's overlay, and would never meet in the new
-  // one.
+  // Ask each neighbour in the group's previous topic to become a neighbour in the upgraded group's topic, too. Members
+  // who are not pals know each other only from the previous topic's overlay, and would otherwise never connect in the
+  // new one.
   old.onMet = (peer) => successor.topic.seek(peer);
   old.topic.neighbours.forEach(old.onMet);
   try {
@@ -33,7 +34,8 @@ export async function bridgeToSuccessor(old: GroupShell, successor: GroupShell):
 
 function forward(news: GroupUpdate, old: GroupShell, successor: GroupShell): void {
   const run = (shell: GroupShell, work: (core: GroupCore) => void): void =>
-    // A failure is ignored: at the next start, all statements and messages of the previous topic are forwarded again.
+    // A failure to forward data to the upgraded group is ignored. The next time that this device opens the group, it
+    // forwards all statements and messages of the previous topic again.
     void shell.command(work).catch(() => undefined);
   const hasStatements = news.type === 'all' || news.type === 'people';
   const entries = entriesIn(news, old);

@@ -15,7 +15,10 @@ export function hasV1Format({ signed }: Pick<Entry, 'signed'>): boolean {
   return (bodyOf(signed) as readonly unknown[] | undefined)?.length === 4;
 }
 
-/** Whether a message is an upgrade notice, which nodes that can follow the upgrade do not show. */
+/**
+ * Whether an entry is the automatic chat message that asks users to update hearsay, because their group has moved to a
+ * newer protocol version. It is meant for older releases, so releases that support the newer version hide it.
+ */
 export function isUpgradeNotice(entry: Entry): boolean {
   return entry.data === UPGRADE_TEXT && (entry.origin === UPGRADE_NOTICE.origin || hasV1Format(entry));
 }

@@ -15,7 +15,10 @@ export interface Claim {
 interface Case extends Claim {
   readonly needing: Case[];
   readonly excluding: Case[];
-  /** The number of conflicting statements that would invalidate this one, and that have not been rejected. */
+  /**
+   * The number of other statements that would invalidate this one, and that may still count. It goes down each time one
+   * of them is found not to count. At 0, no conflict can invalidate this statement any more.
+   */
   threats: number;
   counts?: boolean;
 }

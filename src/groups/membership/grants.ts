@@ -1,4 +1,7 @@
-/** Grants as every version of `MembershipLog` reports them, and the rule that assigns each to a person. */
+/**
+ * Defines a grant, which is one admission of a device to a group, in a form that is the same for all versions of the
+ * group protocol. Also determines to which person the admitted device belongs.
+ */
 import type { PeerId } from '../../base/ids.ts';
 
 /** One admission of a device to a group. A device that was admitted twice has two grants. */
@@ -8,7 +11,10 @@ export interface Grant {
   readonly device: PeerId;
   /** The id of the first grant of the same person. */
   readonly person: string;
-  /** The parent: the grant under which this one was signed. `undefined` for the creator. */
+  /**
+   * The grant of the device or key that signed this grant's `add` statement, and so admitted this device. `undefined`
+   * for the grant of the group's creator, whom nobody admitted.
+   */
   readonly under: Grant | undefined;
   /**
    * True if the grant's signer claims the device as another device of the same person. The device joins that person

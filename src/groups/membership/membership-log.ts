@@ -54,7 +54,7 @@ export interface Member {
  * same person removed it.
  */
 export interface Expulsion {
-  /** The id of the grant. */
+  /** The id of the removed device's grant, which the removal ended. */
   readonly grant: string;
   readonly device: PeerId;
   /** The device that signed the removal. */
@@ -93,8 +93,9 @@ export interface Roles {
    */
   isVoid(device: PeerId, number: number): boolean;
   /**
-   * The sequence numbers of void messages as ascending ranges, for each device that a restriction covers. Computed at
-   * each call.
+   * For each device whose person is or was restricted to the read-only reader role, the sequence numbers of the
+   * messages that are void because the device wrote them in that role, as ascending ranges. The result is computed anew
+   * at each call.
    */
   voidRanges(): ReadonlyMap<PeerId, readonly (readonly [after: number, upTo: number])[]>;
   /**
@@ -142,8 +143,8 @@ export interface MembershipLog {
    */
   readonly suspended: readonly PeerId[];
   /**
-   * Devices that an `add` names but that are no members, as when the signer was removed by a member who had not seen
-   * that `add`.
+   * Devices for which an `add` statement exists, but which the membership rules never accepted as members. This
+   * happens, for example, if the member who signed the `add` was concurrently removed from the group.
    */
   readonly uncounted: readonly PeerId[];
   /** Whether a removal names that grant. The grant itself need not have arrived. */
@@ -194,7 +195,8 @@ export interface MembershipLog {
    */
   readonly keyProof: readonly Uint8Array[];
   /**
-   * For each removal that counts, newest first: the signed statements that admitted its author, and then the removal.
+   * One proof for each valid removal of a device, newest first. A proof is a list of signed statements: those that
+   * admitted the removal's author to the group, followed by the removal itself.
    */
   readonly removalProofs: readonly (readonly Uint8Array[])[];
   /** Whether this device is no longer a member because it left, and was not removed. */
@@ -202,7 +204,8 @@ export interface MembershipLog {
   /** The signed removals by which this device left. */
   readonly goodbyes: readonly Uint8Array[];
   /**
-   * This device's signed profile, which has its sealed-box key, preceded by the statements that admitted the device.
+   * The signed statements that prove to other members which public key to use when they encrypt sealed boxes for this
+   * device: first the statements that admitted the device, then its profile, which contains that key.
    */
   readonly profileProof: readonly Uint8Array[];
 

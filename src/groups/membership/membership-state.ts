@@ -17,9 +17,14 @@ export interface EvaluatedGrant {
    * who admitted whom.
    */
   readonly under: EvaluatedGrant | undefined;
-  /** The first grant of the same person. `undefined` if this is the first. */
+  /**
+   * The grant by which the person who owns this device was first admitted to the group. It represents that person.
+   * `undefined` if this grant is itself that first grant.
+   */
   readonly home: EvaluatedGrant | undefined;
-  /** The counting removals that end this grant. Empty while the grant is in force ("open"). */
+  /**
+   * The removal statements that end this grant and that the membership rules accept. Empty while the grant is in force.
+   */
   readonly ends: SignedStatement<Removal>[];
 }
 

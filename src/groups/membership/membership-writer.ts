@@ -27,7 +27,10 @@ export interface GroupMembersPort {
   readonly sync: Pick<AntiEntropy, 'neighbours' | 'changed' | 'isCaughtUp' | 'hasSummary'>;
   readonly keepers: KeeperSelection;
   now(): number;
-  /** Collects the effects of the current event. */
+  /**
+   * Returns the object that collects the effects of the event that the group's core is handling now, such as values to
+   * save and messages to send. The caller adds its own effects to that object.
+   */
   outcome(): EventOutcome;
   sign(body: unknown): Uint8Array;
   isGenuine(signed: Uint8Array): boolean;
@@ -334,7 +337,11 @@ export class MembershipWriter {
     return isNews;
   }
 
-  /** Publishes statements that may name a new epoch secret. Offline members get that secret in sealed boxes. */
+  /**
+   * Signs and publishes the membership statements that `make` returns. To rotate the group key, `make` calls its
+   * argument, which creates an epoch secret and returns its hash for use in a statement. If the group's secrets change,
+   * they are also posted to keepers in sealed boxes, for members who are offline.
+   */
   #publishWithSecret(make: (makeSecret: () => string) => Iterable<object>): void {
     const { ring, keepers, newSecret } = this.#port;
     const before = this.#members.secrets.join();
@@ -356,7 +363,10 @@ export class MembershipWriter {
     );
   }
 
-  /** Rotates the group key monthly, and sooner if this device has lacked a current epoch secret for some minutes. */
+  /**
+   * Rotates the group key monthly. Also rotates it if this device has been unable to derive the key for 10 to 20
+   * minutes, because it has not received one of the secrets from which the key is derived.
+   */
   #rotateIfDue(): void {
     const { ring, sync, keepers, now } = this.#port;
     const { secrets, members } = this.#members;

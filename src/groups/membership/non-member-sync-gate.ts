@@ -45,8 +45,8 @@ export class NonMemberSyncGate {
   readonly #members: MembershipLog;
   readonly #waiting = new Map<PeerId, readonly SyncMessage[]>();
   /**
-   * Neighbours who have left the group by themselves, each with the timer ticks for which it may still deliver its last
-   * messages.
+   * Neighbours who have just left the group voluntarily. Each gets a grace period in which this device still accepts
+   * its last messages by anti-entropy. The value is the rest of that period, in ticks of the group's periodic timer.
    */
   readonly #leaving = new Map<PeerId, number>();
 

@@ -42,9 +42,16 @@ export interface DeparturesHost {
   after(delayMs: number): Observable<void>;
 }
 
-/** How long a removal waits for members to come online, and then for anti-entropy with them, in ms (our choice). */
+/**
+ * Before this device removes a member or changes a role, it tries to fetch the messages and statements that it lacks.
+ * This is the timeout for each step of that, such as waiting for other members to come online, or for anti-entropy with
+ * them to finish, in ms (our choice).
+ */
 export const CATCH_UP_MS = 2_000;
-/** The polling interval while a removal waits for this device to catch up, in ms (our choice). */
+/**
+ * How often to check whether a neighbour recognises this device as a member, and anti-entropy with that neighbour is
+ * complete, in ms (our choice). The device waits for this before it removes a member.
+ */
 const POLL_INTERVAL_MS = 50;
 /**
  * How long `leave` waits for a member to receive the goodbye, in ms (our choice). After that, the node goes on trying
@@ -91,12 +98,19 @@ export class RemoveAndLeaveOperations {
     return sinceMs < 0 ? 0 : Math.max(0, CATCH_UP_MS - sinceMs);
   }
 
-  /** The given devices without this one and without the spare keys of backups: those that can be online. */
+  /**
+   * Returns those of the given ids that belong to other devices which could be online. It leaves out this device's own
+   * id, and the ids of spare keys: a spare key is listed in the group like a device, but is only a signing key in a
+   * backup.
+   */
   #peersAmong(devices: readonly PeerId[]): readonly PeerId[] {
     return devices.filter((one) => one !== this.#port.our && !this.#group.shell!.members.isSpare(one));
   }
 
-  /** All devices and spare keys (of backups) of the person who has these devices. */
+  /**
+   * Finds the people to whom the given devices belong, and returns the ids of all their devices in the group, including
+   * the spare keys in their backups.
+   */
   devicesWith(devices: readonly PeerId[]): readonly PeerId[] {
     const { grants } = this.#group.shell!.members;
     return [...new Set(devices.flatMap((device) => devicesWith(device, grants)))];
@@ -164,7 +178,7 @@ export class RemoveAndLeaveOperations {
     if (withinMs > 0) await group.caughtUp(withinMs);
   }
 
-  /** The people who are neither the user nor have one of these devices. */
+  /** Returns the people in the group, except the local user and the owners of the given devices. */
   #othersThan(devices: readonly PeerId[]): readonly Person[] {
     return this.#group.people.filter((one) => !one.me && !one.devices.some((device) => devices.includes(device)));
   }

@@ -217,7 +217,10 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
     return [...new Set(this.state.grants.flatMap(({ ends }) => ends))].sort(byAge).reverse();
   }
 
-  /** Whether a counting removal names that grant. The grant itself need not have arrived. */
+  /**
+   * Whether the grant with this id is ended by a removal statement that the membership rules accept. The answer can be
+   * true even if this device has not yet received the statement that makes the grant.
+   */
   isRevoked(grant: string): boolean {
     return this.counted<Removal>('remove').some(({ statement }) => statement.ends.includes(grant));
   }
@@ -257,7 +260,11 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
     return reasons;
   }
 
-  /** These statements, preceded by all that a peer with an empty log needs in order to count them. */
+  /**
+   * Returns the given membership statements together with those that they depend on, such as the `add` statements that
+   * admitted their signers. The result is enough for a peer with an empty membership log to accept the given statements
+   * as valid.
+   */
   withDependencies(statements: readonly SignedStatement[]): readonly SignedStatement[] {
     const { counted, grants } = this.state;
     const overruled = this.statements.filter(({ id, statement }) => statement.type === 'remove' && !counted.has(id));

@@ -4,7 +4,10 @@
  */
 import type { PeerId } from '../../base/ids.ts';
 
-/** The id of the creator's grant, which no `add` makes. */
+/**
+ * The fixed grant id of the device that created the group. Every other grant has the id of the `add` statement that
+ * admitted its device, but the creator has no such statement.
+ */
 export const CREATION = 'creation';
 
 /** The fields that every statement has. */
@@ -27,7 +30,10 @@ export interface Add extends Origin {
   readonly device: PeerId;
   readonly isOwn: boolean;
   readonly name: string;
-  /** True if `device` is a link key: no member, but able to admit one device. */
+  /**
+   * True if this statement's `device` field names a link key (the signing key in an invite link) instead of a real
+   * device. Such a key is not a member of the group, but it may admit one device.
+   */
   readonly isKey?: boolean | undefined;
   /**
    * Set only if a node signed this `add` statement without asking its user, as it does to admit that user's other
@@ -49,7 +55,10 @@ export interface Add extends Origin {
 /** Ends grants. A member leaves by removing itself, which is called a goodbye. */
 export interface Removal extends Origin {
   readonly type: 'remove';
-  /** The removed device, in v2. A removal of v3 has one grant in `ends`, and names no device. */
+  /**
+   * The removed device, in group protocol v2. A removal in v3 leaves this unset: it identifies its target only by the
+   * id of the one grant that it ends, in the field `ends`.
+   */
   readonly device?: PeerId | undefined;
   readonly ends: readonly string[];
   /** The ids of the removed device's statements that still count. */
@@ -101,7 +110,10 @@ export interface ProfileStatement extends Origin {
   readonly reign?: string;
 }
 
-/** Rotates the group key: names a new epoch secret by its hash, and the statements that it replaces. */
+/**
+ * The statement that rotates the group key. It introduces a new epoch secret by its hash, and lists in `replaces` the
+ * ids of the earlier rotation statements whose secrets are no longer current.
+ */
 export interface NewSecret extends Origin {
   readonly type: 'secret';
   readonly hash: string;
@@ -148,7 +160,7 @@ interface Roles extends Origin {
   readonly voids: readonly string[];
 }
 
-/** The owner names the admins, and sets the invite policy. */
+/** The membership statement in which a group's owner lists the admins, and sets who may invite new members. */
 export interface Charter extends Roles {
   readonly type: 'charter';
   readonly replaces: readonly string[];
@@ -181,7 +193,10 @@ type OfV2 = Add | Removal | Agreement | ProfileStatement | NewSecret | Unknown;
 export type Statement = OfV2 | Restriction | Release | Charter | Succession | Forget;
 
 export interface SignedStatement<S extends Statement = Statement> {
-  /** The SHA-256 of `signed` in hex. Before group protocol v3, only the first half of that hash. */
+  /**
+   * The statement's id: the SHA-256 of its signed bytes (the field `signed`), in hex. Before group protocol v3, the id
+   * is only the first half of that hash.
+   */
   readonly id: string;
   readonly by: PeerId;
   readonly statement: S;
@@ -193,7 +208,10 @@ export interface SignedStatement<S extends Statement = Statement> {
  * choice).
  */
 export const MAX_PER_GRANT = 128;
-/** The most earlier `secret` statements that one key rotation can replace: two for each of 256 devices. */
+/**
+ * Each key rotation is signed as a `secret` statement, which lists the earlier rotations that it supersedes. This is
+ * the maximum length of that list: two rotations for each of the 256 devices that a group can have.
+ */
 export const MAX_REPLACED = 512;
 /**
  * In v2: the most statements of each type that count under one grant. If a device signs too many statements of the type

@@ -61,7 +61,10 @@ export class AppEntryLog<E extends Logged> {
   readonly lines: Map<PeerId, E[]> = new Map<PeerId, E[]>();
   /** Each author's storage blocks of app entries that have not been decoded yet, sorted by sequence number. */
   readonly #closed = new Map<PeerId, ClosedBlock<E>[]>();
-  /** The sequence numbers of the missing app entries, by author. No set is empty. */
+  /**
+   * For each author, the sequence numbers of that author's app entries that this device knows it is missing. An author
+   * with no missing entries is absent from the map.
+   */
   readonly holes: Map<PeerId, Set<number>> = new Map<PeerId, Set<number>>();
   /** The size of all entries on disk, in bytes. */
   bytes = 0;

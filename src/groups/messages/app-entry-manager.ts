@@ -33,8 +33,9 @@ const REVOKED = 'revoked';
  */
 const MAX_REVOKED_BYTES: number = 2 ** 20;
 /**
- * The share of `limits.maxSavedBytes` up to which this device writes app entries. Ordinary messages may take half of
- * that limit.
+ * App entries are the entries that apps write to a group's message log, beside the chat. This device stops writing them
+ * when they fill this fraction of the group's storage limit, `limits.maxSavedBytes`. Chat messages have a separate
+ * budget of half that limit.
  */
 const WRITE_SHARE = 1 / 4;
 /**

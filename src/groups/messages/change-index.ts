@@ -51,7 +51,10 @@ export function isFinal({ changes, takeBack }: Entry): boolean {
   return changes?.isTakenBack === true || takeBack !== undefined;
 }
 
-/** A total order of changes, equal at all members, also for concurrent changes by one person's devices. */
+/**
+ * Whether `a` supersedes `b`, where both edit or delete the same message. The order is total, so all members pick the
+ * same winner, even if two devices of the author changed the message concurrently.
+ */
 function isAfter(a: Entry, b: Entry): boolean {
   const finality = Number(isFinal(a)) - Number(isFinal(b));
   return (finality || a.order - b.order || a.at - b.at || (a.author < b.author ? -1 : 1)) > 0;

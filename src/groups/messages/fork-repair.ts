@@ -26,7 +26,8 @@ import type { MessageCodec } from './wire-format-codecs.ts';
  */
 export const FORK = 'fork';
 /**
- * The database key under which a member saves the last sequence number before a broken link in an author's hash chain.
+ * The database key under which this device records a mismatch in an author's hash chain. The value is the sequence
+ * number of a message whose hash differs from the one that the author's next message gives for its predecessor.
  */
 export const brokenKey = (author: PeerId): string => `broken/${author}`;
 /**
@@ -179,7 +180,9 @@ export class ForkRepair implements AskedReplica {
   merge(bytes: Uint8Array): boolean {
     const { our, log } = this.#port;
     const copied = new Set(this.#copied);
-    // Only this device's own signature on two messages with one number proves a fork.
+    // Find the received messages that prove a fork of this device's log. The only accepted proof is two different
+    // messages with the same sequence number, both signed by this device: one from the neighbour, and one in the local
+    // log.
     const pairs = this.#port.read(listOf(bytes).slice(0, MAX_COMPARED)).flatMap((theirs) => {
       const ours = theirs.author === our ? log.get(our, theirs.number) : undefined;
       return ours === undefined || shortHashOfMessage(ours.signed) === shortHashOfMessage(theirs.signed)
@@ -223,7 +226,8 @@ export class ForkRepair implements AskedReplica {
   }
 
   #copy(entry: Entry, changes: MessageFields['changes'] = entry.changes): void {
-    // The entry is decoded anew, since the app may have mutated the object in its history.
+    // Decode the message's data from its signed bytes again. The object that was decoded earlier has been handed to the
+    // app, which may have mutated it.
     const { data, takeBack } = this.#port.codec.entryOf(entry.signed)!;
     // Fork repair signs the entry again under a new sequence number. If the entry was taken back and its content
     // erased, the new entry is a copy of the take-back instead. In both cases the new entry's `origin` field names the
@@ -246,8 +250,8 @@ export class ForkRepair implements AskedReplica {
   }
 
   /**
-   * The hashes of the messages whose sequence numbers this device used twice, and that it has already signed again
-   * under new numbers.
+   * The hashes of the original messages that this device has already signed again under new sequence numbers. It does
+   * that to repair its log after it has accidentally signed two different messages with the same number.
    */
   get #copied(): readonly string[] {
     return this.#ours.flatMap((entry) =>

@@ -1,8 +1,14 @@
-/** Log entries that are decoded from the saved values on first use. */
+/**
+ * Entries of a group's message log that are loaded from the database in encoded form, and decoded only when they are
+ * first used.
+ */
 import type { PeerId } from '../../base/ids.ts';
 import type { Entry } from './message-log.ts';
 
-/** Messages of one author under one saved key: a block, or a single message. */
+/**
+ * The messages of one author that are saved together as one database value: either a block of consecutive messages, or
+ * a single message.
+ */
 export interface SavedRun {
   readonly author: PeerId;
   /**

@@ -119,9 +119,15 @@ export interface Entry extends MessageFields {
    * taken back and its content overwritten with zeros at a keeper. Such an entry is never stored.
    */
   readonly isBlank?: boolean;
-  /** The size on disk in bytes. It is set for entries restored from disk, and spares decoding them. */
+  /**
+   * The size of this entry on disk, in bytes. It is set for entries that were restored from disk, so that they need not
+   * be decoded just to be measured. If several entries are saved in one database value, it is their mean size.
+   */
   readonly size?: number;
-  /** True if release 8aa7245 cannot read the message. */
+  /**
+   * True if the message has a format that hearsay release 8aa7245 (group protocol v1) rejects, such as one with extra
+   * fields. Anti-entropy does not send such a message to peers that run that release.
+   */
   readonly isExtended?: boolean;
   /**
    * True if the running release of hearsay cannot parse the message. The message is then stored and forwarded, but not
@@ -176,7 +182,10 @@ const NOTHING: Line = { floor: 0, high: 0, gaps: [] };
 export class MessageLog {
   readonly #countsUpTo: (author: PeerId) => number;
   readonly #lines = new Map<PeerId, StoredLine>();
-  /** The app entries. They are not part of this log's `count`, `bytes` and `entries`, and {@link prune} spares them. */
+  /**
+   * The entries that apps in the group wrote, stored apart from the chat messages. This log's properties `count`,
+   * `bytes` and `entries` leave them out, and {@link prune} never deletes them.
+   */
   readonly apps: AppEntryLog<Entry> = new AppEntryLog<Entry>();
   count = 0;
   bytes = 0;
@@ -230,7 +239,11 @@ export class MessageLog {
     return (entries[lowerBound(entries, from)]?.number ?? Infinity) <= to;
   }
 
-  /** One author's messages without app entries, by number. {@link replace} may run while a caller iterates. */
+  /**
+   * Returns one author's stored messages, sorted by sequence number, without the entries that apps in the group wrote.
+   * It is safe to swap a message for another form of it, such as one with its content erased, by calling
+   * {@link replace} while iterating over the result.
+   */
   messagesBy(author: PeerId): readonly Entry[] {
     return this.#lines.get(author)?.entries ?? [];
   }
@@ -282,7 +295,10 @@ export class MessageLog {
     return true;
   }
 
-  /** Replaces a stored message by another form of it, such as the erased one. */
+  /**
+   * Replaces the stored message that has the same author and sequence number as `entry`. This is used to swap a message
+   * for a copy whose content has been erased.
+   */
   replace(entry: Entry): void {
     const line = this.#lines.get(entry.author)!;
     const [before] = line.entries.splice(lowerBound(line.entries, entry.number), 1, entry);
@@ -365,7 +381,10 @@ export class MessageLog {
     for (const entry of links) this.#witness(entry);
   }
 
-  /** Restores the number up to which the author's messages were pruned. Call it before the first {@link add}. */
+  /**
+   * Restores `floor`, the sequence number up to which this device had pruned the author's messages before the log was
+   * loaded from disk. Call it before adding any of that author's messages with {@link add}.
+   */
   restoreFloor(author: PeerId, floor: number): void {
     this.#lines.set(author, { floor, high: floor, gaps: [], entries: [], bytes: 0 });
   }

@@ -48,7 +48,10 @@ interface Stored {
    * the log was full or the take-back's author was removed. Members go on storing and replicating it outside that log.
    */
   tombstonesChanged(): void;
-  /** Requests that the content of an erased entry be purged from the database's files, and redacted at keepers. */
+  /**
+   * Called when a message has been taken back and its content erased from the log. Requests that the old content also
+   * be purged from the database's files, and from the encrypted copies that keepers store.
+   */
   erased(author: PeerId, number: number): void;
 }
 
@@ -72,7 +75,10 @@ export class MessageStore {
    * sees. It is set only in a group whose protocol version has roles.
    */
   voids: VoidQuota | undefined;
-  /** The entries of the current event that have yet to be reported to the app. */
+  /**
+   * The message log entries that the group's core has received, written or erased while handling its current event, and
+   * has not yet reported to the app.
+   */
   #fresh: Entry[] = [];
   /**
    * The entries that the current event has erased, in the form that they had before, content included. The app is told
@@ -80,7 +86,10 @@ export class MessageStore {
    */
   readonly #replaced: Entry[] = [];
 
-  /** @param outcome returns the effects of the current event */
+  /**
+   * @param outcome returns the object that collects the effects, such as writes to disk, of the event that the group's
+   *   core is processing
+   */
   constructor(
     our: PeerId,
     log: MessageLog,

@@ -23,7 +23,10 @@ const MAX_BYTES: number = 256 * 1024;
  */
 const AT_ONCE = 8;
 
-/** The access of {@link Blocks} to the message log and the saved values. */
+/**
+ * The port through which {@link Blocks} reads a group's messages and writes to the database. That class combines each
+ * 256 consecutive messages of one author into a single database value, called a block.
+ */
 export interface BlocksPort {
   get(author: PeerId, number: number): { readonly seenAt?: number; readonly signed: Uint8Array } | undefined;
   save(key: string, value: unknown): void;
@@ -40,7 +43,9 @@ interface Singles {
   readonly index: number;
   count: number;
   bytes: number;
-  /** The sequence numbers of the messages that {@link Blocks.flush} has yet to save. */
+  /**
+   * The sequence numbers of an author's new messages that are still only in memory, and have yet to be saved to disk.
+   */
   readonly unsaved: Set<number>;
 }
 
@@ -124,7 +129,11 @@ export class Blocks {
     this.#unsaved.clear();
   }
 
-  /** Compacts the disk layout: where all messages of a block are saved singly, one block value replaces them. */
+  /**
+   * Compacts the messages on disk. Each new message is first saved under a database key of its own. Once all 256
+   * consecutive messages of a block are present, this method replaces their separate values by one value for the whole
+   * block.
+   */
   join(): void {
     if (this.#whole.length === 0) return;
     this.#last = undefined;
@@ -148,7 +157,8 @@ export class Blocks {
     const key = blockKey(author, index);
     if (this.#blocks.has(key) && !isOldest) this.#divide(author, index);
     if (!this.#blocks.has(key)) return this.#port.save(messageKey(author, number), undefined);
-    // The block stays on disk until its last message is dropped.
+    // The message is stored in a block: one database value with 256 consecutive messages of its author. Delete that
+    // value only when the last of those messages is dropped.
     if (number % BLOCK !== 0) return;
     this.#port.save(key, undefined);
     this.#blocks.delete(key);

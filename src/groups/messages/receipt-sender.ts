@@ -52,7 +52,10 @@ export class ReceiptSender {
    * added, the group's core confirms the messages of all of them, by anti-entropy or in one signed broadcast.
    */
   readonly #waiting = new Set<PeerId>();
-  /** When the last delivery receipt for each neighbour was handed to the group's topic for sending, in ms. */
+  /**
+   * For each neighbour, when this device last queued a delivery receipt for it, in ms. Receipts are buffered briefly
+   * before they are sent, so if the link ends soon after that time, the receipt may have been lost and is sent again.
+   */
   readonly #handedMs = new Map<PeerId, number>();
 
   constructor(port: ReceiptSenderPort) {
@@ -92,7 +95,7 @@ export class ReceiptSender {
     if (sinceMs <= 2 * RECEIPT_MS) this.#gather(peer);
   }
 
-  /** Sends every receipt that waits. */
+  /** Sends at once all delivery receipts that are being delayed for batching. */
   flush(): void {
     if (this.#handedMs.size > 0) this.#port.topic().hurryReceipts();
     this.#sendGathered();

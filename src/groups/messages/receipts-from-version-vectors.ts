@@ -1,4 +1,8 @@
-/** Sends and reads delivery receipts for a group's core (docs/protocol/receipts.md). `receipts.ts` tallies them. */
+/**
+ * Sends and reads a group's delivery receipts, which tell an author which of their messages a device has received
+ * (docs/protocol/receipts.md). A neighbour's version vector also serves as such a receipt. `receipts.ts` tallies the
+ * receipts.
+ */
 import type { PeerId } from '../../base/ids.ts';
 import type { MessageLog } from './message-log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
@@ -14,9 +18,12 @@ interface DirectPort {
 }
 
 export interface ReceiptsPort extends DirectPort {
-  /** Sends to one neighbour. */
+  /** Sends an anti-entropy message directly to one neighbour. */
   send(to: PeerId, message: SyncMessage): void;
-  /** Signs a receipt, and broadcasts it to all online members. */
+  /**
+   * Signs a delivery receipt, which says up to which sequence number this device has each author's messages, and
+   * broadcasts it to all online members.
+   */
   broadcast(numbers: ReceiptNumbers): void;
 }
 

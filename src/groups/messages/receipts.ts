@@ -53,7 +53,10 @@ export class Receipts {
     this.#byPerson = new Map(Object.entries(isRecord(saved) ? saved : {}) as [PeerId, ReceiptNumbers][]);
   }
 
-  /** All receipts by person, as plain data to save. */
+  /**
+   * The delivery receipts for this user's messages, as a plain object that can be saved. For each person in the group,
+   * it gives the sequence number up to which that person has received the messages of each of this user's devices.
+   */
   get all(): Readonly<Record<PeerId, ReceiptNumbers>> {
     return Object.fromEntries(this.#byPerson);
   }
@@ -76,7 +79,10 @@ export class Receipts {
     return advances;
   }
 
-  /** The people who have this message. */
+  /**
+   * The people whose delivery receipts confirm that they have received the message with sequence number `number` from
+   * `author`, which is one of this user's devices.
+   */
   of(author: PeerId, number: number): readonly PeerId[] {
     const people: PeerId[] = [];
     for (const [person, numbers] of this.#byPerson) if ((numbers[author] ?? 0) >= number) people.push(person);

@@ -10,7 +10,11 @@ import { isDetached, shortHashOfMessage } from '../keys/group-crypto.ts';
 import type { SetReplica } from '../sync/anti-entropy.ts';
 import { listOf } from './wire-format-codecs.ts';
 
-/** The name of the tombstones' replica in anti-entropy, and the database key under which they are saved. */
+/**
+ * Members keep replicating take-backs that the message log has dropped, as a separate set (the tombstones), so that
+ * members who were offline still learn of the deletions. This is the name of that set in anti-entropy, and the database
+ * key under which it is saved.
+ */
 export const TOMBSTONES = 'retractions';
 /**
  * The most tombstones that a device stores for one group (our choice). A tombstone is a take-back that is retained
@@ -36,9 +40,16 @@ export interface TombstonesPort {
   /** Decodes signed entries, and returns those whose signatures are valid. */
   read(list: readonly Uint8Array[]): readonly Entry[];
   save(list: readonly Uint8Array[]): void;
-  /** Called with the new tombstones (take-backs retained outside the message log) that anti-entropy has brought. */
+  /**
+   * Called with the new tombstones that this device has received from another member by anti-entropy. A tombstone is
+   * the signed deletion of a message, which members keep replicating after the message log has dropped it.
+   */
   came(entries: readonly Entry[]): void;
-  /** Called with the take-backs that are no longer retained, because there were more than `MAX_TOMBSTONES`. */
+  /**
+   * A device retains take-backs after its message log has dropped them, so that members who were offline still learn of
+   * the deletions. When it has more of these than the limit, `MAX_TOMBSTONES`, it evicts some, and passes the evicted
+   * ones to this callback.
+   */
   evicted(entries: readonly Entry[]): void;
 }
 

@@ -51,7 +51,7 @@ interface Position {
   readonly number: number;
   readonly order: number;
   readonly at: number;
-  /** The author's previous message, if it is stored. */
+  /** The entry that precedes the new message in its author's log, if this device stores that entry. */
   readonly before: Entry | undefined;
 }
 

@@ -30,7 +30,8 @@ const MAX_DEVICES = 1_024;
 interface Share {
   readonly budget: TokenBucket;
   /**
-   * The highest number among the device's ephemeral messages so far. The numbers are timestamps by the device's clock.
+   * The highest timestamp of any ephemeral message that was accepted from the sending device. The timestamps come from
+   * the sender's clock, and this value does not fall when that clock is set back.
    */
   highest: number;
   /**
@@ -59,8 +60,10 @@ export class EphemeralLimiter {
     this.#shares.set(device, share);
     keepNewest(this.#shares, MAX_DEVICES);
     if (share.budget.refill(nowMs) < 1 || number < nowMs - OLD_MS) return false;
-    // Release 8aa7245 numbers its ephemeral messages by its clock alone, so its numbers fall when that clock is
-    // corrected.
+    // Detect that the sender's clock was set back: the message's timestamp (`number`) is well before the first one
+    // accepted from that sender, yet close to this device's current time. A sender that runs release 8aa7245 (group
+    // protocol v1) takes its timestamps straight from its wall clock, so they jump backwards when that clock is
+    // corrected, and its new messages would otherwise be refused as replays.
     const isSetBack = number < share.first - LATE_MS && isNow(number, nowMs);
     if (!isSetBack && !isInTurn(number, share, nowMs)) return false;
     if (isSetBack) Object.assign(share, { first: number, last: number });

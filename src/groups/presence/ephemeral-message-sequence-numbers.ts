@@ -24,7 +24,10 @@ export class EphemeralSequenceNumbers {
    */
   #aheadMs = 0;
 
-  /** @param saved the number, a timestamp, that was last saved for this device's ephemeral messages */
+  /**
+   * Resumes the numbering of this device's ephemeral messages, whose sequence numbers are timestamps in ms.
+   * @param saved the last such sequence number that was saved to disk; 0 if there is none
+   */
   constructor(saved: number = 0, nowMs: number = saved) {
     this.#saved = saved;
     // Ephemeral messages use the current time as their sequence number, and members refuse a number lower than one that

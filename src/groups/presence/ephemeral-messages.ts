@@ -22,7 +22,10 @@ import type { AntiEntropy, SyncMessage } from '../sync/anti-entropy.ts';
 import { MAX_KIND_CHARACTERS, ephemeralOf } from '../messages/wire-format-codecs.ts';
 import type { EphemeralMessage } from '../messages/wire-format-codecs.ts';
 
-/** The limiter's key for all unknown authors, who share one rate limit. */
+/**
+ * Ephemeral messages are rate-limited per author. All authors that are not in the group's roster are counted under this
+ * one key, and so share one limit.
+ */
 const SOMEBODY = 'somebody';
 /** An upper bound on the bytes that signing and encrypting add to a message. */
 const ENVELOPE_BYTES = 256;
@@ -41,7 +44,10 @@ export interface EphemeralMessagesPort {
   readonly sync: Pick<AntiEntropy, 'neighbours' | 'speaks'>;
   sign(body: unknown): Uint8Array;
   isGenuine(bytes: Uint8Array): boolean;
-  /** The effects of the current event. */
+  /**
+   * Returns the object that collects the effects of the event that the group is handling, such as values to save and
+   * messages to send.
+   */
   outcome(): EventOutcome;
   give(to: PeerId, message: SyncMessage): void;
   /** Verifies and merges the membership statements that a heartbeat carried, as it may under group protocol v1. */

@@ -11,7 +11,10 @@
 import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
 
-/** The heartbeat interval, in ms, in a small group and while a device of release 8aa7245 is online. */
+/**
+ * The shortest interval between a device's heartbeats, in ms. Large groups use a longer one, except while a device that
+ * runs the old release 8aa7245 is online, since that release expects this fixed interval.
+ */
 const HEARTBEAT_MS = 10_000;
 /** The interval of a group's tick, which checks whether a heartbeat is due, in ms. */
 export const TICK_MS: number = HEARTBEAT_MS / 2;
@@ -29,7 +32,10 @@ const APART_MS = 2_000;
 const MAX_NEXT_MS = 600_000;
 /** The allowance for timers that fire late on a busy machine, in ms (our choice). */
 const JITTER_MS = 1_000;
-/** The grace period after a heartbeat's deadline, in ms. */
+/**
+ * Each heartbeat announces when its sender's next one is due. This is how long after that time the next heartbeat may
+ * still arrive before it counts as overdue, in ms.
+ */
 const LATE_MS: number = 2 * JITTER_MS;
 /**
  * A member whose heartbeat is overdue is asked to send one. This is the time that it has to answer before it counts as
@@ -61,7 +67,8 @@ export interface HeartbeatPlan {
    */
   readonly nextMs: number;
   /**
-   * Devices whose heartbeats are overdue. This device's heartbeat names them, and each that is online answers with one.
+   * The devices whose heartbeats are overdue. This device lists them in its next heartbeat, and each of them that is
+   * still online replies with a heartbeat of its own.
    */
   readonly asks: readonly PeerId[];
   /**
@@ -98,7 +105,10 @@ export class FailureDetector {
   readonly #our: PeerId;
   /** The last heartbeat of each other device. */
   readonly #heartbeats = new Map<PeerId, LastHeartbeat>();
-  /** When this device sent its last heartbeat, and the interval that it announced, in ms. */
+  /**
+   * When this device sent its last heartbeat, in ms. Each heartbeat tells the other members how soon to expect the
+   * following one, and the next field, `#nextMs`, holds the interval that the last heartbeat stated.
+   */
   #sentMs: number | undefined;
   #nextMs: number = HEARTBEAT_MS;
   /**
@@ -170,7 +180,10 @@ export class FailureDetector {
     if (heartbeat !== undefined) heartbeat.lateMs = Math.min(heartbeat.lateMs, nowMs);
   }
 
-  /** Notes that this device has lost its last link. All others go offline unless a heartbeat of theirs arrives soon. */
+  /**
+   * Call this when this device has lost its last link to another member of the group. Each other device is then
+   * considered offline after a short timeout, unless a new heartbeat arrives from it first.
+   */
   alone(nowMs: number): void {
     this.#followClock(nowMs);
     this.#ask([...this.#heartbeats.keys()], nowMs);
@@ -187,7 +200,10 @@ export class FailureDetector {
     return nowMs + TICK_MS > this.#sentMs + Math.min(this.#nextMs, this.#intervalMs(nowMs)) + JITTER_MS;
   }
 
-  /** Plans this device's next heartbeat. @param isNew true if it has yet to learn which devices are online */
+  /**
+   * Decides what this device's next heartbeat says, and records that heartbeat as sent.
+   * @param isNew true if this device has just come online, and has yet to learn which other devices are online
+   */
   next(isNew: boolean, nowMs: number): HeartbeatPlan {
     this.#followClock(nowMs);
     const late = this.#late(nowMs);
@@ -212,8 +228,8 @@ export class FailureDetector {
   }
 
   /**
-   * Whether a device of release 8aa7245 is online. That release forgets ephemeral state, such as cursors, that is not
-   * repeated.
+   * Whether any online device in the group runs release 8aa7245. That release expires a member's ephemeral state, such
+   * as a cursor position, unless the member resends it periodically.
    */
   hasLegacy(nowMs: number): boolean {
     return [...this.#heartbeats].some(([device, { nextMs }]) => nextMs === undefined && this.isOnline(device, nowMs));
@@ -247,7 +263,10 @@ export class FailureDetector {
     }
   }
 
-  /** The devices whose heartbeat is overdue, and that no member has yet asked to send one. */
+  /**
+   * The devices whose heartbeat is overdue, and that no member of the group has prompted for it yet. A device is
+   * considered offline only after it has been asked for its overdue heartbeat and has not answered in time.
+   */
   #late(nowMs: number): readonly PeerId[] {
     return [...this.#heartbeats].flatMap(([device, { nextMs, lateMs, askedMs }]) =>
       nextMs !== undefined && askedMs === undefined && nowMs >= lateMs ? [device] : [],

@@ -103,7 +103,10 @@ export class HeartbeatPayloads {
     this.#hasUnsentStatements = false;
   }
 
-  /** Call it when this device has signed a statement, so that its next heartbeat carries it. */
+  /**
+   * Call it when this device has signed a membership statement, so that the device's next heartbeat includes that
+   * statement.
+   */
   statementSigned(): void {
     this.#hasUnsentStatements = true;
   }
@@ -132,7 +135,10 @@ export class HeartbeatPayloads {
     return { version, statements: list.filter(isBytes), teller };
   }
 
-  /** Retains a heartbeat until the device's next one is due. */
+  /**
+   * Stores a heartbeat as the latest from its author, so that it can be passed on to devices that come online. It is
+   * passed on only until the author's next heartbeat is due.
+   */
   remember({ author, number, data, signed }: EphemeralMessage, nowMs: number): void {
     this.#latest.delete(author);
     const { nextMs } = fieldsOf(data);
@@ -141,7 +147,10 @@ export class HeartbeatPayloads {
     keepNewest(this.#latest, MAX_HEARTBEATS);
   }
 
-  /** Whether a heartbeat is newer than the one that is retained for its author. */
+  /**
+   * Whether this heartbeat has a higher sequence number than the latest one that this device has cached from the same
+   * author. Also true if none is cached.
+   */
   isNewer({ author, number }: EphemeralMessage): boolean {
     return number > (this.#latest.get(author)?.number ?? 0);
   }
@@ -151,8 +160,9 @@ export class HeartbeatPayloads {
   }
 
   /**
-   * The heartbeats that are not overdue, as many as fit one anti-entropy message, for a device that has just come
-   * online.
+   * Returns the latest heartbeat of each device, to be forwarded to the device `but`, which has just come online. It
+   * leaves out that device's own heartbeat, and those of devices that have missed the time that they announced for
+   * their next one. The result is limited to the size of one anti-entropy message.
    */
   all(but: PeerId, nowMs: number): readonly Uint8Array[] {
     let bytes = 0;

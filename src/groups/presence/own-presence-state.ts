@@ -37,7 +37,10 @@ export class OwnStatus {
    * heartbeats.
    */
   shown: unknown = null;
-  /** The last status that was sent. It becomes the current one again if sending a newer one fails. */
+  /**
+   * The user's presence status that was last sent to the group successfully. If sending a newer status fails, the
+   * user's status is rolled back to this one.
+   */
   #sent: unknown = null;
   /**
    * Changes of the user's status are throttled: after one is sent, the next must wait briefly. This settles when that

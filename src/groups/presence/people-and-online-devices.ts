@@ -9,7 +9,10 @@ export interface PresenceSnapshot {
   readonly our: PeerId;
   readonly nowMs: number;
   readonly presence: FailureDetector;
-  /** This device counts as online if it has a neighbour. */
+  /**
+   * Whether this device has at least one neighbour in the group. Only then does it list itself among the online
+   * devices.
+   */
   readonly hasNeighbours: boolean;
 }
 
@@ -18,7 +21,10 @@ export class PeopleList {
   /** The devices that are online. */
   readonly online$: BehaviorSubject<ReadonlySet<PeerId>> = new BehaviorSubject<ReadonlySet<PeerId>>(new Set());
 
-  /** Rebuilds `people$` and `online$`. @param status the status of this device's user */
+  /**
+   * Recomputes the group's list of people (`people$`) and its set of online devices (`online$`).
+   * @param status the value that this device's user shows to the other members, as set by `Group.show`
+   */
   list(known: readonly KnownPerson[], muted: ReadonlySet<PeerId>, status: unknown, now: PresenceSnapshot): void {
     const { our, nowMs, presence } = now;
     const people = known

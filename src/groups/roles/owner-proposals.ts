@@ -16,8 +16,8 @@ export const openProposalsOf: (members: MembershipLog) => readonly OpenProposal[
   const people = proposals.length === 0 ? [] : peopleIn(members);
   const personOf = (device: PeerId) => people.find(({ inside }) => inside.includes(device));
   return proposals.flatMap(({ id: statement, owner: device, by: signer, isRival }) => {
-    // Look for the signer among former devices, too: members may have accepted a succession signed by a device that has
-    // been removed since.
+    // Look up the person who signed the proposal by all the devices that they have ever had in the group, including
+    // removed ones. Other members may have accepted the proposed owner before the signing device was removed.
     const [owner, by] = [personOf(device), people.find(({ devices }) => devices.includes(signer))];
     return owner && by ? { statement, person: owner.id, name: owner.name, by: by.id, isRival } : [];
   });

@@ -114,8 +114,9 @@ export class RoleChangeSigner {
   }
 
   /**
-   * Checks that this device is a member with that role. If not, the app's call fails and has no effect.
-   * @param role by default, any
+   * Returns whether this device is a member of the group and, if `role` is given, has that role. If not, it also makes
+   * the app's current call on the group fail without any effect.
+   * @param role the required role. If omitted, being a member is enough
    */
   #expectRole(role?: 'owner'): boolean {
     const { our, membership } = this.#core.port;

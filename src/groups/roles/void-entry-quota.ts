@@ -18,7 +18,10 @@ import type { VoidRanges } from './void-ranges.ts';
  * honest member writes far fewer before learning that they were made a reader.
  */
 export const MAX_VOID_MESSAGES = 1_024;
-/** The most bytes of void messages, and separately of void app entries (our choice). */
+/**
+ * The most bytes that a device stores of a group's void entries, those written by members who may only read (our
+ * choice). The limit applies once to chat messages, and once more to the entries that apps write.
+ */
 export const MAX_VOID_BYTES: number = 2 * 2 ** 20;
 /**
  * Stored void entries (those written by members who may only read) may take at most this fraction of the retention
@@ -53,8 +56,8 @@ export class VoidQuota {
   }
 
   /**
-   * Invalidates the cached totals of void entries, if needed. Call it after the message log has gained or lost these
-   * entries.
+   * Call it after the message log has gained or lost these entries. If any of them is void, because its author had the
+   * read-only role, it invalidates the cached count and size of the stored void entries.
    */
   changed(entries: readonly Entry[]): void {
     if (entries.some(({ author, number }) => this.#tally?.voids.covers(author, number))) this.#tally = undefined;

@@ -74,7 +74,10 @@ export interface VersionedReplica extends Replica {
   forLegacy(): Pick<Replica, 'summary' | 'missing'> | undefined;
 }
 
-/** A replica whose deltas may be truncated to a size, and whose summary may omit data that it has pruned. */
+/**
+ * A replica that can limit a delta to a maximum size, so that a large difference is sent in several rounds. It may also
+ * prune old data, which its anti-entropy summary then no longer lists.
+ */
 export interface PartialReplica extends Replica {
   /**
    * Predicts what another member's summary of this replica will be after it has merged a truncated delta from this
@@ -84,7 +87,11 @@ export interface PartialReplica extends Replica {
    * @returns `undefined` if the whole delta fits in `maxBytes`
    */
   summaryAfter(theirs: unknown, maxBytes: number): unknown;
-  /** Whether a member with this summary has, or had before it pruned, anything that this replica lacks. */
+  /**
+   * Whether another member has anything that this replica lacks. Data that the member once had, and has since pruned,
+   * is included.
+   * @param theirs that member's anti-entropy summary of its copy of the replica
+   */
   everLacks(theirs: unknown): boolean;
 }
 
@@ -136,7 +143,10 @@ export interface AntiEntropyPort {
    */
   send(to: PeerId, message: SyncMessage): void;
   hashOf(summaries: Readonly<Record<string, unknown>>): string;
-  /** The user's status (the value of `group.show`) if the peer is a member, and otherwise `null`. */
+  /**
+   * Returns the ephemeral status, such as "typing", that the app has set for the local user with `group.show`, to be
+   * sent to this peer. Returns `null` if the peer is not a member of the group.
+   */
   statusFor(peer: PeerId): unknown;
   tipsFor?(peer: PeerId): readonly unknown[];
   /** Whether the peer may get deltas of this replica. */
@@ -158,7 +168,8 @@ export interface AntiEntropyPort {
 }
 
 /**
- * The target size of a delta that can be divided (our choice). Applying a delta of this size takes a few tens of ms.
+ * The size in bytes to which a replica is asked to limit each anti-entropy delta (our choice). A replica that can do so
+ * leaves the remaining data for the neighbour's next request. Applying a delta of this size takes a few tens of ms.
  */
 const DELTA_BYTES: number = 256 * 1024;
 /**
@@ -205,7 +216,10 @@ interface Neighbour {
   hash: string | undefined;
   /** The neighbour's summaries, by replica name. */
   readonly has: Map<string, Known>;
-  /** True once the neighbour's summaries are known. */
+  /**
+   * True once this device has learned which data the neighbour has, in the form of a summary of each of the neighbour's
+   * replicas, such as the version vector of its message log.
+   */
   isKnown: boolean;
   /**
    * True once this device has answered the neighbour's request for the summaries of all its replicas, such as the
@@ -231,8 +245,9 @@ interface Asked {
   parts: Uint8Array[];
   untilMs: number;
   /**
-   * True if the neighbour has announced new data since the `want`. An empty answer then does not prove that it has
-   * nothing more.
+   * True if the neighbour to which this device sent a `want` has since sent a new summary of the requested replica. An
+   * empty answer to the `want` then does not prove that the neighbour has nothing more, since it may have received data
+   * after answering.
    */
   isOutdated?: boolean;
 }
@@ -260,7 +275,11 @@ export class AntiEntropy {
   readonly #toGreet = new Set<PeerId>();
   /** The outstanding `want` for each replica. */
   readonly #asked = new Map<string, Asked>();
-  /** The last summary of each replica that was announced. All neighbours know it, or a newer one. */
+  /**
+   * For each replica, by name, the summary of its contents (such as a version vector) as of the last time that this
+   * device announced changes to its neighbours. Every neighbour knows that summary or a newer one, so the next
+   * announcement needs only the fields that differ from it.
+   */
   readonly #announced = new Map<string, unknown>();
   /** Replicas with changes that have yet to be announced. */
   readonly #changed = new Set<string>();
@@ -271,7 +290,10 @@ export class AntiEntropy {
    */
   #isHeldUp = false;
 
-  /** @param first the replicas that are fetched before any other is requested, such as the membership log */
+  /**
+   * @param first the names of the replicas that have priority, such as the membership log. This device normally fetches
+   *   what it lacks of these from its neighbours before it requests data of any other replica
+   */
   constructor(port: AntiEntropyPort, first: readonly string[]) {
     this.#port = port;
     this.#first = first;
@@ -304,7 +326,10 @@ export class AntiEntropy {
     return [...this.#neighbours.keys()];
   }
 
-  /** Whether some neighbour's summaries are known, and no `want` is outstanding. */
+  /**
+   * Whether this device has caught up by anti-entropy: it knows the state of at least one neighbour's replicas, and
+   * none of its own requests for missing data (`want` messages) is outstanding.
+   */
   get isCaughtUp(): boolean {
     return this.#asked.size === 0 && [...this.#neighbours.values()].some(({ isKnown }) => isKnown);
   }
@@ -327,7 +352,10 @@ export class AntiEntropy {
     return this.#asked.size === 0 && this.isDelivered;
   }
 
-  /** Starts anti-entropy with a new neighbour by sending it a `hello`. The neighbour's own may have arrived already. */
+  /**
+   * Starts anti-entropy with a new neighbour by sending it a `hello`. A `hello` from that neighbour may already have
+   * arrived before this call.
+   */
   met(peer: PeerId): void {
     const neighbour = this.#neighbour(peer);
     neighbour.isMet = true;
@@ -440,7 +468,8 @@ export class AntiEntropy {
     this.#toGreet.clear();
     this.#repeatHellos();
     for (const [name, { peer, untilMs }] of this.#asked) {
-      // A deadline that is too far ahead means that the clock was set back, and counts as expired.
+      // Keep waiting for the answer to a `want` until its deadline. A deadline more than one full timeout away means
+      // that the clock was set back since the request, so the request is then treated as timed out.
       if (nowMs < untilMs && nowMs >= untilMs - TIMEOUT_MS) continue;
       this.#release(name);
       this.#isHeldUp ||= this.#first.includes(name);
@@ -470,7 +499,10 @@ export class AntiEntropy {
     if (this.#neighbours.has(peer)) this.#toGreet.add(peer);
   }
 
-  /** Notes that one `give` has arrived at the neighbour, which frees a slot of the flow-control window. */
+  /**
+   * Records that a neighbour has received one part of a delta (a `give` message) from this device. Only a limited
+   * number of parts may be in flight to each neighbour, so the next one can now be sent.
+   */
   delivered(to: PeerId): void {
     const neighbour = this.#neighbours.get(to);
     if (neighbour === undefined || neighbour.sent === 0) return;
@@ -570,7 +602,10 @@ export class AntiEntropy {
     this.#ask(nowMs);
   }
 
-  /** The neighbours whose `hello` had this hash, and whose summaries are still unknown. */
+  /**
+   * The neighbours that have sent this hash of their replica summaries in a `hello`, and for which this device is still
+   * waiting to learn the summaries themselves.
+   */
   #waitingFor(hash: string): readonly Neighbour[] {
     return [...this.#neighbours.values()].filter((neighbour) => neighbour.hash === hash);
   }
@@ -628,7 +663,10 @@ export class AntiEntropy {
       }
   }
 
-  /** Ends the outstanding `want` for a replica, so that a neighbour can be asked again. */
+  /**
+   * Forgets this device's outstanding request (`want`) for the data that it lacks in the named replica, so that it can
+   * send a new request to any neighbour.
+   */
   #release(name: string): void {
     this.#asked.delete(name);
     this.#open.add(name);
@@ -695,7 +733,10 @@ export class AntiEntropy {
     if (this.versionOf(to) > 1) this.#port.send(to, { type: 'have', summaries: { [name]: null } });
   }
 
-  /** Sends summaries in several messages if needed, since those of a thousand documents do not fit one. */
+  /**
+   * Sends a neighbour the summaries of this device's replicas, such as their version vectors. They are split over
+   * several `have` messages if they are too large for one, as in a group with a thousand Yjs documents.
+   */
   #sendHave(to: PeerId, summaries: Readonly<Record<string, unknown>>): void {
     const isLegacy = this.#neighbours.get(to)?.version === 1;
     for (const part of inParts(isLegacy ? this.#forLegacy(summaries) : summaries))

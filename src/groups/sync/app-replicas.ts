@@ -15,7 +15,10 @@ export interface SharedDataPort {
 }
 
 export class AppReplicas {
-  /** The names of the replicas that the app has open, each with the prefix {@link SHARED}. */
+  /**
+   * The names under which anti-entropy syncs the shared data that the app has open, such as its Yjs documents. Each is
+   * the name that the app gave, with the constant {@link SHARED} prepended.
+   */
   readonly names: Set<string> = new Set<string>();
   readonly #port: SharedDataPort;
 

@@ -61,7 +61,11 @@ export function membershipReplicas(
   return { membership: replica(false), more: replica(true) };
 }
 
-/** The secrets of key rotations that the membership log names. @param changed called when there is a new secret */
+/**
+ * Creates the replica through which anti-entropy exchanges the group's epoch secrets. It offers and accepts only
+ * secrets whose hashes appear in the membership log.
+ * @param changed called when this device has received a secret that it lacked
+ */
 export function secretsReplica(members: MembershipLog, ring: Keyring, changed: () => void): SetReplica {
   const missing = (): readonly string[] => members.secrets.filter((hash) => !ring.has(hash));
   return {
@@ -78,9 +82,9 @@ export function secretsReplica(members: MembershipLog, ring: Keyring, changed: (
 }
 
 /**
- * The message log as a replica.
- * @param read verifies messages
- * @param take stores one, and returns whether it is new
+ * Wraps a group's message log as a replica, so that anti-entropy can reconcile it.
+ * @param read decodes the signed messages that another member has sent, and returns those that pass verification
+ * @param take stores one verified message, and returns whether this device did not have it before
  */
 export function logReplica(
   log: MessageLog,
@@ -104,7 +108,11 @@ export function logReplica(
   };
 }
 
-/** Encodes the messages of a delta, which names each author once, ahead of that author's messages. */
+/**
+ * Encodes log entries for an anti-entropy delta without repeating their authors' ids. Each signed entry begins with its
+ * author's id. That prefix is cut off, and is listed once, as an element of its own, before each series of consecutive
+ * entries by that author.
+ */
 function withoutAuthors(entries: readonly Entry[]): readonly Uint8Array[] {
   return entries.flatMap(({ author, signed }, i) =>
     (entries[i - 1]?.author === author ? [] : [signed.subarray(0, AUTHOR_BYTES)]).concat(signed.subarray(AUTHOR_BYTES)),

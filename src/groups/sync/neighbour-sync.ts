@@ -36,7 +36,8 @@ export interface NeighboursPort {
   readonly members: MembershipLog;
   readonly log: MessageLog;
   readonly ring: Pick<Keyring, 'seal' | 'open'>;
-  // The following parts of the core are created after `NeighbourSync`, so its constructor must not read them.
+  // The group's state machine (`GroupCore`) creates the components below only after it has constructed `NeighbourSync`,
+  // so the constructor of `NeighbourSync` must not read these properties.
   readonly keepers: Pick<KeeperSelection, 'isReading' | 'reviewSoon' | 'reviewIfDue'>;
   readonly membership: Pick<MembershipWriter, 'isIn' | 'keyChanges'>;
   readonly forks: Pick<ForkRepair, 'tipsOf' | 'compare'>;
@@ -185,8 +186,9 @@ export class NeighbourSync {
   }
 
   /**
-   * The last step of each event: notes whether a keeper has all data of this device, and encrypts the waiting
-   * anti-entropy packets.
+   * Call it at the end of each event. It encrypts and sends the anti-entropy messages that were batched for each
+   * neighbour during the event. It also records any new report of which keepers have all of this device's data, which
+   * shows whether a keeper has this device's goodbye if the device has left the group.
    */
   flush(): void {
     for (const update of this.#port.event.outcome.updates)

@@ -33,7 +33,10 @@ export class PacketBatcher {
   readonly #port: PacketsPort;
   /** The unsent packet of each neighbour. Call {@link send} for each at the end of an event. */
   readonly waiting: Map<PeerId, Packet> = new Map<PeerId, Packet>();
-  /** For each neighbour, the number of delta parts in each unacknowledged packet, oldest first. */
+  /**
+   * For each neighbour, one count for each unacknowledged packet that carries replica data, oldest first: the number of
+   * anti-entropy messages with such data in that packet.
+   */
   readonly #partsInFlight = new Map<PeerId, number[]>();
 
   constructor(port: PacketsPort) {

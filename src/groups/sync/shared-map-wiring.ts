@@ -13,11 +13,17 @@ export interface GroupMapPort extends Pick<MapPort, 'our' | 'sign' | 'isGenuine'
   readonly members: MembershipLog;
   /** When this device was last restored from a backup, if ever. */
   restored(): number | undefined;
-  /** The effects of the current event. */
+  /**
+   * Returns the effects, such as writes and outgoing messages, that the group's core has collected so far for the event
+   * that it is handling.
+   */
   outcome(): EventOutcome;
-  /** Called after a local write, which neighbours and keepers should get. */
+  /**
+   * Called after this device has written to the group's shared map, so that the change is replicated to neighbours and
+   * keepers.
+   */
   wrote(): void;
-  /** Called with the keys whose values may have changed. */
+  /** Called with those keys of the group's shared map whose values may have changed. */
   changed(keys: readonly string[]): void;
 }
 
@@ -43,7 +49,7 @@ export class SharedMapWiring {
   readonly replica: SharedMap;
   readonly #port: GroupMapPort;
 
-  /** @param saved the signed entries on disk */
+  /** @param saved the signed key-value entries of the group's shared map that this device has saved on disk */
   constructor(port: GroupMapPort, saved: readonly Uint8Array[]) {
     const { our, sign, isGenuine, members, credentials } = port;
     const maxBytes = credentials.purpose === undefined ? MAX_BYTES : MAX_OWN_BYTES;

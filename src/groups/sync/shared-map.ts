@@ -24,9 +24,12 @@ export interface MapEntry {
    */
   readonly row: string;
   readonly key: string;
-  /** `null` in place of a value that was deleted. */
+  /** The value that this entry assigns to `key`, or `null` if the entry deletes the key. */
   readonly value: unknown;
-  /** The key's logical clock: one more than the count of the entry that this one replaces. */
+  /**
+   * This entry's logical clock, which orders the writes to one key of the shared map: the entry with the highest value
+   * wins. A writer takes the value in the key's current entry, and adds one.
+   */
   readonly count: number;
   /**
    * The entry's sequence number among its author's writes to the map. A restore from a backup starts a new sequence.
@@ -44,7 +47,7 @@ export interface MapPort {
   readonly our: PeerId;
   sign(body: unknown): Uint8Array;
   isGenuine(signed: Uint8Array): boolean;
-  /** Whether the device is a member. */
+  /** Whether the device may write to the group's shared map, which every current member may. */
   mayWrite(device: PeerId): boolean;
   /**
    * Called after a change of the map, to save it. Each added entry replaces the one with the same key in the same row
@@ -64,7 +67,10 @@ const MAX_COUNT: number = 2 ** 40;
 export class SharedMap implements Replica {
   readonly #port: MapPort;
   readonly #maxBytes: number;
-  /** The map's entries, by row (one device's sequence of writes) and then by key. */
+  /**
+   * The shared map's entries, by writer and then by key. A writer is identified by its device id, followed by the time
+   * of that device's last restore from a backup, if any.
+   */
   readonly #written = new Map<string, ReadonlyMap<string, MapEntry>>();
   /**
    * The map's version vector: for each writing device's sequence of entries (its row), the sequence number up to which
@@ -75,8 +81,9 @@ export class SharedMap implements Replica {
   #values: ReadonlyMap<string, unknown> | undefined;
 
   /**
-   * @param maxBytes the quota of one device. All members must use the same
-   * @param saved the signed entries on disk
+   * @param maxBytes the most bytes that one device's entries may take in the shared map. All members of the group must
+   *   use the same limit
+   * @param saved the shared map's signed entries, as read from disk
    */
   constructor(port: MapPort, maxBytes: number, saved: readonly Uint8Array[]) {
     this.#port = port;
@@ -103,7 +110,11 @@ export class SharedMap implements Replica {
     );
   }
 
-  /** The value that this device last wrote for a key, even if another device's entry wins. */
+  /**
+   * The value that this device last wrote for a key of the shared map, even if another device's write to that key now
+   * takes precedence.
+   * @param restored when this device was restored from a backup, if ever
+   */
   ownValue(key: string, restored?: number): unknown {
     return this.#written.get(rowOf(this.#port.our, restored))?.get(key)?.value;
   }
@@ -187,7 +198,12 @@ export class SharedMap implements Replica {
     return isChanged;
   }
 
-  /** Verifies and merges entries of one row, which is one device's sequence of writes. @param given sorted by number */
+  /**
+   * Verifies writes to the shared map that were received from a peer, and merges those that are new and authentic.
+   * @param row identifies the numbered sequence of writes, by one device, to which they all belong
+   * @param given the writes, sorted by sequence number
+   * @returns whether any write was merged
+   */
   #learn(row: string, given: readonly MapEntry[]): boolean {
     const before = this.#written.get(row) ?? new Map<string, MapEntry>();
     const isNew = ({ key, number }: MapEntry): boolean => number > (before.get(key)?.number ?? 0);

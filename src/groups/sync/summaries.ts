@@ -12,7 +12,10 @@ export const PART_BYTES: number = 48 * 1024;
  * the maximum number of devices takes about half of this.
  */
 const MAX_SUMMARY_BYTES: number = 256 * 1024;
-/** Stands for a summary that is not known: the neighbour may have anything. */
+/**
+ * A sentinel that takes the place of a neighbour's anti-entropy summary of a replica when this device does not know
+ * that summary. The neighbour may then have any of the replica's data.
+ */
 export const UNKNOWN: symbol = Symbol('unknown');
 
 export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
@@ -67,8 +70,9 @@ export function inParts(summaries: Readonly<Record<string, unknown>>): readonly 
 }
 
 function cut(summary: unknown): readonly unknown[] {
-  // A summary that is a list of strings is a set of ids, and can be split. Any other list may be a tuple, which must
-  // stay whole.
+  // A replica's summary that is too large for one anti-entropy message is split into smaller ones here. An array of
+  // strings is a set of ids, so it can be split between any two elements. Any other array may be a tuple whose
+  // positions matter, so it is not split.
   const isList = Array.isArray(summary) && summary.every((one) => typeof one === 'string');
   if (!isList && !isRecord(summary)) return [summary];
   const fields = Object.entries(summary);

@@ -8,7 +8,10 @@ import type { Gossipsub, GossipsubEvent, Libp2pWithGossipsub } from './libp2p-ty
 
 interface SharedSubscription {
   bridges: number;
-  /** True if a bridge subscribed. False if the user did, whose subscription stays when the last bridge closes. */
+  /**
+   * True if one of hearsay's bridges created this gossipsub subscription. False if the app had already subscribed to
+   * the topic through libp2p, in which case the subscription stays when the last bridge closes.
+   */
   isOurs: boolean;
 }
 

@@ -154,7 +154,8 @@ export class AwarenessSync {
   }
 
   #sendState(): void {
-    // If this device has several `Y.Doc`s of one name open, only the one that was opened last sends its cursor.
+    // The app may have opened the same shared Yjs document several times on this device. Only the instance that was
+    // opened last sends its awareness state, such as the cursor position, to other members.
     if ((this.#group.companions.get(this.#kind) ?? this.#companion) !== this.#companion) return;
     const isEmpty = Object.keys(this.#awareness.getLocalState() ?? {}).length === 0;
     if (isEmpty && !this.#isShown) return;
@@ -220,7 +221,8 @@ export class AwarenessSync {
         this.#awareness.meta.get(client)!.lastUpdated = Infinity;
         return true;
       }
-      // The update removed the device's awareness state, which means that it closed the document.
+      // The update removed the device's Yjs awareness state (its cursor and other presence data), which means that the
+      // device has closed the document.
       this.#clients.delete(device);
       if ((this.#awareness.meta.get(client)?.clock ?? 0) < FIRST_CLOCK) this.#awareness.meta.delete(client);
       return false;

@@ -12,7 +12,10 @@ export interface DocumentPort {
   /** Encodes the whole document as one update. */
   snapshot(): Uint8Array;
   merged(changes: readonly Uint8Array[]): Uint8Array;
-  /** Receives updates from the disk that the document may be missing. */
+  /**
+   * Called with the Yjs updates that are saved on disk, when they have been read again because the group's saved data
+   * were replaced or reloaded. The document in memory may lack some of them.
+   */
   found(changes: readonly Uint8Array[]): void;
 }
 
@@ -48,9 +51,15 @@ export class DocumentOnDisk {
    */
   readonly #prefix: string;
   readonly #keys = new Set<string>();
-  /** The hash of the last item in the document's update log, to which the next item links. */
+  /**
+   * A Yjs document is saved as a hash chain of updates and snapshots. This is the hash of the last one saved, which the
+   * next one will name as its predecessor.
+   */
   #head: string | undefined;
-  /** The size of the last snapshot. `#changedBytes` is the size of the updates after it. */
+  /**
+   * The size in bytes of the last full snapshot of the Yjs document that was saved to disk. The next field is the total
+   * size of the incremental updates that were saved after that snapshot.
+   */
   #snapshotBytes = 0;
   #changedBytes = 0;
   #changes: Uint8Array[] = [];
@@ -114,13 +123,19 @@ export class DocumentOnDisk {
     return this.#changes.length > 0 || this.#needsSnapshot ? this.#queue() : this.#latest;
   }
 
-  /** Rereads the document's update log, because the group's saved data was replaced or reloaded. */
+  /**
+   * Schedules a reread of this Yjs document's saved updates. Call it when the group's saved values, which include those
+   * updates, have been replaced, or reloaded from disk after a failure.
+   */
   restored(): void {
     this.#isStale = true;
     this.#queue().catch(() => undefined);
   }
 
-  /** Schedules a write to disk after the running one. All callers share that write until it starts. */
+  /**
+   * Schedules a write of the document's unsaved changes, to start after the write in progress. If a write is already
+   * waiting to start, returns its promise instead of scheduling another.
+   */
   #queue(): Promise<void> {
     this.#next ??= this.#latest = this.#latest
       .catch(() => undefined)
@@ -144,8 +159,8 @@ export class DocumentOnDisk {
       try {
         return await this.#add({ before: this.#head, isWhole: false, content: this.#port.merged(changes) });
       } catch {
-        // The append failed. Later Yjs updates depend on the unsaved ones, so a snapshot of the document is saved
-        // instead.
+        // Saving the latest Yjs updates failed. Later updates depend on them and would be unusable alone, so fall
+        // through and save a snapshot of the whole document.
       }
     }
     this.#needsSnapshot = true;

@@ -33,7 +33,10 @@ const MAX_LIVE_BYTES = 32_768;
  * delta, and a part holds other updates too.
  */
 const MAX_VALUE_BYTES: number = 3.5 * 2 ** 20;
-/** How long `whenSynced` waits for the next part of an anti-entropy delta. `MAX_SYNC_MS` bounds the whole wait. */
+/**
+ * The timeout for the next part of a Yjs document to arrive from other members, while the app awaits the initial sync
+ * (the Yjs provider's `whenSynced` promise). `MAX_SYNC_MS` is the timeout for that sync as a whole.
+ */
 const SYNC_MS = 5_000;
 const MAX_SYNC_MS = 60_000;
 /**
@@ -66,7 +69,10 @@ interface Attached {
    * reader.
    */
   copy?: ReadOnlyReplica;
-  /** Removes the listener that watches for a reader's edits. */
+  /**
+   * Stops watching the app's Yjs document for local edits that the user makes while having the group's read-only role
+   * (`reader`). The document is watched so that such edits are not sent to the group.
+   */
   unguard?: () => void;
   readonly yjs: Yjs;
   /**
@@ -75,8 +81,8 @@ interface Attached {
    */
   readonly origins: Set<unknown>;
   /**
-   * Removes the listener for the document's updates. `undefined` until `#join` has merged the document with the stored
-   * state.
+   * Stops listening to the `update` events of this `Y.Doc`. `undefined` until listening begins, which is after this
+   * device's existing copy of the document has been merged into it.
    */
   stop: (() => void) | undefined;
 }
@@ -103,7 +109,10 @@ export class DocumentReplica implements Companion {
   #summary: Summary | undefined;
   /** Counts the updates applied to the document, which shows whether a received update has changed anything. */
   #revision = 0;
-  /** Counts the parts of anti-entropy deltas received from members, which shows whether a sync is still progressing. */
+  /**
+   * How many times anti-entropy has delivered data for this document from other members. Code that waits for the
+   * document to sync keeps waiting while this number grows, up to a time limit.
+   */
   #parts = 0;
   #resyncedMs = -Infinity;
   #isTooLarge = false;
@@ -233,7 +242,11 @@ export class DocumentReplica implements Companion {
     if (this.#primary !== undefined) this.#disk.restored();
   }
 
-  /** Waits for anti-entropy to finish, and keeps waiting while parts of a large document arrive. */
+  /**
+   * Waits until this device has caught up with its neighbours by anti-entropy, or a timeout passes. A large Yjs
+   * document arrives in several parts, so the wait is renewed for as long as new parts arrive, for about a minute in
+   * all.
+   */
   async #caughtUp(): Promise<void> {
     const endMs = performance.now() + MAX_SYNC_MS;
     let parts: number;
@@ -319,7 +332,10 @@ export class DocumentReplica implements Companion {
     copy.stop?.();
   }
 
-  /** Whether a local `Y.Doc` is attached. While none is, remote updates are not merged. */
+  /**
+   * Whether the app currently has a `Y.Doc` connected to this shared document. While it has none, Yjs updates from
+   * other members are ignored.
+   */
   get #isOpen(): boolean {
     return this.#primary !== undefined && [...this.#attached.values()].includes(this.#primary);
   }
@@ -348,7 +364,8 @@ export class DocumentReplica implements Companion {
       try {
         applyAll(other, [update]);
       } catch {
-        // One of the app's observers threw. The update was applied nevertheless.
+        // A listener that the app registered on this `Y.Doc` threw an exception. Ignore it, because Yjs has applied the
+        // update to the document nevertheless.
       }
     }
     this.#isForwarding = wasForwarding;
@@ -451,7 +468,11 @@ export class DocumentReplica implements Companion {
     return (this.#summary ??= summaryOf(this.#primary!));
   }
 
-  /** Releases the document once it is saved and `LINGER_MS` has passed. If it cannot be saved, it stays in memory. */
+  /**
+   * Waits until the Yjs document's changes are on disk, and then starts or restarts a timer that unloads the document
+   * from memory after `LINGER_MS` milliseconds. The timer is not started if saving fails, or if the app has connected a
+   * `Y.Doc` to the document again.
+   */
   async #endSoon(): Promise<void> {
     try {
       await this.#disk.whenSaved();

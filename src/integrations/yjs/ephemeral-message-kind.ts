@@ -1,4 +1,7 @@
-/** Derives the `kind` of a document's ephemeral messages from its name. */
+/**
+ * Derives, from a Yjs document's name, the type label (`kind`) that marks a group's ephemeral messages as belonging to
+ * that document.
+ */
 import { shortHash } from '../../groups/keys/group-crypto.ts';
 
 /** The longest `kind` (type label) of an ephemeral message. Members neither accept nor forward a longer one. */

@@ -13,7 +13,10 @@ import { DisconnectedEditSaver } from './save-edits-while-disconnected.ts';
 import { ProviderEmitter } from './provider-events.ts';
 import { yjsOf } from './find-yjs-library-copy.ts';
 
-/** A group with messages of any type. */
+/**
+ * The type of a group parameter that accepts any `Group`, whatever the type of its messages. It lists only the method
+ * `share`, which does not depend on that type.
+ */
 export type AnyGroup = Pick<Group, 'share'>;
 
 /** Checks that the argument is a group. @throws HearsayError `HEARSAY_BAD_CONFIG` @internal */
@@ -45,13 +48,17 @@ export class HearsayProvider extends ProviderEmitter {
    */
   #draft: DisconnectedEditSaver | undefined;
   /**
-   * Resolves once the document has synced with the group. Replaced each time that `connect` reattaches the document.
+   * Resolves once the Yjs document has synced with the group. A new promise replaces this one each time the provider
+   * connects again after a disconnect.
    */
   #joined: Promise<void>;
   #isConnected = true;
   #isSynced = false;
   #isDestroyed = false;
-  /** A token for the latest call of `#emitState`. Earlier calls see that it has changed, and emit nothing. */
+  /**
+   * Each request to emit the provider's `status` and `sync` events stores a new object here, and then waits for a
+   * microtask. If the object has been replaced by then, there is a newer request, and the older one emits nothing.
+   */
   #latestReport = {};
 
   /** Connects at once. Several providers can share one name, and their documents then stay in sync. */

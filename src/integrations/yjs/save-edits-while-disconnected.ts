@@ -62,7 +62,8 @@ export class DisconnectedEditSaver implements Companion {
   }
 
   async finish(): Promise<void> {
-    // A failed save is ignored here, because the group has already emitted `not-saved` for it.
+    // Ignore a failure to save the document: the app has already been warned of it by a `not-saved` event on the
+    // group's `events$`.
     await this.whenSaved().catch(() => undefined);
   }
 

@@ -104,7 +104,10 @@ class PartWriter {
     };
   }
 
-  /** Writes one Yjs client's structs, each after its dependencies, until this part of the delta reaches `maxBytes`. */
+  /**
+   * Adds one Yjs client's structs (Yjs's units of content) to the update that is being built, until the update reaches
+   * its size limit. If a struct depends on another client's struct that the receiver lacks, that one is added first.
+   */
   #fill(client: number): void {
     // A stack of Yjs client ids. The next struct (Yjs's unit of content) of each client depends on a struct of the
     // client above it, which must be written to the delta first.
@@ -130,7 +133,8 @@ class PartWriter {
   #neededBy(struct: Struct): number | undefined {
     if (!('content' in struct)) return undefined;
     const { origin, rightOrigin, parent } = struct;
-    // Only the first item of a list or text refers to its parent.
+    // A Yjs item normally refers to the items that were to its left and right when it was inserted. Only if it had
+    // neither does it refer to its parent, the list or text that contains it.
     const ids = origin === null && rightOrigin === null ? [idOf(parent)] : [origin, rightOrigin];
     return ids.find((id) => id !== null && id.clock >= (this.#cursors.get(id.client)?.clock ?? 0))?.client;
   }
@@ -182,7 +186,8 @@ class PartWriter {
       const ranges = isLast ? deletedIn(cursor, 0, 0) : deletedIn(cursor, cursor.fromIndex, cursor.fromClock);
       return ranges.length === 0 ? [] : [[client, ranges]];
     });
-    // A plain loop instead of `flat` or spread arguments, because there may be a million numbers.
+    // Flatten the deleted ranges with a plain loop, not with `flat` or spread arguments, because their starts and
+    // lengths may amount to a million numbers.
     const numbers = [all.length];
     for (const [client, ranges] of all.sort(([a], [b]) => b - a)) {
       numbers.push(client, ranges.length / 2);
@@ -211,7 +216,11 @@ function endOf(struct: Struct): number {
   return struct.id.clock + struct.length;
 }
 
-/** The id of the item that contains a list, text or map; `null` for a root type. */
+/**
+ * Yjs stores a nested list, text or map as one item (`Y.Item`) of its enclosing collection. Given such a nested
+ * collection, returns the id of that item. Returns `null` for a collection at the top level of the document, which has
+ * no item.
+ */
 function idOf(parent: Y.Item['parent']): Y.ID | null {
   if (parent === null || typeof parent !== 'object') return null;
   return 'clock' in parent ? parent : (parent._item?.id ?? null);
@@ -237,7 +246,10 @@ function deletedIn({ structs, clock: end }: ClientCursor, fromIndex: number, fro
   return ranges;
 }
 
-/** Returns a struct's content if it can be split: text, or a run of list values. */
+/**
+ * Returns the text or the array of values in a Yjs struct (one run of a document's content). Only such content can be
+ * cut into pieces to keep a Yjs update small, so any other struct gives `undefined`.
+ */
 function partsOf(struct: Struct): string | readonly unknown[] | undefined {
   if (!('content' in struct)) return undefined;
   const { str, arr } = struct.content as { readonly str?: string; readonly arr?: readonly unknown[] };

@@ -13,7 +13,10 @@ const MAX_ATTEMPTS = 8;
 
 export interface HolePuncherPort {
   readonly meet: NonNullable<Transport['meet']>;
-  /** Whether to accept an offer from this peer, which reveals this node's IP addresses to it. */
+  /**
+   * Whether to accept this peer's WebRTC offer, which starts a hole-punching attempt. Accepting it reveals this node's
+   * IP addresses to the peer.
+   */
   admits(peer: PeerId): boolean;
   /** The STUN servers from which to learn this node's public address. */
   stun(): readonly Candidate[];
@@ -23,14 +26,19 @@ export interface HolePuncherPort {
    */
   acceptsMdnsNames(peer: PeerId): boolean;
   signal(word: SignallingMessage): void;
-  /** An attempt opened a direct connection. `begins`: whether this node initiates the Noise handshake. */
+  /**
+   * Called when hole punching has opened a direct connection to the peer.
+   * @param begins whether this node is the initiator of the Noise handshake on that connection
+   */
   opened(peer: PeerId, connection: Connection, begins: boolean): void;
 }
 
 interface Attempt {
   readonly number: number;
   readonly abort: AbortController;
-  /** Receives the peer's answer to this node's offer. */
+  /**
+   * Called when the peer answers this node's WebRTC offer for a direct connection. `end` describes the peer's endpoint.
+   */
   answered(end: EndpointDescription): void;
 }
 

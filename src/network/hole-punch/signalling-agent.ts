@@ -12,7 +12,11 @@ import type { EndpointDescription } from '../../transport/rtc/ice-dtls-parameter
 
 /** The name of the agent that exchanges hole-punching offers and answers. It is the same on every node. */
 export const SIGNALLING_AGENT = 'direct';
-/** The wire on which the node hands the agent each outgoing {@link SignallingMessage}. */
+/**
+ * The node passes each outgoing WebRTC offer or answer ({@link SignallingMessage}) to the hole-punching agent as a
+ * fact, and the agent sends it to the peer. This is the wire (the local subscription name) by which the agent
+ * recognises those facts.
+ */
 export const SIGNAL_WIRE = '/word';
 
 const MARKS = { offer: 'direct-offer', answer: 'direct-answer' } as const;

@@ -47,7 +47,10 @@ export type Neighbor = {
   readonly leaf: boolean;
   readonly record: Uint8Array | undefined;
 };
-/** The answer to a Neighbor. `offer`: another peer that is looking for a neighbour (test/rules.md#offers). */
+/**
+ * The reply to HyParView's Neighbor message, by which a peer asks to join the receiver's active view. `offer` names a
+ * third peer that is looking for a neighbour, which the requester can ask (test/rules.md#offers).
+ */
 export type NeighborReply = {
   readonly type: 'NeighborReply';
   readonly generation: Generation;
@@ -93,7 +96,8 @@ export type OverlayMessage =
   Join | JoinReply | ForwardJoin | Neighbor | NeighborReply | Disconnect | Shuffle | ShuffleReply;
 
 /**
- * The nonce of a ShuffleReply that answers no Shuffle: it gives a neighbour other contacts just before a Disconnect.
+ * The nonce that marks an unsolicited HyParView ShuffleReply. A node sends such a message just before it disconnects a
+ * neighbour, to suggest other peers to which that neighbour can connect.
  */
 export const PARTING_NONCE = 0;
 
@@ -115,15 +119,18 @@ export type OverlayInput =
   /** The first input, with this node's address record. */
   | { readonly type: 'Started'; readonly role: OverlayRole; readonly record: Uint8Array | undefined }
   /**
-   * This node has a new address record. With `isDialable`, others can dial it now, so its role changes from `leaf` to
-   * `member`.
+   * This node has a new address record. If `isDialable` is true, other peers can now dial this node, so it stops being
+   * a leaf (a node that takes no slot in active views) and becomes a full member of the overlay.
    */
   | { readonly type: 'RecordChanged'; readonly record: Uint8Array | undefined; readonly isDialable?: boolean }
   /** Join through one of these peers. The core asks the first 8, one after another. */
   | { readonly type: 'JoinRequested'; readonly contacts: readonly OverlayContact[] }
   /** Ask this peer from the topic's address book to become a neighbour, in case it is across a network partition. */
   | { readonly type: 'ProbeRequested'; readonly contact: OverlayContact }
-  /** Most of the rumors that this neighbour sends are invalid or repeated, so drop it and find another. */
+  /**
+   * Drop this neighbour and find another, because most of its recent rumors failed the app's schema, or were duplicates
+   * of rumors that it had already sent to this node.
+   */
   | { readonly type: 'Dismissed'; readonly peer: PeerId }
   /** These neighbours, oldest first, forward nothing. If the active view is full, one of them is replaced. */
   | { readonly type: 'SilenceNoticed'; readonly peers: readonly PeerId[] }

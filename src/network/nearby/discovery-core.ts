@@ -71,7 +71,10 @@ export type NearbyInput =
       readonly announcement: Announcement;
       readonly isGone: boolean;
     }
-  /** A pal has no link, a topic has no neighbour, or this node changed networks. */
+  /**
+   * There is reason to search the local network for peers again: this node has no link to one of its pals, has no
+   * neighbour in one of its topics, or has moved to another network.
+   */
   | { readonly type: 'Missed' }
   | { readonly type: 'TopicOpened' }
   /** The user started or stopped searching the LAN for new people. */
@@ -84,7 +87,10 @@ export type NearbyEffect =
   /** Choose a new mDNS instance name, listening port and blinded peer id, so that observers cannot track this node. */
   | { readonly type: 'Rotate' }
   | { readonly type: 'Meet'; readonly peer: PeerId; readonly host: string; readonly announcement: Announcement }
-  /** Dial a host whose mDNS announcement has the tag (salted hash) of a topic in which this node has no neighbour. */
+  /**
+   * Dial a host in the local network, in order to find a neighbour for a topic in which this node has none. The host's
+   * mDNS announcement lists a salted hash of that topic, so the host appears to be a member.
+   */
   | { readonly type: 'Visit'; readonly topic: string; readonly host: string; readonly announcement: Announcement }
   /** Show this list of people to the user. */
   | { readonly type: 'Show'; readonly people: readonly DiscoveredPerson[] }
@@ -119,14 +125,21 @@ export class DiscoveryCore {
   #queriesLeft = 0;
   #queriedMs = -Infinity;
   #isLooking = false;
-  /** The blinded ids (salted hashes of peer ids) announced so far, each with the pal that it matched, if any. */
+  /**
+   * The blinded ids (salted hashes of peer ids) that this node has seen in other nodes' mDNS announcements. Each maps
+   * to the pal whose peer id gives that hash, if such a pal was found.
+   */
   readonly #known = new Map<string, SeenBlindedId>();
   /**
    * The lists of topic tags (salted hashes of topic names) in other nodes' announcements that were already compared
    * with this node's topics. A repeated announcement then costs no more hashing.
    */
   readonly #seenTags = new Set<string>();
-  /** The number of new announcements in the current rate-limit window, by host. */
+  /**
+   * For each host on the LAN, how many of its mDNS announcements in the current rate-limit window had content that this
+   * node had not seen before. These are limited because they cost CPU time: an announcement has only salted hashes of a
+   * peer id and of topic names, so this node must hash its own pals' ids and topic names to find a match.
+   */
   readonly #new = new Map<string, number>();
   #windowMs = -Infinity;
   /** The people found so far while the user searches the LAN for new friends, by mDNS instance name. */
@@ -252,7 +265,9 @@ export class DiscoveryCore {
   #notePerson(host: string, { id, port, name }: Announcement, isGone: boolean): void {
     const before = this.#people.get(id);
     if (isGone || name === undefined) {
-      // Remove a person from the search results only at the request of the host that announced that person.
+      // This mDNS announcement says that a person has left, or no longer gives a name. Remove that person from the list
+      // of people found in the local network, but only if the announcement comes from the same IP address as the one
+      // that added them.
       if (before?.host === host && this.#people.delete(id)) this.#show();
     } else if (before === undefined) {
       this.#people.set(id, { id, name, host, port, seenMs: this.#nowMs });

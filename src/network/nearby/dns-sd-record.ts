@@ -23,7 +23,10 @@ export interface Announcement {
    * know the id can recognise it.
    */
   readonly disguise?: string | undefined;
-  /** 16 topic tags of 8 hex digits. Members of a topic or group recognise its tag; to others all look random. */
+  /**
+   * Salted hashes of the names of the announcing node's topics, 8 hex digits each, padded with random values to a list
+   * of 16. Members of a topic or group can compute its hash, and so recognise it. To anybody else, all 16 look random.
+   */
   readonly members?: readonly string[] | undefined;
   /** The user's display name, present only while the user searches the LAN for new people. */
   readonly name?: string | undefined;

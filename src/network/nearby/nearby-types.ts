@@ -55,7 +55,10 @@ export interface NearbyPort {
   missing(): readonly PeerId[];
   /** This node's topics and groups, by their names on the wire. `isAlone`: the overlay has no neighbour. */
   topics(): readonly { readonly topic: string; readonly isAlone: boolean }[];
-  /** Dials a member of a topic, and joins the overlay through it. */
+  /**
+   * Dials the address of a node on the LAN that has announced itself as a member of the topic, and asks that node to
+   * become a neighbour in the topic's HyParView overlay.
+   */
   visit(topic: string, address: string): void;
   /**
    * Opens a LAN listener that accepts a connection only if its URL ends in `/near/<access key>`, and `admits` approves
@@ -85,7 +88,10 @@ export interface Nearby {
    * @throws HearsayError `HEARSAY_NOT_SUPPORTED`
    */
   start(): Promise<void>;
-  /** Queries the network again, because a pal has no link or a topic has lost a neighbour. */
+  /**
+   * Sends another mDNS query on the local network. Called when this node has no link to one of its pals, or has lost a
+   * neighbour in a topic.
+   */
   missed(): void;
   topicOpened(): void;
   close(): Promise<void>;

@@ -117,7 +117,7 @@ class MdnsNearby implements Nearby {
     };
   }
 
-  // Sockets and announcements.
+  // The methods below open and close the mDNS sockets, and announce this node in the local network.
 
   #serialize(work: () => Promise<void> | void): Promise<void> {
     const done = this.#last.then(work);

@@ -234,7 +234,10 @@ export class NetworkLayer {
     ]);
   }
 
-  /** The callbacks of the reservation agent, by which nodes request relay reservations. */
+  /**
+   * The callbacks for the built-in agent through which nodes ask each other for relay reservations. One handles a
+   * peer's request to this node, and the other a relay's answer to this node's own request.
+   */
   get reservationPort(): ReservationPort {
     return {
       reserve: (peer, call) =>
@@ -601,8 +604,9 @@ export class NetworkLayer {
       misbehaved: (peer, reason) => this.#misbehaved(peer, reason),
       watched: (topic, subscriber, answer) => {
         subscriber.onEnd(() => this.#driver.dispatch({ type: 'Unused', peer: subscriber.peer }));
-        // Wait for the pals agent: an earlier poke on this link may make the peer a mutual pal, and so authorise the
-        // watch.
+        // Handle this subscription request only after the agent that manages the friend graph has processed its queued
+        // events. The peer may have just sent a `hey` that makes it a mutual pal, and only then may it be allowed to
+        // subscribe.
         host.after('pals', () => host.watched(topic(), subscriber, answer));
       },
       poked: (topic, src, mark, payload, answer) => host.poked(topic, src, mark, payload, answer),

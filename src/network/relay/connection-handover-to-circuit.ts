@@ -63,8 +63,9 @@ export class TransferableConnection implements Connection {
   }
 
   /**
-   * Detaches the current listener, which spoke the relay protocol, and pauses the connection. Call `listen` to attach
-   * the next one.
+   * Prepares the connection to carry a relayed circuit, once the messages that set up the circuit have been exchanged.
+   * Removes the callbacks that received those messages, and pauses reading until {@link listen} registers new
+   * callbacks.
    */
   handOver(info: HandoverInfo = this.#info): void {
     this.#info = info;

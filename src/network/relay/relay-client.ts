@@ -166,7 +166,8 @@ class RelayListener implements Listening {
     this.#waiting.add(connection);
     connection.send(this.#secret);
     const accepted = new Promise<void>((resolve, reject) => this.#listenTo(connection, resolve, reject));
-    // This `RelayListener` may have been closed during the dial, and then `close` has missed the new connection.
+    // This node may have stopped listening at the relay while the dial was in progress. The method `close` terminates
+    // only the connections that exist when it is called, so the new connection must be terminated here.
     if (this.#abort.signal.aborted) connection.terminate();
     await accepted;
   }

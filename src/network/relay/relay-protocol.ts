@@ -31,7 +31,10 @@ export function secretFor(relay: PeerId, identity: Identity): Uint8Array {
     .subarray(0, SECRET_BYTES);
 }
 
-/** The public reservation id in a relay address: a hash of the secret, as 32 hex digits. */
+/**
+ * Derives the public id of a relay reservation, which callers see in the callee's relay address. The id is a hash, as
+ * 32 hex digits, of the secret with which the callee proves to the relay that the reservation is its own.
+ */
 export function reservationIdOf(secret: Uint8Array): string {
   return primitives().sha256HexOf(encoder.encode('hearsay/1 call'), secret).slice(0, RESERVATION_ID_DIGITS);
 }

@@ -58,8 +58,8 @@ interface Callee {
   /** The callers that wait until the peer with this reservation opens another idle (standby) connection. */
   readonly callers: Caller[];
   /**
-   * Whether the peer with this reservation seems offline: its last idle connection closed unused, and no new one has
-   * come.
+   * Whether the peer that holds this reservation seems to be offline: the last of the standby connections that it kept
+   * open to this relay closed without having been given to a caller, and it has not opened another.
    */
   isAway: boolean;
   idleRounds: number;
@@ -74,7 +74,11 @@ interface Call {
   readonly callee: Callee;
   readonly hostPrefix: string;
   readonly sinceMs: number;
-  /** The called peer's idle (standby) connection on which the relay has announced this caller. */
+  /**
+   * The standby connection that the relay has picked for this incoming call: an idle connection that the called peer
+   * had opened to the relay in advance. The relay uses it to tell that peer of the call. `undefined` until one has been
+   * picked.
+   */
   standby: StandbyConnection | undefined;
   joined: Circuit | undefined;
   idleRounds: number;
@@ -202,7 +206,9 @@ export class RelayServer {
   #addStandby(callee: Callee, standby: StandbyConnection): void {
     standby.sendKeepalive();
     callee.isAway = false;
-    // Of the waiting callers, the one whose address range had the fewest short-lived or refused circuits goes first.
+    // Give this new standby connection to one of the callers that are waiting for the callee. Prefer the caller whose
+    // IP address range (an IPv4 address or an IPv6 /64) has recently had the fewest circuits that were refused or that
+    // ended within seconds.
     const [caller] = [...callee.callers].sort(
       (a, b) => this.#countShortCalls(a.hostPrefix) - this.#countShortCalls(b.hostPrefix),
     );

@@ -18,7 +18,10 @@ export const RESERVE_WIRE = '/wish';
 const ASK = 'carry-ask';
 const ask = z.object({ call: z.string().check(z.regex(/^[0-9a-f]{32}$/)) });
 
-/** A request for a reservation at the relay `peer`. `call` is the reservation id. */
+/**
+ * A request for a reservation at the relay `peer`. The field `call` is the reservation's id, which becomes part of the
+ * address at which others dial this node through the relay.
+ */
 export interface ReservationRequest {
   readonly peer: PeerId;
   readonly call: string;

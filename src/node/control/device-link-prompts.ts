@@ -20,7 +20,11 @@ export interface LinkAnswer {
 
 export class DeviceLinkPrompts {
   readonly #me: Pick<Me, 'link' | 'devices' | 'devices$'>;
-  /** The unanswered prompts, by the confirmation code that both devices show. `Me.link` bounds their number. */
+  /**
+   * The pending prompts that ask the user whether a new device is their own. Each key is the confirmation code that
+   * this device and the new one both show, and each value is the function that takes the user's answer. The map is
+   * bounded, because `node.me.link` limits the number of valid invite links, and of devices that may use each link.
+   */
   readonly #asked = new Map<string, (isOurs: boolean) => Promise<void>>();
 
   constructor(me: Pick<Me, 'link' | 'devices' | 'devices$'>) {
@@ -68,7 +72,10 @@ export class DeviceLinkPrompts {
     await answer?.(isOurs);
   }
 
-  /** Resolves once the user has another device, and it is online. Rejects if the client leaves first. */
+  /**
+   * Resolves once a device that has been added to the user's devices since this call is online. Rejects if `left$`
+   * emits first, which means that the client of the control socket has disconnected.
+   */
   #another(left$: Observable<void>): Promise<unknown> {
     const before = new Set(this.#me.devices.map(({ id }) => id));
     const isHere = filter((devices: Me['devices']) => devices.some(({ id, online }) => online && !before.has(id)));

@@ -81,7 +81,10 @@ export type ControlRequest =
   | { readonly do: 'backups'; readonly revoke?: string | undefined }
   /** Sends a local file, given by its absolute path. */
   | { readonly do: 'send-file'; readonly group: string; readonly path: string }
-  /** `find-file` returns the local path of an attachment once it is complete. `has-file` says whether it is now. */
+  /**
+   * `find-file` waits until this node has downloaded the whole attached file, and returns its local path. `has-file`
+   * returns whether this node already has the whole file.
+   */
   | { readonly do: 'find-file' | 'has-file'; readonly group: string; readonly attachment: Attachment }
   /** `config-get` and `config-set` both return an agent's gossip config, the latter after applying `change`. */
   | ({ readonly do: 'config-get' } & ConfigTarget)

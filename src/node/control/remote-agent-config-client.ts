@@ -20,7 +20,7 @@ export interface RemotePort {
   topicOf(agent: string): string;
 }
 
-/** The outcome of one watch of a peer's config. */
+/** The result of asking another node for an agent's gossip config: the config, or the reason why it was refused. */
 type Answer = { readonly config: unknown } | { readonly refused: string };
 
 /**

@@ -81,8 +81,8 @@ export async function openControl(dir: string, parts: NodeParts): Promise<Contro
  * @returns `undefined` if the file system does not provide the information
  */
 export async function folderId(dir: string): Promise<string | undefined> {
-  // The directory's id includes its creation time, because a copy of the directory may get the inode number of a
-  // deleted original.
+  // Identify the node's directory by the inode number and the creation time of its `db` folder. The inode number alone
+  // is not enough: once the original has been deleted, the file system may give the same number to a copy.
   const found = await stat(join(dir, 'db')).catch(() => undefined);
   return found && `${found.ino}/${found.birthtimeMs}`;
 }

@@ -156,8 +156,8 @@ export class GroupAgentRunner implements GroupRun {
   }
 
   /**
-   * Delivers one message to the agent. A message that this version of the app cannot read stays unhandled until the
-   * next start.
+   * Delivers one message from the group's log to the app's agent. If the app does not know the message's mark, or its
+   * data fail the schema, the message is not recorded as handled, so delivery is tried again when the app next starts.
    */
   #deliver(message: LoggedMessage, bowl: Bowl): Effects {
     if (this.#handled.has(message)) return undefined;
@@ -251,7 +251,8 @@ export class GroupAgentRunner implements GroupRun {
         report({ type: 'published', rumor: { ...rumor, id, known: false } }),
       ];
     });
-    // Mark own messages as handled, so that they are not delivered back to this device.
+    // Record the messages that the agent has just published as already processed, so that they are not delivered back
+    // to it from the group's log.
     return names.length === 0 ? effects : [...effects, this.#handled.add(names)];
   }
 

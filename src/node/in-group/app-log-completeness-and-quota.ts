@@ -6,7 +6,10 @@ import type { AgentEvent } from '../../base/agent.ts';
 import type { GroupHandle } from '../../groups/api/group-handle.ts';
 import type { InGroup } from '../run-agent-options.ts';
 
-/** The share of a group's quota for app messages from which apps get the event `nearly-full` (our choice). */
+/**
+ * Apps in a group get the event `nearly-full` once their messages take up this fraction of the group's storage quota
+ * for such messages (our choice).
+ */
 const NEARLY_FULL_SHARE = 0.8;
 
 export class AppLogStatus implements InGroup {

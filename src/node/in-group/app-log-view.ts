@@ -23,11 +23,15 @@ export interface LoggedMessage extends AppMessage {
   readonly by: PeerId;
 }
 
-/** Work that must run inside an event of the agent. */
+/**
+ * A function that is queued as an event for the app's agent, and then runs like one of the agent's handlers: it gets
+ * the handler's context, and returns effects.
+ */
 export type Task = (bowl: Bowl) => Effects;
 
 /**
- * The wire on which the agent receives each {@link Task}: a function that must run inside one of the agent's events.
+ * The wire (the local name of a subscription) that is reserved for passing functions to the agent of an app in a group.
+ * The agent calls each function that arrives on it, so the function runs like one of the agent's own event handlers.
  */
 export const TASK_WIRE = '/~/group/task';
 
@@ -39,7 +43,9 @@ export interface GroupRun extends WrappedRun {
   /** True while one of the replicated object's methods is executing. */
   readonly isInside: boolean;
   /**
-   * Returns the functions that deliver new entries of the group's log to the app, each to run as an event of its agent.
+   * Handles new entries of the group's message log.
+   * @returns functions that deliver the entries to the app. The caller must have the app's agent run each function as
+   *   it would run an event handler
    */
   added(entries: readonly Entry[]): readonly Task[];
   /**
@@ -81,7 +87,10 @@ export class AppLogView {
     return this.#group.shell!;
   }
 
-  /** Identifies the group's log. The name changes when a group that the user had alone is merged into a friend's. */
+  /**
+   * The name of the group's topic, which is used to identify the group's message log. It changes when the user's
+   * private group (one that never had another member) is replaced by a friend's group in a merge.
+   */
   get logName(): string {
     return this.#shell.name;
   }

@@ -87,7 +87,8 @@ export function payloadOf(mark: string, schema: Schema | undefined, data: unknow
   if (schema === undefined)
     throw new HearsayError('HEARSAY_UNKNOWN_MARK', { field: 'mark', rule: 'to have a schema', value: mark });
   const checked = checkToSend(schema, data);
-  // Encode `undefined` as no bytes, because the data may be the argument of a replicated method, which may take none.
+  // Encode `undefined` as an empty payload. A method call on a replicated object is published with the method's
+  // argument as its data, so the data are `undefined` if the method takes no argument.
   if (checked.ok && checked.toSend === undefined) return new Uint8Array(0);
   if (checked.ok) return encodePayload(checked.toSend, HARD_MAX_PAYLOAD_BYTES - ENTRY_OVERHEAD_BYTES, ENTRY_DEPTH);
   const rule = `to fit the schema of \`${mark}\` (${checked.reason})`;

@@ -86,7 +86,8 @@ export class InGroupAppHost {
           ? (sign.data as Task)(there(bowl))
           : agent.onAgent?.(wire, sign, there(bowl)),
       onWake: (wire, bowl) => agent.onWake?.(wire, there(bowl)),
-      // Answer no peek between a failed commit and the agent's restart: the app has no state in that time.
+      // After a failed write to disk, the agent is stopped and then restarted from its saved values. It has no state in
+      // between, so queries (peeks) get no answer until it has started again.
       onPeek: (path, bowl) => (audiences.has(bowl.run) ? agent.onPeek?.(path, there(bowl)) : undefined),
       onFail: (error, bowl) => agent.onFail?.(error, there(bowl)),
       onStop: (over) => {
@@ -172,8 +173,8 @@ export class InGroupAppHost {
     this.#isPumping = true;
     while (this.#tasks.length > 0) {
       for (const { run, task, done = () => undefined } of this.#tasks.splice(0, MAX_QUEUED_TASKS)) {
-        // The agent's event queue survives a restart of the agent, so a task does nothing if the agent has restarted
-        // since it was queued.
+        // A task is a function that runs as an event of the agent, for example to deliver a group message. The agent's
+        // event queue survives a restart of the agent, so skip any task that was created before the latest restart.
         const current: Task = (bowl) => (this.run === run ? task(bowl) : undefined);
         this.#host.deliver(this.#channel.agent, TASK_WIRE, 'task', current, done);
       }

@@ -71,8 +71,9 @@ export class LoggedCalls implements ReplicaLog<GroupCall> {
   #reading:
     { readonly log: string; readonly tails: readonly Tail[]; readonly voids: VoidRanges | undefined } | undefined;
   /**
-   * The method calls that the replicated object already knows, by id: those last read from the group's log, and those
-   * applied since.
+   * The method calls that have already been handed to the replicated object, by id, so that none is applied twice. It
+   * holds the calls from the last time that the object was rebuilt from the group's log, and each call applied since
+   * then.
    */
   known: Map<string, GroupCall> = new Map<string, GroupCall>();
 

@@ -26,14 +26,17 @@ export class LoggedObjectRunner implements GroupRun {
   readonly #calls: LoggedCalls;
   readonly #replica: RollbackReplayObject<GroupCall>;
   readonly #session: string;
-  /** The sequence number of the last local call since the app started (its session). */
+  /**
+   * The sequence number of the last method call that this device made on the replicated object. The numbering begins
+   * again each time the app starts, so each call also carries a random session id that is chosen at that start.
+   */
   #number = 0;
   /**
    * The local method call that is still running. If the agent's event times out before the method returns, the call
    * must not be published.
    */
   #pending: GroupCall | undefined;
-  /** True while an event is applying remote calls to the object. */
+  /** True while the agent is applying method calls that other devices made to its own copy of the replicated object. */
   #isBusy = false;
 
   constructor(target: CheckedObject, channel: AppLogView, { saved, random }: Bowl) {
@@ -73,7 +76,8 @@ export class LoggedObjectRunner implements GroupRun {
           await channel.queue([(now) => replica.replay(now)]);
           throw error;
         });
-        // Prevent an unhandled rejection, since the caller may be gone.
+        // Prevent an unhandled rejection if the append to the group's log fails, since the code that called the
+        // object's method may never await this promise.
         receipt.stored.catch(() => undefined);
         return this.#settle([...replayed, this.#published(call, given, bowl)], bowl);
       });

@@ -27,7 +27,8 @@ export class TransactionalOutbox {
   readonly #sizes = new Map<string, number>();
   #bytes = 0;
   /**
-   * The keys of the messages that are saved in the outbox on disk, and still have to be appended to the group's log.
+   * The storage keys of the app's outgoing messages that are safely on this device's disk, but have yet to be appended
+   * to the group's message log.
    */
   readonly #due = new Set<string>();
   #appending: Promise<unknown> = Promise.resolve();
@@ -46,7 +47,10 @@ export class TransactionalOutbox {
     }
   }
 
-  /** An upper bound on the bytes that the waiting messages will take in the group's log. */
+  /**
+   * An upper bound on the bytes that the messages now in the outbox will take once they are appended to the group's
+   * log.
+   */
   get bytes(): number {
     return this.#bytes;
   }
@@ -81,7 +85,8 @@ export class TransactionalOutbox {
   }
 
   /**
-   * Forgets the messages that reached the group's log before a crash, and retries the others.
+   * Recovers the outbox, in which an agent's outgoing messages are saved until they are appended to the group's log.
+   * Removes the messages that were already appended before a crash, and tries again to append the others.
    * @returns all messages in the outbox
    */
   review(logged: readonly LoggedMessage[]): readonly AppMessage[] {

@@ -55,7 +55,10 @@ export class ProcessedMessageIds {
     return rest.length === 0 ? forget(key) : save(key, rest);
   }
 
-  /** Lists the identifiers of all messages that the agent has processed, except those in `names`. */
+  /**
+   * Lists the ids of the group messages that the app's agent has processed, except for the ids in the argument `names`.
+   * The caller uses it to find processed messages that have since disappeared from the group's log.
+   */
   besides(names: readonly MessageName[]): readonly MessageName[] {
     const present = new Set(names.map((name) => `${this.#keyOf(name)}/${name.number}`));
     return [...this.#saved.keys()].flatMap((key) => {

@@ -9,7 +9,8 @@ export function has(ranges: Ranges = [], number: number): boolean {
 }
 
 /**
- * Returns the set with one more integer, and merges the ranges that it joins.
+ * Returns a copy of a set of integers, which is stored as sorted ranges, with `number` added. If `number` closes the
+ * gap between two ranges, they are merged into one.
  * @param number must not be in the set yet
  */
 export function adding(ranges: Ranges = [], number: number): Ranges {

@@ -48,7 +48,10 @@ export type BridgeEvent =
 export interface Bridge extends AsyncDisposable {
   /** The number of messages that crossed. */
   readonly crossed: number;
-  /** The number of messages that should have crossed and did not. */
+  /**
+   * The number of messages that the bridge should have copied to the destination topic but could not, for example
+   * because they were too large or had no hops left.
+   */
   readonly dropped: number;
   readonly events$: Observable<BridgeEvent>;
   /**
@@ -267,7 +270,8 @@ function notBridgeable(field: string, topic: Topic): HearsayError {
 function accepts(filter: (bytes: Uint8Array) => unknown, bytes: Uint8Array): boolean {
   const answer = filter(bytes);
   if (typeof (answer as Partial<PromiseLike<unknown>> | null | undefined)?.then !== 'function') return Boolean(answer);
-  // The filter's promise is discarded, so handle its rejection, which would otherwise end the process.
+  // The app's callback that selects the messages to bridge has returned a promise, which is not allowed. Nothing awaits
+  // that promise, so catch its rejection: an unhandled one would end the process.
   Promise.resolve(answer).catch(() => undefined);
   throw new HearsayError('HEARSAY_ASYNC_VALIDATOR', {
     field: 'filter',

@@ -6,10 +6,15 @@ import { isName, MAX_NAME_BYTES } from '../../marks/name-validation.ts';
 import { formatAddress, readAddress } from '../../transport/address/address.ts';
 import type { JoinOptions } from './topic-types.ts';
 
-/** The options with their defaults, and all addresses as URLs. */
+/**
+ * The options of `node.join` after validation, with defaults filled in and the bootstrap addresses converted to URLs.
+ */
 export type CheckedJoin = Required<JoinOptions>;
 
-/** The bytes that encoding adds to a topic's message: 21 for CBOR heads and a nonce, rounded up. */
+/**
+ * The bytes to allow for encoding when the app publishes a message on a topic. The CBOR type and length prefixes and a
+ * nonce take 21 bytes, which is rounded up here.
+ */
 const OVERHEAD_BYTES = 32;
 const KNOWN: readonly string[] = ['name', 'bootstrap', 'hops', 'maxMessageBytes', 'repeat'];
 

@@ -58,7 +58,10 @@ export interface TopicsPort {
   linkEnd(peer: PeerId): string | undefined;
 }
 
-/** The events that all handles of a topic emit. */
+/**
+ * An app may call `node.join` several times for one topic, and gets a separate object from each call. These are the
+ * events that concern the topic as a whole, and so are emitted by all of those objects.
+ */
 export type SharedEvent = Extract<TopicEvent, { type: 'NeighborUp' | 'NeighborDown' | 'Missed' | 'Undelivered' }>;
 
 /**
@@ -85,7 +88,7 @@ export class SharedTopic {
   readonly #inbox: SubscriptionFanOut;
   readonly #events = new Subject<SharedEvent>();
   readonly #holders = new Set<object>();
-  /** One entry for each bridge into this topic. */
+  /** The topics whose messages are being copied into this topic, with one element for each bridge that copies them. */
   readonly #feeds = new Set<{ readonly source: SharedTopic }>();
   /**
    * The messages that the topic's agent has been asked to publish, by rumor id. A value is `undefined` until the agent
@@ -106,8 +109,8 @@ export class SharedTopic {
   #awaitingNeighbor: Promise<readonly PeerId[]> | undefined;
   #wasJoined = false;
   /**
-   * False once the topic is closing, and the bridges that copy other topics' messages into it have delivered their last
-   * ones.
+   * Whether this topic still accepts messages that bridges copy into it from other topics. When the topic begins to
+   * close, this stays true until those bridges have delivered the messages that they had pending.
    */
   #isPublishing = true;
   /** True once the topic is closing and the app's subscriptions to it receive no new messages. */

@@ -81,7 +81,10 @@ function takeHeld({ saved }: Bowl): readonly Effect[] {
   });
 }
 
-/** Publishes each message only once, so that loops of bridges end. */
+/**
+ * Publishes a message unless its id is already in the seen-set. Otherwise, bridges that copy messages between topics in
+ * a cycle would pass the same message around forever.
+ */
 function publishOnce({ id, message }: PublishRequest, bowl: Bowl): Effect | readonly Effect[] {
   if (bowl.seen(id) !== undefined) return refuse(KNOWN);
   return [invent(message, message.hops), messageFact(message)];

@@ -46,7 +46,8 @@ export class TopicHandle implements Topic {
       map(({ bytes }) => bytes),
       takeUntil(this.#ended),
     );
-    // The stream of neighbour events ends when the handle has left the topic, so that `Left` is always the last event.
+    // Stop reporting changes of the topic's neighbours once the app has left the topic through this object, so that the
+    // `Left` event, which announces that, is the last one on `events$`.
     this.events$ = merge(defer(() => this.#neighborEvents()).pipe(takeUntil(this.#left)), this.#lagged, this.#left);
     this.#ending = shared.events$.subscribe({ complete: () => void this.leave() });
   }
@@ -135,7 +136,11 @@ export class TopicHandle implements Topic {
     return this.#shared === other.#shared;
   }
 
-  /** Publishes a message of another topic, for bridges. @throws HearsayError `HEARSAY_TOO_LARGE` */
+  /**
+   * Publishes in this topic a copy of a message from another topic. A bridge between two topics calls it to forward
+   * each message.
+   * @throws HearsayError `HEARSAY_TOO_LARGE`
+   */
   publishCopy(message: TopicMessage): Promise<Published> {
     return this.#publish(message, Math.min(message.hops, this.#options.hops), message.ours, true);
   }

@@ -28,7 +28,9 @@ export class TopicRegistry {
     const options = await checkJoin(given, this.#port.limits);
     if (this.#closed) throw closed();
     const shared = this.#shared(options.name, Shared);
-    // A placeholder that keeps the topic open until the new handle exists, even if all other handles leave meanwhile.
+    // A topic closes when the last object that uses it is released. This empty object counts as one such user while
+    // `join` waits for the topic to be ready, so the topic stays open even if the app leaves it through all other
+    // `Topic` objects in the meantime.
     const joining = {};
     shared.hold(joining);
     try {

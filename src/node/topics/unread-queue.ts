@@ -4,7 +4,7 @@ import type { NodeLimits } from '../../base/limits.ts';
 export type UnreadLimits = Pick<NodeLimits, 'maxUnread' | 'maxUnreadBytes'>;
 
 export class UnreadQueue<Message> {
-  /** The number of dropped messages. */
+  /** The total number of unread messages that this queue has dropped because it exceeded its size limits. */
   lost = 0;
   readonly #limits: UnreadLimits;
   readonly #bytesOf: (message: Message) => number;

@@ -33,7 +33,10 @@ export interface Hello {
    * receiver as a pal. `null` if there is none.
    */
   readonly mine: Gesture | null;
-  /** The timestamp (`seq`) of the last `hey` or `bye` that this `Hello`'s sender has received from the other peer. */
+  /**
+   * The timestamp of the last `hey` or `bye` that this message's sender has received from this message's receiver.
+   * `null` if there is none.
+   */
   readonly held: number | null;
 }
 

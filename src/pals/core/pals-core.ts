@@ -129,7 +129,8 @@ export class PalsCore {
       this.#table.put(from, { ...this.#table.of(from), incarnation });
     if (wasReset) this.#resendAfterReset(from);
     else this.#compareHeld(from, held);
-    // The peer's `Hello` may arrive before this node's `LinkUp` input, and then counts as the opening of the link.
+    // The peer's `Hello` (its view of the friendship) may arrive before this state machine is told that the link to the
+    // peer is up. In that case, record the link as open now, so that this node sends its own `Hello`.
     if (!this.#hellos.isOpen(from)) this.#hellos.open(from);
     this.#sendHello(from);
   }
@@ -239,8 +240,8 @@ export class PalsCore {
   #sendMine(peer: PeerId): void {
     const { mine } = this.#table.of(peer);
     if (mine === null) return;
-    // This node's clock was far ahead when it timestamped the `hey` or `bye`. The peer would refuse that timestamp, so
-    // a new message replaces it.
+    // If the timestamp of the unsent or unacknowledged `hey` or `bye` is far in the future, this node's clock was wrong
+    // when it created that gesture. The peer would refuse it, so create the gesture again with a new timestamp.
     if (!isCredible(mine.seq, this.#nowMs)) return this.#gesture(peer, mine.kind, undefined);
     const attempt = this.#attempts.get(peer) ?? 0;
     this.#attempts.set(peer, attempt + 1);

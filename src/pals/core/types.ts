@@ -38,13 +38,19 @@ export interface PalsEvent {
   readonly peer: PeerId;
 }
 
-/** A notification for the user: a peer added or dropped this node. `reset`: the peer lost its data and its friends. */
+/**
+ * A notification for the user that a peer has added or dropped this node as a pal. The type `reset` means that the peer
+ * has lost its stored data, including its list of pals.
+ */
 export interface PalsNotice {
   readonly type: 'added' | 'dropped' | 'reset';
   readonly peer: PeerId;
 }
 
-/** Why an input was refused. A refused input changes nothing and has no other effect. */
+/**
+ * The reason why the friend graph's state machine rejected an input, such as a request to add a pal or to label one. It
+ * then leaves its state unchanged, and only reports this reason.
+ */
 export type PalsRefusal = GestureRefusal | 'bad-list' | 'too-many-lists';
 
 /** An action that the caller of `step` must perform. */

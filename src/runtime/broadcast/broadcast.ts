@@ -76,7 +76,10 @@ export interface BroadcastEvents {
    * synchronous verification. Must change no state.
    */
   preverify?(all: readonly BroadcastMessage[], from: PeerId): Promise<unknown>;
-  /** Receives the content of a neighbour's {@link Broadcast.sendReceipt}, valid only until the call returns. */
+  /**
+   * Called when a neighbour's delivery receipt arrives. `content` is the bytes that the neighbour passed to
+   * {@link Broadcast.sendReceipt}. They are valid only until this callback returns, so copy them to use them later.
+   */
   receivedReceipt?(from: PeerId, content: Uint8Array): void;
   /** Receives a unicast message. Call `answer` once its effects are on disk, or with a reason to refuse it. */
   receivedUnicast(from: PeerId, mark: string, payload: Uint8Array, answer: (refused?: string) => void): void;
@@ -97,7 +100,10 @@ export class Broadcast {
   readonly #overlay = new Set<PeerId>();
   /** This node's subscriptions, by peer. */
   readonly #subscriptions = new Map<PeerId, RemoteWatch>();
-  /** Peers that ended this node's subscription. Each has a retry timer in `#subscriptions`. */
+  /**
+   * The peers that have kicked this node, that is, ended its subscription to this topic. For each of them, the map
+   * `#subscriptions` holds, in place of the subscription, a timer that will subscribe again.
+   */
   readonly #kicked = new Set<PeerId>();
   readonly #subscribers = new Map<PeerId, RemoteSubscriber>();
   readonly #verifying = new SignaturePreverifyQueue();
@@ -184,7 +190,11 @@ export class Broadcast {
     return this.#flooder.sendReceipt(to, content, this.#port.clock.now());
   }
 
-  /** Sends the queued receipts at the end of this turn or the next, without waiting for a frame to piggyback on. */
+  /**
+   * A delivery receipt for a neighbour normally waits briefly, so that it can share a frame with other data for that
+   * neighbour. This ends the wait: the queued receipts are sent at the end of the current turn of the event loop, or of
+   * the next.
+   */
   hurryReceipts(): void {
     this.#flooder.hurryReceipts();
     this.#port.scheduleTurn();

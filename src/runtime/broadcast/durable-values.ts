@@ -116,7 +116,10 @@ export class DurableValues {
     this.#port.scheduleTurn();
   }
 
-  /** Calls back once all commits so far have succeeded or failed. */
+  /**
+   * Calls `done` once every change to the saved values that was submitted before this call has been written to disk, or
+   * has failed to be written.
+   */
   settled(done: () => void): void {
     const last = this.#pendingCommits.at(-1);
     if (last === undefined) done();
@@ -157,7 +160,8 @@ export class DurableValues {
       this.#resume();
     } catch (error) {
       this.#isReloading = false;
-      // An I/O failure may be transient, so retry. Corruption is permanent.
+      // Reloading the saved values from disk has failed. Try again after an I/O error, which may be transient. Give up
+      // after any other error, such as corrupt data, which is permanent.
       if (error instanceof HearsayError && error.code === 'HEARSAY_STORE_FAILED') void this.#reload(error);
       else if (!this.#isClosed) this.events.gaveUp(error as HearsayError);
     }

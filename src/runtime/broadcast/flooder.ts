@@ -87,7 +87,10 @@ interface Message {
    * be its author, since all other nodes begin with an Offer.
    */
   readonly author: PeerId | undefined;
-  /** The peers that have the message or were offered it, and so need no further Offer. */
+  /**
+   * The peers that are known to have this message, or to which this node has already announced its id. This node need
+   * not announce the message to them.
+   */
   readonly at: Set<PeerId>;
   /**
    * For a message that this node published: the neighbours that confirmed it with an immediate Receipt, as they do when
@@ -97,7 +100,9 @@ interface Message {
   confirmed?: Set<PeerId>;
 }
 
-/** A message that was offered and is still missing. */
+/**
+ * A message that this node has not received yet, although at least one neighbour has announced its id with an Offer.
+ */
 interface Wanted {
   readonly id: Uint8Array;
   /** The peers that offered the message. The first `asked` of them were sent a Want. */
@@ -121,7 +126,11 @@ class Neighbour {
    * Offers. The peer probably gets their messages directly, so Offers of those messages to it are delayed.
    */
   readonly linkedAuthors = new Set<PeerId>();
-  /** The time by which the delayed Offers in {@link queue} must be sent. */
+  /**
+   * The deadline for sending the peer the messages in {@link queue}, or Offers of their ids, in ms. Until then, this
+   * node may hold back the Offers of messages that the peer probably gets straight from their authors. `Infinity` if
+   * the queue is empty.
+   */
   queueDueMs: number = Infinity;
   /**
    * The peer knows that this node does not need its messages acknowledged: during the current subscription, this node
@@ -139,7 +148,10 @@ class Neighbour {
    * the flag {@link READS_RECEIPTS}.
    */
   readsReceipts = false;
-  /** The id of the last new message that came from the peer. The next Receipt for the peer names this id. */
+  /**
+   * The id of the latest message from the peer that was not a duplicate. This node puts the id into the next delivery
+   * receipt (a Receipt record) that it sends to the peer.
+   */
   lastId: string = NO_ID;
   /**
    * The delivery receipts that wait to be sent to the peer, by record kind: at most one Receipt and one Delivered. They
@@ -149,7 +161,11 @@ class Neighbour {
   recordsDueMs: number = Infinity;
   /** Ids of the messages for which the peer has sent a Want. */
   asked: Uint8Array[] = [];
-  /** The number of Rumors and Offers received from the peer. `acked` is how many of them were acknowledged. */
+  /**
+   * The number of Rumor and Offer records that this node has received from the peer since it last subscribed to that
+   * peer. The next field, `acked`, counts those of them that this node has acknowledged, or that need no
+   * acknowledgement.
+   */
   received = 0;
   acked = 0;
   ackDueMs: number = Infinity;
@@ -197,7 +213,10 @@ const writer = new RumorFrameWriter();
 
 export class Flooder {
   readonly #port: FlooderPort;
-  /** Known messages, by the first half of their id in hex. */
+  /**
+   * The messages that this node has recently published or received on this topic, used to drop duplicates and to answer
+   * peers' requests. The key is the first half of the message's id, in hex.
+   */
   readonly #messages = new Map<string, Message>();
   readonly #wanted = new Map<string, Wanted>();
   readonly #neighbours = new Map<PeerId, Neighbour>();
@@ -218,7 +237,11 @@ export class Flooder {
     return [...this.#neighbours].map(([peer, { counts, queue }]) => ({ peer, ...counts, waiting: queue.length }));
   }
 
-  /** Notes that the peer's subscription to this node began or ended, and resets the sending state. */
+  /**
+   * Records that the peer's subscription to this node began or ended. In both cases, it discards the messages and
+   * delivery receipts that wait to be sent to the peer, and resets the flags that control sending to it, such as
+   * whether its link is full.
+   */
   setSubscriber(peer: PeerId, isSubscriber: boolean): void {
     const neighbour = this.#neighbourOf(peer);
     Object.assign(neighbour, {
@@ -233,7 +256,11 @@ export class Flooder {
     this.#forgetIfUnused(peer);
   }
 
-  /** Notes that this node's subscription to the peer began or ended, and resets the receiving state. */
+  /**
+   * Records that this node has subscribed to the peer's messages, or is no longer subscribed. Either way, it resets the
+   * count of messages received from that peer, and drops the acknowledgements and requests that were waiting to be sent
+   * to it.
+   */
   setSubscribedTo(peer: PeerId, isSubscribedTo: boolean): void {
     Object.assign(this.#neighbourOf(peer), {
       isSubscribedTo,
@@ -461,7 +488,8 @@ export class Flooder {
     const kept = hops < 0 ? undefined : isOurs ? record : this.#slab.copy(record);
     const message: Message = { record: kept, hops, isOurs, author, at: new Set(at) };
     this.#messages.set(id, message);
-    // Evict in batches, because finding the oldest key of a Map skips over all deleted entries.
+    // Evict the oldest messages in batches, not one at a time. Finding the first key of a JavaScript `Map` is slow
+    // after many deletions, because the iterator has to skip the deleted entries.
     if (this.#messages.size > MAX_MESSAGES + MAX_RECORDS) keepNewest(this.#messages, MAX_MESSAGES);
     if (hops < 0) return;
     this.#recentBytes += record.length;

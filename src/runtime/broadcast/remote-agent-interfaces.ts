@@ -38,8 +38,9 @@ export interface Watcher {
    */
   rumors(frame: Uint8Array): void;
   /**
-   * The link to the watched peer went down. The subscription outlives the link: `acked` is called again on the next
-   * one.
+   * Called when the link to the peer at which this node subscribes goes down. The subscription does not end: it is
+   * requested again on the next link to that peer, and the callback `acked` then receives the peer's acceptance or
+   * refusal again.
    */
   lost(): void;
   kicked(reason: string): void;

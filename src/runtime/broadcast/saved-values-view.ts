@@ -6,8 +6,9 @@ import { decodePayload } from '../../marks/payload-cbor-codec.ts';
 import type { ValueChange } from '../../store/store.ts';
 
 /**
- * A live, read-only map. Values stay CBOR until they are first read, and are deeply frozen, because a change to them
- * would not be saved.
+ * A read-only map of the key-value state that an agent or a group has saved, which also reflects later saves. Each
+ * value is decoded from CBOR when it is first read. The decoded value is deeply frozen, because mutating it would not
+ * change the stored data.
  */
 export class SavedValuesView implements ReadonlyMap<string, unknown> {
   readonly #bytes: Map<string, Uint8Array>;

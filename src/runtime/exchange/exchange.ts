@@ -44,9 +44,15 @@ import {
   WANT,
 } from './rumor-frame-format.ts';
 
-/** The forwarding decision for a validated rumor. */
+/**
+ * The conditions under which this node forwards a rumor that has passed validation: after how long a delay, and with at
+ * least how many hops left.
+ */
 export interface RelayTerms {
-  /** The delay before the rumor may leave this node: 0 for none, `Infinity` for never. */
+  /**
+   * How long this node waits before it forwards the rumor to other peers, in ms. 0 forwards it at once, and `Infinity`
+   * never does.
+   */
   readonly delayMs: number;
   /**
    * The minimum number of hops that the rumor has left at this node, however few it arrived with. Usually 0. It is 1
@@ -281,7 +287,10 @@ export class Exchange<Rumor extends RelayTerms> {
     this.#delivering = 0;
   }
 
-  /** Finds or adds a peer. A new peer's cursor starts at the topic's newest rumor. */
+  /**
+   * Returns the exchange's state for a peer, and creates it if the peer is unknown. A new peer's cursor starts at the
+   * end of the topic's log, after the rumors that are already there.
+   */
   peer(id: string, isPal: boolean): Peer {
     const peer = this.#peers.get(id) ?? this.#add(id);
     if (peer.isPal !== isPal) this.#setPal(peer, isPal);
@@ -742,7 +751,8 @@ export class Exchange<Rumor extends RelayTerms> {
     this.#receivedCount += 1;
     this.#noteSender(from, slot, hops, false);
     if (wanted === undefined) return;
-    // Record the other peers' offers of this rumor as duplicates, since they may have more hops left.
+    // Other peers may also have sent an Offer of this rumor while this node was waiting for it. Treat each such Offer
+    // like a duplicate of the rumor, because it may have more hops left than the copy that has just arrived.
     for (const offer of wanted.offers) if (offer.from !== from) this.#onCopy(offer.from, slot, offer.hops);
     this.#wanted.end(wanted, this.#rumors.numbers[slot]!);
   }

@@ -73,7 +73,10 @@ export class JournalEntries {
   #view = new DataView(NOTHING.buffer);
   #start = 0;
   #end = 0;
-  /** Full buffers that wait to be written. */
+  /**
+   * Completed byte ranges of encoded journal entries, to which nothing more is appended. They wait here until
+   * {@link take} hands them out to be written to disk.
+   */
   #full: Part[] = [];
   /**
    * The total bytes of the journal entries encoded so far, except those between the offsets `#start` and `#end` of the
@@ -82,11 +85,15 @@ export class JournalEntries {
   #before = 0;
 
   /**
-   * The total size of the entries that {@link take} has handed out for writing, and so the byte position of the next.
+   * The total bytes of the journal entries that {@link take} has returned for writing to disk since this object was
+   * created. It is also the byte position of the first entry that the next call of `take` will return.
    */
   taken = 0;
 
-  /** The byte position at which the next entry begins, counted from this object's first entry. */
+  /**
+   * The total size, in bytes, of all journal entries that this instance has encoded since it was created. That is also
+   * the position at which the next entry will begin.
+   */
   get position(): number {
     return this.#before + this.#end - this.#start;
   }
@@ -174,8 +181,9 @@ export class JournalEntries {
   }
 
   /**
-   * Reserves room for an entry.
-   * @returns its offset in the current buffer
+   * Reserves `bytes` bytes for a journal entry in the buffer `#bytes`. If the entry does not fit, that buffer is first
+   * replaced by a new one.
+   * @returns the entry's offset in `#bytes`
    */
   #claim(bytes: number): number {
     if (this.#end + bytes > this.#bytes.length) {

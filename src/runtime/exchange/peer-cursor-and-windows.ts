@@ -74,17 +74,22 @@ export class Peer {
   /** The cursor that recovery read from the journal; 0 if there was none. */
   restoredTo = 0;
 
-  // Counters for metrics, since the peer became known.
+  // The next four fields are counters for metrics. They start at zero when the exchange first creates its state for
+  // this peer.
   /** Rumors sent or offered to the peer. */
   told = 0;
   /** The count of rumors that this peer delivered before any other peer did. */
   heard = 0;
-  /** Duplicates received from the peer. */
+  /**
+   * The number of rumors that this peer sent or offered when this node already had them. Each rumor counts at most
+   * once.
+   */
   copies = 0;
   /** Rumors that did not have to be sent, because the peer had them. */
   spared = 0;
 
-  // The state for sending to the peer. Sequence numbers count from the start of the peer's subscription.
+  // The fields below track sending to the peer. `sent` counts the Rumor and Offer records that this node has sent since
+  // the peer last subscribed, and `acked` counts those that the peer has acknowledged.
   sent = 0;
   acked = 0;
   /**
@@ -170,7 +175,11 @@ export class Peer {
     return this.sent - this.acked < MAX_IN_FLIGHT && !this.isStalled;
   }
 
-  /** Whether a pal's cursor is far enough ahead of its last saved value to be written to the journal again. */
+  /**
+   * Whether this peer's position in the topic's log of rumors should be saved to the journal again: the peer is a pal
+   * whose subscription outlives its link, and `cursor` is at least {@link SAVE_CURSOR_AT} rumors past the position that
+   * was last saved.
+   */
   hasMoved(cursor: number): boolean {
     return this.isDurable && cursor >= this.savedCursor + SAVE_CURSOR_AT;
   }
@@ -255,7 +264,11 @@ export class Peer {
     }
   }
 
-  /** The log number of the rumor in the unacknowledged Rumor or Offer that was sent with this sequence number. */
+  /**
+   * Looks up a Rumor or Offer record that this node has sent to the peer, and that the peer has not yet acknowledged.
+   * @param sequence the record's position among the records sent to this peer
+   * @returns the number that the record's rumor has in this node's log of the topic
+   */
   numberAt(sequence: number): number {
     return this.#numbers[sequence % this.#numbers.length]!;
   }

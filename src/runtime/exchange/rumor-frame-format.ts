@@ -141,8 +141,9 @@ export class RumorFrameWriter {
   }
 
   /**
-   * Appends a record without a body: an Offer, a Want, or an empty Rumor, which says that the sender no longer has the
-   * rumor.
+   * Appends to the frame a record that has a rumor's id but not its bytes. The record either announces the rumor
+   * (Offer), requests it (Want), or answers such a request by saying that this node no longer has the rumor (an empty
+   * Rumor).
    */
   head(kind: number, hops: number, length: number, id: Uint8Array, idAt = 0): void {
     const at = this.#end;
@@ -171,7 +172,10 @@ export class RumorFrameWriter {
     this.#end += body.length;
   }
 
-  /** Returns the finished frame as a view, which the next record overwrites. */
+  /**
+   * Returns the frame that has been encoded so far, and starts an empty one. The result is a view of the encoder's
+   * buffer and not a copy, so it is valid only until more is written.
+   */
   take(): Uint8Array {
     const frame = this.#bytes.subarray(0, this.#end);
     this.#end = 0;

@@ -43,7 +43,7 @@ export interface LogPort {
   kindOf(source: number): number;
 }
 
-/** A batch of this topic's entries that is being written to the journal. */
+/** One write to the journal that is in progress. It contains a batch of new entries of a topic's rumor log. */
 interface Write {
   readonly parts: readonly Uint8Array<ArrayBuffer>[];
   /**
@@ -53,7 +53,10 @@ interface Write {
    */
   readonly from: number;
   readonly numbers: readonly number[];
-  /** The number of the newest rumor that is on disk once this write to the journal completes. */
+  /**
+   * The sequence number, in the topic's rumor log, of the newest rumor that is on disk once this write to the journal
+   * completes.
+   */
   readonly last: number;
 }
 
@@ -122,7 +125,10 @@ export class RumorLog<Rumor> {
    * usable number resumes here, instead of checking the same slots again.
    */
   #pendingTo = 0;
-  /** The number of the oldest rumor whose bytes may be cached in RAM. `#bytesInRam` is the size of that cache. */
+  /**
+   * The lowest sequence number in the topic's log whose rumor may still be cached in RAM. Eviction from the cache
+   * resumes at this number. The next field is the total size of the cached rumors, in bytes.
+   */
   #oldestInRam = 1;
   #bytesInRam = 0;
   /**
@@ -246,7 +252,10 @@ export class RumorLog<Rumor> {
     this.#write = undefined;
   }
 
-  /** Notes that the write to the journal failed. The next {@link take} returns the same entries, for a retry. */
+  /**
+   * Call this when the rumor log entries that {@link take} last returned could not be written to the journal. The next
+   * call of {@link take} returns them again, so that the write can be retried.
+   */
   failed(): void {
     this.#hasFailed = this.#write !== undefined;
   }
@@ -255,7 +264,11 @@ export class RumorLog<Rumor> {
     return this.#write !== undefined;
   }
 
-  /** @returns a rumor's record; `undefined` while it is being read from the journal, `null` if it is gone */
+  /**
+   * Returns the encoded rumor in a slot of the rumor table. If its bytes are not in memory, starts to load them from
+   * the journal.
+   * @returns `undefined` until that load has finished, and `null` if the journal no longer has the rumor
+   */
   read(slot: number): Uint8Array | null | undefined {
     const { records, numbers, positions, sizes } = this.rumors;
     const number = numbers[slot]!;
@@ -459,7 +472,11 @@ export class RumorLog<Rumor> {
   }
 }
 
-/** Rounds a time down to the hour, so that it does not reveal the order in which nodes received a rumor. */
+/**
+ * Rounds a time in seconds down to the hour. While proxy passing is on, the arrival times of rumors are saved this way,
+ * because comparing exact times from several nodes' disks would show which node had a rumor first, and so reveal its
+ * author.
+ */
 function hourOf(second: number): number {
   return second - (second % HOUR_SECONDS);
 }

@@ -21,9 +21,15 @@ import {
 } from './rumor-frame-format.ts';
 
 export interface SenderConfig {
-  /** Forwarded rumors of this many bytes or more are offered before they are sent. */
+  /**
+   * When this node forwards a rumor of at least this many bytes, it first announces only the rumor's id, and sends the
+   * rumor itself if the subscriber asks for it.
+   */
   readonly offerFromBytes: number;
-  /** The most bytes of rumors that the app may queue for one new subscriber alone (`FirstAnswer`). */
+  /**
+   * An app can send rumors to one new subscriber alone, such as its current state. This limits the total bytes of such
+   * rumors that wait to be sent to one subscriber.
+   */
   readonly maxAnswerBytes: number;
 }
 
@@ -304,7 +310,8 @@ export class RumorSender {
   }
 
   #noteSent(to: Peer, number: number, slot: number, reach: number): void {
-    // A rumor that is first offered and then sent is reported to the `trace` callback only once.
+    // If tracing is on, report that the rumor was sent to this peer, unless it has already gone to the peer with the
+    // same hop count. So an Offer that is followed by the rumor itself is reported only once.
     if (this.trace !== undefined && this.#rumors.toldOf(slot, to.column) !== reach)
       this.trace('went', this.#rumors.idOf(slot), to, reach - 1, false);
     to.addInFlight(number, reach);

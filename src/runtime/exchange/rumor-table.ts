@@ -27,7 +27,10 @@ const NIBBLE = 15;
 /** Two secret odd multipliers of the id hash. They prevent hash flooding with crafted ids. */
 export type RumorHashKey = readonly [number, number];
 
-/** Whether a rumor may leave this node. */
+/**
+ * The restrictions on sending a rumor to peers: it may be sent now (`none`), only after a delay (`waits`), or never
+ * (`stays`).
+ */
 export const Hold = {
   none: 0,
   /**
@@ -118,7 +121,10 @@ export class RumorTable<Rumor> {
    */
   #retained: number[] = [];
 
-  /** @param maxCapacity a power of two, at least 64 */
+  /**
+   * Creates an empty rumor table, which grows as rumors are added.
+   * @param maxCapacity the most rumors that the table can hold: a power of two, at least 64
+   */
   constructor(maxCapacity: number, key: RumorHashKey) {
     this.#maxCapacity = maxCapacity;
     this.#key = key;
@@ -214,7 +220,10 @@ export class RumorTable<Rumor> {
     return { last, lastRefused, lowest, key: this.#key, ...copy };
   }
 
-  /** Loads a checkpoint's table, and uses its arrays without copying them. This table must be empty. */
+  /**
+   * Restores this rumor table, which must be empty, from the snapshot in a checkpoint. The table takes over the
+   * snapshot's typed arrays without copying them.
+   */
   adopt({ key, ids, table, ...fields }: TableImage): void {
     Object.assign(this, fields);
     [this.#key, this.#ids, this.#table] = [key, ids, table];
@@ -243,8 +252,9 @@ export class RumorTable<Rumor> {
   }
 
   /**
-   * Adds a rumor, evicting the one in its slot.
-   * @returns the slot
+   * Adds a rumor to the table's ring buffer, at the index that follows from the rumor's sequence number. An older rumor
+   * at that index is evicted.
+   * @returns the index
    */
   put(
     number: number,
@@ -295,8 +305,8 @@ export class RumorTable<Rumor> {
   }
 
   /**
-   * The hops that the rumor has left at the peer, as far as this node knows, plus 1; 0 if the peer is missing the
-   * rumor.
+   * Whether the peer in `column` has the rumor in `slot`, as far as this node knows, and how many hops the peer's copy
+   * has left. Returns 0 if the peer lacks the rumor, and otherwise that number of hops plus 1.
    */
   toldOf(slot: number, column: number): number {
     return this.#known[slot * this.#width + column]! & NIBBLE;
@@ -330,7 +340,11 @@ export class RumorTable<Rumor> {
     this.#known[at] = (Math.max(most, known >> 4) << 4) | Math.max(most, known & NIBBLE);
   }
 
-  /** Forgets an unacknowledged Rumor or Offer, because it may not have arrived. */
+  /**
+   * Forgets that the rumor in `slot` was sent or offered to the peer in `column`, unless the peer has acknowledged that
+   * transmission. Call it when this node stops sending to the peer, since unacknowledged transmissions may not have
+   * arrived.
+   */
   clearInFlight(slot: number, column: number): void {
     const at = slot * this.#width + column;
     this.#known[at] = (this.#known[at]! & 0xf0) | (this.#known[at]! >> 4);
@@ -460,7 +474,10 @@ function clear(bytes: Uint8Array, from: number, to: number): void {
   for (let at = from; at < to; at += 1) bytes[at] = 0;
 }
 
-/** Reads a 32-bit word, little-endian as in the array of ids. */
+/**
+ * Reads four bytes at offset `at` as a little-endian 32-bit integer. The rumor table stores and compares rumor ids as
+ * sequences of such integers.
+ */
 function wordAt(bytes: Uint8Array, at: number): number {
   return bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24);
 }

@@ -132,7 +132,10 @@ export class TopicPeers {
     return false;
   }
 
-  /** Counts a rumor that is being evicted as lost for each pal that is missing it. */
+  /**
+   * Call it when the rumor in `slot` is evicted from the rumor log. For each pal that was still due to receive the
+   * rumor, it increments the count of rumors that the pal has missed for good.
+   */
   dropped(slot: number): void {
     for (const peer of this.all()) if (this.#lacks(peer, slot)) peer.lost += 1;
   }

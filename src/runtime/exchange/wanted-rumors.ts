@@ -34,7 +34,10 @@ export interface Wanted {
   readonly offers: { readonly from: Peer; hops: number }[];
   next: number;
   untilMs: number;
-  /** The rumor's number once it has arrived; 0 if no peer has it any more; `undefined` while it is wanted. */
+  /**
+   * The requested rumor's sequence number in this node's log of the topic, once the rumor has arrived. It is
+   * `undefined` while this node still waits for the rumor, and 0 if it gave up because no peer has the rumor any more.
+   */
   number: number | undefined;
 }
 
@@ -78,7 +81,10 @@ export class WantedRumors {
     this.#byId.delete(wanted.key);
   }
 
-  /** Drops the offer of a peer that cannot deliver: its link is down, or it no longer has the rumor. */
+  /**
+   * Stops treating a peer as a source of a missing rumor that it had announced, because the link to the peer is down or
+   * the peer no longer has the rumor. If no other peer has announced the rumor, this node stops requesting it.
+   */
   lost(from: Peer, wanted: Wanted, nowMs: number): void {
     const index = wanted.offers.findIndex((offer) => offer.from === from);
     if (index < 0) return;

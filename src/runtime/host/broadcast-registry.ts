@@ -1,4 +1,7 @@
-/** The registry of a node's open broadcasts, each with the durable values that are saved under its name. */
+/**
+ * The registry of a node's open broadcasts (the in-memory flooding topics that groups use). With each broadcast it
+ * holds the persistent key-value state of the code that opened it, such as a group.
+ */
 import { Buffer } from '#platform';
 import { primitives } from '../../base/crypto/index.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -138,7 +141,10 @@ export class BroadcastRegistry {
   }
 }
 
-/** The wire name of an agent or a broadcast, in hex. It is hashed, so that strangers do not learn which agents run. */
+/**
+ * The topic name by which peers refer to an agent or a group's broadcast in network messages: a SHA-256 of the network
+ * id and `name`, in hex. The name is hashed so that strangers do not learn which agents this node runs.
+ */
 export function topicOf(networkId: string, name: string): string {
   return primitives().sha256Hex(Buffer.from(`hearsay/1 topic\0${networkId}\0${name}`, 'utf8'));
 }

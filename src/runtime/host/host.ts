@@ -215,7 +215,10 @@ export class Host {
     return [...this.#byTopic.keys(), ...this.#broadcasts.wireNames];
   }
 
-  /** The open broadcast of this name; `undefined` if there is none. */
+  /**
+   * Looks up a broadcast by name. A broadcast is a topic whose messages are flooded in memory, as groups do. Returns
+   * `undefined` if none of that name is open on this node.
+   */
   broadcast(name: string): Broadcast | undefined {
     return this.#broadcasts.at(topicOf(this.#port.networkId, name));
   }
@@ -296,7 +299,10 @@ export class Host {
     return refusalFor(this.#port.pals().isPal(peer), runner.name, refused);
   }
 
-  /** Tells all agents and broadcasts that a peer became or ceased to be a pal, in either direction. */
+  /**
+   * Tells all running agents and all open broadcasts (the in-memory topics that groups use) that the user added or
+   * dropped this peer as a pal, or that the peer added or dropped the user.
+   */
   palChanged(peer: PeerId): void {
     for (const { rumors } of this.#running.values()) rumors?.setPal(peer, this.#port.pals().isPal(peer));
     this.#broadcasts.palChanged(peer);

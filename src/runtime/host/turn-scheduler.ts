@@ -5,11 +5,20 @@
 import type { Store } from '../../store/store.ts';
 import { takeTurn } from '../../base/util/turn-end-flush.ts';
 
-/** A participant in a turn: an agent, or a broadcast, which only sends. */
+/**
+ * An object that the scheduler calls in a turn of the event loop. It is either an agent, or a group's in-memory
+ * flooding service (`Broadcast`), which takes part only to send messages.
+ */
 export interface TurnTaker {
-  /** Phase 1 of a turn: handles queued events. */
+  /**
+   * Handles an agent's queued events. This is the first phase of an event-loop turn, before changes are written to the
+   * journal and messages are sent to peers.
+   */
   work?(): void;
-  /** Phase 2 of a turn: appends changes to the journal. */
+  /**
+   * Appends the agent's changes to the journal. In each turn of the event loop, this is called after the agents have
+   * handled their queued events, and before they send messages to peers.
+   */
   write?(): void;
   /**
    * Sends messages to peers. This is the last phase of an event-loop turn, after the agents have handled their events
@@ -34,13 +43,19 @@ export class TurnScheduler {
     this.#makeRoom = makeRoom;
   }
 
-  /** Adds an agent or a broadcast to the next turn. */
+  /**
+   * Schedules a participant to run in the next turn of the event loop. An agent then handles its events, writes its
+   * changes and sends its messages. A topic that is flooded only in memory, as a group's is, just sends.
+   */
   schedule(agent: TurnTaker): void {
     this.#due.add(agent);
     this.#schedule();
   }
 
-  /** Calls back at the end of this turn or the next, after its rumors have been sent. */
+  /**
+   * Calls `done` once the turn in progress has written its changes and sent its rumors to peers. If no turn is in
+   * progress, schedules one and calls `done` at its end.
+   */
   atEnd(done: () => void): void {
     this.#atEnd.push(done);
     this.#schedule();

@@ -51,7 +51,11 @@ export function checkedValue(key: Uint8Array, value: Uint8Array, what: string): 
   return plain;
 }
 
-/** Reads and verifies a value. @throws HearsayError `HEARSAY_STORE_DAMAGED`, and errors of the database */
+/**
+ * Reads a value from the database, verifies its checksum, and returns the value without that checksum.
+ * @param what names the value in the error message
+ * @throws HearsayError `HEARSAY_STORE_DAMAGED` if the checksum is wrong. Errors of the database are passed on unchanged
+ */
 export async function readChecked(db: Database, key: Uint8Array, what: string): Promise<Uint8Array | undefined> {
   const value = await db.get<Uint8Array, Uint8Array>(key, VIEW);
   return value && checkedValue(key, value, what);

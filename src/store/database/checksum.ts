@@ -28,8 +28,8 @@ export function writeChecksum(key: Uint8Array, padded: Uint8Array): void {
 export function withoutChecksum(key: Uint8Array, stored: Uint8Array): Uint8Array | undefined {
   const length = stored.length - CHECKSUM_BYTES;
   if (length < 0) return undefined;
-  // Returns a plain Uint8Array, not LevelDB's Buffer: for a second array type, V8 would compile the CBOR decoder a
-  // second time.
+  // Return a plain Uint8Array, not the Buffer that LevelDB supplies. V8 optimises code for the types that it has seen,
+  // so passing Buffers as well would make it recompile the CBOR decoder.
   const value = new Uint8Array(stored.buffer, stored.byteOffset, length);
   return new DataView(stored.buffer, stored.byteOffset, stored.byteLength).getUint32(length) === checksum(key, value)
     ? value

@@ -25,17 +25,26 @@ export function compactable(db: Database): CompactableDatabase | undefined {
   return approximateSize === true && compactRange === true ? (db as unknown as CompactableDatabase) : undefined;
 }
 
-/** Compacts the deleted prefix of an append-only key range in the database: the journal or the seen-log. */
+/**
+ * Frees disk space after the oldest entries of the journal or the seen-log have been deleted from the database, by
+ * asking LevelDB to compact the range of keys that held them.
+ */
 export class DiskSpaceReclaimer {
   readonly #db: CompactableDatabase | undefined;
   readonly #start: Uint8Array;
-  /** The end of the key range that is waiting for compaction. */
+  /**
+   * The database key before which the next LevelDB compaction will free the disk space of deleted entries. `undefined`
+   * if no compaction is waiting to start.
+   */
   #waiting: Uint8Array | undefined;
   /** Bytes that the last compaction could not free, because an open iterator still reads them. */
   #pinned = 0;
   #running: Promise<void> | undefined;
 
-  /** @param start the lowest possible key of the range whose space is reclaimed: the journal's or the seen-log's */
+  /**
+   * @param start the lowest database key that the log can have (the journal or the seen-log, whichever this object
+   *   reclaims disk space for). Each compaction begins at this key
+   */
   constructor(db: Database, start: Uint8Array) {
     this.#db = compactable(db);
     this.#start = start;
@@ -49,7 +58,8 @@ export class DiskSpaceReclaimer {
   }
 
   /**
-   * Cancels the waiting compaction. Resolves when the running compaction is over, since LevelDB cannot interrupt it.
+   * Cancels any database compaction that is scheduled but has not started. If one is already running, this resolves
+   * when it has finished, since LevelDB cannot interrupt it.
    */
   async stop(): Promise<void> {
     this.#waiting = undefined;

@@ -12,8 +12,9 @@ const LOCK_FILE = 'LOCK';
 
 const HELD = Symbol.for('hearsay/held-folders');
 /**
- * Folders that nodes of this process hold, or are about to open. The set is on `globalThis`, since hot reloading loads
- * this module again.
+ * The real paths of the LevelDB folders that nodes in this process have open, or are about to open. The set is stored
+ * on `globalThis`, because a development server's hot reloading evaluates this module again, which would otherwise
+ * start with an empty set.
  */
 const held: Set<string> = ((globalThis as { [HELD]?: Set<string> })[HELD] ??= new Set());
 

@@ -131,8 +131,8 @@ export async function moveAside(dir: string, suffix: string): Promise<string> {
 }
 
 /**
- * Restores a corrupt database from the copy `kept` that {@link moveAside} made, for when no new database could be
- * created.
+ * Undoes {@link moveAside}, which copied a corrupt database to the name `kept` and emptied the original. It is called
+ * if the node fails to start even with an empty database.
  */
 export async function moveBack(dir: string, kept: string): Promise<void> {
   const copy = await open(kept);

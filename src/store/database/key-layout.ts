@@ -206,8 +206,8 @@ export function agentOf(key: Uint8Array): string {
 }
 
 /**
- * Splits a database key of `agent` into the kind of entry ({@link AgentPart}), and the name of the saved value or
- * timer.
+ * Parses a database key that belongs to the named agent. In the result, `part` says which kind of data the key stores,
+ * such as a saved value or a timer (see {@link AgentPart}), and `name` is the name of that value or timer.
  */
 export function agentPart(agent: string, key: Uint8Array): { readonly part: number; readonly name: string } {
   const head = 5 + 2 * agent.length;

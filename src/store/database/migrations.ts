@@ -53,7 +53,10 @@ export async function migrate(db: Database, version: number): Promise<void> {
   }
 }
 
-/** Completes the migration step that starts from schema `from`. @param after the last key that is already migrated */
+/**
+ * Runs or resumes the migration of the database from schema version `from` to the next version.
+ * @param after the last database key whose value is already migrated, or an empty key to start from the beginning
+ */
 async function finish(db: Database, from: number, after: Uint8Array): Promise<void> {
   const step = STEPS[from - 1];
   if (step === undefined) throw damage(`it notes an unknown migration from schema ${from}`);

@@ -61,7 +61,8 @@ async function salvage(db: Database): Promise<string[] | undefined> {
   // Nothing can be verified: database schema 1 has no checksums, and schemas newer than this release may have different
   // ones.
   if (Number(number) === 1 || Number(number) > NEWEST_SCHEMA) return [];
-  // Deletes the journal's checkpoint, so that the next start replays the whole journal, which restores lost changes.
+  // Delete the checkpoint, which records how much of the journal the database already has. The node then replays the
+  // whole journal at its next start, which restores any changes in the journal that the damaged database has lost.
   await db.del<Uint8Array>(CHECKPOINT_KEY, { keyEncoding: VIEW.keyEncoding });
   return deleteUnsound(db);
 }

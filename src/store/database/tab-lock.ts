@@ -14,7 +14,8 @@ type Unlock = () => void;
  */
 export async function lockForTab(dir: string, wait: boolean, lost: () => void): Promise<Unlock | undefined> {
   const name = `hearsay-lock/${dir}`;
-  // Web Locks need a secure context, so a page served over plain HTTP from another machine falls back to IndexedDB.
+  // Browsers offer the Web Locks API only in a secure context. So a page that is served over plain HTTP from another
+  // machine uses a lock built on IndexedDB instead.
   const unlock = await ('locks' in navigator ? webLock(name, wait) : databaseLock(name, wait, lost));
   if (unlock === undefined || !('document' in globalThis)) return unlock;
   const stopWatching = watchPage(lost);

@@ -106,8 +106,9 @@ export function recoveryOf(db: Database, isOurs: boolean): (() => Promise<void>)
     // Any `compactRange` first flushes the memtable, which starts a new write-ahead log. The range given here has no
     // keys, so nothing else is compacted.
     await level.compactRange(LAST_KEY, LAST_KEY, { keyEncoding });
-    // If a flush has failed on a full disk, LevelDB rejects writes until it is reopened. Deleting an unused key tests
-    // for that state.
+    // If LevelDB has once failed to write its in-memory table to a full disk, it rejects all writes until it is
+    // reopened. So try a harmless write, the deletion of an unused key, to find out whether the database must be
+    // reopened.
     await db.del<Uint8Array>(LAST_KEY, { keyEncoding }).catch(async (error: unknown) => {
       if (!isOurs) throw error;
       await db.close();

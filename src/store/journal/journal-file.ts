@@ -191,8 +191,8 @@ export class JournalFile implements Journal {
       await writeFile(name, concat(pieces), { mode: MODE, flush: true });
       syncDirectory(this.#dir);
     } catch (error) {
-      // The redo log, the file that holds the replacement records, could not be written in full. Remove it, since a
-      // full disk needs the space.
+      // Before journal records are overwritten in place, their new versions are saved to a temporary file, the redo
+      // log. Writing that file has failed. Delete any part of it that was written, since the disk may be full.
       await rm(name, { force: true });
       throw error;
     }
@@ -267,7 +267,10 @@ export class JournalFile implements Journal {
   }
 }
 
-/** Overwrites records in one segment, and syncs it. @param start the position of the segment's first record */
+/**
+ * Overwrites records in place in one segment file of the journal, and syncs that file to disk.
+ * @param start the journal position at which the segment begins
+ */
 async function overwrite(name: string, start: number, records: readonly Rewritten[]): Promise<void> {
   const file = await open(name, 'r+');
   try {

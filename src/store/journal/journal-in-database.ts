@@ -118,7 +118,8 @@ export class JournalInDatabase implements Journal {
    * once. A database batch is atomic, so a failed one can be repeated.
    */
   async #writeSafely(records: readonly Rewritten[]): Promise<void> {
-    // Databases that do not know `sync` ignore it.
+    // The `sync` option makes LevelDB flush the write to disk (fsync) before it reports success. Database backends that
+    // do not support the option ignore it.
     const options = { ...VIEW, sync: this.#isSynced };
     const put = (): Promise<void> =>
       this.#db.batch<Uint8Array, Uint8Array>(

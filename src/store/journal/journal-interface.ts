@@ -45,7 +45,9 @@ export interface Journal {
    * position at which they end. `undefined` if there is no surplus.
    */
   readonly excessEnd: number | undefined;
-  /** The end of the oldest segment, unless it is the only one. */
+  /**
+   * The journal position at which the oldest segment ends. `undefined` unless the journal has more than one segment.
+   */
   readonly oldestEnd: number | undefined;
   /** Drops all segments that end at or before `position`. */
   dropBefore(position: number): void;

@@ -39,14 +39,20 @@ const NOTHING = new Uint8Array(0);
  */
 const MAX_COPIED_BYTES = 1024;
 
-/** The allocator for the headers and small values of records, which live only until the record is written. */
+/**
+ * Allocates the small buffers for encoding journal records: their headers, and copies of small values. These buffers
+ * are needed only until the record is written to disk.
+ */
 const slab = new Slab();
 
 export interface JournalRecord {
   readonly operations: readonly Operation[];
   /** The ids that this journal record adds to the seen-set, as concatenated id records of a fixed size. */
   readonly ids: Uint8Array;
-  /** Additions to the agents' rumor logs. The buffers in the `parts` of one addition are written contiguously. */
+  /**
+   * The data that this journal record appends to each agent's log of rumors. An agent's data come as a list of buffers
+   * (`parts`), which are written back to back.
+   */
   readonly rumors: readonly { readonly agent: string; readonly parts: readonly Uint8Array[] }[];
 }
 
@@ -115,7 +121,7 @@ function nameOf(agent: string): Uint8Array {
 }
 
 class RecordWriter {
-  /** The length of the record so far. */
+  /** The size in bytes of the journal record that is being built: its header, and all that has been added to it. */
   length: number = HEAD_BYTES;
   readonly #copied: Uint8Array;
   readonly #pieces: Uint8Array[] = [];
@@ -230,7 +236,10 @@ export interface JournalVisitor {
    */
   operation?(operation: Operation): void;
   ids?(records: Uint8Array): void;
-  /** Receives an addition to an agent's rumor log. @param offset the offset of `part` in the record */
+  /**
+   * Receives bytes that this journal record appends to an agent's log of rumors.
+   * @param offset the position of those bytes, counted from the start of the journal record
+   */
   rumors(agent: string, part: Uint8Array, offset: number): void;
 }
 

@@ -39,7 +39,10 @@ export interface WriteBehindPort {
   readonly isSynced: boolean;
   readonly sequence: BatchSequenceNumberAllocator;
   readonly recover: Recover;
-  /** The journal position of the first record that holds rumors, or `Infinity`. */
+  /**
+   * Returns the position in the journal before which no record contains rumors, or `Infinity` if no record contains
+   * any.
+   */
   rumorsFrom(): number;
   /** Reports that the database rejects writes. Called again only after a write has succeeded. */
   refused(error: unknown): void;
@@ -53,7 +56,10 @@ export class WriteBehind {
   #operations = new Map<string, Operation>();
   readonly #ids = new GrowableBuffer();
   #bytes = 0;
-  /** The end position of the last journal record whose changes were added to the write-behind buffer. */
+  /**
+   * The journal position just after the last record whose changes were handed to this object, which buffers them and
+   * writes them to the database later.
+   */
   #end: number;
   /** The database has all changes before this position of the journal. */
   #checkpoint: number;
@@ -134,7 +140,10 @@ export class WriteBehind {
     return this.#checkpoint;
   }
 
-  /** Flushes for the last time. Changes that the database rejects remain in the journal. */
+  /**
+   * Writes the buffered changes to the database one last time, and stops the periodic writes. If that write fails, the
+   * changes are not lost, since they remain in the journal.
+   */
   close(): Promise<void> {
     return this.#exclusively(async () => {
       await this.#write();

@@ -41,7 +41,8 @@ export async function compactAgents(port: AgentCompactionPort, agents: readonly 
   // LevelDB cannot delete an obsolete table file while an open iterator uses it, and tries again only at its next
   // compaction. Trigger one, on an empty key range, so that such files leave the disk now.
   await port.behind.read(() => level.compactRange(LAST_KEY, LAST_KEY, KEYS));
-  // `compactRange` reports no failure, but the next write does. So an unused key is deleted as a test.
+  // LevelDB's `compactRange` does not report a failed compaction, but the next write to the database then fails. So
+  // make a harmless write, the deletion of an unused key, to find out whether the compaction succeeded.
   await write(port, () => Promise.resolve([{ type: 'del', key: LAST_KEY }]));
 }
 

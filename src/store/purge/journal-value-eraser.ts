@@ -22,7 +22,9 @@ export interface ScrubPort {
   readonly journal: Journal;
   readonly behind: WriteBehind;
   /**
-   * The secret that is XORed into the headers of journal records, so that a peer cannot forge a record inside a rumor.
+   * The secret that is XORed into the header of each journal record. After corrupt bytes, recovery scans the journal
+   * for the next valid header. Without the secret, a peer could send a rumor that contains a fake record, which that
+   * scan would accept.
    */
   readonly secret: number;
 }

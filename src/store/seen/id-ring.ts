@@ -36,8 +36,8 @@ export function hashIndex(first: number, second: number, key: IdHashKey, shift: 
 
 const WORDS = 4;
 /**
- * The initial capacity, which doubles as needed. It is small, since large empty rings would be most of an idle node's
- * RAM.
+ * The number of ids for which a new ring buffer has room. The capacity doubles as needed. It starts small, since large
+ * empty buffers would take most of an idle node's RAM.
  */
 const FIRST_CAPACITY = 64;
 /** The largest capacity: this many ids fill a typed array of 2 GiB. */
@@ -59,7 +59,8 @@ export class IdRing<C extends Columns> {
   #capacity: number;
   #head = 0;
   #size = 0;
-  // The first 16 bytes of the id that was last looked up, as four 32-bit words. `add` and `replace` insert this id.
+  // The first 16 bytes of the id that was last passed to `find` or `findBytes`, as four 32-bit words. The methods `add`
+  // and `replace` take no id as an argument, and insert this one into the ring buffer.
   #a = 0;
   #b = 0;
   #c = 0;
@@ -86,8 +87,8 @@ export class IdRing<C extends Columns> {
   }
 
   /**
-   * The arrays of values associated with the ids, indexed by slot. Do not retain the arrays, since `add` may replace
-   * them.
+   * The typed arrays in which the caller stores its own data about each id in this set. They are indexed by the id's
+   * position in the ring buffer. Do not keep a reference to them, since `add` replaces them when the buffer grows.
    */
   get columns(): C {
     return this.#columns;
@@ -107,7 +108,10 @@ export class IdRing<C extends Columns> {
     return this.#locate();
   }
 
-  /** Looks up the binary id at offset `at`, by its first 16 bytes. @returns its slot, or -1 */
+  /**
+   * Looks up a rumor id in binary form, which starts at offset `at` of `bytes`. Only its first 16 bytes are compared.
+   * @returns the id's index in the ring buffer, or -1 if it is not there
+   */
   findBytes(bytes: Uint8Array, at: number): number {
     this.#a = byteWord(bytes, at);
     this.#b = byteWord(bytes, at + 4);
@@ -142,7 +146,10 @@ export class IdRing<C extends Columns> {
     this.#link(slot);
   }
 
-  /** The slot of the n-th id after the oldest. `n` must be below `size`. */
+  /**
+   * Returns the index in the ring buffer of the id that is `n` places after the oldest, so 0 means the oldest. `n` must
+   * be less than the number of stored ids.
+   */
   slotAt(n: number): number {
     return (this.#head + n) % this.#capacity;
   }

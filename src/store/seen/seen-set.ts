@@ -27,7 +27,10 @@ const MAX_SEARCHED = 1024;
 
 interface Bucket {
   readonly bucket: number;
-  /** How many ids had ever been appended to the seen-set before the first id of this time bucket. */
+  /**
+   * The seen-set groups rumor ids by the six-hour period in which they arrived. This is the position of the period's
+   * first id, counted over all ids that were ever added to the set, including those that have since been removed.
+   */
   readonly from: number;
 }
 
@@ -47,7 +50,8 @@ export class SeenSet {
   /** The time buckets, oldest first. A bucket stays until it expires, even if its ids were evicted earlier. */
   readonly #buckets: Bucket[] = [];
   /**
-   * How many ids in the set came from each peer, keyed by the peer's 16-bit hash (sender-hashes-for-fair-eviction.ts).
+   * How many rumor ids in the seen-set came from each peer, keyed by a 16-bit hash of the peer's id. When the set is
+   * full of recent ids, these counts identify the peer that sent the most, whose ids are evicted first.
    */
   readonly #countBySource: Map<number, number> = new Map();
   /**
@@ -104,15 +108,18 @@ export class SeenSet {
   }
 
   /**
-   * Looks a rumor id up without allocating: entries with the same `hops`, `delivered` and `relayed` share one frozen
-   * object.
+   * Returns a rumor's entry in the seen-set, or `undefined` if it has none. The result is frozen, and is shared by all
+   * rumors whose entries have equal fields, so that a lookup need not allocate an object.
    */
   get(id: RumorId): Seen | undefined {
     const slot = this.#ring.find(id);
     return slot < 0 ? undefined : unpackSeen(this.#ring.columns.state[slot]!);
   }
 
-  /** Whether the id of a packed record (id-record.ts) is in the set. */
+  /**
+   * Whether the seen-set contains the rumor id of the id record (an encoded seen-set entry) that starts at offset `at`
+   * of `bytes`.
+   */
   hasRecord(bytes: Uint8Array, at: number): boolean {
     return this.#ring.findBytes(bytes, at) >= 0;
   }

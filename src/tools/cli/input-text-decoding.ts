@@ -5,7 +5,10 @@ import type { Readable } from 'node:stream';
 import { TextDecoder } from 'node:util';
 import { HearsayError } from '../../base/errors.ts';
 
-/** The longest line on standard input, in UTF-16 units: as many as the largest message has bytes. */
+/**
+ * The maximum length of a line on standard input, in UTF-16 code units. The number equals the highest possible limit on
+ * a message's size in bytes, 1 MiB.
+ */
 export const MAX_LINE_CHARACTERS: number = 2 ** 20;
 const BOM_BYTES = 2;
 

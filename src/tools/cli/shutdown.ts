@@ -4,7 +4,10 @@ import type { Terminal } from './terminal-output.ts';
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
-/** The first signal ends the command. A second one ends the process immediately. */
+/**
+ * Handles SIGINT, SIGTERM and SIGHUP for a long-running CLI command. The first such signal asks the command to shut
+ * down gracefully. A signal during that shutdown exits the process immediately.
+ */
 export class Shutdown {
   #resolve: () => void = () => undefined;
   /** Resolves when the command must end. */

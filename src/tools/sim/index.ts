@@ -57,7 +57,10 @@ export type HeardMessage = ObservedMessage;
 /** @deprecated Use {@link MessageDelivery}, the same type. */
 export type Hearing = MessageDelivery;
 
-/** The figures of each scenario, in the order of `hearsay sim --help`. */
+/**
+ * The measurements that each scenario of the simulator reports, by scenario name. The scenarios are in the order in
+ * which `hearsay sim --help` lists them.
+ */
 export interface ScenarioFigures {
   readonly overlay: ReturnType<typeof runOverlay>['figures'];
   readonly crash: ReturnType<typeof runCrash>['figures'];

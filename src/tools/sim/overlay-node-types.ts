@@ -8,7 +8,10 @@ import type { OverlayContact, OverlayInput, OverlayMessage } from '../../network
 /** Nodes are numbered from 0, in the order they were added. */
 export type NodeIndex = number;
 
-/** A node's behaviour. Honest nodes run the HyParView core; scenarios can add others. */
+/**
+ * The behaviour of one simulated node. An honest node runs the real HyParView state machine, and a scenario can give
+ * other nodes a different behaviour, such as an attacker's.
+ */
 export interface Actor {
   input(input: OverlayInput): void;
   /** Called at the time set with {@link SimulatedNetwork.wake}. */

@@ -26,7 +26,10 @@ export class TraceHash {
     this.#high = imul(this.#high ^ low ^ high, PRIME_HIGH) ^ (this.#high >>> 15);
   }
 
-  /** Adds an event name. Names are cached for ever, so there should be few distinct ones. */
+  /**
+   * Mixes the name of a simulation event into the hash. The hash of each name is cached and never evicted, so callers
+   * should use few distinct names.
+   */
   addName(name: string): void {
     let code = codes.get(name);
     if (code === undefined) codes.set(name, (code = codeOf(name)));

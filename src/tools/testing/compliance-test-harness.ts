@@ -38,7 +38,10 @@ export interface ConnectionPair {
 export interface CaseTools {
   readonly transport: Transport;
   listen(address?: string): Promise<Listening>;
-  /** Returns the address to pass to `listen` in order to listen at the same place as `listening` again. */
+  /**
+   * Given a listener that a test has opened, returns the address to pass to `listen` in order to open a new listener at
+   * the same endpoint, such as the same host and TCP port.
+   */
   again(listening: Listening): string;
   dial(address: string): Promise<Connection>;
   /** Dials a listener made by `listen`, and returns both ends of the new connection. */

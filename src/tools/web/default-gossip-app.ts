@@ -13,7 +13,9 @@ export const DEFAULT_CHAT: { readonly app: string; readonly config: Partial<Goss
 const AUTO_GROUP_NAME = /^talk-(\d{13})$/;
 
 /**
- * Names a group that the page creates for one invite. The timestamp avoids a clash with the names of friends' groups.
+ * Returns the local name for a group that the web page creates automatically, when the user invites somebody to a new
+ * conversation. The name includes the current time, so that it is unlikely to equal the name of a group that the
+ * invited friend already has.
  */
 export function autoGroupName(nowMs: number): string {
   return `talk-${nowMs}`;

@@ -15,7 +15,10 @@ import { hopKey } from './view-model.ts';
 import type { ViewModel } from './view-model.ts';
 import { textOf } from './render-payload-as-text.ts';
 
-/** A running app under `withGossip`, with any marks. */
+/**
+ * The members of a running `withGossip` app that the web page needs in order to show it. The type fits any such app,
+ * whichever message types (marks) it declares.
+ */
 export type ShownApp = Pick<GossipApp, 'name' | 'poke' | 'config$' | 'events$' | 'trace$' | 'explain'> & {
   readonly published$: Observable<Rumor>;
   readonly received$: Observable<Rumor>;

@@ -75,7 +75,10 @@ export function leftOutText(files: readonly LeftOutFile[]): string {
   return (sentence('no-room', 'for lack of room') + sentence('not-here', 'since this device has no copy')).trim();
 }
 
-/** The warning that an invite for several people makes them all the user's friends. */
+/**
+ * Returns the warning that is shown when the user creates a group invite for several people: everybody who uses the
+ * invite also becomes the user's friend.
+ */
 export function allFriendsText(people: number): string {
   return `All ${people} also become your friends: they get what your apps share with friends, even after they are out of the group.`;
 }

@@ -28,7 +28,7 @@ export class GroupObserver {
   readonly #group: Group;
   readonly #model: ViewModel;
   readonly #subscription = new Subscription();
-  /** The group's messages in the view model, oldest first. */
+  /** The group's messages that are currently shown on the web page, oldest first. */
   #shown: readonly Said[] = [];
   readonly #orders = new Map<string, number>();
   /**

@@ -65,7 +65,10 @@ export class NodeBackend implements PageSource {
   readonly #interval: ReturnType<typeof setInterval>;
   #persons: ReadonlyMap<string, string> = new Map();
   #timer: ReturnType<typeof setTimeout> | undefined;
-  /** New devices that wait for the user to confirm them as the user's own. Pages ask about the first one. */
+  /**
+   * New devices that have asked to be linked to the user, and wait for the user to confirm that they are the user's
+   * own. The web page shows a confirmation prompt for one device at a time: the one that has waited longest.
+   */
   readonly #newcomers = new Set<Newcomer>();
   /** The friend whom the user removed last, retained for undo. */
   #parted: Friend | undefined;
@@ -250,7 +253,10 @@ export class NodeBackend implements PageSource {
     return (await this.#group(group)).file(attachment);
   }
 
-  /** Opens an existing group, and never creates one: a page may not know yet that the user left it. */
+  /**
+   * Opens an existing group, and never creates one. A request from an out-of-date web page may name a group that the
+   * user has left, and must not create a new group of that name.
+   */
   #group(name: string): Promise<Group> {
     return this.#given.node.group(name, { create: false });
   }
@@ -276,7 +282,8 @@ export class NodeBackend implements PageSource {
   async #confirm(newcomer: Newcomer): Promise<boolean> {
     this.#newcomers.add(newcomer);
     this.refreshSoon();
-    // Match the answer by confirmation code, because another device may be waiting with another invite link.
+    // Several new devices may be waiting for the user's approval at once. Each has its own six-digit confirmation code,
+    // so accept only the user's answer that carries this device's code.
     const answer$ = this.#answers.pipe(filter(({ code }) => code === newcomer.code));
     const answer = await firstValueFrom(answer$, { defaultValue: undefined });
     this.#newcomers.delete(newcomer);

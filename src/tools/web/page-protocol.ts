@@ -67,7 +67,10 @@ export interface MessageView {
   /** How many more attachments the message has, which were left out of its list `files` to bound the list's length. */
   readonly moreFiles?: number;
   readonly edited?: true;
-  /** Set if the page cannot edit the message, because `text` is truncated or renders an app's data. */
+  /**
+   * Set if the web page must not edit the message, because `text` is not its full content: either the message was too
+   * long and was truncated, or it holds an app's structured data, which `text` only displays.
+   */
   readonly isFixed?: true;
 }
 
@@ -76,7 +79,7 @@ export interface HopView {
   readonly message: string;
   readonly from: string;
   readonly to: string;
-  /** The hops that the message has left at `to`. */
+  /** The number of further links that the message may still cross after it has arrived at the receiving node, `to`. */
   readonly hops: number;
   readonly isCopy: boolean;
 }
@@ -86,7 +89,10 @@ export interface ActivityEntry {
   readonly peer?: string;
   readonly text: string;
   readonly isTrouble: boolean;
-  /** How often this event has occurred. An activity entry replaces the previous one with the same peer and text. */
+  /**
+   * The number of times that this event has been logged in the web page's activity list. An event with the same peer
+   * and text as an earlier one replaces the earlier entry, and increments this count.
+   */
   readonly count: number;
 }
 

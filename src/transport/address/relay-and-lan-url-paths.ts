@@ -50,7 +50,8 @@ export function nearbyAddress(address: string, key: string): string {
 }
 
 /**
- * The access key of a LAN listener in a `/near/<key>` suffix from {@link pathSuffixIn}; `undefined` for other suffixes.
+ * Extracts the key from a URL path of the form `/near/<key>`, or returns `undefined` for any other path. A node that
+ * was found by mDNS accepts a connection at its listener for the local network only if the caller presents this key.
  */
 export function nearbyKeyIn(path: string): string | undefined {
   return path.startsWith(NEAR) ? path.slice(NEAR.length) : undefined;

@@ -21,7 +21,10 @@ export interface ChannelFault {
   readonly clocks?: { readonly oursMs: number; readonly theirsMs: number };
 }
 
-/** Error messages by reason. A Map, because a peer may choose the reason, such as `__proto__`. */
+/**
+ * The error message for each reason why a handshake can fail. This is a Map and not a plain object because the reason
+ * may be a string sent by the peer, and looking up `__proto__` in an object would find an inherited property.
+ */
 const MESSAGES: ReadonlyMap<string, (address: string) => string> = new Map([
   ['bad-certificate', (address) => `The peer at ${address} could not prove its identity.`],
   ['not-hearsay', (address) => `Something other than hearsay answers at ${address}. Check the address.`],
@@ -44,8 +47,9 @@ const MESSAGES: ReadonlyMap<string, (address: string) => string> = new Map([
 ]);
 
 /**
- * The dialler's error: `HEARSAY_CLOCK_SKEW`, `HEARSAY_REFUSED`, or `HEARSAY_HANDSHAKE_FAILED` with the reason as its
- * value.
+ * Builds the error for a failed handshake with a peer that this node dialled. Its code is `HEARSAY_CLOCK_SKEW` if the
+ * two nodes' clocks are too far apart, and `HEARSAY_REFUSED` if the peer refused the connection. Any other failure
+ * gives `HEARSAY_HANDSHAKE_FAILED`, with the reason in the error's `value` property.
  */
 export function handshakeError(
   { reason, detail, clocks }: ChannelFault,

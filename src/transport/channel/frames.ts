@@ -186,7 +186,10 @@ function withRoom(bytes: Uint8Array<ArrayBuffer>, used: number, more: number): U
   return grown;
 }
 
-/** Parses frames and reassembles chunked messages. After a fault the reader is unusable. */
+/**
+ * Parses the frames received on a connection, and reassembles messages that were split across several frames. Once it
+ * has reported a malformed frame, the reader must not be used again.
+ */
 export class ChannelFrameReader {
   /**
    * The reassembly buffer for a message that arrives in several chunks. Each chunk is copied into it, because a view of

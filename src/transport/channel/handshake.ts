@@ -62,7 +62,10 @@ export type HandshakeStep =
       readonly send: CipherState;
       readonly receive: CipherState;
     }
-  /** The handshake failed. The channel sends the refusal, if there is one, in the clear. */
+  /**
+   * The handshake failed. If `refusal` is set, it is a message that tells the peer why, such as a wrong pre-shared key
+   * or clock skew, and the channel sends it unencrypted.
+   */
   | { readonly type: 'failed'; readonly fault: ChannelFault; readonly refusal: Uint8Array | undefined };
 
 /** One side of a handshake. */
@@ -160,7 +163,8 @@ function judge(self: PeerId, payload: Uint8Array, { remoteStatic = NONE }: Hands
   const verdict = verifyCertificate(payload.subarray(0, CERTIFICATE_BYTES), remoteStatic, nowMs);
   if (verdict.ok) return verdict.peer === self ? { ok: false, fault: { reason: 'self' } } : verdict;
   if (verdict.reason !== 'clock-skew') return { ok: false, fault: { reason: 'bad-certificate' } };
-  // The peer dated its certificate by its own clock, so that date is the best estimate of the peer's time.
+  // The certificate is not valid at this node's current time. Report both clocks: the peer set the start of the
+  // certificate's validity by its own clock, so that is the best estimate of the peer's time.
   return { ok: false, fault: { reason: 'clock-skew', clocks: { oursMs: nowMs, theirsMs: verdict.notBeforeMs } } };
 }
 

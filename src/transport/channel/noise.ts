@@ -24,9 +24,15 @@ export type Token = 'e' | 's' | 'ee' | 'es' | 'se' | 'ss' | 'psk';
 export interface NoisePattern {
   /** The pattern's part of the protocol name, which is hashed: "XX", "XXpsk3". */
   readonly name: string;
-  /** The initiator's keys that the responder knows before the first message. */
+  /**
+   * The initiator's pre-message in the Noise specification: the public keys of the initiator that the responder knows
+   * before the handshake starts. `s` stands for the static key.
+   */
   readonly initiatorPre?: readonly 's'[];
-  /** The responder's keys that the initiator knows before the first message. */
+  /**
+   * The responder's pre-message, in the terms of the Noise specification. It is `['s']` if the initiator knows the
+   * responder's static public key before the handshake starts.
+   */
   readonly responderPre?: readonly 's'[];
   readonly messages: readonly (readonly Token[])[];
 }

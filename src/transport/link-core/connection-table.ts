@@ -35,8 +35,8 @@ export interface ConnectionState {
   /** When the connection entered the current stage of its life cycle, such as `dialling` or `linked`. */
   sinceMs: number;
   /**
-   * The count of received frames at the last liveness check. A higher count at the next check shows that the peer is
-   * alive.
+   * The total number of frames that had arrived on this connection when the failure detector last checked it. If the
+   * total is higher at the next check, the peer is alive.
    */
   frames: number;
   heardAtMs: number;
@@ -44,7 +44,10 @@ export interface ConnectionState {
   pingedAtMs: number | undefined;
   /** How long the peer may take to answer the pending ping. */
   patienceMs: number;
-  /** Since when the send buffer has held more than `maxStalledBytes`. */
+  /**
+   * The time since which the connection's unsent bytes have exceeded the node's limit `maxStalledBytes`, or `undefined`
+   * if they are within it. The connection is closed if that lasts too long.
+   */
   stalledSinceMs: number | undefined;
   /** Whether the send buffer exceeded `maxBufferedBytes`, and has not been reported as drained since. */
   congested: boolean;

@@ -29,7 +29,10 @@ export type LinkLimits = Pick<
 /** A sample of the counters of a link's current connection, for the checks of liveness and congestion. */
 export interface Reading {
   readonly connection: ConnectionId;
-  /** Frames received so far. */
+  /**
+   * The number of frames that this node has received on the connection since it opened. Each piece of a bulk transfer,
+   * whose bytes are sent unframed, also counts as one. A rising count shows that the peer is alive.
+   */
   readonly frames: number;
   /** Bytes sent that the operating system has not taken yet. */
   readonly bufferedBytes: number;

@@ -305,7 +305,10 @@ export class LinkCore {
     else if (connection.peer !== undefined) this.#context.emit({ type: 'Drained', peer: connection.peer });
   }
 
-  /** Sets the one timer that serves all deadlines. If the timer fires too early, the next step sets it again. */
+  /**
+   * Schedules the link core's single timer for the earliest time at which any connection times out or must be checked.
+   * If the timer fires before that time, the call of `step` that handles the firing schedules it again.
+   */
   #setTimer(): void {
     const { nextCheckMs, connections, nowMs } = this.#context;
     const wakeMs = Math.min(nextCheckMs, connections.earliestMs);

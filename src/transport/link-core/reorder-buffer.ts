@@ -29,7 +29,10 @@ export class ReorderBuffer {
   readonly #early = new Map<number, Uint8Array>();
   #earlyBytes = 0;
 
-  /** Bytes of buffered out-of-order messages, plus a fixed overhead (`HEAD_BYTES`) for each message. */
+  /**
+   * The size in bytes of the messages that arrived out of order and wait in this buffer. Each counts with a fixed
+   * overhead, so that a flood of empty messages also reaches the buffer's limit.
+   */
   get earlyBytes(): number {
     return this.#earlyBytes;
   }
@@ -70,7 +73,10 @@ export class ReorderBuffer {
     return message;
   }
 
-  /** Forgets a closed connection. Its messages that arrived ahead of their predecessors stay buffered. */
+  /**
+   * Stops tracking the sequence numbers of a connection that has closed. Messages that it delivered out of order stay
+   * in the buffer, since the earlier ones may still arrive over another connection of the same link.
+   */
   ended(connection: ConnectionId): void {
     this.#numbers.delete(connection);
   }

@@ -206,7 +206,10 @@ export class ConnectionIoAdapter {
     connection?.channel?.terminate(reason);
   }
 
-  /** Reports a failed connection once, unless another connection to that peer succeeded. */
+  /**
+   * Reports the failure of a connection, at most once: as a failed dial, or as a refused connection. A failed dial is
+   * not reported if another connection has meanwhile linked this node to the same peer, or if this node is closing.
+   */
   report(connection: OpenConnection, reason: string, error: HearsayError | undefined): void {
     if (connection.reported) return;
     connection.reported = true;

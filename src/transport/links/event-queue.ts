@@ -6,7 +6,11 @@ import { cancelTurn, nextTurn } from '#platform';
 import type { Turn } from '#platform';
 
 export class LinkEventQueue {
-  /** The events of one event-loop turn: at most a few for each connection. Messages bypass this queue. */
+  /**
+   * The link events that wait to be delivered, such as a link going up or down, each as a callback. The queue is
+   * emptied in every turn of the event loop, so it holds at most a few for each connection. Messages from peers are
+   * delivered without being queued here.
+   */
   readonly events: (() => void)[] = [];
   #delivering = false;
   #turnEnd: Turn | undefined;

@@ -20,7 +20,10 @@ export interface OpenLink {
   channel: SecureChannel;
   /** Whether the current connection is relayed. */
   isRelayed: boolean;
-  /** Messages sent over all connections of the link, which is the next sequence number. */
+  /**
+   * How many messages this node has sent on the link, counted across every connection that the link has used. This
+   * count is also the sequence number of the next message to send.
+   */
   sent: number;
   readonly order: ReorderBuffer;
 }

@@ -17,7 +17,10 @@ export interface LinkEvents {
   ): void;
   /** The link migrated from a relayed connection to a direct one, or back. `isRelayed`: it is now relayed. */
   onMoved(peer: PeerId, isRelayed: boolean): void;
-  /** The link is gone. The last messages may not have arrived. `isBroken`: neither side ended it. */
+  /**
+   * Called when the link to `peer` has ended. The messages most recently sent on it may not have arrived. `isBroken` is
+   * true if the connection was lost, and false if this node or the peer closed it on purpose.
+   */
   onDown(peer: PeerId, reason: string, isBroken: boolean): void;
   /**
    * Delivers one message. The receiver may retain the bytes. They may be a view of a frame of up to 64 KiB, so copy a

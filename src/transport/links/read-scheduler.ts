@@ -27,7 +27,10 @@ interface Reader {
    * They stay few, because the connection is paused while any of them waits.
    */
   readonly waiting: (() => void)[];
-  /** The time spent handling this connection's messages during the event-loop turn whose number is in `turn`. */
+  /**
+   * The time spent handling this connection's received messages within a single turn of the event loop, in ms. The next
+   * field, `turn`, identifies that turn by a running count.
+   */
   usedMs: number;
   turn: number;
 }
@@ -79,14 +82,19 @@ export class ReadScheduler {
     nextTurn(() => this.#next());
   }
 
-  /** Starts a new turn, and serves the waiting connections round-robin, one message at a time. */
+  /**
+   * Runs in a new turn of the event loop. Handling incoming messages may take only a limited time in each turn, and the
+   * rest are queued. This method handles the queued messages round-robin, one from each connection at a time, as far as
+   * the time limits allow.
+   */
   #next(): void {
     this.#isScheduled = false;
     this.#turn += 1;
     this.#usedMs = 0;
     for (const reader of this.#waiting) {
       if (!this.#mayRun(reader)) continue;
-      // Round-robin: a connection that has more messages after this one is added again, at the end of `#waiting`.
+      // Remove the connection from the queue of connections with unprocessed messages. If it has more after the one
+      // that is processed here, it rejoins the queue at the back, so that the connections are served round-robin.
       this.#waiting.delete(reader);
       const call = reader.waiting.shift();
       if (call !== undefined) this.#run(reader, call);

@@ -9,7 +9,10 @@ import { MAX_MESSAGE_BYTES } from '../transport.ts';
 import type { Connection, ConnectionListener } from '../transport.ts';
 
 export const WINDOW_BYTES: number = 1024 * 1024;
-/** Overhead charged to the window for each message, so that empty messages also use up the flow-control window. */
+/**
+ * The bytes that each message counts against the flow-control window in addition to its payload, so that a peer cannot
+ * send an unlimited number of empty messages.
+ */
 const HEAD_BYTES = 64;
 /** A window update is sent each time this many bytes have been read. */
 const REPORT_BYTES: number = WINDOW_BYTES / 4;
@@ -39,7 +42,10 @@ export class DataConnection implements Connection {
   /** The remaining send window. Zero until the channel is open. */
   #roomBytes = 0;
   #inbox: (Uint8Array | typeof BYE)[] = [];
-  /** Bytes received that no window update has covered yet. */
+  /**
+   * For flow control: the bytes that have arrived from the peer, and that this end has not yet reported back to the
+   * peer as read. If they exceed the receive window by more than one message, the connection is closed.
+   */
   #unreportedBytes = 0;
   #readBytes = 0;
   #paused = false;

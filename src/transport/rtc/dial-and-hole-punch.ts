@@ -19,7 +19,10 @@ const GATHER_TIMEOUT_MS = 1_000;
 
 export interface RtcEndpoint {
   readonly connection: DataConnection;
-  /** Creates an offer, or the answer to the given offer. */
+  /**
+   * Starts WebRTC negotiation on this side of the connection. Without an argument, it creates an offer. Given the
+   * remote side's offer, it creates the answer.
+   */
   begin(offer?: EndpointDescription): Promise<void> | void;
   /** Resolves when ICE candidate gathering is complete. */
   readonly gathered: Promise<void>;

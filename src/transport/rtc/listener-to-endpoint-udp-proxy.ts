@@ -11,7 +11,10 @@ import type { DataConnection } from './data-channel-connection.ts';
 export const LOOPBACK = '127.0.0.1';
 /** How long a dialling peer may take to open its WebRTC data channel, once it has proved its source address. */
 const OPEN_TIMEOUT_MS = 5_000;
-/** How long the proxy outlives its connection, to forward the last packets. */
+/**
+ * How long the UDP proxy keeps its socket open after the WebRTC connection that it carries has closed, so that it can
+ * forward that connection's last packets.
+ */
 const LINGER_MS = 500;
 /** The DTLS content type of handshake records, which is their first byte. */
 const DTLS_HANDSHAKE = 22;
@@ -23,7 +26,10 @@ const DTLS_RESEND_MS = 50;
 
 export interface EndpointUdpProxyPort {
   toCaller(packet: Buffer): void;
-  /** Called when the proxy's socket is bound, so that the local WebRTC endpoint behind the proxy can be opened. */
+  /**
+   * Called once this UDP proxy has bound its socket. The listener can then open the local WebRTC peer connection to
+   * which the proxy will forward the dialling peer's packets.
+   */
   ready(): void;
   over(): void;
 }
@@ -56,7 +62,10 @@ export class EndpointUdpProxy {
     this.#timeout = setTimeout(() => this.cancel(), OPEN_TIMEOUT_MS);
   }
 
-  /** The loopback UDP port of the proxy's socket, which the native WebRTC endpoint sees as the caller's port. */
+  /**
+   * The loopback UDP port from which this proxy forwards a dialling peer's packets to the local WebRTC library,
+   * `node-datachannel`. The library therefore takes it for the port of that peer.
+   */
   get innerPort(): number {
     return this.#socket.address().port;
   }
@@ -72,7 +81,8 @@ export class EndpointUdpProxy {
   }
 
   /**
-   * Aborts the WebRTC connection to the dialling peer. If that connection does not exist yet, closes only this proxy.
+   * Aborts the incoming WebRTC connection whose packets this UDP proxy forwards. If the local end of that connection
+   * has not been created yet, only closes the proxy.
    */
   cancel(): void {
     if (this.connection === undefined) this.end();

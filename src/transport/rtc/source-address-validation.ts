@@ -30,7 +30,10 @@ export interface UdpSender {
   readonly asked?: string | undefined;
 }
 
-/** The ICE credentials that a caller stated in its first packet. */
+/**
+ * A remote peer that is dialling this node over WebRTC: its UDP address, and the ICE credentials that it stated in its
+ * first packet.
+ */
 export interface Caller extends UdpSender {
   /**
    * The ICE username fragment by which the dialling peer addresses this node. The peers have no signalling channel over
@@ -91,7 +94,9 @@ export class AddressValidator {
       { transaction: asked.challenge, username: `${asked.name}:${asked.called}` },
       asked.password,
     );
-    // No amplification: a spoofed source never gets more bytes than the attacker sent.
+    // Send the STUN request that verifies the packet's source address only if it is no larger than the packet. That
+    // address may be spoofed, and a larger reply would let an attacker use this node to amplify traffic against a
+    // victim.
     if (challenge.length <= packet.length) this.#send(challenge, from);
     return undefined;
   }

@@ -121,7 +121,11 @@ class BrowserConnection implements Connection {
     if (this.#earlyBytes > MAX_EARLY_BYTES) this.#end('too-early');
   }
 
-  /** Reports the close without waiting for the other end. A browser can only close a WebSocket gracefully. */
+  /**
+   * Closes the WebSocket, and tells this connection's listener on the next turn of the event loop that it has closed.
+   * It does not wait for the `close` event: a browser cannot abort a WebSocket, so that event depends on the peer's
+   * reply.
+   */
   #end(reason: string): void {
     if (this.#endReason !== undefined) return;
     this.#endReason = reason;

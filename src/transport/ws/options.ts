@@ -43,8 +43,8 @@ export interface WsTransportOptions {
    */
   readonly proxies?: readonly string[];
   /**
-   * Called for each socket that the transport refuses before it becomes a connection. `host` is "" if the socket no
-   * longer knows it.
+   * Called for each incoming socket that the transport refuses before it becomes a connection. `host` is the caller's
+   * IP address, or "" if that is unavailable, as when the socket has already closed.
    */
   readonly onRefused?: (reason: WsRefusal, host: string) => void;
 }

@@ -44,12 +44,13 @@ export class WsConnection implements Connection {
     this.remoteHost = remoteHost;
     this.#socket = socket;
     this.#webSocket = webSocket;
-    // The socket stays paused until `listen`. TCP then holds the data and slows the sender, so no buffer is needed
-    // here.
+    // Pause the socket until the `listen` method attaches a listener. Meanwhile incoming data wait in TCP's buffers,
+    // and TCP's flow control slows the sender, so this class needs no buffer of its own.
     webSocket.pause();
     webSocket.on('message', (data, isBinary) => (isBinary ? this.#onMessage(data as Buffer) : this.#end('text-frame')));
-    // A peer that breaks the protocol gets no closing handshake. The code comes from ws, such as
-    // WS_ERR_UNSUPPORTED_MESSAGE_LENGTH.
+    // On an error, such as a peer's violation of the WebSocket protocol, destroy the socket without a closing
+    // handshake. The error code of the `ws` package, such as WS_ERR_UNSUPPORTED_MESSAGE_LENGTH, becomes the reason for
+    // the close.
     webSocket.on('error', (error: NodeJS.ErrnoException) => this.#end(error.code ?? 'lost'));
     webSocket.once('close', (code) => this.#onClose(code));
   }

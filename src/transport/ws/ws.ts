@@ -214,7 +214,10 @@ function acceptUpgrades(
   });
 }
 
-/** Origins on the browser's own computer, such as `npm run dev`. Local programs could dial this node anyway. */
+/**
+ * Matches the origin of a web page that is served from the browser's own computer, as by a development server. Such a
+ * page may dial this node, since any program on that computer could do so directly anyway.
+ */
 const OWN_COMPUTER = /^https?:\/\/(localhost|127\.0\.0\.1|\[::1\])(:\d+)?$/;
 
 /**

@@ -118,8 +118,9 @@ export class GossipCore<Body> {
   }
 
   /**
-   * Decides how long a received rumor waits before it is forwarded, and whether it is forwarded even if it arrived
-   * without hops left.
+   * Decides how long this node waits before it forwards a received rumor, and whether it forwards the rumor for one hop
+   * even if no hops are left. That exception applies to a rumor that this node was holding for proxy passing, since its
+   * subscribers may have no other source for it.
    */
   relaying(id: RumorId, verdict: Verdict): Relaying {
     return this.#rumors.relaying(id, verdict);

@@ -6,7 +6,10 @@ import type { PeerId } from '../../base/ids.ts';
 import type { GossipConfig } from '../config.ts';
 import type { GossipContext } from './shared-core-state.ts';
 
-/** The reason for refusing or ending a subscription that the policy does not allow (Urbit's word). */
+/**
+ * The reason that this node sends to a peer when it refuses or ends that peer's subscription, because the `tell` policy
+ * does not allow forwarding rumors to the peer. The string is taken from Urbit.
+ */
 export const FORBIDDEN = 'gossip-forbidden';
 /** The delay before subscribing again to a peer that ended this node's subscription, in ms (Urbit's value). */
 const KICKED_RETRY_MS = 15_000;
@@ -51,7 +54,10 @@ export class HearTellEnforcement<Body> {
     else subscribers.delete(peer);
   }
 
-  /** Reports that a peer refused this node's watch. The watch stays open, because the peer may still accept it. */
+  /**
+   * Reports that a peer has refused this node's request to subscribe to its rumors. The request is not withdrawn,
+   * because the peer can still accept it later, once its `tell` policy allows that.
+   */
   watchRefused(peer: PeerId, reason: string): void {
     if (this.#context.outgoing.watches(peer)) this.#context.notice({ name: 'watch-refused', peer, reason });
   }

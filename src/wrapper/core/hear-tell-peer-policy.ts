@@ -63,12 +63,18 @@ export class HearTellPeerPolicy {
     return isKnown && this.mayTell(whos, peer);
   }
 
-  /** Whether the peer may subscribe to this node. Here `anybody` means every peer that asks. */
+  /**
+   * Whether the `tell` policy `whos` allows the peer to subscribe to this node's rumors. The policy `anybody` allows
+   * every peer that the user has not blocked, even one that this node did not know before.
+   */
   mayTell(whos: Whos, peer: PeerId): boolean {
     return this.refusal(whos, peer) === undefined;
   }
 
-  /** Why the policy excludes the peer; `undefined` if it does not. A block overrides any policy. */
+  /**
+   * Returns why the `hear` or `tell` setting `whos` excludes the peer, or `undefined` if it allows the peer. A peer
+   * that the user has blocked is excluded under every setting.
+   */
   refusal(whos: Whos, peer: PeerId): Refusal | undefined {
     const { targets, leeches } = this.#lists;
     if (this.#trust?.isBlocked(peer) === true) return 'blocked';

@@ -29,7 +29,10 @@ export interface HeldRumor<Body> {
   readonly tried: Set<PeerId>;
   /** The local agent has received or published the rumor, so it must not be delivered again. */
   delivered: boolean;
-  /** True during the random delay before the rumor is passed on or published. */
+  /**
+   * In proxy passing, a node waits for a random delay before it passes a held rumor to the next proxy or publishes it.
+   * True while this rumor is waiting out that delay.
+   */
   leaving: boolean;
   /**
    * The result of the random choice between passing the rumor on and publishing it. If true, the rumor goes to a proxy

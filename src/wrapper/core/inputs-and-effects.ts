@@ -20,7 +20,10 @@ export type NeighborChange = 'up' | 'down';
  */
 export type RequestedOverlayRole = 'member' | 'leaf';
 
-/** Identifies a timer of the gossip core by the task to do when it fires. */
+/**
+ * Identifies a timer that the state machine of `withGossip` sets. The field `of` says what the timer is for, and any
+ * other field names the peer, list of pals or rumor that it concerns.
+ */
 export type Timer =
   /**
    * The three retry timers. `hear` subscribes again to a peer's rumors, `pals` to one of the pals agent's lists, and
@@ -83,7 +86,10 @@ export type Input<Body> =
     }
   /** The gossip config is changed at run time. `change` has the new values, and the caller has already validated it. */
   | { readonly type: 'Configured'; readonly change: Partial<GossipConfig> }
-  /** A rumor that came over a link reaches the agent. `hops` are those that it has left at this node. */
+  /**
+   * A rumor was received from the peer `from`, and it is now the agent's turn to process it. `hops` is the number of
+   * further links that the rumor may cross from this node.
+   */
   | {
       readonly type: 'RumorHeard';
       readonly id: RumorId;
@@ -104,7 +110,10 @@ export type Input<Body> =
       readonly bytes: number;
       readonly body: Body;
     }
-  /** The agent has received a rumor that this node holds for proxy passing. */
+  /**
+   * A rumor was delivered to the local app while this node holds it for proxy passing, that is, while the node still
+   * waits to see it published.
+   */
   | { readonly type: 'HeldDelivered'; readonly id: RumorId }
   /** The proxy accepted or refused the rumor. */
   | { readonly type: 'PassAnswered'; readonly id: RumorId; readonly peer: PeerId; readonly refused: boolean }

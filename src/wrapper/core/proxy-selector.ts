@@ -78,7 +78,10 @@ export class ProxySelector<Body> {
     return this.#candidates().length > 0;
   }
 
-  /** Chooses the next proxy; `undefined` means that the rumor is published. Each call may draw from the RNG. */
+  /**
+   * Chooses the peer to which this node passes the rumor next in proxy passing. Returns `undefined` if this node should
+   * publish the rumor itself instead. The choice may be random, so two calls can give different results.
+   */
   next(rumor: HeldRumor<Body>): PeerId | undefined {
     return this.#context.config.pass === 'stem' ? this.#stem(rumor) : this.#coin(rumor);
   }

@@ -31,7 +31,10 @@ export interface StaticSettings {
   /** The lowest hop limit with which proxy passing (`pass`) may be turned on. */
   readonly hopsToPass: number;
   readonly pinConfig: boolean;
-  /** The wrapped object's methods receive the verified author of each call (option `by`), so `pass` has to stay off. */
+  /**
+   * True if `withGossip` wraps an object with the option `by`, which tells each method the verified author of the call.
+   * Proxy passing must then stay off, because it hides a rumor's author.
+   */
   readonly needsAuthors: boolean;
 }
 
@@ -118,7 +121,11 @@ function reservedFact(
   }
 }
 
-/** The fast path: whether a handler returned one message to publish and nothing else, which needs no routing. */
+/**
+ * Whether an agent's handler returned just one effect, which publishes a message with a known mark and no hop limit of
+ * its own. In that case `withGossip` takes a fast path: it publishes the message directly, and skips its general code
+ * for processing effects.
+ */
 export function isPublication(effects: Effects, { marks }: StaticSettings): effects is FactEffect {
   if (typeof effects !== 'object' || effects === null) return false;
   const { type, paths, mark, hops } = effects as Partial<FactEffect>;

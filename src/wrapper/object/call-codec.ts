@@ -118,7 +118,8 @@ export class CallCodec implements MarkCodec {
     const found = (isSigned ? this.#signed : this.#unsigned).decode(mark, payload, agent);
     if (found.verdict !== 'valid') return found;
     const { count, data } = found.data as Body;
-    // `payload` is part of a frame, which is overwritten after this call.
+    // Copy `payload`, because it is a view into the buffer of a network frame, which is overwritten after `decode`
+    // returns.
     return { ...found, data: { count, data, payload: new Uint8Array(payload) } satisfies CallMessage };
   }
 

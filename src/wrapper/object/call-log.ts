@@ -17,7 +17,10 @@ const SNAPSHOT = '/object/snapshot';
 export interface Snapshot {
   /** The position, in the total order, of the last call that the snapshot covers. */
   readonly last: CallPosition;
-  /** The Lamport clock when the snapshot was taken. */
+  /**
+   * The value of this node's Lamport clock for the object when the snapshot was taken. That clock timestamps the
+   * object's method calls, and resumes from this value after a restart.
+   */
   readonly clock: number;
   /**
    * Identifies the code that computed the saved state. It combines the version of the snapshot encoding, the app's

@@ -91,7 +91,10 @@ class ObjectRun {
     this.replica = new RollbackReplayObject(target, codec, this.#log);
   }
 
-  /** Handles a local call. All checks come before the object changes, and a method that throws publishes nothing. */
+  /**
+   * Runs a method call that the app on this node made on the logged object, and logs and publishes the call. The call
+   * is validated before the object changes, and is not published if the method throws.
+   */
   call({ mark: method, data }: MarkedData, bowl: Bowl): MaybePromise<readonly Effect[]> {
     const config = readConfig(bowl);
     // The option `by` gives each method the call's author, whom proxy passing would hide. Check for that conflict at

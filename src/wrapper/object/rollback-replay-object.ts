@@ -79,7 +79,7 @@ export interface OrderedCall extends CallPosition {
  */
 export interface ReplicaLog<Call> {
   readonly snapshot: Snapshot | undefined;
-  /** Appends the calls that were applied to the object, and are not in the call log yet. */
+  /** Writes to this log the method calls that have already been applied to the object, but have not been logged yet. */
   flush?(): void;
   unpacked(): readonly Call[];
   /**
@@ -95,7 +95,7 @@ export interface ReplicaLog<Call> {
 
 /** The result of rolling an object back: the state that it has loaded, and the calls to replay from there. */
 interface Rewound<Call> {
-  /** The calls to apply, in order. */
+  /** The logged method calls to replay on the object after it was rolled back, in the order in which to apply them. */
   readonly calls: readonly Call[];
   /**
    * The saved state that was loaded into the object to roll it back, with the position of the last method call that
@@ -122,14 +122,18 @@ export class RollbackReplayObject<Call extends OrderedCall> {
   /** The Lamport clock. A local call gets this value plus one as its timestamp. */
   clock: number;
   /**
-   * True while the app's own code is on the stack: one of the object's replicated methods, or its `reset` or `load`
-   * function.
+   * True while the app's own code is running on the object under `withGossip`: either a method whose calls are
+   * replicated to other nodes, or one of the functions `reset` and `load`, which return the object to an earlier state
+   * for a rollback.
    */
   isInside = false;
   readonly #target: CheckedObject;
   readonly #codec: Codec<Call>;
   readonly #log: ReplicaLog<Call>;
-  /** The position of the applied call that sorts last. A new call that sorts before it is out of order. */
+  /**
+   * The sort key of the last method call, in sort order, that has been applied to the object. A new call with a lower
+   * sort key has arrived out of order.
+   */
   #last: CallPosition | undefined;
   #isOutOfOrder = false;
   /**
@@ -162,7 +166,10 @@ export class RollbackReplayObject<Call extends OrderedCall> {
     this.clock = log.snapshot?.clock ?? 0;
   }
 
-  /** Whether the calls were applied in another order than their total order, so that a replay is needed. */
+  /**
+   * Whether this node applied the replicated object's method calls in a different order than the total order that all
+   * nodes agree on. If so, the object must be rolled back, and the calls applied again in that total order.
+   */
   get isOutOfOrder(): boolean {
     return this.#isOutOfOrder;
   }
@@ -403,7 +410,10 @@ export class RollbackReplayObject<Call extends OrderedCall> {
   }
 }
 
-/** Whether all of the sorted calls come after the position `last`. */
+/**
+ * Whether every method call in `calls` sorts after `last` in the order in which the replicated object applies calls.
+ * `calls` must already be in that order, since only its first element is compared.
+ */
 function follow(calls: readonly CallPosition[], last: CallPosition): boolean {
   return calls[0] === undefined || byOrder(calls[0], last) > 0;
 }

@@ -8,7 +8,10 @@ import type { Verdict } from '../core/inputs-and-effects.ts';
 import { KNOWN_KINDS } from '../../marks/rumor-format.ts';
 import type { WireRumor } from '../../marks/rumor-format.ts';
 
-/** A rumor's data as the agent sees them. `by` is the proven author of a signed message. */
+/**
+ * A rumor's mark and decoded data, as they are delivered to the agent. If the rumor is signed, `by` is the id of its
+ * author, verified by the signature.
+ */
 export interface ShownData extends MarkedData {
   readonly by?: PeerId;
 }

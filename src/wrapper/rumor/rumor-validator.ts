@@ -20,7 +20,7 @@ import { KNOWN_KINDS, parseRumor, rumorId } from '../../marks/rumor-format.ts';
 import { parsePassed } from './proxy-passing-format.ts';
 import type { RumorFault, WireRumor } from '../../marks/rumor-format.ts';
 
-/** A rumor that came over a link and waits for the agent. */
+/** A rumor that this node has received from a peer, and that is queued for delivery to the app's agent. */
 export interface ReceivedRumor extends ReadRumor {
   /** The hops that the rumor has left at this node. */
   readonly hops: number;

@@ -1,4 +1,7 @@
-/** A family of wires, keys or paths: a fixed prefix, followed by a subject such as a peer id or a rumor id. */
+/**
+ * Builds and parses names that consist of a fixed prefix followed by an identifier, such as a peer id or a rumor id.
+ * Such names serve as wires, as paths, and as keys of saved values.
+ */
 export class PrefixedNames<Subject extends string> {
   readonly #prefix: string;
   readonly #isSubject: (text: unknown) => text is Subject;

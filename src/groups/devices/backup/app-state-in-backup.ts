@@ -11,7 +11,7 @@ import { isMarked } from '../user-app-database-markers.ts';
 
 export interface BackedUpApp {
   readonly name: string;
-  /** Keys and their values in CBOR. */
+  /** The app's persistent key-value state, as pairs of a key and its CBOR-encoded value. */
   readonly saved: readonly (readonly [string, Uint8Array])[];
   /** Each timer's wire, and its due time in ms since 1970. */
   readonly timers: readonly (readonly [string, number])[];
@@ -29,8 +29,8 @@ export type PauseApp = <T>(name: string, read: () => Promise<T>) => Promise<T>;
 const SEEN_BYTES = ID_BYTES + 1;
 
 /**
- * Reads all apps, also those that do not run. Each is read between two of its events, so its seen-set matches its
- * state.
+ * Reads the saved state and the seen-set of each of the user's apps for a backup, whether or not the app is running. A
+ * running app is paused meanwhile, so that its seen-set and its state are from the same moment.
  */
 export async function readApps(store: Store, our: PeerId, pause: PauseApp): Promise<readonly BackedUpApp[]> {
   const apps: BackedUpApp[] = [];

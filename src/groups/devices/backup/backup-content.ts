@@ -47,8 +47,8 @@ export interface NodeOnDisk {
    */
   readonly dir?: string | undefined;
   /**
-   * Set only while the node runs. It gives the node's own addresses, and those at which the node would dial a given
-   * peer.
+   * Access to the node's network layer, which is present only while the node runs. `addresses` are the node's own
+   * addresses, and `addressesOf` returns those at which the node would dial the given peer.
    */
   readonly peers?: {
     readonly addresses: readonly string[];

@@ -29,7 +29,8 @@ const loadList = /* @__PURE__ */ lazily(() =>
 export async function makeWords(): Promise<string> {
   const list = await loadList();
   const random = primitives().randomBytes(2 * COUNT);
-  // The list has 2,048 words, which divides 65,536, so the remainder has no bias.
+  // Each word is chosen by a random 16-bit number modulo 2,048, the length of the word list. Since 2,048 divides
+  // 65,536, all words are equally likely.
   return ORDINALS.map((_, i) => list[(random[2 * i]! * 256 + random[2 * i + 1]!) % list.length]).join(' ');
 }
 

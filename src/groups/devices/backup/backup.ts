@@ -124,7 +124,10 @@ async function loadRules(saved: BackupContent['saved']): Promise<void> {
   for (const [, group] of GROUP_LISTS.flatMap((list) => groupsIn(saved[list]))) await protocolOf(group).load?.();
 }
 
-/** The user's groups, except the hidden group of the user's own devices, in the form that the backup of files needs. */
+/**
+ * Lists the groups in a backup with their local names, credentials and saved values, as input for backing up their
+ * attached files. The hidden group of the user's own devices is left out.
+ */
 function onDisk(saved: BackupContent['saved'], our: PeerId): readonly GroupOnDisk[] {
   return groupsIn(saved[GROUPS]).map(([key, credentials]) => ({
     name: key.slice(GROUP.length),

@@ -1,5 +1,7 @@
 /**
- * Admits a device to a group that is not running, by a grant from another device of the same person. Backups use it.
+ * Adds another device of the same person to a group, working only on a saved copy of the group's membership log,
+ * without opening the group or contacting its members. A device that is already a member signs the new device's grant.
+ * Backups use this module.
  */
 import { concat } from '../../../base/util/concat.ts';
 import { contextOf } from '../../keys/group-credentials.ts';

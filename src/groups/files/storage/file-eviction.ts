@@ -15,8 +15,8 @@ export interface StoredFile {
 }
 
 /**
- * Placeholders for the id of a file's sender. `US` marks files that this device attached, and `SOMEBODY` files that no
- * message names.
+ * Placeholder ids for the sender of a stored file. `US` stands for this device, if it attached the file itself.
+ * `SOMEBODY` stands for an unknown sender, if no message in the group refers to the file.
  */
 export const US: string = 'f'.repeat(64);
 export const SOMEBODY: string = '0'.repeat(64);

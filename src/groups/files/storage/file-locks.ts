@@ -1,4 +1,7 @@
-/** A mutex for each file: adding, beginning, finishing and removing it take steps that must not interleave. */
+/**
+ * One mutex for each file in a group's file storage. Operations such as adding a file, starting or completing its
+ * download, and deleting it take several asynchronous steps, so two operations on the same file must not interleave.
+ */
 export class FileLocks {
   readonly #last = new Map<string, Promise<unknown>>();
 

@@ -22,9 +22,12 @@ export interface FileStore {
    * @returns the list of its chunks' hashes, and the indexes of the chunks that are intact
    */
   find(file: string): Promise<{ readonly hashes: Uint8Array; readonly chunks: readonly number[] } | undefined>;
-  /** Creates a partial file from its hash list. */
+  /**
+   * Creates the storage for a file that is about to be downloaded, and saves the list of its chunks' hashes.
+   * {@link write} then adds the chunks.
+   */
   begin(file: string, by: string, hashes: Uint8Array): Promise<void>;
-  /** Resolves once {@link read} finds the chunk. */
+  /** Stores one chunk of a file, given as consecutive byte arrays. Resolves once {@link read} can return that chunk. */
   write(file: string, chunk: number, pieces: readonly Uint8Array[]): Promise<void>;
   /**
    * Reads a byte range of one chunk. The result's buffer may come from the buffer pool, so give it back after use.
@@ -42,7 +45,10 @@ export interface FileStore {
   blob(file: string, type: string): Promise<Blob>;
   /** The path of a file in Node, and `undefined` in a browser. */
   pathOf(file: string): string | undefined;
-  /** Deletes a file, or without an argument all files of the group. A file leaves {@link files} at once. */
+  /**
+   * Deletes a file, or all of the group's files if none is given. They disappear from this store's index
+   * ({@link files}) immediately, without waiting for the deletion from disk.
+   */
   remove(file?: string): Promise<void>;
   close(): Promise<void>;
 }

@@ -64,7 +64,10 @@ const TYPES: Readonly<Record<string, string>> = {
 const NEW = 'new-';
 /** The most open file handles: a few for downloads, and a few for members' requests. */
 const MAX_OPEN = 8;
-/** The size of the sender's id, which precedes the hash list in `<file>.part`. */
+/**
+ * The size of the first field in a stored file's metadata (`<file>.part` or `<file>.whole`): the id of the person who
+ * sent the file to the group. The hashes of the file's chunks follow it.
+ */
 const SENDER_BYTES = 32;
 /**
  * Reads and writes are normally synchronous, which is faster. After one that took longer than this, in ms, the next one

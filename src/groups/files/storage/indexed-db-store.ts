@@ -263,7 +263,10 @@ function keyOf(file: string, chunk: number): Uint8Array {
   return bytesOf(chunk === HASHES ? file + LIST : file + CHUNK + String(chunk).padStart(8, '0'));
 }
 
-/** The range of all keys with this prefix. No key has a character above `~`. */
+/**
+ * Returns the range of database keys that start with `start`. Appending `~` gives the upper bound, because it sorts
+ * after every character used in keys.
+ */
 function from(start: string): { readonly gte: Uint8Array; readonly lt: Uint8Array } {
   return { gte: bytesOf(start), lt: bytesOf(`${start}~`) };
 }

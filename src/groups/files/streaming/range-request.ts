@@ -36,7 +36,10 @@ export function rangeOf(header: string | null | undefined, size: number): ByteRa
   return first <= last ? { first, last } : 'none';
 }
 
-/** The status and headers of a response. @param range the bytes that it has, or `undefined` for the whole file */
+/**
+ * Returns the status code and headers of an HTTP response that serves a file.
+ * @param range the part of the file that the response contains, or `undefined` for the whole file
+ */
 export function headOf(
   range: ByteRange | undefined,
   size: number,

@@ -6,7 +6,10 @@ import { isFile, sizeOf } from '../attachment.ts';
 import { VIDEO_PATH, headOf, rangeOf } from './range-request.ts';
 import type { VideoResponse, VideoRequest } from './range-request.ts';
 
-/** A service worker's `ExtendableMessageEvent`. It and the types below are declared here, since the DOM's lack them. */
+/**
+ * The event that a service worker gets for a message (`ExtendableMessageEvent`). This type and the other service worker
+ * types below are declared by hand, because TypeScript's DOM library does not include them.
+ */
 interface Waiting extends MessageEvent {
   waitUntil(work: Promise<unknown>): void;
 }

@@ -40,7 +40,10 @@ interface Found {
 export class Admission {
   readonly #port: AnyMemberLinkPort;
   readonly #changed: (handle: AnyHandle) => Promise<void>;
-  /** For each group, when this node last began to sync with the other members before admitting a newcomer. */
+  /**
+   * Before this node admits a newcomer to a group, it may wait to sync with the other members. This map has, for each
+   * group, the time at which the last such wait began, in order to limit how often the node waits.
+   */
   readonly #waitedMs = new WeakMap<AnyHandle, number>();
 
   /**
@@ -151,8 +154,9 @@ export class Admission {
     const statements = redemption(context, key, { device, name, after }, () => left.shift() ?? new Uint8Array(0));
     if (!statements.every((one) => hasValidSignature([context], one))) return;
     core.bring(statements, []);
-    // If the membership rules have not accepted the newcomer, throw. The core then saves none of the statements, so the
-    // link key is not used up.
+    // Throw if the statements that were just added have not made the newcomer a member. The exception aborts the
+    // group's current event, so none of those statements is saved, and the invite's single-use signing key (its link
+    // key) can still admit a device later.
     if (!members.mayRead(device)) throw refusalOf('full', found.handle.name);
   }
 }

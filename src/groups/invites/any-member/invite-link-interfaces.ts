@@ -43,11 +43,14 @@ export interface LinkRequest {
   readonly after?: number;
 }
 
-/** A member's answer to a newcomer who is not yet in the group: the link keys that it can use. */
+/**
+ * A member's reply to a device that presents an invite link and is not in the group yet. It tells the device which of
+ * the link's signing keys it can still use to admit itself.
+ */
 export interface Offer extends InvitedTo {
   /** The group's signing context for statements. It is a hash, and no secret. */
   readonly context: Uint8Array;
-  /** The signed grants of the link keys that can still admit somebody. */
+  /** The signed `add` statement of each of the invite link's keys that can still admit a new device to the group. */
   readonly grants: readonly Uint8Array[];
   /**
    * Set if the joining device was in the group before, and wrote messages while its role was reader. Such messages must
@@ -59,6 +62,9 @@ export interface Offer extends InvitedTo {
 /** A member's answer to a newcomer who has been admitted: the group's credentials. */
 export interface Admitted extends InvitedTo {
   readonly welcome: GroupWelcome;
-  /** Whether this link admitted the device. If false, the device was a member before. */
+  /**
+   * True if the joining device was admitted to the group through the invite link that it presented. False if it was
+   * already a member by some other means.
+   */
   readonly isUser: boolean;
 }

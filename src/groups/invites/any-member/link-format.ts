@@ -33,7 +33,10 @@ export interface GroupPart {
    */
   readonly grant: Uint8Array;
   readonly isGuest: boolean;
-  /** The devices to ask, each with at least one address. */
+  /**
+   * The devices of group members that the newcomer can dial and ask for admission to the group. Each has at least one
+   * address.
+   */
   readonly members: readonly PeerContact[];
 }
 

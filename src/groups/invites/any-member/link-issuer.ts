@@ -40,7 +40,10 @@ interface Maintenance {
   mirrored: unknown;
 }
 
-/** The longest wait for online members to receive the statements that make or withdraw a link, in ms (our choice). */
+/**
+ * After this device has signed the membership statements that create or revoke an invite link, it waits at most this
+ * long for the group's online members to receive them, in ms (our choice).
+ */
 const DELIVERY_MS = 2_000;
 /**
  * The pause before {@link LinkIssuer.maintain}, which records the use of invite links and ends expired link keys, runs

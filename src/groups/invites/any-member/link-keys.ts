@@ -37,7 +37,10 @@ const SKEW_MS: number = DAY_MS;
  */
 export const GRACE_MS: number = 14 * DAY_MS;
 
-/** Caches {@link keysIn} by the list of grants, which is a new object after each change of the membership log. */
+/**
+ * Caches the link keys that {@link keysIn} finds in a group's membership log. The cache key is the log's array of
+ * grants. Each change of the log creates a new array, so a stale result is never returned.
+ */
 const cache = new WeakMap<readonly Grant[], readonly LinkKey[]>();
 
 /** The link keys of all any-member links in the membership log, also keys whose grants have ended. */
@@ -56,7 +59,10 @@ export function keysIn(members: MembershipLog): readonly LinkKey[] {
   return keys;
 }
 
-/** Whether the link key's grant counts and has not ended, so that the key could still sign a statement that counts. */
+/**
+ * Whether a link key, the signing key in an invite link, still has authority in the group: the membership rules accept
+ * the statement that authorised the key, and no removal has revoked the key.
+ */
 export function isOpen({ grant }: LinkKey): boolean {
   return grant?.isOpen === true;
 }

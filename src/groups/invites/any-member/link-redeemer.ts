@@ -62,7 +62,10 @@ export class LinkRedeemer implements JoinRoute {
   readonly #text: string;
   readonly #invite: Invite;
   readonly #part: GroupPart;
-  /** The hash of the invite's token, by which the grants of its link keys name the link. */
+  /**
+   * The hash of the secret token in the invite link. The membership statements that authorise the link's signing keys
+   * contain this hash, to say which invite link those keys belong to.
+   */
   readonly #link: string;
   readonly #port: AnyMemberLinkPort;
 
@@ -97,8 +100,8 @@ export class LinkRedeemer implements JoinRoute {
     const { welcome, isUser, member } = await this.#atAnyMember((one) => this.#enterAt(one));
     const invitedBy = this.#part.members.find(({ id }) => id === inviter && id !== member.id);
     this.asHost = { guestOf: member, ...(invitedBy !== undefined && { invitedBy }) };
-    // Add the inviter as a pal. The inviter, who may be offline, adds this node in turn when it learns of the
-    // admission.
+    // Add the inviter as a pal. The inviter may be offline now, and adds this node as a pal in return once it learns
+    // that this node has joined the group by its invite link.
     if (isUser && !this.#part.isGuest) await this.#port.node.pals.meet(inviter);
     return welcome;
   }

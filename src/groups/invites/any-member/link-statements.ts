@@ -40,9 +40,15 @@ export interface KeyGrant {
   readonly signed: Uint8Array;
 }
 
-/** The placeholder name in a link key's grant: an `add` needs a name, and no member shows this one. */
+/**
+ * The placeholder for the user name in the `add` statement that gives an invite link's signing key its grant. Every
+ * `add` must contain a name, but this one is never displayed.
+ */
 const KEY_NAME = 'link';
-/** The size limit of a link key's grant, in bytes: far more than one needs. Longer statements are not decoded. */
+/**
+ * The size limit, in bytes, of the `add` statement that gives a grant to the signing key in an invite link. Genuine
+ * statements of that kind are far smaller, so longer input is rejected without being decoded.
+ */
 const MAX_GRANT_BYTES = 1_024;
 /** The most grants that one removal can end in group protocol v2. In v3, a removal ends only one. */
 const MAX_ENDS = 64;
@@ -105,10 +111,13 @@ export function redemption(
   ];
 }
 
-/** The statements by which this device ends the grants of link keys. Devices that a link key has admitted stay. */
+/**
+ * Yields the removal statements that this device signs to revoke invite links. They end the grants of the signing keys
+ * in those links (`keys`). Devices that have already joined through one of the links remain members.
+ */
 export function* withdrawal(members: MembershipLog, keys: readonly KeyGrant[], nowMs: number): Iterable<object> {
-  // The removals take the form of the group's current protocol version, even for link keys that were granted before an
-  // upgrade from v2 to v3.
+  // Write the statements that remove the link keys in the format of the group's current protocol version, even for keys
+  // that got their grants before the group was upgraded from v2 to v3.
   const isV3 = members.roles !== undefined;
   const step = isV3 ? 1 : MAX_ENDS;
   for (let from = 0; from < keys.length; from += step) {

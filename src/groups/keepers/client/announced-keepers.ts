@@ -14,7 +14,10 @@ export const ANNOUNCED_KEEPERS = 'keeper/';
 export const MAX_ANNOUNCED = 8;
 /** The most addresses of one keeper: as many as a node announces. */
 const MAX_ADDRESSES = 8;
-/** The longest address that is accepted: longer than any in use. */
+/**
+ * The length limit for a keeper's network address that a member has published in the group's shared map. Longer
+ * addresses are ignored. The limit is well above the length of real addresses.
+ */
 const MAX_CHARACTERS = 256;
 
 /** The group's shared map. */
@@ -31,7 +34,10 @@ export class AnnouncedKeepers {
    */
   readonly #pending = new Map<PeerId, readonly string[]>();
 
-  /** @param map returns `undefined` in a group without a shared map */
+  /**
+   * @param map a function that returns the group's shared key-value map, in which members publish the addresses of
+   *   their keepers. It returns `undefined` if the group has no such map
+   */
   constructor(map: () => Notes | undefined) {
     this.#map = map;
   }

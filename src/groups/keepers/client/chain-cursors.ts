@@ -14,7 +14,11 @@ type Port = Pick<KeeperSyncPort, 'remember' | 'forget'>;
 
 export class ChainCursors {
   readonly #port: Port;
-  /** The cursors by {@link keyOf}, least recently saved first. `undefined` marks a chain that has to be read again. */
+  /**
+   * This device's read position in each chain at a keeper, keyed by store id and chain id, least recently saved first.
+   * The value `undefined` means that the chain must be read again from its start, because items were missing or
+   * altered.
+   */
   readonly #all: Map<string, ChainCursor | undefined>;
 
   constructor(port: Port, saved: ReadonlyMap<string, ChainCursor | undefined>) {

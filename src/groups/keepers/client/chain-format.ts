@@ -54,7 +54,12 @@ export function readItem(bytes: Uint8Array): ChainItem | undefined {
   };
 }
 
-/** Follows the hashes from the newest items back to the newest snapshot. @param items by their hashes, in any order */
+/**
+ * Works out which items of a keeper's chain are needed to rebuild a replica. Each item is a delta or a full snapshot,
+ * and names its predecessor by hash. This follows those hashes from the newest item of each branch back to the latest
+ * snapshot, or as far as the items go.
+ * @param items the chain's items, keyed by their hashes, in any order
+ */
 export function readChain(items: ReadonlyMap<string, ChainItem>): ResolvedChain {
   const named = new Set([...items.values()].map(({ before }) => before));
   const ends = [...items.keys()].filter((hash) => !named.has(hash));

@@ -53,7 +53,10 @@ export class FormerKeepers {
     return [...named, ...this.#all.map(([id, addresses]) => [id, addresses] as const)];
   }
 
-  /** Stops tracking a keeper that only a departed member had announced, once its stores have been read to their end. */
+  /**
+   * Forgets a keeper whose addresses were published only by a member who has since left the group. Call it once this
+   * device has downloaded everything that the keeper holds for the group.
+   */
   forget(keeper: PeerId): void {
     this.#set(this.#all.filter(([id]) => id !== keeper));
   }

@@ -43,7 +43,10 @@ export class KeeperAdapter {
     this.#stores?.membersChanged();
   }
 
-  /** Ends all subscriptions and requests. Call it when the core is rebuilt, or the group closes. */
+  /**
+   * Ends all of the group's subscriptions to stores at keepers, and its open requests to them. Call it when the group
+   * closes, or when its state machine is recreated from the saved values.
+   */
   end(): void {
     this.#stores?.end();
   }

@@ -1,4 +1,8 @@
-/** The requests that a group's core makes to keepers, and the ports of the code that makes and sends them. */
+/**
+ * Types for a group's use of keepers: the requests that the group's state machine makes to keepers, and the
+ * dependencies of the two components involved, which are the code that produces these requests and the I/O adapter that
+ * sends them.
+ */
 import type { PeerId } from '../../../base/ids.ts';
 import type { GroupUpdate } from '../../core/group-update-types.ts';
 import type { Keyring } from '../../keys/group-crypto.ts';
@@ -11,7 +15,11 @@ import type { AnnouncedKeepers } from './announced-keepers.ts';
 import type { KeeperRegistry } from './keeper-registry.ts';
 import type { KeeperSync } from './keeper-sync.ts';
 
-/** A request of `KeeperSync` about one encrypted store. */
+/**
+ * A request to a keeper that concerns one of the group's encrypted stores there: to subscribe or unsubscribe, to make
+ * the store read-only, or to read or append data. `KeeperSync`, the state machine that synchronises the group through
+ * keepers, issues these requests.
+ */
 export type StoreRequest =
   | { readonly type: 'follow'; readonly keeper: PeerId; readonly storeId: string; readonly isInside: boolean }
   | { readonly type: 'unfollow' | 'close'; readonly keeper: PeerId; readonly storeId: string }
@@ -25,7 +33,10 @@ export type StoreRequest =
     }
   | { readonly type: 'put'; readonly keeper: PeerId; readonly put: Put };
 
-/** A request to a keeper. The shell sends it once the event is on disk. */
+/**
+ * A request that the group's core makes to a keeper. The group's I/O adapter sends it only after the state changes of
+ * the event that produced the request are on disk.
+ */
 export type KeeperRequest =
   /** Gives connection management the addresses that members have announced for a keeper, so that it can dial it. */
   | { readonly type: 'find'; readonly keeper: PeerId; readonly addresses: readonly string[] }
@@ -39,7 +50,10 @@ export interface GroupKeepersPort {
   readonly members: MembershipLog;
   readonly ring: Keyring;
   readonly saved: ReadonlyMap<string, unknown>;
-  /** Whether a take-back erases the content of a message. */
+  /**
+   * Whether the group's protocol version supports erasure: when an author takes back a message, its content is deleted
+   * from storage, also at keepers, rather than only hidden.
+   */
   readonly isErasing: boolean;
   readonly sync: Pick<AntiEntropy, 'neighbours' | 'lacks'>;
   /** The replica names of the shared data that the app has open. */
@@ -73,7 +87,10 @@ export interface KeeperAdapterPort {
   runEvent(run: (keeperSync: KeeperSync, nowMs: number) => void): void;
   /** Called when a keeper reports its own network addresses, which it does only to its friends. */
   introduced(keeper: PeerId, addresses: unknown): void;
-  /** Called when a keeper refused a mailbox item, or was gone before it got one. */
+  /**
+   * Called when this device has failed to post a sealed box to a mailbox at a keeper, because the keeper refused it or
+   * became unreachable before receiving it.
+   */
   returned(keeper: PeerId): void;
   redacted(job: Redaction, how: Redacted): void;
 }

@@ -17,7 +17,10 @@ export class StoreRequests {
   readonly #followed = new Map<string, () => void>();
   /** The ids of the encrypted stores that members host, as opposed to those at keepers outside the group. */
   readonly #inside = new Set<string>();
-  /** The store and chain of each open request, by the function that cancels it. */
+  /**
+   * The requests to keepers that have not been answered yet. Each key is the function that cancels a request, and its
+   * value names the keeper's store, and the chain in it, that the request concerns.
+   */
   readonly #asked = new Map<() => void, { readonly storeId: string; readonly chain: string }>();
   /**
    * Members act as keepers for each other. This is the id of the encrypted store that this device hosts in that role.

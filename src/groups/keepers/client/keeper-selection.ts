@@ -26,7 +26,10 @@ import { MAX_ANNOUNCED } from './announced-keepers.ts';
  */
 type ReviewReason = 'neighbours' | 'told';
 
-/** The key prefix of the saved cursor in each chain. A value of `null` means that the chain must be read again. */
+/**
+ * The key prefix under which this device saves how far it has read each chain (hash-linked list of uploaded items) at a
+ * keeper. A saved value of `null` means that the chain must be read again.
+ */
 const CURSORS = 'keeper/';
 /**
  * A dummy keeper id. The id of a group's store at a keeper is derived from the group key and the keeper's id, so with
@@ -47,7 +50,11 @@ const TOO_LARGE =
 export class KeeperSelection {
   readonly #port: GroupKeepersPort;
   #sync: KeeperSync | undefined;
-  /** Tracks the keepers that only departed members had announced. {@link attach} creates it. */
+  /**
+   * Remembers the keepers whose addresses were published only by members who have since left the group, so that this
+   * device can finish downloading from them. It is `undefined` until the client that syncs with keepers is connected to
+   * this object ({@link attach}).
+   */
   #former: FormerKeepers | undefined;
   /**
    * Schedules the erasure of messages that their authors have deleted (taken back) from the data that this device has
@@ -237,7 +244,8 @@ export class KeeperSelection {
   }
 
   /**
-   * Notes the addresses that a friend's keeper has reported, to publish them to the other members in the shared map.
+   * Notes the addresses that a keeper, which is the node of one of the user's friends, has reported for itself. This
+   * device later publishes them in the group's shared map, so that other members can dial that keeper.
    */
   introduced(keeper: PeerId, addresses: unknown): void {
     // After an upgrade to v3, the group's v2 core keeps running beside the v3 core, and only the v3 core may write to
@@ -245,7 +253,10 @@ export class KeeperSelection {
     if (this.#port.members.isUpgraded !== true) this.#port.announced.introduced(keeper, addresses);
   }
 
-  /** Notes that a keeper refused a mailbox item, or was gone before it got one. */
+  /**
+   * Called when a sealed box could not be left in a mailbox at this keeper, because the keeper refused it or
+   * disconnected first. This device's queued boxes are then sent to that keeper again later.
+   */
   returned(keeper: PeerId): void {
     this.#poster?.postFailed(keeper);
   }
@@ -280,7 +291,8 @@ export class KeeperSelection {
   review(): void {
     const { our, members, ring, sync, shared, now } = this.#port;
     const inside = [...members.members.values()].filter(({ isIn }) => isIn);
-    // A device that has left by itself still needs keepers, to deliver its goodbye.
+    // A device that has left the group voluntarily, unlike one that somebody else removed, still needs keepers: they
+    // deliver its goodbye to the members.
     const isOurs = members.members.has(our) && !members.isRemoved(our);
     const isNeeded = isOurs && (inside.some(({ device }) => device !== our) || this.#lacksFinalMessages());
     const others = isNeeded ? this.#friends.filter((peer) => !members.isIn(peer)) : [];
@@ -304,7 +316,10 @@ export class KeeperSelection {
     this.run((keeperSync) => keeperSync.use(asked, now()));
   }
 
-  /** Whether a former member wrote messages that count, and that have not arrived. A keeper may have them. */
+  /**
+   * Whether this device lacks messages that a former member wrote before leaving or being removed, and that are still
+   * valid. A keeper may have them.
+   */
   #lacksFinalMessages(): boolean {
     const gone = [...this.#port.members.members.values()].filter(({ isIn }) => !isIn);
     return this.#log?.lacks(Object.fromEntries(gone.map(({ device, upTo }) => [device, [0, upTo]]))) === true;

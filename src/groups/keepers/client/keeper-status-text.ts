@@ -26,7 +26,10 @@ export function offlineText(...groups: readonly Pick<Group, 'keepers' | 'people'
     : `${kept}, but not ${others.length + 1} of your files. Your friends only get those while somebody who has them is online.`;
 }
 
-/** Of the keepers that have all messages, the one that lacks the fewest files. */
+/**
+ * Picks the keeper whose status is shown to the user. Among the keepers that store all of the group's messages, it is
+ * the one that is missing the fewest attached files. If no keeper stores all messages, it is the first in the list.
+ */
 function bestOf(keepers: readonly Keeper[]): Keeper | undefined {
   const lacking = ({ notKept = [] }: Keeper): number => notKept.length;
   return keepers.filter(({ hasAll }) => hasAll).sort((a, b) => lacking(a) - lacking(b))[0] ?? keepers[0];

@@ -15,7 +15,7 @@ export interface KeeperStoreEvents {
   linked(): void;
   receivedState(state: KeeperStoreState): void;
   lost(): void;
-  /** Called when the peer refuses the subscription. */
+  /** Called when the keeper refuses to let this device subscribe to the state of the encrypted store. */
   refused(): void;
 }
 

@@ -7,7 +7,8 @@ import type { RetiredStores } from './retired-stores.ts';
 export interface KeeperSyncPort {
   readonly our: PeerId;
   /**
-   * The persistent list of the group's stores from before a key rotation that this device has yet to read to their end.
+   * Each key rotation makes the group start a new store at its keepers. This lists the older stores that this device
+   * has not finished downloading. The list is saved, so that the downloads can continue after a restart.
    */
   readonly retired?: RetiredStores;
   /**
@@ -17,7 +18,10 @@ export interface KeeperSyncPort {
   isInside(keeper: PeerId): boolean;
   /** Whether this device may create a store at the keeper. */
   mayBegin(keeper: PeerId): boolean;
-  /** Whether only a departed member had announced the keeper. Its stores are read, and get no uploads. */
+  /**
+   * Whether the group has stopped using this keeper, because the only member who had published its address is no longer
+   * in the group. This device still downloads the group's data from such a keeper, but uploads nothing to it.
+   */
   isFormer?(keeper: PeerId): boolean;
   /**
    * Called for a keeper whose address was published only by a member who is no longer in the group, once this device
@@ -27,7 +31,8 @@ export interface KeeperSyncPort {
   /** Whether this replica is synchronised through this keeper. */
   wants(keeper: PeerId, name: string): boolean;
   /**
-   * The id and encryption keys of the group's current store at a keeper. `undefined` while this device lacks a secret.
+   * The id and encryption keys of the group's current store at a keeper. They are derived from the group key, so the
+   * result is `undefined` while this device has not received all the epoch secrets that make up that key.
    */
   storeAt(keeper: PeerId): KeeperStoreKeys | undefined;
   /** Hashes an item in the same way as the keeper. */
@@ -55,7 +60,8 @@ export interface KeeperSyncPort {
   /** Asks the keeper to make a store read-only for good, as after a key rotation. */
   close(keeper: PeerId, storeId: string): void;
   /**
-   * Requests a chain's encrypted summary. The implementation must pass the keeper's answer to `KeeperSync.summarized`.
+   * Requests the encrypted anti-entropy summary, such as a version vector, that describes the data in one of a keeper's
+   * chains. The implementation must pass the keeper's answer to `KeeperSync.summarized`.
    */
   ask(keeper: PeerId, storeId: string, chain: string): void;
   /**

@@ -139,7 +139,10 @@ export class KeeperSync {
     return this.#inUse.flatMap(({ keeper, states }) => (states ? keeper : []));
   }
 
-  /** The stores to which this device uploads, at keepers that are no members of the group. */
+  /**
+   * The keepers' stores to which this device currently uploads the group's data. Stores at keepers that are themselves
+   * members of the group are left out.
+   */
   get #inUse(): readonly RemoteStore[] {
     return [...this.#stores.values()].filter(
       ({ keeper, isInside, isOld }) => !isInside && !isOld && !this.#port.isFormer?.(keeper),
@@ -193,8 +196,8 @@ export class KeeperSync {
         chain.isLeaving = true;
         this.#advance(store, chain, nowMs, true);
       }
-      // If a delta is being uploaded to the chain, keep tracking the chain until the keeper has all parts of that
-      // delta.
+      // A keeper stores each replica as a chain of items, and one delta of the replica may take several items. If such
+      // an upload is in progress, keep this device's record of the chain, so that the upload can finish.
       if (chain?.job?.type !== 'put') store.chains.delete(name);
     }
     this.#replicas.delete(name);
@@ -256,7 +259,10 @@ export class KeeperSync {
 
   // The following methods handle the answers and notifications that keepers send.
 
-  /** Notes a new link to a store's keeper, which sends the store's full state next. */
+  /**
+   * Called when this device has connected or reconnected to the keeper that holds the store `id`. The keeper's next
+   * update will list the state of all chains in that store, not only of those that have changed.
+   */
   linked(id: string): void {
     const store = this.#stores.get(id);
     if (store === undefined) return;
@@ -405,7 +411,8 @@ export class KeeperSync {
     Object.assign(chain, { job: undefined, claimed: job.summary });
     if (isNewest) Object.assign(chain, { summary: job.isSure ? job.summary : undefined, isOpen: !job.isSure });
     this.#cursors.remember(store, chain);
-    // The replica may have changed during the upload, so check whether the chain needs a further upload.
+    // The replica may have changed during the upload, so check whether the keeper's chain needs a further upload. Also
+    // resume syncing any other chains that were waiting for this upload to end.
     this.#advanceDependents(store, chain, nowMs);
     this.#finish(store, nowMs);
   }
@@ -479,7 +486,10 @@ export class KeeperSync {
     for (const chain of [...next.chains.values()]) this.#advance(next, chain, nowMs);
   }
 
-  /** The store that has replaced this one at the same keeper, after a key rotation. */
+  /**
+   * Given a store that the group used before a key rotation, returns the store that the group now uses at the same
+   * keeper. `undefined` if there is none, or if the given store is the current one.
+   */
   #successorOf({ keeper, isOld }: RemoteStore): RemoteStore | undefined {
     return isOld ? [...this.#stores.values()].find((other) => other.keeper === keeper && !other.isOld) : undefined;
   }

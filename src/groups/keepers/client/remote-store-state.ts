@@ -58,12 +58,16 @@ export interface ChainKeys {
  */
 export type ChainCursor = readonly [number: number, tip: string];
 
-/** One part of a delta that is being uploaded, with its keeper, its store, and its position in the chain. */
+/**
+ * Describes one upload to a keeper. A replica's new data (a delta) are split into one or more parts, and each part is
+ * appended as one item to the replica's chain at the keeper. This names the keeper, the store and the chain, and says
+ * which part is being uploaded.
+ */
 export interface Upload {
   readonly keeper: PeerId;
   readonly shelf: string;
   readonly chain: ChainKeys;
-  /** The number that the item gets in its chain. */
+  /** The sequence number that this part of the delta gets when the keeper appends it to the replica's chain. */
   readonly number: number;
   /** A delta is uploaded to a keeper in one or more parts. This is the zero-based index of the part being uploaded. */
   readonly part: number;
@@ -96,7 +100,10 @@ export type ChainJob =
        * summary that it computes could then omit data that the chain has.
        */
       readonly isSure: boolean;
-      /** True if the delta is a snapshot of the replica, which supersedes all earlier items. */
+      /**
+       * True if this upload to the keeper is a full snapshot of the replica, and not only its latest changes. A
+       * snapshot supersedes all earlier uploads of that replica.
+       */
       readonly isWhole: boolean;
       /**
        * How many parts of the delta have been uploaded to the keeper so far. Each part becomes one item of the
@@ -151,7 +158,10 @@ export interface RemoteStore {
 export interface RemoteChain {
   readonly name: string;
   readonly sealed: ChainKeys;
-  /** When the chain's tip last changed, in ms. */
+  /**
+   * When the keeper last reported that this chain has a different last item, in ms. `-Infinity` if the time is unknown,
+   * because the item was already there when this device connected to the keeper.
+   */
   changedMs: number;
   /**
    * The anti-entropy summary, such as a version vector, of the data in this chain at the keeper. `null` means that the
@@ -170,7 +180,10 @@ export interface RemoteChain {
    * are joined and merged into the replica once the last one arrives.
    */
   parts: Uint8Array[];
-  /** True if the current pass over the chain's items has found one missing, altered or malformed. */
+  /**
+   * True if this device has found an item missing, altered or malformed while downloading the chain from the keeper. It
+   * is reset when the device starts to download the chain from the beginning again.
+   */
   isBroken: boolean;
   /**
    * When to read the whole chain again, after a read has found items missing or altered, in ms. 0 while it is being
@@ -188,9 +201,15 @@ export interface RemoteChain {
    * summary that lacks data which this one covers, the upload may have been lost, and is repeated.
    */
   claimed: unknown;
-  /** True if the chain's next read or upload must not wait for a tick. */
+  /**
+   * True if this device should read this chain from the keeper, or upload to it, as soon as possible, instead of
+   * waiting for the group's periodic timer.
+   */
   isUrgent: boolean;
-  /** True if the chain at the keeper has everything that this device has of the replica. */
+  /**
+   * True if nothing is left to upload for this replica: the keeper already stores all of the replica's data that this
+   * device has.
+   */
   isDone: boolean;
   /**
    * True once the app stops sharing this replica, as when it closes a Yjs document or the group. Members can then no
@@ -260,7 +279,10 @@ export function chainOf(store: RemoteStore | undefined, id: string): RemoteChain
   return undefined;
 }
 
-/** The state that the keeper reports for a chain. */
+/**
+ * Returns what a keeper last reported about one of its chains (hash-linked lists of uploaded items), such as the number
+ * and hash of the last item. If the keeper has reported nothing about that chain, returns the state of an empty chain.
+ */
 export function stateOf({ states }: RemoteStore, { sealed }: { readonly sealed: Pick<ChainKeys, 'id'> }): ChainState {
   return states?.get(sealed.id) ?? EMPTY;
 }
@@ -286,7 +308,10 @@ export function isExhausted(store: RemoteStore): boolean {
   return states === undefined ? idle === Infinity : [...chains.values()].every((chain) => isFinished(store, chain));
 }
 
-/** Whether any member has written to the chain. */
+/**
+ * Whether any member of the group has uploaded an item or a summary to a chain, which is a keeper's log for one
+ * replica. The argument is the chain's state as the keeper reports it.
+ */
 export function hasBegun([number, , mark]: ChainState): boolean {
   return number > 0 || mark !== '';
 }
@@ -355,7 +380,10 @@ export function markDone(chain: RemoteChain, summary: unknown = chain.summary): 
   Object.assign(chain, { summary, isOpen: false, isUrgent: false, isDone: true });
 }
 
-/** Notes that the chain at the keeper lacks data that this device has, and that this device cannot upload them now. */
+/**
+ * Records that the keeper's copy of a replica (`chain`) may lack data that this device has, for example because an
+ * upload timed out, was refused, or is not possible at the moment.
+ */
 export function markIncomplete(chain: RemoteChain): void {
   chain.isDone = false;
 }

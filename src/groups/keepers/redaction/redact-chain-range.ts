@@ -21,7 +21,10 @@ type Links = Pick<SharedKeeperConnections, 'read' | 'poke'>;
  */
 interface Part extends OwnItem {
   readonly number: number;
-  /** The number of parts of the delta. */
+  /**
+   * A large upload of messages to a keeper is split over several items of the keeper's chain. This is the total number
+   * of items in the upload to which this item belongs.
+   */
   readonly of: number;
   /**
    * An uploaded delta of the message log can be split over several items of a keeper's chain. These are the bytes of
@@ -37,7 +40,10 @@ interface ItemRange {
    * item.
    */
   readonly deltas: ReadonlyMap<number, readonly Part[]>;
-  /** The number, in the keeper's chain, of the last item that this device has read back from the keeper. */
+  /**
+   * The position in the keeper's chain at which the download of this range of items ended: the sequence number of the
+   * last item received.
+   */
   readonly last: number;
   readonly bytes: number;
 }

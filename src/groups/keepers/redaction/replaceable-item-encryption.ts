@@ -16,10 +16,16 @@ import type { Unwrapped } from './replaceable-item.ts';
 export interface OwnItem {
   readonly item: Uint8Array;
   /**
-   * The hash of the item as it was first uploaded, before any replacement. The chain's next item links to this hash.
+   * The hash that this item had when it was first uploaded to a keeper. The uploader may later overwrite the item to
+   * erase deleted content, which changes its hash, but the next item in the hash chain still refers to this original
+   * hash.
    */
   readonly tip: string;
-  /** Proves to the keeper that this device uploaded the item. */
+  /**
+   * The secret value that was hashed with this device's id to give the item's encryption nonce. To replace the item at
+   * a keeper, this device reveals the value. The keeper recomputes the nonce, and so verifies that this device uploaded
+   * the item.
+   */
   readonly salt: string;
 }
 

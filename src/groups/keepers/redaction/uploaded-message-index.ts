@@ -60,7 +60,10 @@ const RETRY_MS = 30_000;
 interface Span {
   readonly keeper: PeerId;
   readonly shelf: string;
-  /** The chain's encryption key, which is saved because the group key may have rotated since. */
+  /**
+   * The key that encrypts the items which this device uploaded to the keeper's chain. It is derived from the group key
+   * at the time of the upload, so it is saved here to remain available after a key rotation.
+   */
   readonly key: Uint8Array;
   /**
    * This device indexes its uploads by ranges of item numbers in a keeper's chain. `from` is the first item of this
@@ -131,10 +134,16 @@ interface Schedule {
 export class Uploads {
   readonly #port: UploadsPort;
   /**
-   * The index of this device's uploads, oldest first, by database key. Each entry covers a range of one chain's items.
+   * Records where this device's uploaded messages are stored at keepers, so that a message can be found and erased
+   * there if its author takes it back. A keeper stores uploads as numbered items, and each entry of this map describes
+   * one range of consecutive items. The entries are keyed by their database keys, oldest first.
    */
   readonly #spans: Map<string, Span>;
-  /** The database keys of the index entries whose uploads hold taken-back messages, and so wait for a redaction. */
+  /**
+   * This device keeps an index of the messages that it has uploaded to keepers, with one entry for each range of items
+   * in a keeper's chain. These are the database keys of the entries whose range has a message that was taken back, and
+   * has yet to be erased at the keeper.
+   */
   readonly #due: Set<string>;
   /**
    * The database keys that mark taken-back messages whose erasure at keepers has yet to be scheduled. This class is

@@ -61,7 +61,10 @@ export const KEEPER_STORE_LIMITS: KeeperStoreLimits = Object.freeze({
   unusedMs: UNUSED_STORE_MS,
   replacedMs: DAY_MS,
 });
-/** With these limits, mailboxes take at most 16 MiB, and usually a tenth of that. */
+/**
+ * The limits on a keeper's mailboxes. Together, all mailboxes hold at most 4,096 items of up to 4 KiB each, which is 16
+ * MiB. They usually take a tenth of that.
+ */
 const MAILBOX_LIMITS: MailboxLimits = { maxWritten: 256, maxWaiting: 64, maxItems: 4_096 };
 
 const ID = /^[0-9a-f]{32}$/;
@@ -103,7 +106,8 @@ export function keeperAgent(port: KeeperPort): Agent {
         : { pokes: [PUT], paths: ['/shelf'] },
     onInit: start,
     onLoad: start,
-    // After a failed write the index in RAM may be ahead of the disk, so it is rebuilt.
+    // If a handler fails, its database writes are discarded, but it may already have changed the keeper's in-memory
+    // record of its stores and mailboxes. So reload that record from disk.
     onFail: (_error, bowl) => keeper.begin(bowl),
     onWake: (_wire, bowl) => keeper.tidy(bowl),
     onPeek: () => keeper.kept,
@@ -118,7 +122,10 @@ class Keeper {
   readonly #limits: KeeperStoreLimits;
   #stores: KeeperStores;
   #mailboxes = new Mailboxes(MAILBOX_LIMITS);
-  /** The paths of the stores that have subscribers, once for each subscriber. */
+  /**
+   * The path of each open subscription to a group's store at this keeper. A store with several subscribers is listed
+   * several times. A listed store does not expire.
+   */
   readonly #followed: string[] = [];
   /**
    * Devices that have collected an item from their mailbox at this keeper. They may post to other mailboxes, so that
@@ -167,7 +174,8 @@ class Keeper {
    * serves. Without it, the bytes of an expired message could remain on disk after its author has deleted it.
    */
   async tidy({ now }: Bowl): Promise<readonly Effect[]> {
-    // A subscription may last longer than the expiry time, so an open subscription postpones its store's expiry.
+    // The keeper deletes a group's store once it has gone unused for too long. A member can stay subscribed to a store
+    // for longer than that, so mark every store that has an open subscription as used now.
     const used = this.#followed.flatMap((path) => this.#stores.use(path.slice('/shelf/'.length), now));
     await this.#write([...used, ...this.#stores.tidy(now)], true);
     return [wait('/tidy', DAY_MS)];

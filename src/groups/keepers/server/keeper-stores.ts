@@ -11,7 +11,10 @@ import { FILE_CHAIN } from './wire.ts';
 import type { ChainState, Put, KeeperStoreState } from './wire.ts';
 
 export interface KeeperStoreLimits {
-  /** The quota for all stores. Past it, the person with the most bytes loses the oldest files, and then messages. */
+  /**
+   * The most bytes in all of a keeper's stores together. Beyond this limit, the keeper evicts data of the person who
+   * uses the most space: first uploaded files, oldest first, and then messages.
+   */
   readonly maxBytes: number;
   /**
    * The maximum number of stores on this keeper. Each file that a group uploads takes a store of its own. At the limit,
@@ -69,10 +72,16 @@ interface Chain {
   whole: number;
   wholeMs: number;
   summaryBytes: number;
-  /** The size of each item that is still there, by number, oldest first. */
+  /**
+   * Maps the sequence number of each item that the keeper still stores in this chain to the item's size in bytes. The
+   * oldest item comes first.
+   */
   readonly items: Map<number, number>;
   itemBytes: number;
-  /** The bytes of the items that no snapshot has superseded. */
+  /**
+   * The total size in bytes of the chain's stored items, counted from its latest snapshot on. A snapshot is an upload
+   * of the replica's whole state, which makes all earlier items obsolete.
+   */
   neededBytes: number;
 }
 
@@ -140,7 +149,10 @@ export class KeeperStores {
     this.#restore(items);
   }
 
-  /** Indexes the saved items. There may be a hundred thousand small ones, and the node's start waits for this. */
+  /**
+   * Rebuilds the keeper's in-memory index of the encrypted items that it has on disk. This must be fast, since there
+   * may be a hundred thousand small items, and the node does not finish starting until they are indexed.
+   */
   #restore(items: readonly KeeperRecord[]): void {
     const byChain = new Map<string, (readonly [number: number, bytes: number])[]>();
     for (const { key, bytes } of items) {
@@ -188,7 +200,10 @@ export class KeeperStores {
     return { isClosed, chains: statesOf(chains.values()) };
   }
 
-  /** Postpones a store's expiry. The time is saved at most once a day. */
+  /**
+   * Records that a store at this keeper was used, which postpones its deletion for inactivity. The time of last use is
+   * updated at most once a day. Returns the database writes that save it.
+   */
   use(id: string, nowMs: number): readonly KeeperWrite[] {
     const store = this.#stores.get(id);
     if (store === undefined || Math.abs(nowMs - store.usedMs) < DAY_MS) return [];
@@ -398,7 +413,10 @@ export class KeeperStores {
     return updates;
   }
 
-  /** Charges a store to another friend, because its creator is no friend any more. */
+  /**
+   * Makes the friend `by` the owner of a store, so that the store's size counts towards that friend's share of the
+   * keeper's storage. This happens when the previous owner is no longer a friend of the keeper's user.
+   */
   #give(store: KeeperStore, by: string): void {
     const bytes = [...store.chains.values()].reduce((sum, chain) => sum + bytesOf(chain), OVERHEAD_BYTES);
     this.#resize(store, -bytes);

@@ -16,7 +16,7 @@ export interface MailboxLimits {
    * new epoch secret to every device of several large groups.
    */
   readonly maxWritten: number;
-  /** The most items for one recipient. */
+  /** The most items that one recipient's mailbox at a keeper may hold. */
   readonly maxWaiting: number;
   /** The most items in all mailboxes together. */
   readonly maxItems: number;
@@ -47,7 +47,10 @@ export class Mailboxes {
     return [...this.#items.values()].filter((item) => item.to === to);
   }
 
-  /** Stores an item, and evicts others if a limit is exceeded. */
+  /**
+   * Puts an encrypted item from the device `by` into the mailbox of the device `to`. It then evicts an item for each
+   * limit that is exceeded: on the items from one sender, on those for one recipient, and on all items at this keeper.
+   */
   post(
     by: PeerId,
     to: PeerId,
@@ -67,7 +70,10 @@ export class Mailboxes {
     return { item, changes };
   }
 
-  /** Deletes the items that a recipient has read. Numbers of items in other mailboxes are ignored. */
+  /**
+   * Deletes items from the mailbox of the recipient `to`, who has read them.
+   * @param numbers the ids of the items. An id of an item in another recipient's mailbox is ignored
+   */
   take(to: PeerId, numbers: readonly number[]): readonly KeeperWrite[] {
     const taken = numbers.flatMap((number) => this.#items.get(number) ?? []).filter((item) => item.to === to);
     return taken.map((item) => this.#drop(item));

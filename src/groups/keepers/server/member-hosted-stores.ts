@@ -25,7 +25,10 @@ export class MemberHostedStores {
    * encrypted data for the other members, as a keeper does.
    */
   readonly topic: string;
-  /** The access check of each store that this device hosts, by store id. */
+  /**
+   * This device stores encrypted data for the other members of its groups, as a keeper does. For the id of each such
+   * store, this map has the function that tells whether a peer is a member, and so may use the store.
+   */
   readonly #lent = new Map<string, (peer: PeerId) => boolean>();
 
   constructor(our: PeerId, own: OwnAgents, peers: RemoteAgents, topic: string) {

@@ -21,8 +21,8 @@ import { isBytes } from '../../../base/util/is-bytes.ts';
  */
 export const KEEPER = 'hearsay/keeper';
 /**
- * The name of the agent that stores shared data for the node's own groups, such as documents that the node's app does
- * not have open.
+ * The name of the built-in agent by which a node acts as a keeper for the other members of its own groups. It stores
+ * replicated app data, such as Yjs documents that the app on this node has not opened.
  */
 export const MEMBERS = 'hearsay/members';
 
@@ -84,7 +84,10 @@ export type ChainState = readonly [
    * replica's whole state, which makes the earlier items obsolete.
    */
   bytes: number,
-  /** True if the keeper has evicted the oldest items. */
+  /**
+   * True if the keeper has evicted some of the chain's items that no later upload of the replica's whole state has made
+   * obsolete. The remaining items are then not a complete copy of the replica.
+   */
   isCut: boolean,
 ];
 
@@ -109,7 +112,10 @@ export interface Put {
    * with `behind`.
    */
   readonly after: string;
-  /** The encrypted item. It is empty if only the summary changes. */
+  /**
+   * The encrypted data to append to the chain at the keeper. If it is empty, nothing is appended, and the request only
+   * replaces the chain's anti-entropy summary: the description of the chain's content that the keeper stores with it.
+   */
   readonly item: Uint8Array;
   /**
    * The encrypted summary of the whole chain. A large delta is uploaded as several items, and in all uploads but the

@@ -105,7 +105,10 @@ function idsOf(one: SignedStatement): readonly string[] {
   return [one.id, ...others.map((grant) => one.id + (grant === CREATION ? 'f'.repeat(one.id.length) : grant))];
 }
 
-/** The well-formed grant ids that a removal ends. A removal of v1 may name any text. */
+/**
+ * Returns the distinct ids of the grants that a removal statement revokes. Malformed ids are left out, since group
+ * protocol v1 allows any string in a removal's list of grants.
+ */
 function endsOf({ statement }: SignedStatement<Removal>): readonly string[] {
   return [...new Set(statement.ends)].filter((grant) => grant === CREATION || /^[0-9a-f]{32}$/.test(grant));
 }

@@ -155,8 +155,8 @@ export class UpgradedMembershipLog extends V3MembershipLog {
 }
 
 /**
- * Whether a statement is of group protocol v3. Its field `place` tells: it is bytes in v3, text in v2, and absent in
- * v1.
+ * Whether a statement is in the format of group protocol v3. The versions differ in the field `place`, the id of the
+ * grant under which the author signed: it is a byte string in v3, text in v2, and absent in v1.
  */
 function isOfV3(signed: Uint8Array): boolean {
   return isBytes((bodyOf(signed) as { readonly place?: unknown } | null | undefined)?.place);

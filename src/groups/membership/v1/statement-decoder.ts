@@ -25,7 +25,10 @@ const remove = z.object({
   secret: z.union([hash, z.literal('')]),
 });
 const profile = z.object({ type: z.literal('profile'), person: peer, name, at });
-/** The statements that release 8aa7245 accepts. */
+/**
+ * The schema of the membership statements that nodes of release 8aa7245 (group protocol v1) accept. It has only the
+ * statement types which that release knows, and rejects unknown fields.
+ */
 const strictStatement = z.discriminatedUnion('type', [
   z.strictObject(add.shape),
   z.strictObject(remove.shape),

@@ -53,7 +53,10 @@ function* entryOf(
   };
 }
 
-/** Translates v1 removals. All removals of one device by one author become a single one. */
+/**
+ * Translates the statements that remove devices from a group, from the format of group protocol v1 to that of v2. If
+ * one author signed several removals of the same device, they are combined into a single v2 statement.
+ */
 export function removalsIn(
   grants: readonly V1Grant[],
   statements: readonly SignedV1Statement[],

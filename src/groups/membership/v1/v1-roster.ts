@@ -39,11 +39,17 @@ export type V1Statement =
   /** A type that this release does not know. The statement is stored and forwarded, and has no effect. */
   | { readonly type: 'unknown'; readonly at: number };
 
-/** Ends the grants of a device that `adds` lists. A member leaves by removing itself. */
+/**
+ * The statement that removes a device from a group, in group protocol v1. It ends those of the device's grants whose
+ * ids are in its field `adds`. A device leaves a group by signing its own removal.
+ */
 export interface V1Removal {
   readonly type: 'remove';
   readonly device: PeerId;
-  /** The ids of the `add` statements whose grants end. */
+  /**
+   * The grants that this removal ends, each identified by the id of the `add` statement that admitted the removed
+   * device.
+   */
   readonly adds: readonly string[];
   /** The ids of the removed device's statements that still count. */
   readonly keeps: readonly string[];
@@ -54,7 +60,7 @@ export interface V1Removal {
 }
 
 export interface SignedV1Statement<S extends V1Statement = V1Statement> {
-  /** 32 hex digits of the hash of `signed`. */
+  /** The statement's id: a hash of its signed bytes, shortened to 32 hex digits. */
   readonly id: string;
   readonly by: PeerId;
   readonly statement: S;
@@ -219,7 +225,11 @@ export class V1Roster {
       .at(-1);
   }
 
-  /** The device's newest statements that nodes of release 8aa7245 cannot read, and so do not forward. */
+  /**
+   * Returns the newest `max` membership statements of a device, other than removals, that have a type or a field which
+   * the first release (8aa7245) does not know. Nodes of that release cannot read these statements, and so do not
+   * forward them.
+   */
   extendedBy(device: PeerId, max: number): readonly SignedV1Statement[] {
     return this.statements
       .filter(
@@ -230,7 +240,10 @@ export class V1Roster {
       .slice(-max);
   }
 
-  /** The hashes of the epoch secrets of all removals, sorted so that all members derive the same key. */
+  /**
+   * The hashes of the epoch secrets from which the group key is derived. In group protocol v1, each removal of another
+   * device introduces one such secret. The hashes are sorted, so that all members derive the same key.
+   */
   get secrets(): readonly string[] {
     const hashes = this.#all<V1Removal>('remove').map(({ statement }) => statement.secret);
     return [...new Set(hashes)].filter((hash) => hash !== '').sort();
@@ -368,8 +381,10 @@ function byAuthor<S extends V1Statement>(
 }
 
 /**
- * The removals that end a grant: one of each author who has the authority.
- * @param grants the grants that were evaluated before this one
+ * Returns the removal statements that end `grant`, at most one for each signing device. A removal must name the grant,
+ * and be signed by the removed device itself, or on behalf of someone who invited that device, directly or through a
+ * chain of invites.
+ * @param grants the group's grants that have been evaluated so far, which tell to which person a signing device belongs
  */
 function endsOf(
   grant: V1Grant,
@@ -418,7 +433,7 @@ function membersIn(grants: readonly V1Grant[]): ReadonlyMap<PeerId, Member> {
   return members;
 }
 
-/** The newest statement of each device. */
+/** Picks, for each device, the statement with the latest timestamp among the given statements that it signed. */
 function newestOf<S extends Profile | Name>(
   statements: readonly SignedV1Statement<S>[],
 ): ReadonlyMap<PeerId, SignedV1Statement<S>> {

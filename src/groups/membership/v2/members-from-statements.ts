@@ -73,7 +73,11 @@ export function evaluateV2(creator: PeerId, given: Iterable<SignedStatement>): M
   return { grants, counted, stored: new Map([...counted, ...[...idle].slice(0, MAX_IDLE)]) };
 }
 
-/** Whether the size limits allow one more grant by the person who holds the grant `by`. */
+/**
+ * Whether one more device can be admitted without exceeding the limit on a group's devices, or the limit on the devices
+ * that one person may admit. Removed devices count towards neither limit.
+ * @param by the grant of the device that would admit the new one
+ */
 export function hasRoom(grants: readonly EvaluatedGrant[], by: EvaluatedGrant | undefined): boolean {
   const open = grants.filter(({ ends }) => ends.length === 0);
   const letIn = open.filter(({ under }) => by !== undefined && under !== undefined && personAt(under) === personAt(by));

@@ -40,8 +40,9 @@ export class StatementIndex {
   }
 
   /**
-   * The removals of a grant by its own person and by that person's direct and indirect inviters, the highest authority
-   * first.
+   * The statements that remove this grant and were signed either by the person who holds it, or by someone in that
+   * person's chain of inviters, up to the group's creator. They are sorted by signer: the one closest to the creator
+   * comes first, and the holder last.
    */
   removalsOf(grantId: string): readonly SignedStatement<Removal>[] {
     return once(this.#overruling, grantId, () => this.#removalsOf(grantId));
@@ -105,7 +106,10 @@ export class StatementIndex {
     return first;
   }
 
-  /** The person who holds this grant, their inviter, and so on up to the creator. */
+  /**
+   * Returns the chain of inviters for a grant: first the person whose device holds the grant, then the person who
+   * invited them, and so on up to the group's creator.
+   */
   #above(grantId: string): readonly string[] {
     const people = [this.#personAt(grantId)];
     for (let add = this.#addOf(people[0]!); add !== undefined; add = this.#addOf(people.at(-1)!))

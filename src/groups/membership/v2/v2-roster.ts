@@ -78,14 +78,20 @@ export class V2Roster extends BaseRoster {
     return [...new Set([...earlier, ...super.secrets])].sort();
   }
 
-  /** Whether this v1 statement is invalid because a v2 removal of its author does not list it in `keeps`. */
+  /**
+   * Whether a statement in the format of group protocol v1 is invalid because its author was removed after the group's
+   * upgrade to v2. Such a statement stays valid only if each of those removals lists it in `keeps`.
+   */
   isTooLate({ by, id }: Pick<SignedStatement, 'by' | 'id'>): boolean {
     const earlier = new Set(this.#v1.statements);
     const ends = this.state.grants.flatMap((grant) => (grant.device === by ? grant.ends : []));
     return ends.some((end) => !earlier.has(end) && !end.statement.keeps.includes(id));
   }
 
-  /** Whether an `upgrade` statement counts. A link key cannot sign one: its holder may be no member. */
+  /**
+   * Whether the membership log has a valid `upgrade` statement, which moves the group to group protocol v3. One that
+   * was signed with the key in an invite link is ignored, because a person can have that link without being a member.
+   */
   get isUpgraded(): boolean {
     return this.counted('unknown').some(
       ({ statement }) =>
@@ -120,7 +126,10 @@ export class V2Roster extends BaseRoster {
     return !this.#after(by, this.removal(by, device, 0)).isIn(device);
   }
 
-  /** A copy of this roster with one more unsigned statement, whose id is `trial`, to test that statement's effect. */
+  /**
+   * Computes the roster that would result if the device `by` signed `statement`, without changing this roster. The
+   * statement is added to a copy, with no signature and with the placeholder id `'trial'`.
+   */
   #after(by: PeerId, statement: Statement): V2Roster {
     const trial = new V2Roster(this.creator);
     trial.merge([...this.statements, { id: 'trial', by, statement, signed: new Uint8Array(0) }]);
@@ -128,8 +137,8 @@ export class V2Roster extends BaseRoster {
   }
 
   /**
-   * Drafts an `add`.
-   * @param by the signer: a member's device, or a link key
+   * Builds an unsigned `add` statement, which admits `device` to the group.
+   * @param by the id of the future signer: a member's device, or the signing key in an invite link
    */
   add(by: PeerId, device: PeerId, isOwn: boolean, name: string, isKey?: boolean): Add {
     return { type: 'add', ...this.origin(by), device, isOwn, name, isKey };

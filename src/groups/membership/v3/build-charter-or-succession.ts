@@ -8,7 +8,9 @@ import { V3State } from './members-from-statements.ts';
 import { GrantTree } from './grant-tree.ts';
 import type { GrantNode } from './grant-tree.ts';
 
-/** The statement types whose validity depends on roles. */
+/**
+ * The types of membership statement whose validity depends on the signer's role in the group, such as owner or admin.
+ */
 const ACTS: ReadonlySet<string> = new Set(['add', 'remove', 'restrict', 'release']);
 /** The placeholder id of the charter or succession that is being drafted. It has no real id until it is signed. */
 const DRAFT = 'draft';

@@ -72,7 +72,10 @@ export function keepsToForget(state: V3State, grant: GrantNode): readonly string
   return dropped.size < FORGET_BATCH ? undefined : [...keeps];
 }
 
-/** The id of the invite link, as a list of one, if this statement grants a link key. Otherwise empty. */
+/**
+ * If this statement is the grant of a link key (a signing key in an invite link), returns an array whose only element
+ * is the id of that invite link. Otherwise returns an empty array.
+ */
 function linksOf({ statement }: SignedStatement): readonly string[] {
   return 'link' in statement && isBytes(statement.link) ? [statement.link.join()] : [];
 }

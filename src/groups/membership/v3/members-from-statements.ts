@@ -17,15 +17,18 @@ import type { GrantNode, GrantTree } from './grant-tree.ts';
 import { isRemoval, kindOf, retainedOf, standingOf } from './per-person-statement-validity.ts';
 
 /**
- * The most `add` statements that count, including ended grants. Nodes that follow the protocol stop inviting at half
- * this number.
+ * The most admissions (`add` statements) that a group's membership rules accept, including those of devices that were
+ * removed later. Nodes that follow the protocol stop inviting at half this number.
  */
 export const MAX_GRANTS = 4_096;
-/** The most devices that one person can claim as their own. Nodes that follow the protocol stop at half this number. */
+/**
+ * The most claims that count for one person. A claim is a statement by which a person admits a device as their own. An
+ * honest node signs no more claims once its user has more than half this number.
+ */
 export const MAX_CLAIMS = 256;
 /**
- * The most statements that are stored although they do not count, and their most bytes in total. A later statement can
- * make them count.
+ * Limits on the number and total size of the statements that a device stores although the membership rules reject them
+ * at present. They are stored because a statement that arrives later can make them valid.
  */
 const MAX_IDLE = 1_024;
 const MAX_IDLE_BYTES: number = 2 ** 20;
@@ -53,12 +56,15 @@ export class V3State implements MembershipState {
   readonly grants: readonly EvaluatedGrant[];
   readonly counted: Map<string, SignedStatement> = new Map<string, SignedStatement>();
   readonly stored: ReadonlyMap<string, SignedStatement>;
-  /** The ids of the statements that count because a succession or a charter pins them, by listing them in `keeps`. */
+  /**
+   * The ids of the statements that are valid regardless of the other membership rules, because a succession (which
+   * names the next owner) or a charter (the owner's list of admins) preserves them in its `keeps` list.
+   */
   readonly pinned: Set<string> = new Set<string>();
   readonly voids: Set<string> = new Set<string>();
   /**
-   * The proposals of a new owner: valid successions that a member has signed or accepted, and that this node has not
-   * accepted.
+   * The successions (statements that name a new owner of the group) that this device's user may choose to accept. Each
+   * is valid and has not been accepted on this device, and a current member has signed or accepted it.
    */
   readonly proposals: readonly SignedStatement<Succession>[];
   authority: SigningPermissions;
@@ -75,7 +81,10 @@ export class V3State implements MembershipState {
    */
   hasRestrictions = false;
 
-  /** @param reign the id of the succession that named the owner whom this node recognises */
+  /**
+   * Computes the group's members and their roles from the statements in `tree`, under one particular owner.
+   * @param reign the id of the succession statement that named that owner, or `CREATION` for the group's creator
+   */
   constructor(tree: GrantTree, reign: string) {
     this.tree = tree;
     const pins = pinsOf(tree, tree.statements.get(reign));

@@ -1,4 +1,8 @@
-/** Decides which statements of one person count (docs/protocol/membership.md, "A turn", steps 2 to 4). Sans-I/O. */
+/**
+ * Decides which of one person's statements the membership rules accept. It resolves conflicts between the person's
+ * devices, discards the statements that a `forget` garbage-collects, and enforces the limit on the number of statements
+ * of each kind. See docs/protocol/membership.md, section "A turn", steps 2 to 4. Sans-I/O.
+ */
 import { resolveConflicts } from '../conflict-resolution.ts';
 import type { Claim } from '../conflict-resolution.ts';
 import type { Forget, Removal, SignedStatement } from '../statement-types.ts';

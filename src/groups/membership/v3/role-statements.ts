@@ -35,7 +35,11 @@ export class RoleStatements {
     return this.#state.authority.terms;
   }
 
-  /** The reason why this device cannot give that role to the person with these devices, if there is one. */
+  /**
+   * Checks whether this device may give a person the role `role`.
+   * @param devices the devices of the person whose role would change
+   * @returns a code that says why the change is refused, such as `owner-only`, or `undefined` if it is allowed
+   */
   refusalToSet(devices: readonly PeerId[], role: MemberRole): string | undefined {
     const [{ tree, counted, authority }, ours] = [this.#state, this.#roles.roleOf(this.#our)];
     const [grant] = this.#roster.grantsOf(this.#our);
@@ -52,8 +56,9 @@ export class RoleStatements {
   }
 
   /**
-   * The statements that give a person a role.
-   * @param lastOf the number of the last message that this node has of a device
+   * Drafts the membership statements that give a person a role, for this device to sign.
+   * @param devices the person's devices
+   * @param lastOf returns the sequence number of the last message that this node has from a given device
    */
   *setRole(devices: readonly PeerId[], role: MemberRole, lastOf: LastOf): Iterable<object> {
     const people = this.#roles.peopleOf(devices).map(({ id }) => id);
@@ -82,7 +87,10 @@ export class RoleStatements {
     if (inviters !== this.#roles.inviters) yield bodyFor(this.#charter(this.#admins, inviters));
   }
 
-  /** Proposes the local user as the owner. This device accepts its own proposal at once. */
+  /**
+   * Yields a statement that proposes this device's user as the group's new owner, as in a takeover from a lost owner.
+   * Each user must accept such a proposal, and this device accepts its own at once.
+   */
   *propose(): Iterable<object> {
     const { id } = this.#roster.grantsOf(this.#our)[0]!.person;
     const before = this.#roles.proposals;

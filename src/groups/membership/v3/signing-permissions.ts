@@ -2,7 +2,10 @@
 import type { Add, InvitePolicy, Removal, Restriction, SignedStatement } from '../statement-types.ts';
 import type { GrantNode, GrantTree } from './grant-tree.ts';
 
-/** The owner, the admins and the invite policy, as a succession and the charters of its reign set them. */
+/**
+ * A group's owner, its admins, and the policy on who may invite. They are set by the statement that named the owner (a
+ * succession), and by the statements in which that owner lists the admins (charters).
+ */
 export interface RoleTerms {
   /**
    * The id of the succession that named this owner, or the constant `CREATION` if no succession has replaced the
@@ -19,7 +22,10 @@ export class SigningPermissions {
   readonly #tree: GrantTree;
   readonly #restrictionsOf: (person: GrantNode) => readonly SignedStatement<Restriction>[];
 
-  /** @param restrictionsOf finds the restrictions that still make a person a reader */
+  /**
+   * @param restrictionsOf returns the statements that gave a person the read-only role `reader`, except those that have
+   *   since been lifted
+   */
   constructor(
     tree: GrantTree,
     terms: RoleTerms,

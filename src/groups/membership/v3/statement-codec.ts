@@ -17,7 +17,10 @@ const encoder = new TextEncoder();
 
 const bytes = z.custom<Uint8Array>(isBytes);
 const bytes32 = bytes.check(z.refine(({ length }) => length === ID_BYTES));
-/** Decodes a statement id. One from before an upgrade to v3 has 16 bytes, and is padded with zeros on the wire. */
+/**
+ * Decodes a 32-byte statement id to hex. A statement that was signed before the group's upgrade to protocol v3 has an
+ * id of only 16 bytes, which is padded with zeros on the wire. That padding is removed.
+ */
 const idIn = (read: Uint8Array): string => readHex(read, 0).replace(/^(.{32})0{32}$/, '$1');
 const id = z.pipe(bytes32, z.transform(idIn));
 const hex32 = z.pipe(
@@ -117,7 +120,10 @@ function statementIn(body: unknown, length: number): Statement | undefined {
   };
 }
 
-/** The statement fields that hold ids, grants or devices, alone or in lists: hex in memory, and bytes on the wire. */
+/**
+ * The names of the statement fields whose values are ids (of statements, grants or devices) or hashes, alone or in
+ * lists. These values are hex strings in memory, and are converted to bytes when a statement is encoded.
+ */
 const HEX_FIELDS = 'place device grant reign owner admins hash keeps voids replaces ends last forgot'.split(' ');
 
 /** The payload of a statement. The reverse of {@link decodeV3Statement}. */

@@ -99,7 +99,7 @@ export class V3RoleView implements Roles {
     this.roster.reign = id;
   }
 
-  /** The sequence number of the last message of each device of these people. */
+  /** Maps each device that belongs to one of `people` to the sequence number of that device's last message. */
   positionsOf(people: readonly GrantNode[], lastOf: LastOf): Positions {
     const { tree } = this.#state;
     const grants = people.flatMap((person) => tree.claimedBy(person));

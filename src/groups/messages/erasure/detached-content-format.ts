@@ -33,7 +33,10 @@ import { capped, COUNTED_MESSAGES, entryIn, ownEntry, provenIn } from '../wire-f
 import type { MessageCodec } from '../wire-format-codecs.ts';
 import { isNamedBy } from './take-back-target-matcher.ts';
 
-/** The values of the byte after a header, which says whether the content or a take-back follows. */
+/**
+ * In a message of group protocol v3, one byte after the signed header says what follows: the message's content
+ * (`CONTENT`) or, if the content has been erased, the signed take-back that deleted it (`TAKE_BACK`).
+ */
 const CONTENT = 0;
 const TAKE_BACK = 1;
 const HASH_BYTES = 32;

@@ -51,9 +51,15 @@ export interface EraserPort {
    * Replaces the stored entry of a taken-back message by `erased`, a copy that has the signed header but no content.
    */
   replace(entry: Entry, erased: Entry): void;
-  /** Deletes the pruned messages of this author that are still on disk, in a block with newer ones. */
+  /**
+   * Deletes from disk this author's messages that were already pruned from the log. Such messages remain on disk if
+   * they share one database value (a block) with newer messages that are still retained.
+   */
   trim(author: PeerId): void;
-  /** Requests that the content of an erased entry be purged from the database's files, and redacted at keepers. */
+  /**
+   * Reports that the content of a message was deleted, because its author took it back. This requests that the content
+   * also be purged from the database's files, and from the copies that keepers store.
+   */
   erased(author: PeerId, number: number): void;
   /**
    * Stores a deleted message in erased form: its signed header, with its author's take-back in place of the content.
@@ -73,7 +79,10 @@ export class Eraser {
   #holderNumbers: Map<PeerId, Set<number>> | undefined;
   #hasUnsavedHolders = false;
   #index: TakeBackTargetMatcher | undefined;
-  /** The take-backs that the current event has brought. {@link flush} applies them to the log. */
+  /**
+   * The take-backs (an author's deletions of earlier messages) that are waiting to be applied. {@link flush} erases the
+   * content of the deleted messages from the message log, and empties this list.
+   */
   readonly #due: Entry[] = [];
   /**
    * Messages that arrived without their content and without a take-back to justify that, by message id. This happens,
@@ -82,7 +91,10 @@ export class Eraser {
    * so the values are `undefined` after a restart.
    */
   readonly #blanks = new Map<string, Entry | undefined>();
-  /** Which person each device belonged to at the last {@link recount}, as one string, to detect a change. */
+  /**
+   * Which person each device belonged to when the group's members were last checked, serialised as one string. A
+   * take-back can erase only messages of the same person, so take-backs are applied again when this string changes.
+   */
   #owners: string | undefined;
 
   constructor(port: EraserPort) {
@@ -192,8 +204,9 @@ export class Eraser {
   }
 
   /**
-   * Applies the event's new take-backs in one pass over the log. Call it near the end of each event.
-   * @returns whether there were any
+   * Erases the messages that were taken back during the group's current event, all in one pass over the message log.
+   * Call it near the end of each event.
+   * @returns whether there were any take-backs to apply
    */
   flush(): boolean {
     if (this.#due.length === 0) return false;
@@ -207,7 +220,11 @@ export class Eraser {
     return true;
   }
 
-  /** Saves the index of the entries that are or contain a take-back, if it has changed. Call it after {@link flush}. */
+  /**
+   * Saves the index of the log entries that hold a take-back (an author's deletion of their own message), if that index
+   * has changed. Such an entry is either the take-back itself, or an erased message with the take-back embedded in it.
+   * Call this after {@link flush}, which erases messages and so can change the index.
+   */
   saveIndex(): void {
     if (!this.#hasUnsavedHolders) return;
     this.#hasUnsavedHolders = false;

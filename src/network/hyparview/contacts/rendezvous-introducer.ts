@@ -17,12 +17,15 @@ export const PROBE_STRANGER_MS = 250;
 
 interface Seeker {
   /**
-   * The position of this peer's request for introductions (Seek) among all that arrived. A repeated request gets a new
-   * number.
+   * This node numbers the requests for introductions to other peers (`Seek` messages) in the order in which they
+   * arrive. This is the number of this peer's latest request.
    */
   readonly number: number;
   readonly isDialable: boolean;
-  /** Pals are introduced only to pals, so that strangers do not learn this node's pals. */
+  /**
+   * Whether the peer that asks for introductions is a pal of this node. This node introduces its pals only to each
+   * other, so that strangers do not learn who they are.
+   */
   readonly isPal: boolean;
   /**
    * How far the introductions to this peer have got. Requests for introductions (Seek) are numbered in order of

@@ -20,7 +20,10 @@ export class JoinProtocol {
   readonly #views: PartialViews;
   readonly #search: NeighborSearch;
   readonly #neighborProtocol: NeighborProtocol;
-  /** Times of the latest Joins that displaced a neighbour. At most `joinsPerSecond`. */
+  /**
+   * The times at which this node recently accepted a HyParView Join although its active view was full, and so had to
+   * evict a neighbour. They enforce the rate limit on such evictions, the option `joinsPerSecond`.
+   */
   #joinTimes: number[] = [];
 
   constructor(
@@ -81,7 +84,9 @@ export class JoinProtocol {
   }
 
   /**
-   * Handles a JoinReply, which names other members. HyParView has no such reply (test/rules.md#h3, test/rules.md#h16).
+   * Handles a JoinReply, by which a peer accepts or refuses this node's request to join the overlay, and lists other
+   * members that this node can contact. This message is an addition to the protocol in the HyParView paper
+   * (test/rules.md#h3, test/rules.md#h16).
    */
   onJoinReply(from: PeerId, { generation, accepted, contacts }: JoinReply): void {
     const request = this.#search.requests.get(from);

@@ -44,14 +44,17 @@ export class PendingRequests {
     return this.#open.get(peer);
   }
 
-  /** Removes and returns the request to that peer. */
+  /** Removes and returns the unanswered HyParView request (Join or Neighbor) that this node sent to `peer`, if any. */
   take(peer: PeerId): PendingRequest | undefined {
     const request = this.#open.get(peer);
     if (request !== undefined) this.#open.delete(peer);
     return request;
   }
 
-  /** The pending requests that may fill a free slot of the active view. */
+  /**
+   * The unanswered HyParView requests that this node sent to gain a neighbour: its Join requests, and the Neighbor
+   * requests that it sent because its active view had room.
+   */
   filling(): PendingRequest[] {
     return [...this.#open.values()].filter(({ purpose }) => purpose === 'fill' || purpose === 'join');
   }

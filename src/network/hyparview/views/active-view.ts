@@ -17,7 +17,11 @@ export interface NeighborLink {
   generation: Generation;
   /** When this node last answered a Shuffle from the neighbour; `-Infinity` if never. */
   shuffledMs: number;
-  /** How many of this neighbour's Shuffles this node has forwarded in the current window of their rate limit. */
+  /**
+   * A rate-limit counter: how many HyParView Shuffle messages this neighbour has sent for this node to forward, since
+   * the time in `walksSinceMs`. The count restarts after half a shuffle interval. Shuffles above the limit are counted,
+   * but not forwarded.
+   */
   walks: number;
   walksSinceMs: number;
   /**
@@ -32,7 +36,10 @@ export class ActiveView {
   readonly #random: Random;
   /** Neighbours that are not leaves, oldest first. At most `activeViewSize`. */
   readonly #members: NeighborLink[] = [];
-  /** The ids of `#members`, in the same order, for a quick search. */
+  /**
+   * The peer ids of the neighbours in the array `#members`, in the same order, so that a neighbour can be found quickly
+   * by its id.
+   */
   readonly #peers: PeerId[] = [];
   /** Neighbours that are leaves, oldest first. At most `maxLeaves`. */
   readonly #leaves: NeighborLink[] = [];

@@ -42,12 +42,19 @@ export class PartialViews {
     this.passive = new PassiveView(config.passiveViewSize, random);
   }
 
-  /** Whether the topic counts as small: the passive view has room, so this node may know all members. */
+  /**
+   * Whether the topic has so few members that this node may know them all. This is assumed while the passive view,
+   * HyParView's list of known peers that are not neighbours, is not full.
+   */
   get isSmall(): boolean {
     return this.passive.contacts.length < this.#config.passiveViewSize;
   }
 
-  /** The TTL of this node's Shuffles. One hop suffices in a small topic, where each neighbour knows nearly everyone. */
+  /**
+   * How many hops this node's HyParView Shuffle messages travel, which exchange samples of known peers. One hop
+   * suffices if the topic has too few members to fill the passive view, since each neighbour then knows nearly all of
+   * them.
+   */
   get shuffleHops(): number {
     return this.isSmall ? 1 : this.#config.activeWalkHops;
   }
@@ -92,7 +99,9 @@ export class PartialViews {
   ): OverlayContact | null {
     const known = this.active.get(contact.peer);
     if (known !== undefined && known.leaf === leaf) {
-      // The peer may have come back before we noticed that its old link was dead (test/rules.md#h12).
+      // The peer is already in the active view, but may have reconnected before this node noticed that the old link was
+      // dead (test/rules.md#h12). So store the new link's generation, the number by which late messages about an
+      // earlier link are recognised and ignored.
       known.generation = generation;
       return null;
     }
@@ -108,7 +117,10 @@ export class PartialViews {
     return displaced?.contact ?? null;
   }
 
-  /** Drops a neighbour: sends it other members to turn to (test/rules.md#h7), then the Disconnect. */
+  /**
+   * Drops a neighbour from the active view. Before the HyParView Disconnect message, it sends the neighbour a list of
+   * other members of the overlay, from which the neighbour can choose a replacement (test/rules.md#h7).
+   */
   disconnect(link: NeighborLink, reason: DownReason, offer: OverlayContact | null): void {
     const { peer } = link.contact;
     this.#step.send(peer, {

@@ -37,7 +37,7 @@ export class PassiveView {
     const at = this.#indexes.get(peer);
     if (at === undefined) return;
     this.#indexes.delete(peer);
-    // The order does not matter, so the last contact fills the gap.
+    // The order of the contacts does not matter, so move the last one into the removed contact's place in the array.
     const last = this.#contacts.pop() as OverlayContact;
     if (at < this.#contacts.length) this.#put(at, last);
   }

@@ -73,7 +73,10 @@ interface KnownPeer {
   /** When the entry was last written, ms since 1970. */
   readonly writtenMs: number;
   readonly record: KnownRecord | undefined;
-  /** The peer that sent the record. "" if the record was loaded from disk, or came through an overlay. */
+  /**
+   * The peer from which this node received the signed address record in `record`. "" if the record was loaded from
+   * disk, or came in a message of a HyParView overlay.
+   */
   readonly from: PeerId | '';
 }
 
@@ -179,8 +182,8 @@ export class AddressBook {
     const { id } = record;
     if (id === this.#options.self) return { ok: false, reason: 'ourselves' };
     const before = this.#entries.get(id) ?? BLANK;
-    // The stored record's sequence number is compared even after that record has expired: an older record that lasts
-    // longer must not replace it.
+    // Compare sequence numbers even if the stored address record has expired. Otherwise a third peer could replace it
+    // by forwarding an older record that has a later expiry time.
     const known = before.record?.read?.seq ?? -1;
     if (from === id ? known === record.seq : known >= record.seq) return { ok: true, id, changed: false };
     const kept = { bytes: bytes.slice(), untilMs: record.expiresMs, read: record };
@@ -189,7 +192,10 @@ export class AddressBook {
     return this.#entries.has(id) ? { ok: true, id, changed: true } : { ok: false, reason: 'full' };
   }
 
-  /** The known members of a topic. @param topic its name on the wire */
+  /**
+   * Returns the peers that this node knows to be members of a topic. The list is created empty for a new topic.
+   * @param topic the hash of the network id and the topic's name, in hex
+   */
   topic(topic: string): ContactBook {
     const book = this.#topics.get(topic) ?? new ContactBook(this.#options.maxTopicRecords);
     this.#topics.delete(topic);

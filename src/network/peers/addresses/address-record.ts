@@ -108,7 +108,10 @@ export function readAddressRecord(bytes: Uint8Array, nowMs: number): ReadRecord 
   return { ok: true, record: { id, seq, expiresMs, dialable, addresses: addresses.filter(isAddress) } };
 }
 
-/** Why a record is invalid at `nowMs`, or `undefined` if its expiry is acceptable. */
+/**
+ * Checks an address record's expiry time against `nowMs`.
+ * @returns the reason to reject the record, if it has expired or expires too far in the future; otherwise `undefined`
+ */
 export function untimelyReason(
   { expiresMs }: Pick<AddressRecord, 'expiresMs'>,
   nowMs: number,

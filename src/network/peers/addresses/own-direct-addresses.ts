@@ -28,7 +28,10 @@ export class DirectAddresses {
   readonly #listening: string[] = [];
   /** The router's port mappings. Undefined unless the node listens. */
   #portMappings: PortMappings | undefined;
-  /** Expands a wildcard listening address. The function loads on demand, before the first listener opens. */
+  /**
+   * Turns a listening address with a wildcard host, such as `0.0.0.0`, into this computer's actual addresses. The
+   * initial value is a placeholder: the real function is imported on demand, before the node starts to listen.
+   */
   #expand: (listening: string) => readonly string[] = (listening) => [listening];
   #direct: readonly string[] = [];
   #isSettled = false;
@@ -59,7 +62,8 @@ export class DirectAddresses {
    */
   async listen(links: Pick<AnyLinks, 'listen'>, store: Pick<Store, 'readMeta' | 'writeMeta'>): Promise<void> {
     const { listen, listensByDefault } = this.#config;
-    // In a browser, skip the listener that a node opens by default, because browsers cannot listen for WebSockets.
+    // If the app configured no listening address, a node normally starts a WebSocket server by default. Skip that in a
+    // browser, which cannot accept WebSocket connections.
     if ((isCodeLocal && listensByDefault) || listen.length > 0) await this.#listen(links, store);
     this.#direct = this.#directNow();
   }
@@ -93,7 +97,12 @@ export class DirectAddresses {
     if (this.#config.asksRouter) this.#portMappings?.open(this.#listening, (isNews) => this.refresh(isNews));
   }
 
-  /** Recomputes the addresses, and reports a change. @param isNews report even if the addresses are the same */
+  /**
+   * Recomputes the addresses at which this node can be dialled without a relay, and notifies the network layer if they
+   * have changed.
+   * @param isNews notify it even if the addresses are the same, as when the status of the router's port mapping has
+   *   changed
+   */
   refresh(isNews: boolean = false): void {
     const direct = this.#directNow();
     if (!this.#isSettled || (!isNews && direct.join() === this.#direct.join())) return;
@@ -112,7 +121,10 @@ export class DirectAddresses {
     return reachOf(sure, all, this.#listening.length > 0 ? this.#portMappings!.answer : 'not-listening');
   }
 
-  /** Whether everybody who can dial `address` can also dial this node directly, so that a relay there adds nothing. */
+  /**
+   * Whether every peer that can dial `address` can also dial this node directly. If so, using a relay at that address
+   * would not make this node reachable for anybody new.
+   */
   covers(address: string): boolean {
     const networkOf = (each: string): string | undefined => privateNetworkOf(parseAddress(each).host);
     const isSure = (own: string): boolean =>

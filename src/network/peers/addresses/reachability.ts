@@ -2,7 +2,15 @@
 import { parseAddress, privateNetworkOf } from '../../../transport/address/address.ts';
 import { isRelayAddress } from '../../../transport/address/relay-and-lan-url-paths.ts';
 
-/** The result of requesting a port mapping, which only a listening node does. `shared`: carrier-grade NAT. */
+/**
+ * The result of asking the router to forward a port to this node.
+ * - `not-listening`: the node does not listen, so it has no port to forward.
+ * - `not-asked`: the router has not been asked.
+ * - `open`: the router forwards a port.
+ * - `closed`: the router refused, or did not answer.
+ * - `shared`: the router's external address is itself private, as behind carrier-grade NAT, so forwarding does not
+ *   help.
+ */
 export type PortMappingStatus = 'not-listening' | 'not-asked' | 'open' | 'closed' | 'shared';
 
 /** Whether and how other peers can connect to this node. */

@@ -30,7 +30,8 @@ const WRITE_DELAY_MS = 1_000;
 const TOPICS_WRITE_DELAY_MS = 10_000;
 
 /**
- * The most bytes of addresses in an address record. The rest is for the signature, the public key and field headers.
+ * The most bytes that the addresses may take in an address record. It is the record's size limit, minus 192 bytes for
+ * the signature, the public key and the headers of the encoded fields.
  */
 const MAX_ADDRESSES_BYTES = MAX_RECORD_BYTES - 192;
 
@@ -164,14 +165,14 @@ export class AddressManager {
     const mayWork = (address: string): boolean => allows(address) || this.hasWorked(id, address);
     const isUseful = dialable && (id === identity.id || isPal(id) || addresses.some(mayWork));
     if (!isUseful) return { ok: false, reason: 'not-dialable' };
-    // Reuse the contact (peer id and record bytes) made for this address record before, so that all topics share one
-    // copy.
+    // The result pairs the peer's id with the bytes of its address record. Cache that pair for each address record, so
+    // that the overlays of all topics share one copy in memory.
     const contact = this.#contacts.get(read.record) ?? { peer: id, record: record.slice() };
     this.#contacts.set(read.record, contact);
     return { ok: true, contact };
   }
 
-  /** The members that we know of a topic. */
+  /** Returns the part of the address book that lists the peers which this node knows to be members of the topic. */
   topic(topic: string): ContactBook {
     return this.#book.topic(topic);
   }

@@ -29,7 +29,10 @@ export function localAddresses(listening: string): readonly string[] {
   });
 }
 
-/** Drops each `0.0.0.0` whose port is also to be opened at `[::]`, which is dual-stack. */
+/**
+ * Filters a list of listen addresses. It drops an address with the IPv4 wildcard host `0.0.0.0` if the list also has
+ * the IPv6 wildcard `[::]` with the same scheme and non-zero port, since that listener accepts IPv4 connections too.
+ */
 export function withoutRedundantIpv4(listen: readonly string[]): readonly string[] {
   const parsed = listen.map((address) => parseAddress(address));
   return listen.filter((_, i) => {

@@ -35,12 +35,15 @@ export interface DialTarget {
   /** The peer id or the address to dial. */
   readonly target: string;
   /**
-   * The peer to be reached. If an address is dialled, this is the peer id in that address, or else the last peer found
-   * there.
+   * The id of the peer to be reached. If this node dials an address instead of a peer id, it is the peer id that the
+   * address contains. For an address without one, it is the id of the peer that last answered at that address, if any.
    */
   peer: PeerId | undefined;
   readonly reasons: Set<LinkReason>;
-  /** Failed rounds of dials, and short-lived links, since the back-off was last reset. */
+  /**
+   * The number of failures that determines the exponential back-off before this peer or address is dialled again. It
+   * rises with each failed attempt to connect, and with each link that the peer closes soon after it came up.
+   */
   failures: number;
   next: NextAction | undefined;
 }
@@ -135,13 +138,19 @@ export type ConnectionInput =
       readonly address: string | undefined;
       readonly why: 'refused' | 'broken';
     }
-  /** A `HolePunch` is over. If it succeeded, the link has migrated. */
+  /**
+   * A hole-punching attempt that the connection manager requested has ended. If it succeeded, the link to the peer has
+   * moved from a relayed connection to a direct one.
+   */
   | { readonly type: 'HolePunchEnded'; readonly peer: PeerId }
   | { readonly type: 'TimerFired' };
 
 /** An effect that the connection manager asks its I/O adapter to perform. */
 export type ConnectionEffect =
-  /** Dial `target`, which is a peer id or an address: try all addresses that it resolves to, until one answers. */
+  /**
+   * Dial `target`, which is either an address or a peer id. For a peer id, try that peer's known addresses until one
+   * answers.
+   */
   | { readonly type: 'Search'; readonly target: string }
   /** This node was asked to keep a link to `address`, such as a bootstrap address, and now has one to `peer` there. */
   | { readonly type: 'Found'; readonly address: string; readonly peer: PeerId }
@@ -164,7 +173,10 @@ export interface ConnectionManagerOptions {
   readonly limits: Pick<NodeLimits, 'directAfterMs' | 'maxMissingPals' | 'maxLinks' | 'redialFirstMs' | 'redialMaxMs'>;
   /** Whether hole punching is possible and allowed. It reveals this node's IP addresses to pals. */
   readonly canMeet: boolean;
-  /** Whether a topic of ours, or the peer itself, uses the link to it. */
+  /**
+   * Whether the link to this peer is in use. It is if the peer is a neighbour in one of this node's overlays or has
+   * been asked to become one, if it subscribes to an agent on this node, or if it awaits this node's answer to a poke.
+   */
   isUsed(peer: PeerId): boolean;
   /** Whether a relay at this address would make this node reachable for more peers. */
   isUseful(address: string): boolean;

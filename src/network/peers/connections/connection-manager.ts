@@ -49,8 +49,8 @@ const LINGER_MS = 1_000;
  */
 const FIND_INTERVAL_MS = 60_000;
 /**
- * The most pals without a link whose addresses one peer is asked for at once (our choice). If there are more, a random
- * sample is taken.
+ * This node asks other peers for the addresses of the pals to which it has no link. This is the most pals that it asks
+ * one peer about at a time (our choice). If more pals have no link, it asks about a random sample of them.
  */
 const MAX_SOUGHT = 16;
 /**
@@ -59,7 +59,9 @@ const MAX_SOUGHT = 16;
  */
 const MAX_RESERVATIONS = 2;
 /**
- * The back-off after a relay reservation was lost or failed to open. A relay that refused is asked again after `max`.
+ * The bounds of the exponential backoff before this node asks a relay for a reservation again, in ms. After a
+ * reservation was lost or failed to open, the delay starts at `first` and grows up to `max`. If the relay explicitly
+ * refused, the delay is the longest one right away.
  */
 const RESERVATION_RETRY_MS = { first: 1_000, max: 30 * 60_000 };
 /**
@@ -79,11 +81,14 @@ export class ConnectionManager {
   readonly #linked = new Set<PeerState>();
   /** Peers at which this node has a reservation, open or pending. */
   readonly #relays = new Set<PeerState>();
-  /** The peer ids and addresses whose `Search` (a dial of all their addresses) is pending, even if no longer needed. */
+  /**
+   * The dial targets (peer ids, or bare addresses) that the I/O adapter has been asked to connect to, and for which it
+   * has not yet reported a result. A target stays here until then, even if this node no longer wants a link to it.
+   */
   readonly #searches = new Set<string>();
   #effects: ConnectionEffect[] = [];
   #nowMs = 0;
-  /** When the timer that was last set fires. */
+  /** The time, in ms, at which the connection manager's only timer is due to fire. `Infinity` while no timer is set. */
   #timerMs = Infinity;
   /**
    * The earliest time at which a scheduled action, such as a redial, may be due. Cancelling an action does not update
@@ -95,7 +100,10 @@ export class ConnectionManager {
    * more there are, the longer the back-off between two dials of each.
    */
   #dialCounts = { pals: 0, strangers: 0 };
-  /** When mutual pals are next asked for the addresses of pals without a link. */
+  /**
+   * The time, in ms, at which this node next asks its connected mutual pals for the addresses of the pals to which it
+   * has no link. `Infinity` if no such request is scheduled.
+   */
   #roundMs = Infinity;
   /** The peer of the current hole-punching attempt. One at a time, since each sends packets to several addresses. */
   #holePunching: PeerId | undefined;
@@ -207,7 +215,8 @@ export class ConnectionManager {
     }
   }
 
-  // Changes in the peers and addresses to which this node wants a link.
+  // The methods below handle events that change which peers and addresses this node should stay connected to, as when
+  // the user adds or drops a pal.
 
   #onPalChanged({ type, peer }: PalsEvent): void {
     const known = this.#stateOf(peer);
@@ -245,7 +254,10 @@ export class ConnectionManager {
     if (entry !== undefined) this.#releaseIfUnwanted(entry);
   }
 
-  /** Stops dialling a peer or an address once no reason for a link to it is left. */
+  /**
+   * Stops dialling a peer or an address if this node no longer needs a link to it. A link is needed to a pal, to a
+   * bootstrap node, and while an app or another caller asks for one.
+   */
   #releaseIfUnwanted(entry: DialTarget): void {
     if (isWanted(entry)) return;
     this.#addressTargets.delete(entry.target);
@@ -300,7 +312,8 @@ export class ConnectionManager {
     // its reverse proxy during a restart.
     if (isForeign && entry.peer === undefined) entry.failures = Infinity;
     entry.peer = peer ?? entry.peer;
-    // Check the link itself and not the dial's result: the link may have closed again before that result arrived.
+    // The dial has just finished. Even if it succeeded, the link may have closed again before its result was reported
+    // here, so check whether the peer has a link now.
     if (this.#isLinked(entry.peer)) this.#found(entry);
     else this.#backOff(entry, 'no-answer');
   }
@@ -337,7 +350,8 @@ export class ConnectionManager {
     known.link = Object.assign(known.link ?? {}, { address, isRelayed, failures: 0 });
     known.next = undefined;
     this.#linked.add(known);
-    // Renew the reservation, because the relay may have restarted and forgotten it.
+    // If this node has a reservation at the peer, which lets others reach this node with the peer as circuit relay,
+    // renew it. The peer may have restarted and forgotten it.
     if (reservation !== undefined && reservation.at === address) this.#emit({ type: 'Reserve', peer });
     else if (address !== undefined) this.#dropReservation(known);
     this.#planRelaysAndHolePunches();
@@ -368,7 +382,8 @@ export class ConnectionManager {
     this.#changed(known);
   }
 
-  // Find requests ask for the address records of pals without a link. Only mutual pals are asked: others do not answer.
+  // The methods below look up the address records of pals to which this node has no link, by sending `Find` requests to
+  // linked peers. They ask only mutual pals, because other peers do not answer.
 
   #missing(): readonly PeerId[] {
     const all = [...this.#peers.values()].flatMap(({ isPal, link, peer }) => (isPal && link === undefined ? peer : []));
@@ -472,7 +487,8 @@ export class ConnectionManager {
     this.#planRelaysAndHolePunches();
   }
 
-  // The timer, and the planning of delayed actions such as redials.
+  // The methods below handle the connection manager's timer, and schedule the delayed actions that it triggers, such as
+  // redials.
 
   #onTimerFired(): void {
     this.#timerMs = this.#earliestMs = Infinity;
@@ -530,7 +546,7 @@ export class ConnectionManager {
     this.#earliestMs = Math.min(this.#earliestMs, atMs);
   }
 
-  // Looking up and updating the state of each peer.
+  // The methods below look up and update the connection manager's state for each peer.
 
   #stateOf(peer: PeerId): PeerState {
     const known = this.#peers.get(peer) ?? {
@@ -592,7 +608,10 @@ function isWanted(entry: DialTarget | PeerState): boolean {
   return entry.reasons.size > 0 || ('isPal' in entry && entry.isPal);
 }
 
-/** Whether the peer to be dialled is no pal. An address that the user named never counts as a stranger. */
+/**
+ * Whether the peer to be dialled is a stranger, that is, not a pal. The result is always false if this node was asked
+ * to dial a network address rather than a peer id.
+ */
 function isStranger(entry: DialTarget | PeerState): boolean {
   return 'isPal' in entry && !entry.isPal;
 }

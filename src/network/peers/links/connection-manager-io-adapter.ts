@@ -25,8 +25,9 @@ export interface ConnectionDriverPort {
   /** Asks the peer `at` for the address record of `sought`. */
   find(at: PeerId, sought: PeerId): void;
   /**
-   * Asks `peer` for a relay reservation. `call` is the reservation id. Pass the answer to
-   * {@link ConnectionDriver.answered}.
+   * Asks `peer` to act as a relay for this node, by granting it a reservation. The implementation must report the
+   * peer's answer to {@link ConnectionDriver.answered}.
+   * @param call the id of the requested reservation, which becomes part of this node's address at that relay
    */
   requestReservation(peer: PeerId, call: string): void;
   relayAddressesChanged(): void;
@@ -101,7 +102,10 @@ export class ConnectionDriver {
     });
   }
 
-  /** Stops the driver, and closes the listeners of all reservations. */
+  /**
+   * Shuts down the connection manager's I/O adapter: cancels its timer, stops accepting connections through relays, and
+   * ends all waits for a relay reservation.
+   */
   close(): void {
     this.#isClosed = true;
     this.#cancelTimer();

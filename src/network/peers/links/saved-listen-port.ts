@@ -17,7 +17,7 @@ export async function listenOnPersistentPort(
   links: Pick<Links, 'listen'>,
   store: PortStore,
 ): Promise<readonly string[]> {
-  // Some systems have no IPv6.
+  // Try the IPv6 wildcard address first, and fall back to the IPv4 one, because some systems have no IPv6.
   const listen = async (port: number): Promise<string | undefined> => {
     for (const host of ['[::]', '0.0.0.0']) {
       const address = await links.listen(`ws://${host}:${port}`).catch(() => undefined);

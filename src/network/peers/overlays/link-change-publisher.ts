@@ -5,9 +5,12 @@
 import type { LocalSource, LocalWatcher } from '../../../runtime/host/host-port.ts';
 import type { PeerId } from '../../../base/ids.ts';
 
-/** The name under which agents watch {@link LinkChangeSource}. */
+/** The name that an agent subscribes to in order to learn when this node's links to peers come up and go down. */
 export const LINKS = 'links';
-/** Watch this path to get all connected peers, then each change, as facts of the mark `link`. */
+/**
+ * The subscription path for link changes. A subscriber first gets an `up` for each peer that is already connected, and
+ * then an `up` or `down` whenever a link opens or closes. Each is a fact with the mark `link`.
+ */
 const PEERS_PATH = '/peers';
 
 export interface LinkChange {

@@ -50,7 +50,10 @@ export interface OverlaysPort {
   readonly overlay?: OverlayChoice | undefined;
   readonly addresses: AddressManager;
   readonly links: AnyLinks;
-  /** Linked peers at addresses that the user named, such as bootstrap nodes. */
+  /**
+   * The peers that have a link to this node, and that it reached by dialling an address which was explicitly given to
+   * it, such as that of a bootstrap node.
+   */
   hosts(): readonly PeerId[];
   /** A topic no longer needs the link to the peer. */
   released(peer: PeerId): void;

@@ -16,10 +16,15 @@ import type { OverlayContact } from '../../hyparview/messages.ts';
 export interface RendezvousPort {
   readonly clock: Clock;
   /**
-   * Whether this node wants to be introduced to other peers, in order to find members of a public topic that it runs.
+   * Whether this node should ask bootstrap nodes and pals to introduce other peers to it. It should if the `discover`
+   * option is on, and it has joined the overlay of at least one topic that is open to anybody, unlike the topic of a
+   * group.
    */
   isSeeking(): boolean;
-  /** Peers with a link that may know others: bootstrap nodes and pals. */
+  /**
+   * The peers that this node can ask to introduce it to other peers: the bootstrap nodes and pals to which it currently
+   * has a link.
+   */
   hosts(): readonly PeerId[];
   /** Whether our user added that peer. */
   isTarget(peer: PeerId): boolean;

@@ -22,8 +22,9 @@ export class SharedTimers implements Pick<Clock, 'after'> {
   readonly #clock: Clock;
   readonly #now: () => number;
   /**
-   * A random offset of the time slots in which timers fire together, so that nodes that started together do not wake
-   * together.
+   * Long timers are rounded up to the end of a fixed-length time slot, so that they fire in batches. This random offset
+   * shifts the boundaries of those slots, so that nodes that started at the same time do not all fire their timers at
+   * once.
    */
   readonly #phaseMs: number;
   /** The pending timers, grouped by the number of the time slot in which they fire together. */

@@ -68,9 +68,9 @@ export interface TopicOverlayPort {
   contactOf(peer: PeerId): OverlayContact;
   /** Whether we know an address of that peer. */
   isDialable(peer: PeerId): boolean;
-  /** Stores the address records of members that peers have named. */
+  /** Stores the address records of topic members that this node has heard of from other peers in HyParView messages. */
   learned(contacts: readonly OverlayContact[]): void;
-  /** The address book has changed and should be saved. */
+  /** Called when this node's list of the topic's known members has changed, so that the list is saved to disk. */
   bookChanged(): void;
   changed(change: OverlayChange): void;
   /** Reports a message that the HyParView core ignored. */
@@ -189,8 +189,9 @@ export class TopicOverlay {
   }
 
   /**
-   * Probes a peer that rendezvous introduced, which may be a member of this topic. With enough neighbours, does so only
-   * occasionally.
+   * Sends a HyParView Neighbor request to a peer that another node has introduced, and that may be a member of this
+   * topic. If this node already has enough neighbours in the topic, it sends the request only occasionally, in case the
+   * overlay is partitioned.
    */
   meet(contact: OverlayContact): void {
     if (shouldProbeStranger(this.#core.activeView.length, this.#port.random))

@@ -26,8 +26,8 @@ export const MAX_PEERS = 4_096;
  */
 interface Names {
   /**
-   * For each topic, the keyed hash that stands for it in this node's messages to the peer. `theirs` is for the opposite
-   * direction.
+   * For each topic, its blinded name in the messages that this node sends to the peer. The field `theirs` holds the
+   * blinded names in the messages that the peer sends to this node.
    */
   readonly ours: Map<string, string>;
   readonly theirs: Map<string, string>;

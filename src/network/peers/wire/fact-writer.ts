@@ -18,7 +18,11 @@ export class FactWriter implements FactSink {
   readonly #sub: number;
   readonly #port: LinkSender;
   readonly #isClosed: () => boolean;
-  /** The mark for which `#head`, the encoded header of facts, is cached. The mark hardly ever changes. */
+  /**
+   * Each fact that is sent to this subscriber starts with an encoded header that includes the fact's mark (the name of
+   * its type). Consecutive facts nearly always have the same mark, so the last header is cached in `#head`, and this is
+   * the mark in that header.
+   */
   #mark: string | undefined;
   #head: Uint8Array = NONE;
   /**

@@ -85,8 +85,9 @@ export class PeerOpenRequests {
    */
   asked: number | undefined;
   /**
-   * Whether this node is processing the events that were queued before the peer's Barrier message, in order to
-   * acknowledge it.
+   * True while this node works through the local events that were already queued when a flush barrier arrived from the
+   * peer. The barrier asks this node to confirm that it has processed all of the peer's earlier messages, so the
+   * confirmation must wait for those events.
    */
   isDraining = false;
   /**

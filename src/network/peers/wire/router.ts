@@ -232,7 +232,10 @@ export class MessageRouter {
     if (decoded.message.type === 'Rumors') giveBack(bytes.buffer);
   }
 
-  /** Ends all watches, pokes and barriers without notifying the peers, because the links are closing. */
+  /**
+   * Ends all subscriptions, unanswered pokes and pending flush barriers. The peers are not notified, because the links
+   * to them are closing.
+   */
   close(): void {
     this.#closed = true;
     for (const [peer, session] of [...this.#sessions]) {
@@ -416,7 +419,10 @@ export class MessageRouter {
     return session;
   }
 
-  /** Requests a link to the peer. Repeated for each new watch and poke until the link is up. */
+  /**
+   * Asks the connection manager for a link to the peer. Until the link is up, each new watch or poke for that peer
+   * repeats the request.
+   */
   #wants(peer: PeerId, session: PeerOpenRequests): void {
     if (session.wanted && session.up) return;
     session.wanted = true;

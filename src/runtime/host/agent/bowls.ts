@@ -79,7 +79,8 @@ export class Bowls {
   }
 
   /**
-   * Drops the bowl that was cached for validating this turn's received rumors, so that the next turn gets a fresh one.
+   * To validate received rumors, the agent's handler `readRumor` is given one cached bowl instead of a new one for each
+   * rumor. This clears that cache. Call it in each turn in which the agent runs, so that the bowl does not go stale.
    */
   endReading(): void {
     this.#reading = undefined;

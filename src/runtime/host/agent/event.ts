@@ -19,7 +19,11 @@ export type AgentInput = { readonly src: PeerId; readonly answer?: EventCallback
   | { readonly handler: 'onPoke'; readonly command: MarkedData; readonly bytes: number }
   | { readonly handler: 'onWatch'; readonly path: string; readonly subscriber: Subscriber }
   | { readonly handler: 'onLeave'; readonly path: string; readonly subscriber: Subscriber }
-  /** A sign is a reply to the agent's poke or watch: an ack, a fact or a kick. `watch` is its subscription, if any. */
+  /**
+   * Delivers a response to a request or subscription that the agent made: an acknowledgement, a message on the
+   * subscription, or the publisher's notice that it has ended. The field `sign` holds the response, and `watch` the
+   * subscription that it belongs to, if any.
+   */
   | {
       readonly handler: 'onAgent';
       readonly wire: string;

@@ -94,10 +94,11 @@ export class AgentRunner {
    * is that barrier event.
    */
   #held: AgentInput | undefined;
-  /** The remainder of this turn's time slice. */
+  /** How many more ms this agent may spend handling queued events before it must yield to the event loop. */
   #budgetMs = 0;
   /**
-   * The time at which the agent's latest event began. Before a turn's first event, the time at which the turn began.
+   * The latest reading of the clock, in ms. The runner reads the clock when it starts to process the agent's event
+   * queue, and again before each event. Handlers get this value as the current time.
    */
   #nowMs = 0;
 
@@ -438,7 +439,10 @@ export class AgentRunner {
     if (this.#queue.length > 0) this.#port.scheduleTurn();
   }
 
-  /** Restarts the agent from its saved values, because those in RAM may never have reached the disk. */
+  /**
+   * Restarts the agent after a disk read or write has failed or timed out. It discards the agent's state in RAM, which
+   * may include changes that never reached the disk, and reloads the saved values from disk after a delay.
+   */
   #restart(cause: Error): void {
     this.#reset(cause);
     this.#port.restarted();
@@ -458,7 +462,8 @@ export class AgentRunner {
     const end = this.#pause.begin(limits.handlerTimeoutMs, { late, abandoned: () => undefined });
     store.readAgent(this.name).then(
       (state) => end(() => this.#load(state)),
-      // An I/O failure may be transient, so retry. Corruption is permanent.
+      // Reading the agent's saved state from disk has failed. Try again after an I/O error, which may be transient.
+      // Give up after any other error, such as corrupt data, which is permanent.
       (error: HearsayError) =>
         end(() => (error.code === 'HEARSAY_STORE_FAILED' ? this.#restart(error) : this.#giveUp(error))),
     );

@@ -40,7 +40,10 @@ const MAX_RUMORS = 16_384;
  * room for a full window from each of seven peers before it evicts an undelivered rumor.
  */
 const MAX_UNHANDED: number = MAX_RUMORS / 8;
-/** The most bytes of a log's rumors that are cached in RAM (our choice). Older rumors are read from disk. */
+/**
+ * The most bytes of rumors that are cached in RAM for one topic's rumor log (our choice). Older rumors are read from
+ * disk.
+ */
 const MAX_BYTES: number = 8 * 1024 * 1024;
 /** The delay before a failed write is retried (our choice). */
 const RETRY_MS = 1_000;
@@ -159,7 +162,10 @@ export class AgentRumors {
     this.#exchange.rewind(this.#savedHanded);
   }
 
-  /** Saves the agent's cursor in the topic's log again after the database was wiped, as a browser may do. */
+  /**
+   * Call this after the database was wiped, as when a user clears a browser's site data. It schedules a new write of
+   * the agent's cursor, which says how far the agent has read the topic's log of rumors.
+   */
   emptied(): void {
     this.#savedHanded = -1;
     this.#port.scheduleTurn();
@@ -251,7 +257,11 @@ export class AgentRumors {
     this.#port.scheduleTurn();
   }
 
-  /** Tells the app that its rumor was published, once the rumor's recipients are known. */
+  /**
+   * Notifies the app that one of its rumors was published. The notification names the peers to which the rumor was
+   * sent, so it is queued until the rumor has been written to the journal and sent. For a rumor that goes to a proxy
+   * first (proxy passing), the app is notified at once.
+   */
   published(report: PublishedReport): void {
     if (report.rumor.passed) return this.#port.report(report);
     this.#published.push(report);
@@ -440,7 +450,8 @@ export class AgentRumors {
     if (error === undefined && rumorsAt !== undefined) {
       this.#exchange.wrote(rumorsAt);
       this.#checkpoint(CHECKPOINT_EVERY);
-      // Writes are asynchronous in browsers, so more rumors may have arrived meanwhile.
+      // In browsers, journal writes are asynchronous, so more rumors may have arrived during the write that has just
+      // finished. Schedule another turn to write those.
       if (this.#exchange.hasUnwritten) this.#port.scheduleTurn();
       if (this.#copyForward?.state === 'writing') {
         this.#copyForward.state = 'done';
@@ -524,7 +535,10 @@ export class AgentRumors {
 
 const half = new Uint8Array(HALF_ID_BYTES);
 
-/** The first half of a rumor id, as frames and the topic's log use it. The next call overwrites the result. */
+/**
+ * Decodes the first 16 of the 32 bytes of a rumor id from hex. Network frames and the rumor log identify a rumor by
+ * these bytes alone. The returned buffer is shared, so the next call overwrites it.
+ */
 function halfOf(id: string): Uint8Array {
   writeHex(id, half, 0, HALF_ID_BYTES);
   return half;

@@ -1,4 +1,7 @@
-/** Implements the callbacks of one agent's exchange on the store, the links and the agent's runner. I/O adapter. */
+/**
+ * Connects one agent's exchange (the state machine that floods its rumors) to the rest of the node. It implements the
+ * callbacks by which the exchange uses the store, sends frames to peers and delivers rumors to the agent. I/O adapter.
+ */
 import type { ReadRumor, Report } from '../../../base/agent.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Exchange, ExchangeIo } from '../../exchange/exchange.ts';
@@ -32,9 +35,15 @@ export interface AgentRumorsPort {
   lost(peer: PeerId, count: number): void;
   /** The peer has offered too many rumors that have not arrived yet, and must be disconnected. */
   tooManyOffers(peer: PeerId): void;
-  /** Reports that most of the peer's recent traffic is spam, so that the overlay drops the peer. */
+  /**
+   * Asks the topic's overlay to drop a peer that has lately sent mostly spam: rumors that fail validation, or that it
+   * had already sent.
+   */
   useless(peer: PeerId): void;
-  /** Reports neighbours that forward almost nothing, longest-known first, so that the overlay can replace one. */
+  /**
+   * Reports neighbours that forward almost no rumors to this node, so that the HyParView overlay can replace one of
+   * them with another peer. They are listed from the oldest neighbour to the newest.
+   */
   silent(peers: readonly PeerId[]): void;
   /**
    * Whether the app subscribes to any of the streams that notify it of each rumor: `published$`, `received$` or

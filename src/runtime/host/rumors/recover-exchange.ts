@@ -13,7 +13,11 @@ import type { RumorPart, Store } from '../../../store/store.ts';
  */
 const PARTS_AT_ONCE = 256;
 
-/** Rebuilds an agent's log of rumors from the journal. Without a usable checkpoint, all its entries are replayed. */
+/**
+ * Rebuilds an agent's log of rumors from the journal. It loads the newest checkpoint of the rumor table, and replays
+ * the journal entries after it. If that checkpoint is missing or cannot be loaded, it replays all of the agent's
+ * journal entries.
+ */
 export async function readLog(store: Store, agent: string, exchange: Exchange<RelayTerms>): Promise<void> {
   const parts = await store.findRumors(agent);
   const read = ({ position, length }: RumorPart): Promise<Uint8Array | undefined> =>

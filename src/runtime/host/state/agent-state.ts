@@ -99,7 +99,10 @@ export class AgentState {
     );
   }
 
-  /** Applies an event's changes in RAM, and queues them for the next group commit. */
+  /**
+   * Applies one event's changes to the agent's saved values and timers in memory, and queues them to be written to the
+   * journal with the other changes of this turn.
+   */
   commit(ended: EndedEvent): void {
     this.#apply(ended.result);
     this.#commits.commit(ended);

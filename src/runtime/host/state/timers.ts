@@ -10,7 +10,10 @@ export class Timers {
   readonly #clock: Clock;
   readonly #fire: (wire: string) => void;
   readonly #waiting = new Map<string, { readonly atMs: number; readonly cancel: () => void }>();
-  /** The wires of timers that have fired, and whose event the agent has not handled yet. */
+  /**
+   * The names (wires) of the agent's timers that have fired, but for which the agent's `onWake` handler has not run
+   * yet.
+   */
   readonly #due = new Set<string>();
   #size = 0;
 

@@ -7,7 +7,10 @@ import type { NodeLimits } from '../../../base/limits.ts';
 import type { Remembered, ValueChange, Store, TimerChange } from '../../../store/store.ts';
 import type { AgentInput, EndedEvent } from '../agent/event.ts';
 
-/** The events of one turn, and what they change. */
+/**
+ * The events that one agent has handled in one turn of the event loop, and their changes to its persistent state, which
+ * are written to the journal together.
+ */
 interface Batch {
   /**
    * The events that have a callback to call or messages to send once this batch, the changes of one turn, is on disk.
@@ -43,7 +46,10 @@ export class TurnCommitBatcher {
    * together.
    */
   #open: Batch | undefined;
-  /** The batches that were appended to the journal and are not on disk yet, in order. */
+  /**
+   * The writes that were appended to the journal and are not on disk yet, oldest first. Each holds a batch of the
+   * agent's handled events with their state changes.
+   */
   readonly #written: Batch[] = [];
   #bytes = 0;
   /** The number of events that wait for the disk. */
@@ -125,7 +131,10 @@ export class TurnCommitBatcher {
     return saves.length + timers.length > 0 || (this.#keepsRumors && (handler === 'onRumor' || remember.length > 0));
   }
 
-  /** Appends the changes of the events collected since the last call to the journal, as one batch. */
+  /**
+   * Appends one batch to the journal, with all changes that the agent's event handlers have made since this method was
+   * last called: saved values, timers, and additions to the seen-set.
+   */
   write(): void {
     if (this.#open === undefined) return;
     const { saves, timers, remember } = this.#open;
@@ -135,8 +144,8 @@ export class TurnCommitBatcher {
   }
 
   /**
-   * The callback of every write to the journal. Writes complete in order, so each call concerns the oldest pending
-   * batch of events.
+   * Called each time the journal has written, or failed to write, the changes from a batch of the agent's events.
+   * Writes complete in order, so each call is for the oldest batch that is still waiting for its result.
    */
   readonly #done = (error?: Error): void => {
     const { events, bytes, count: all, counted } = this.#written.shift()!;

@@ -20,7 +20,10 @@ const ALWAYS_RUNNING: readonly string[] = ['carrier', 'pals'];
  * about 130 bytes.
  */
 const MAX_OWN_POKE_BYTES = 256;
-/** Refusal reasons that would reveal that an agent runs. A peer that is not a pal gets `forbidden` instead. */
+/**
+ * The reasons for refusing a poke or a subscription from which a peer could tell that this node runs the requested
+ * agent. To hide which apps the node runs, a peer that is not a pal is given the reason `forbidden` instead.
+ */
 const REVEALING: readonly string[] = ['failed', 'gossip-forbidden', 'gossip-rejected', 'not-open', 'overloaded'];
 
 /**

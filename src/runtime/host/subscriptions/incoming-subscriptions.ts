@@ -15,8 +15,8 @@ export type Ending = 'left' | 'cut' | 'kicked' | 'slow-reader';
 /** Where a subscriber's facts go. */
 export interface FactSink {
   /**
-   * Sends a fact.
-   * @returns `undefined` on success, otherwise the reason
+   * Sends a fact to the subscriber.
+   * @returns `undefined` on success, otherwise the reason why the fact was not sent
    */
   fact(fact: OutgoingFact): Unsent | undefined;
   /**
@@ -27,7 +27,10 @@ export interface FactSink {
   kicked(reason: string): void;
 }
 
-/** One subscription: `asked` until the agent's answer is committed, then `open` until it ends. */
+/**
+ * One incoming subscription to an agent. Its state is `asked` until the agent has accepted it and the changes of that
+ * event are committed, and then `open` until it ends.
+ */
 export class Subscriber {
   readonly peer: PeerId;
   readonly path: string;
@@ -103,7 +106,10 @@ export class Subscriber {
     this.#end('cut');
   }
 
-  /** Refuses a subscription that was already accepted: the subscriber receives a kick, and the agent its `onLeave`. */
+  /**
+   * Ends a subscription that the agent first accepted and then refused. The subscriber is kicked with `reason`, and the
+   * agent's `onLeave` handler is called.
+   */
   refuseLate(reason: string): void {
     this.#end('left', reason);
   }

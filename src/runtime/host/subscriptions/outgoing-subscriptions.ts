@@ -49,7 +49,10 @@ export class OutgoingSubscriptions {
     leave(watch);
   }
 
-  /** Removes a watch once the agent has handled its kick. */
+  /**
+   * Forgets a subscription that its publisher has ended, once the subscribing agent has been told so. A newer
+   * subscription under the same name is left in place.
+   */
   forget(name: WatchName, watch: Watch): void {
     const key = keyOf(name);
     if (this.#byName.get(key) === watch) this.#byName.delete(key);

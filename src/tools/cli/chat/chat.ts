@@ -47,12 +47,16 @@ const INVITE = /^\/invite(?: +(\d+))?( +guests?)?( +direct)?$/;
  */
 const COMMAND = /^\/(\w+)\b *(.*)$/;
 /**
- * Characters that a shell interprets even inside double quotes. A group's name comes from a peer, so it is untrusted.
+ * Characters that a shell interprets even inside double quotes. The chat suggests a shell command for reopening a group
+ * only if the group's name contains none of them, because that name comes from a peer and is untrusted.
  */
 const SHELL_SPECIAL = /["$`\\]/;
 /** The chat prints a message's time if it differs from the previous message's by more than this (our choice). */
 const GAP_MS: number = 60 * 60 * 1_000;
-/** How long the chat delays the first line of piped input until a member is online, as `hearsay up --stdin` does. */
+/**
+ * If standard input is piped, the chat waits for another member to come online before it sends the first line. This is
+ * the longest that it waits. The command `hearsay up --stdin` waits in the same way.
+ */
 const FIRST_FRIEND_MS = 10_000;
 /** How long the chat waits, after piped input has ended, for receipts from online members (our choice). */
 const RECEIPTS_MS = 10_000;
@@ -333,7 +337,7 @@ class ChatSession {
     if (isSent) this.#sent$.next(others);
     this.#printTime(news.at);
     const hasFiles = !from.me && this.#files.collect(data);
-    // A terminal already shows the line that the user typed.
+    // Do not print a message that the user has just typed into an interactive terminal, which has already echoed it.
     if (!isSent || this.#screen?.isTerminal !== true)
       this.#print(news, `${styled(this.#terminal.output, 'bold', printable(from.name))}: ${printable(textOf(data))}`);
     if (hasFiles && this.#screen?.isTerminal === true) this.#note('Type /save to get it into this folder.');
@@ -351,7 +355,8 @@ class ChatSession {
   /** Prints an edit or a take-back as a new line, since printed lines cannot be changed. */
   #printCorrection(news: Extract<ChatUpdate, Message>): void {
     const { id, name } = news.from;
-    // Muting removes all of a person's messages at once, which is not worth a line for each.
+    // When the user mutes a person, all of that person's messages are reported as removed. Do not print a "took a
+    // message back" line for each of them.
     if (this.#people$.value.some((person) => person.id === id && person.muted)) return;
     const change = news.type === 'changed' ? `: ${printable(textOf(news.data))} [changed]` : ' took a message back';
     this.#print(news, `${styled(this.#terminal.output, 'bold', printable(name))}${change}`);

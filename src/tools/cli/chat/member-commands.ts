@@ -25,7 +25,10 @@ export class MemberCommands {
     this.#asked = undefined;
   }
 
-  /** @returns the reply to the user; `undefined` if the command is not one of this class's */
+  /**
+   * Runs one of the chat commands `/mute`, `/unmute`, `/remove`, `/unfriend` and `/leave`.
+   * @returns the reply to show the user; `undefined` for any other command
+   */
   async run(command: string, about: string, people: readonly Person[]): Promise<string | undefined> {
     const asked = this.#asked;
     this.#asked = undefined;

@@ -112,7 +112,11 @@ async function revokeBackup(dir: string, id: string, json: true | undefined, ter
   return still.length === 0;
 }
 
-/** Sends a request to the node running in `dir`, or else runs `own` on a temporary node. */
+/**
+ * Performs an operation on `node.me`, the API for the user's devices and backups. If a node is running in `dir`, it is
+ * sent `request` over its control socket. Otherwise this starts a temporary node in `dir`, and calls `own` with that
+ * node's `me`.
+ */
 async function askMe<T>(
   dir: string,
   terminal: Terminal,

@@ -10,7 +10,9 @@ import { settingText } from './config.ts';
  * dial come first.
  */
 const MAX_PALS = 20;
-/** The status says how long a pal has been offline once that time reaches this threshold. */
+/**
+ * Once a pal has been offline for at least this many seconds, `hearsay status` shows how long the pal has been away.
+ */
 const LONG_SECONDS = 60 * 60;
 /**
  * The status suggests removing a pal who has been offline this long (our choice). After these 30 days, a node also

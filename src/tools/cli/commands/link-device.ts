@@ -27,7 +27,10 @@ interface LinkOptions extends CommonOptions {
   readonly hostAlias?: string;
 }
 
-/** The dialogue that admits a new device ({@link DeviceLinkPrompts}), on a node in this process or in another. */
+/**
+ * A node, in this process or in another, as `hearsay link` uses it to add a device to the user's own. `open` emits an
+ * invite link, and then each device that asks to join with it. `answer` passes on whether the user accepts that device.
+ */
 interface Linkable {
   readonly addresses: readonly string[];
   open(): Observable<unknown>;

@@ -23,7 +23,10 @@ export interface UpSettings {
   readonly connect: readonly string[];
 }
 
-/** The longest interval between random messages: one day. Node's timers overflow after 24 days. */
+/**
+ * The longest allowed interval, in seconds, between the random test messages that `hearsay up` can publish: one day. A
+ * limit is needed because Node's timers overflow if the delay is more than about 24 days.
+ */
 export const MAX_PERIOD_S = 86_400;
 /**
  * The most addresses in the setting `connect`, which lists peers to stay linked to (our choice). A user is unlikely to

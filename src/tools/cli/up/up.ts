@@ -176,8 +176,8 @@ class UpSession {
     const apply = async (next: UpSettings): Promise<void> => {
       const scheme = this.#given.tlsCert === undefined ? 'ws' : 'wss';
       const addresses = await Promise.all(next.connect.map((address) => addressOf(address, scheme)));
-      // Register the new addresses to stay connected to before dropping the previous ones, so that the link to an
-      // address in both lists stays up.
+      // The settings list the addresses that this node stays connected to. Apply the new list before cancelling the
+      // previous one, so that the link to an address in both lists is not closed in between.
       const before = disconnect;
       disconnect = this.#dialling.contact(addresses);
       before();
@@ -259,7 +259,10 @@ class UpSession {
   }
 }
 
-/** Formats an error. For a failed handler, it uses the cause, which is more specific. */
+/**
+ * Formats an error for the terminal. If one `HearsayError` wraps another, as when an agent's handler has thrown, this
+ * formats the inner error, which is more specific.
+ */
 function reasonOf(error: unknown): string {
   const inner = error instanceof HearsayError && error.cause instanceof HearsayError ? error.cause : error;
   if (inner instanceof HearsayError) return `${inner.message} (${inner.code})`;

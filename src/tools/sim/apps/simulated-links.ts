@@ -101,7 +101,10 @@ export class SimulatedLinks implements AnyLinks {
     return other.id;
   }
 
-  /** Dials the target at once: the simulation knows every address. */
+  /**
+   * Dials the node that `target`, a peer id or an address, names. Unlike a real node, this needs no address lookup
+   * first, because the simulation knows every node.
+   */
   async search(target: string): Promise<SearchResult> {
     const other = this.#network.find(target);
     const isUp = other !== undefined && other !== this && (await this.#dial(other));

@@ -23,7 +23,11 @@ interface ScheduledEvent {
 
 export class VirtualTime {
   readonly #queue = new MinHeap<ScheduledEvent>();
-  /** Events scheduled at the current instant, which `#advance` sorts into the queue. */
+  /**
+   * The events that were scheduled since virtual time last advanced, and are not in the event queue yet. Before time
+   * advances again, they are sorted by the node that scheduled them and then queued, which makes the order of
+   * simultaneous events deterministic.
+   */
   #new: ScheduledEvent[] = [];
   #nowMs = 0;
   readonly #idle: () => Promise<void>;
@@ -82,7 +86,8 @@ export class VirtualTime {
     for (const event of this.#new.sort((a, b) => a.owner - b.owner)) this.#queue.push(event.atMs, event);
     this.#new = [];
     let hasRun = false;
-    // Skip instants whose events were all cancelled, without waiting for the nodes.
+    // If all events that were scheduled for a simulated time have been cancelled, go straight on to the next such time.
+    // No node has been given work, so there is no need to return and wait for the nodes to become idle.
     while (!hasRun && this.#queue.nextMs <= untilMs) {
       const { nextMs } = this.#queue;
       this.#nowMs = Math.max(this.#nowMs, nextMs);

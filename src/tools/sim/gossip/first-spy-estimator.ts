@@ -119,8 +119,8 @@ export function mostSuspected(
     for (const node of all) votes.set(node, (votes.get(node) ?? 0) + 1 / all.length);
   }
   const most = Math.max(...votes.values());
-  // Finds the suspected authors with the highest score. Scores are sums of fractions, so they are compared with a
-  // tolerance.
+  // Pick at random among the nodes with the most votes for being the author. Vote totals are sums of fractions, so the
+  // comparison allows for floating-point error.
   return oneOf(
     [...votes].filter(([, sum]) => sum > most - 1e-9).map(([node]) => node),
     random,

@@ -59,7 +59,10 @@ const LOG = {
   offerFromBytes: DEFAULT_NODE_LIMITS.offerFromBytes,
   maxAnswerBytes: Infinity,
 };
-/** The key with which the exchange hashes rumor ids. It can be fixed, since no simulated node crafts colliding ids. */
+/**
+ * The key of the hash function for the exchange's hash table of rumor ids. A real node uses a secret key, so that
+ * attackers cannot craft ids that collide. No simulated node tries that, so a constant will do.
+ */
 const HASH_KEY = [0x9e3779b1, 1] as const;
 
 const reader = new RumorFrameReader();

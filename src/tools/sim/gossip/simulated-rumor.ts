@@ -55,7 +55,10 @@ export class SimulatedRumor {
     if (hops === this.hops && !this.publishers.includes(node)) this.publishers.push(node);
   }
 
-  /** Records that a node's exchange delivered this rumor. @returns false if that exchange had delivered it before */
+  /**
+   * Records that a node's exchange, its flooding layer, has handed this rumor to the agent on that node.
+   * @returns false if this is a duplicate delivery on that node
+   */
   hand(node: NodeIndex): boolean {
     this.#handed[node]! += 1;
     return this.#handed[node] === 1;

@@ -152,7 +152,8 @@ export class UrbitReference {
   }
 
   /**
-   * Takes a proxy's acknowledgement as proof that it published the rumor. hearsay does not: see
+   * Handles a proxy's answer to a rumor that this node passed to it. As in Urbit, an acknowledgement is taken as proof
+   * that the proxy has published the rumor. hearsay's own gossip does not rely on the acknowledgement: see
    * test/rules.md#silent-proxies.
    */
   #answered(id: RumorId, proxy: PeerId, refused: boolean): void {

@@ -29,7 +29,10 @@ export interface KeeperEndpoint {
   /** @returns the reason if the keeper refuses the item */
   put(src: PeerId, put: Put): string | undefined;
   close(storeId: string): void;
-  /** Lets a Byzantine keeper lie to subscribers: it replaces the true state of a store with any list of states. */
+  /**
+   * Lets a test simulate a keeper that lies. It takes the true state of one of the keeper's stores, and returns the
+   * states that the store's subscribers are sent instead, one after another.
+   */
   twisted?(state: KeeperStoreState): readonly KeeperStoreState[];
 }
 
@@ -136,16 +139,25 @@ export class SimulatedClient {
   readonly id: PeerId;
   readonly #network: KeeperNetwork;
   readonly #replicas: ReadonlyMap<string, Replica>;
-  /** How far the member has read each of the keepers' chains. The map stands for the disk, so it survives `restart`. */
+  /**
+   * How far this simulated member has read each chain of items at its keepers. A real member saves these positions on
+   * disk, so they are retained when the simulation restarts this member.
+   */
   readonly #progress = new Map<string, ChainCursor | undefined>();
   /** The keeper of each store that this member subscribes to. */
   readonly #followed = new Map<string, PeerId>();
-  /** A token for the current link to each keeper. Replies from an earlier link are dropped. */
+  /**
+   * For each connected keeper, a unique object that identifies the current link to it. A keeper's reply is dropped if
+   * the link on which it was requested has since closed or been replaced.
+   */
   readonly #links = new Map<PeerId, object>();
   keeperSync!: KeeperSync;
   isOnline = false;
   readonly traffic = { sentBytes: 0, receivedBytes: 0 };
-  /** The misbehaviour of keepers that this member has reported. */
+  /**
+   * The faults that this simulated member has detected at keepers, one element for each report: `lost` if a keeper no
+   * longer had items that it once stored, and `changed` if the items that it sent seemed altered.
+   */
   readonly accused: string[] = [];
 
   constructor(network: KeeperNetwork, id: PeerId, replicas: Readonly<Record<string, Replica>>) {

@@ -95,7 +95,10 @@ function runGroup(random: Random, isHelping: boolean): Count {
   for (const { id } of all.slice(1)) first.act((core) => core.letIn(id, false, 'friend'));
   syncAll(all);
   const sent: string[] = [];
-  /** The messages whose authors did not yet know that the attacker had been removed from the group. */
+  /**
+   * In this simulation, one member is removed from the group and then attacks it. These are the texts of the messages
+   * whose authors still took that member to be in the group when they wrote them.
+   */
   const early = new Set<string>();
   for (let day = 0; day < DAYS; day += 1) {
     const isOver = day >= REMOVAL_DAY;

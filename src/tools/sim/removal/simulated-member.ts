@@ -26,7 +26,10 @@ const MONTH_MS: number = 30 * 24 * 60 * 60 * 1000;
 /** The limits that a real keeper sets on its mailboxes. */
 const MAILBOX_LIMITS = { maxWritten: 256, maxWaiting: 64, maxItems: 4_096, keptMs: MONTH_MS };
 
-/** A keeper with encrypted stores and mailboxes, which can roll back to a snapshot. */
+/**
+ * A keeper for simulations, with its stores of encrypted group data and its mailboxes. A scenario can take a snapshot
+ * of both and roll them back later, as if the keeper had been restored from an old backup.
+ */
 export class SimulatedKeeper {
   readonly network: KeeperNetwork = new KeeperNetwork({ hashOf: hashOfItem } as KeeperCodec);
   readonly stores: HonestKeeper = new HonestKeeper(this.network, KEEPER);
@@ -64,7 +67,10 @@ export class SimulatedMember {
   readonly told: EventOutcome['unicasts'][number][] = [];
   /** The ids of the stores that this member knows to exist at the keeper, which has one store for each group key. */
   readonly storeIds: Set<string> = new Set<string>();
-  /** The number of `keeper` events, which report that a keeper lost data. */
+  /**
+   * The number of warnings that this member has emitted to its app about a keeper that lost data or returned altered
+   * data (group events with the name `keeper`).
+   */
   warnings = 0;
   core!: GroupCore;
   #begin: () => void;
@@ -106,8 +112,9 @@ export class SimulatedMember {
   }
 
   /**
-   * Restarts the member from its disk and syncs it with the keeper before and after the user's actions.
-   * @param run the user's actions
+   * Simulates one session of a member: restarts the member from its saved state, syncs it with the keeper, calls `run`,
+   * and syncs it again.
+   * @param run performs the user's actions on the group's core
    */
   visit(run: (core: GroupCore) => void): void {
     this.#begin();

@@ -10,7 +10,7 @@ import type { ScenarioOutcome, ScenarioOptions } from './scenario-setup.ts';
 import { topologyOf, gossipNetworkOf } from './gossip-setup.ts';
 
 export interface DoorsFigures {
-  /** Share of the friendships that have a link without relays. */
+  /** The fraction of all pairs of friends that have a direct link, one that does not go through a circuit relay. */
   readonly directShare: number;
   /** Share of the friendships that have a direct or a relayed link. */
   readonly linkedShare: number;
@@ -20,7 +20,10 @@ export interface DoorsFigures {
    */
   readonly linkedShareAfterLoss: number;
   readonly linkedShareHealed: number;
-  /** The median relay's daily traffic if each person sends 100 lines of text. `mebibytesADayBusiest` is the maximum. */
+  /**
+   * The traffic that a circuit relay forwards in a day, in MiB, if each simulated user sends 100 chat messages a day.
+   * This is the median over all relays, and `mebibytesADayBusiest` is the maximum.
+   */
   readonly mebibytesADayMedian: number;
   readonly mebibytesADayBusiest: number;
 }
@@ -29,7 +32,10 @@ const DEFAULT_HOPS = 2;
 /** The time after which all nodes have asked their friends for relay reservations. */
 const SETTLED_MS = 60_000;
 const HOUR_MS = 3_600_000;
-/** The interval between two messages, long enough that they do not overlap. */
+/**
+ * The simulated time between the publication of one gossip message and the next, in ms. It is long enough for each
+ * message to finish spreading through the network before the next is published.
+ */
 const APART_MS = 10_000;
 const LINES_A_DAY = 100;
 /** The overhead of encryption and WebSocket framing on each frame. */

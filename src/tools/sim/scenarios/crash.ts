@@ -26,7 +26,10 @@ export interface CrashFigures {
   readonly crashes: readonly Crash[];
 }
 
-/** The shuffle intervals for which the overlay settles before the crash, as in the HyParView paper. */
+/**
+ * How long the simulated overlay runs to stabilise before nodes are crashed, as in the HyParView paper. The unit is the
+ * interval at which nodes exchange samples of their views (a shuffle).
+ */
 const SETTLE_CYCLES = 50;
 /**
  * The time from the crash to the first message. Nodes notice the crash within 0.1 s, and may then have to try a whole

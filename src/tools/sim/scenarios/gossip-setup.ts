@@ -12,7 +12,10 @@ import type { GossipNetworkOptions } from '../gossip/gossip-network.ts';
 import { grownNetwork } from './scenario-setup.ts';
 import type { ScenarioOptions } from './scenario-setup.ts';
 
-/** The number of shuffle intervals after which the overlay's metrics hardly change. */
+/**
+ * How long a simulated HyParView overlay runs after all nodes have joined, so that its topology has stabilised before a
+ * scenario uses it. The unit is the interval between two of HyParView's periodic exchanges of known peers (shuffles).
+ */
 const SETTLE_CYCLES = 10;
 
 export interface Topology extends Required<Pick<GossipNetworkOptions, 'targets' | 'neighbors'>> {

@@ -43,7 +43,10 @@ export interface KeepersFigures {
    */
   readonly repeated: number;
   readonly lost: number;
-  /** A member's daily upload to one keeper. `receivedBytesPerDay` is its download. */
+  /**
+   * The bytes that a member uploads to one keeper per day. The next field, `receivedBytesPerDay`, is the bytes that the
+   * member downloads from that keeper per day.
+   */
   readonly sentBytesPerDay: number;
   readonly receivedBytesPerDay: number;
 }

@@ -19,14 +19,20 @@ export interface AbsenceFigures {
   readonly missing: number;
   /** Messages that a node delivered to its agent more than once. */
   readonly repeated: number;
-  /** Copies sent during catch-up, to any node, per missed message. */
+  /**
+   * The cost of catching up: the number of copies of messages that any node received late, after the time allowed for
+   * reaching all online nodes (`SPREAD_MS`), divided by the number of times that a node first got a message that late.
+   */
   readonly copiesPerMissed: number;
 }
 
 const DEFAULT_HOPS = 5;
 /** The time allowed for a message to reach every online node. A later arrival counts as catching up. */
 const SPREAD_MS = 30_000;
-/** The interval between two swaps, in which one node returns and another leaves. */
+/**
+ * The interval between two steps of simulated churn. In each step, one offline node comes back and one online node goes
+ * offline.
+ */
 const CHANGE_MS = 2_000;
 /** How long a node stays offline, measured in messages published meanwhile. */
 const ABSENCE = 10;

@@ -84,8 +84,9 @@ export interface PassFigures {
  */
 const DEFAULT_HOPS = 10;
 /**
- * The interval between two published rumors. The shorter `LINKED_APART_MS` is the interval within a series of rumors by
- * the same author.
+ * The time, in ms, that the simulation waits after it publishes a rumor, before it publishes the next. It waits the
+ * shorter `LINKED_APART_MS` when it tests whether spying nodes can identify an author from a series of that author's
+ * rumors.
  */
 const APART_MS = 10_000;
 const LINKED_APART_MS = 1_000;

@@ -16,7 +16,10 @@ export interface ReachFigures {
   readonly ballShareReached: number;
   /** Share of the nodes that received the rumor, out of all nodes except its author. */
   readonly nodesShareReached: number;
-  /** Copies of a rumor that were sent with the payload, per node within `hops` of the author. */
+  /**
+   * The number of full copies of a rumor that were sent, not counting announcements of its id, divided by the number of
+   * nodes within the hop limit of its author.
+   */
   readonly payloadCopiesPerNode: number;
   /**
    * The baseline for comparison: the copies of a rumor that an ideal flood would send, per node within the author's hop
@@ -28,7 +31,10 @@ export interface ReachFigures {
   readonly controlPerNode: number;
 }
 
-/** The interval between two messages, longer than 15 hops take, so that they do not overlap. */
+/**
+ * The interval between two published messages. It is longer than a message takes to travel the maximum of 15 hops, so
+ * each one has finished spreading before the next is published.
+ */
 const APART_MS = 30_000;
 const DEFAULT_HOPS = 5;
 

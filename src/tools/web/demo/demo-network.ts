@@ -160,7 +160,8 @@ class DemoNetwork {
     // The demo peer Gus shows a one-sided friendship: he has added the user, but not the reverse, so the user's node
     // refuses his subscription.
     await this.#at(YOU).node.pals.part(this.#at('gus').node.id);
-    // The demo peer Hal shows a friend who is offline.
+    // Shut down the node of Hal, one of the demo's scripted friends, so that the page has an example of a friend who is
+    // offline.
     await this.#at('hal').node.close();
   }
 

@@ -133,8 +133,8 @@ function isDeliveredToAll({ mine, group, fates }: MessageView): boolean {
 }
 
 /**
- * Labels a message with its author. Outside the demo, a gossip message has no known author, so its label names the
- * forwarding friend.
+ * Returns the label that shows whom a message is from. That is its author for a group message, and for any message in
+ * the demo. A real gossip message has no known author, so its label names the friend who forwarded it.
  */
 function speaker({ id, from, group }: MessageView): string {
   if (from === undefined) return '';

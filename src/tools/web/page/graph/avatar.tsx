@@ -45,7 +45,10 @@ interface AvatarProps {
   readonly id: string;
   readonly spot: Spot;
   readonly where: GraphLayout;
-  /** The hops that the message in the graph has left at this person; `undefined` if the message has not arrived. */
+  /**
+   * For the message whose spread the friend graph is showing: how many more hops it may travel from this person.
+   * `undefined` if it has not reached this person.
+   */
   readonly left: number | undefined;
 }
 

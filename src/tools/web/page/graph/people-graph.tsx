@@ -241,7 +241,10 @@ function Avatars({ where }: { readonly where: GraphLayout }): VNode {
   );
 }
 
-/** Draws rays from a friend to hint that the message travels on, since a node does not know its friends' friends. */
+/**
+ * Draws three short lines outward from a friend's avatar, to suggest that a message spreads beyond that friend. The
+ * real recipients cannot be drawn, because a node does not know its friends' friends.
+ */
 function Onward({
   spot,
   where,

@@ -234,7 +234,10 @@ function connectionText(of: PersonView): string {
   return `connected through ${link.via === '' ? 'a friend' : nameOf(link.via)}, who cannot read it`;
 }
 
-/** Shows whether a peer received the gossip message that the friend graph animates, and if not, why. */
+/**
+ * The web page draws the path of one gossip message at a time on its picture of the friend graph. This component shows
+ * whether the given peer has received that message and, if not, why.
+ */
 function DeliveryStatus({ peer }: { readonly peer: string }): VNode | null {
   const fate = message.value?.group === undefined ? message.value?.fates.find((one) => one.peer === peer) : undefined;
   if (fate === undefined || all.value === undefined) return null;

@@ -7,7 +7,10 @@ import type { Whos } from '../../../../wrapper/config.ts';
 import { attempt, config } from '../state.ts';
 
 const MAX_HOPS = 15;
-/** The wording for each value of `hops`. Higher values are shown as a number. */
+/**
+ * The text that tells the user whom a message reaches, indexed by the hop limit (the setting `hops`). For a limit
+ * beyond this list, the page shows the number of hops.
+ */
 const REACHES = ['nobody', 'your friends', 'your friends and theirs', 'your friends, theirs, and theirs'];
 const AUDIENCES = [
   ['mutuals', 'friends'],

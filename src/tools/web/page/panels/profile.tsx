@@ -100,8 +100,8 @@ function Backup(): VNode {
 }
 
 /**
- * Lists the backups, each with a button to revoke it. Until then, anybody with a backup's file and passphrase can act
- * as the user.
+ * Lists the user's backups, each with a button to revoke it. Until a backup is revoked, anybody who has its file and
+ * passphrase can act as the user.
  */
 function Backups(): VNode {
   const { backups = [] } = me.value ?? {};

@@ -10,7 +10,9 @@ import { followText, handOverText, invitersText, NO_OWNER, proposalText, roleTex
 import { TAKE_OVER, unheardOwnerText, unheardReaderText, UPGRADE } from '../../role-wording.ts';
 import { ask, groups, nameOf, conversation } from '../state.ts';
 
-/** The open conversation, if it has roles. */
+/**
+ * The group whose chat the page is showing, if its members have roles, such as owner and admin. Otherwise `undefined`.
+ */
 export const groupWithRoles: ReadonlySignal<GroupView | undefined> = computed(() =>
   groups.value.find(({ name, roles }) => name === conversation.value && roles !== undefined),
 );

@@ -2,7 +2,10 @@
 import type { DeliveryView } from '../../page-protocol.ts';
 
 export interface DeliveryReason {
-  /** The rest of a sentence that starts with one peer's name. `several` is the form that follows several names. */
+  /**
+   * Explains why one peer has not received a message. The text is shown after the peer's name, to form a sentence such
+   * as "Ann reads slowly, and gets it in a moment". The field `several` has the plural form, for a list of names.
+   */
   readonly one: string;
   readonly several: string;
   /**
