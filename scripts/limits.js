@@ -175,6 +175,9 @@ const ELSEWHERE = {
     'Spans of its uploads that a device can redact. Past it, it forgets the oldest.':
       'groups/keepers/redaction/uploaded-message-index.ts MAX_SPANS',
     'Items in one such span': 'groups/keepers/redaction/uploaded-message-index.ts SPAN_ITEMS',
+    'Time after an upload for which a device dials an unused keeper to redact it':
+      'groups/keepers/redaction/uploaded-message-index.ts DIAL_MS',
+    'Wait of `leave` for redactions': 'groups/membership/remove-and-leave-operations.ts REDACTION_MS',
   },
   'Node, command and page': {
     'Difference between the clocks of two nodes': 'transport/channel/static-key-certificate.ts CLOCK_TOLERANCE_MS',

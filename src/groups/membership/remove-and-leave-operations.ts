@@ -58,6 +58,8 @@ const POLL_INTERVAL_MS = 50;
  * to deliver the goodbye in the background.
  */
 const GOODBYE_MS = 2_000;
+/** How long `leave` waits for keepers to redact taken-back messages, in ms (our choice). */
+const REDACTION_MS = 5_000;
 
 export class RemoveAndLeaveOperations {
   readonly #group: DeparturesHost;
@@ -334,7 +336,13 @@ export class RemoveAndLeaveOperations {
     // Check now that this device has the authority to remove the user's devices that are leaving, and to name the next
     // owner if one was given. Further down, the departure is recorded in the device group (`node.me`), which hides this
     // group on the user's other devices. That must not happen for a `leave` call that is then refused.
-    if (isIn() || successor) await group.command(expectAllowed);
+    let isRedacting = false;
+    if (isIn() || successor)
+      await group.command((core) => {
+        expectAllowed(core);
+        isRedacting = core.keepers.unredacted.length > 0;
+      });
+    if (isRedacting) await this.#awaitRedactions();
     const unheardOnRoles = successor ? await this.catchUpOnRoles(isUrgent) : [];
     // Decide whether to fetch the members' latest statements before signing the goodbye. That matters even if no other
     // device leaves with this one. Another device may have joined through an any-member link or a backup that this
@@ -355,6 +363,26 @@ export class RemoveAndLeaveOperations {
       if (core.membership.isIn) core.remove(devicesNow());
     });
     return this.#deliverGoodbye();
+  }
+
+  /**
+   * Waits up to {@link REDACTION_MS} for the redactions that are due, and warns the app of each keeper that has not
+   * confirmed them. Leaving deletes the index of this device's uploads, and no other device may redact them.
+   */
+  async #awaitRedactions(): Promise<void> {
+    const group = this.#group;
+    let unredacted: readonly PeerId[] = [];
+    for (let waitedMs = 0; waitedMs < REDACTION_MS; waitedMs += POLL_INTERVAL_MS) {
+      await group.command(({ keepers }) => {
+        // Start the redactions now, and not at the next tick.
+        keepers.run(() => undefined);
+        ({ unredacted } = keepers);
+      });
+      if (unredacted.length === 0) return;
+      await firstValueFrom(group.after(POLL_INTERVAL_MS));
+    }
+    const reason = 'a keeper has not erased a message that was taken back. It may hold it until its store expires';
+    for (const person of unredacted) group.warn({ name: 'keeper', person, reason });
   }
 
   /** Whether this device has made a link to the group that any member can honour. */

@@ -33,10 +33,10 @@ export interface SelectionPort {
   readonly isInside: (keeper: PeerId) => boolean;
   readonly isFriend: (keeper: PeerId) => boolean;
   /**
-   * Called when this device has finished reading all stores at a keeper that it no longer needs: one whose address was
-   * published only by a member who has since left the group or been removed. The group's keepers are then chosen anew.
+   * Requests a new selection of keepers. Called when this device has finished reading all stores at a keeper that only
+   * a former member had announced, and when a redaction becomes due, or ends, at a keeper that the group does not use.
    */
-  exhausted(): void;
+  readonly review: () => void;
 }
 
 export interface KeeperClient {
@@ -64,7 +64,7 @@ const REASONS = {
 
 export function createKeeperClient(port: GroupKeepersPort, selection: SelectionPort): KeeperClient {
   const { ring } = port;
-  const { mail, saveCursor, isInside, isFriend } = selection;
+  const { mail, saveCursor, isInside, isFriend, review } = selection;
   const request = (one: KeeperRequest): void => void port.outcome().keeperRequests.push(one);
   const save = (key: string, value: unknown): void => void port.outcome().saves.push([key, value]);
   const former = new FormerKeepers({ ...port, save });
@@ -77,6 +77,10 @@ export function createKeeperClient(port: GroupKeepersPort, selection: SelectionP
           save,
           storeIdAt: (keeper) => ring.storeAtKeeper(keeper)?.id,
           redact: (job) => request({ type: 'redact', keeper: job.keeper, job }),
+          addressesOf: (keeper) => (isFriend(keeper) ? undefined : port.announced.all.get(keeper)),
+          find: (keeper, addresses) => request({ type: 'find', keeper, addresses }),
+          isRemoved: () => port.members.isRemoved(port.our),
+          review,
         },
         port.saved,
       )
@@ -86,10 +90,12 @@ export function createKeeperClient(port: GroupKeepersPort, selection: SelectionP
     retired: new RetiredStores({ saved: port.saved, save }),
     isInside,
     mayBegin: (keeper) => isInside(keeper) || isFriend(keeper),
-    isFormer: (keeper) => former.has(keeper) && !isInside(keeper) && !isFriend(keeper),
+    isFormer: (keeper) =>
+      !isInside(keeper) && ((former.has(keeper) && !isFriend(keeper)) || uploads?.isOnlyRedacting(keeper) === true),
     exhausted: (keeper) => {
+      if (!former.has(keeper)) return;
       former.forget(keeper);
-      selection.exhausted();
+      review();
     },
     wants: (keeper, name) =>
       !isInside(keeper) || (port.shared.has(name) && (keeper === port.our || port.sync.lacks(keeper, name))),

@@ -43,7 +43,7 @@ export class KeeperFollowUp {
     if (stores !== this.#notedStores) for (const id of ids) mail.noteStore(id, true);
     this.#notedStores = stores;
     poster.flush({ keeping: ids, answering: sync.answering, isClosed: sync.isClosed });
-    uploads?.startDue(sync.answering, (keeper) => sync.isPutting(keeper, 'log'));
+    uploads?.startDue(sync.reachable, (keeper) => sync.isPutting(keeper, 'log'));
     const keepers = this.keepers;
     const announced = JSON.stringify(keepers);
     if (announced !== this.#reported) this.#port.outcome().updates.push({ type: 'keepers', keepers });

@@ -22,7 +22,7 @@ import { MAX_ANNOUNCED } from './announced-keepers.ts';
  * The reason to select again the keepers that this device syncs with.
  * - `neighbours`: the group's neighbours have changed, or the replicas that they sync, such as Yjs documents.
  * - `told`: the keepers that members list in the group's shared map have changed, or this device has finished reading
- *   from a keeper that only a former member had listed.
+ *   from a keeper that only a former member had listed, or a redaction needs a keeper that the group does not use.
  */
 type ReviewReason = 'neighbours' | 'told';
 
@@ -137,7 +137,7 @@ export class KeeperSelection {
       saveCursor: (key, cursor) => void this.#port.outcome().saves.push([CURSORS + key, cursor]),
       isInside: (keeper) => this.#isInside(keeper),
       isFriend: (keeper) => this.#friends.includes(keeper),
-      exhausted: () => this.reviewSoon('told'),
+      review: () => this.reviewSoon('told'),
     });
     this.#former = client.former;
     this.#poster = client.poster;
@@ -153,6 +153,11 @@ export class KeeperSelection {
    */
   get hasAll(): boolean {
     return this.#followUp?.keepers.some(({ hasAll }) => hasAll) === true;
+  }
+
+  /** The keepers that still have taken-back content in this device's uploads. */
+  get unredacted(): readonly PeerId[] {
+    return this.#uploads?.dueAt ?? [];
   }
 
   add(name: string, replica: Replica): void {
@@ -313,7 +318,7 @@ export class KeeperSelection {
       ...ranked.slice(0, MAX_ASKED).map(({ peer }) => peer),
       ...announced,
     ];
-    this.run((keeperSync) => keeperSync.use(asked, now()));
+    this.run((keeperSync) => keeperSync.use(this.#uploads?.withDue(asked) ?? asked, now()));
   }
 
   /**

@@ -19,8 +19,9 @@ export interface KeeperSyncPort {
   /** Whether this device may create a store at the keeper. */
   mayBegin(keeper: PeerId): boolean;
   /**
-   * Whether the group has stopped using this keeper, because the only member who had published its address is no longer
-   * in the group. This device still downloads the group's data from such a keeper, but uploads nothing to it.
+   * Whether the group has stopped using this keeper: the only member who had published its address is no longer in the
+   * group, or this device contacts it only to redact. This device still downloads the group's data from such a keeper,
+   * but uploads nothing to it.
    */
   isFormer?(keeper: PeerId): boolean;
   /**

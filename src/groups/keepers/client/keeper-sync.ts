@@ -139,6 +139,12 @@ export class KeeperSync {
     return this.#inUse.flatMap(({ keeper, states }) => (states ? keeper : []));
   }
 
+  /** All keepers and members that have answered on their current link, also those that get no uploads. */
+  get reachable(): readonly PeerId[] {
+    const others = [...this.#stores.values()].flatMap(({ keeper, states, isOld }) => (states && !isOld ? keeper : []));
+    return [...new Set([...this.answering, ...others])];
+  }
+
   /**
    * The keepers' stores to which this device currently uploads the group's data. Stores at keepers that are themselves
    * members of the group are left out.

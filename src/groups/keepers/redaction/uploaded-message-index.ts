@@ -12,6 +12,7 @@ import { TokenBucket } from '../../../base/util/token-bucket.ts';
 import { idOf } from '../../messages/message-log.ts';
 import { UNREDACTED } from '../../core/saved-group.ts';
 import type { Upload } from '../client/remote-store-state.ts';
+import { UNUSED_STORE_MS } from '../server/wire.ts';
 import { erasableIn } from './erase-content-in-delta.ts';
 import { sealOwn } from './replaceable-item-encryption.ts';
 
@@ -51,6 +52,11 @@ const BASE_BYTES: number = 32 * 1024;
  */
 const TIMEOUT_MS = 120_000;
 const RETRY_MS = 30_000;
+/**
+ * How long after an upload this device still dials a keeper only to redact it, in ms (our choice). The group leaves a
+ * store at its monthly key rotation, and the keeper deletes it 30 days later. A third month is the margin.
+ */
+const DIAL_MS: number = 3 * UNUSED_STORE_MS;
 
 /**
  * One entry of the index in which this device records where its uploads are stored at keepers, so that it can find and
@@ -59,6 +65,8 @@ const RETRY_MS = 30_000;
  */
 interface Span {
   readonly keeper: PeerId;
+  /** The addresses of a keeper that is no friend. The group's map loses them when the member who wrote them leaves. */
+  readonly addresses?: readonly string[];
   readonly shelf: string;
   /**
    * The key that encrypts the items which this device uploaded to the keeper's chain. It is derived from the group key
@@ -88,8 +96,8 @@ interface Span {
 
 export interface Redaction extends Span {
   /**
-   * Whether the keeper's store in which messages are to be erased belongs to the current group key. After a key
-   * rotation, the group uploads to a new store.
+   * Whether this device still uploads to the store in which messages are to be erased. It stops at a key rotation,
+   * and when the group no longer uses the keeper.
    */
   readonly isCurrent: boolean;
 }
@@ -118,6 +126,14 @@ export interface UploadsPort {
    * implementation must pass the result to {@link Uploads.redacted}, unless the link to the keeper is lost first.
    */
   redact(job: Redaction): void;
+  /** The addresses that members have announced for a keeper, unless it is a friend, which the node dials anyway. */
+  addressesOf(keeper: PeerId): readonly string[] | undefined;
+  /** Gives connection management a keeper's addresses. */
+  find(keeper: PeerId, addresses: readonly string[]): void;
+  /** Whether this device has been removed from the group. It then contacts no keeper. */
+  isRemoved(): boolean;
+  /** Requests a new selection of keepers, which calls {@link Uploads.withDue}. */
+  review(): void;
 }
 
 interface Schedule {
@@ -152,6 +168,10 @@ export class Uploads {
    */
   readonly #unindexed: string[];
   readonly #schedules = new Map<PeerId, Schedule>();
+  /** The keepers that the group has selected for its data. `undefined` before the first selection. */
+  #selected: readonly PeerId[] | undefined;
+  /** The other keepers that this device stays subscribed to, only because a redaction is due there. */
+  #unselected: readonly PeerId[] = [];
 
   constructor(port: UploadsPort, saved: ReadonlyMap<string, unknown>) {
     this.#port = port;
@@ -193,9 +213,34 @@ export class Uploads {
     );
   }
 
+  /** The keepers at which a redaction is due. */
+  get dueAt(): readonly PeerId[] {
+    return [...new Set([...this.#due].map((key) => this.#spans.get(key)!.keeper))];
+  }
+
+  /**
+   * Extends the group's selection of keepers by those at which a redaction is due. A keeper retains its items after the
+   * group has stopped using it, as when this device is the last member.
+   */
+  withDue(selected: readonly PeerId[]): readonly PeerId[] {
+    this.#selected = selected;
+    const due = this.#dueElsewhere();
+    for (const [keeper, span] of due) {
+      const addresses = this.#port.addressesOf(keeper) ?? span.addresses;
+      if (addresses !== undefined && !this.isOnlyRedacting(keeper)) this.#port.find(keeper, addresses);
+    }
+    this.#unselected = [...due.keys()];
+    return [...selected, ...this.#unselected];
+  }
+
+  /** Whether this device contacts the keeper only to redact. Such a keeper gets no uploads. */
+  isOnlyRedacting(keeper: PeerId): boolean {
+    return this.#unselected.includes(keeper);
+  }
+
   /**
    * Starts the redactions that are due.
-   * @param answering the keepers that have a link now
+   * @param answering the keepers that have a link now, whether or not this device uploads to them
    * @param isUploading whether an upload to a keeper is in progress. The upload may contain a taken-back message, so
    *   redactions at that keeper wait for it to finish
    */
@@ -205,6 +250,7 @@ export class Uploads {
       this.erased(author, Number(number));
       this.#port.save(key, undefined);
     }
+    if ([...this.#dueElsewhere().keys()].join() !== this.#unselected.join()) this.#port.review();
     // A redaction erases taken-back content at a keeper by replacing the stored items that contain it. If the link to a
     // keeper is lost, abandon the redaction that is in progress there. Also, a keeper whose release cannot replace
     // items gets no more such requests while it stays connected. Allow them again once its link is lost, since the
@@ -215,7 +261,8 @@ export class Uploads {
     for (const keeper of answering) {
       const span = this.#nextFor(keeper);
       if (span === undefined || this.#waits(keeper) || isUploading(keeper)) continue;
-      const job = { ...span, isCurrent: span.shelf === this.#port.storeIdAt(keeper) };
+      const isCurrent = span.shelf === this.#port.storeIdAt(keeper) && !this.isOnlyRedacting(keeper);
+      const job = { ...span, isCurrent };
       this.#charge(keeper, BASE_BYTES, TIMEOUT_MS).running = job;
       this.#port.redact(job);
     }
@@ -246,8 +293,10 @@ export class Uploads {
       const [low = Infinity, high = 0] = authors[entry.author] ?? [];
       authors[entry.author] = [Math.min(low, entry.number), Math.max(high, entry.number)];
     }
+    const addresses = this.#port.addressesOf(keeper);
     this.#set(key, {
       keeper,
+      ...(addresses !== undefined && { addresses }),
       shelf: storeId,
       key: chain.key,
       from: Math.min(from, number),
@@ -267,6 +316,16 @@ export class Uploads {
     if (span !== undefined && span.ids.length > 0) this.#due.add(key);
     else this.#due.delete(key);
     this.#port.save(key, span);
+  }
+
+  /** For each keeper outside the group's selection, an index entry that waits for its redaction there. */
+  #dueElsewhere(): ReadonlyMap<PeerId, Span> {
+    const selected = this.#selected;
+    if (selected === undefined || this.#due.size === 0 || this.#port.isRemoved()) return new Map();
+    const spans = [...this.#due]
+      .map((key) => this.#spans.get(key)!)
+      .filter(({ keeper, atMs }) => !selected.includes(keeper) && this.#port.now() < atMs + DIAL_MS);
+    return new Map(spans.map((span) => [span.keeper, span]));
   }
 
   #nextFor(keeper: PeerId): Span | undefined {

@@ -126,6 +126,83 @@ test('a member who uploaded the text of another redacts it when the take-back re
   expect(await copies(bob)).toBe(0);
 });
 
+/** Ann sends the secret while Bob is offline. Only Bob is a friend of the keeper Cat, unless `isFriend`. */
+async function pair(isFriend: boolean = true) {
+  const world = new Timed();
+  const [ann, bob] = await world.group('Ann', 'Bob');
+  const cat = await world.device('Cat', { keep: true });
+  for (const member of isFriend ? [ann, bob] : [bob]) await member.befriend(cat);
+  await bob.say('hello');
+  await bob.stop();
+  for (const text of [SECRET, 'after']) await ann.say(text);
+  const removeBob = (): Promise<void> => world.until(ann.trip.remove(bob.id, { now: true })).then(() => world.settle());
+  const takeBack = (): Promise<unknown> => world.until(ann.trip.takeBack(ann.trip.history[1]!.id));
+  /** The texts that Bob has after he has met only the keeper. */
+  const bobReads = async (): Promise<unknown[]> => {
+    await ann.stop();
+    await bob.start();
+    await world.settle();
+    return bob.texts;
+  };
+  return { world, ann, cat, removeBob, takeBack, bobReads };
+}
+
+test.each([true, false])('the last member redacts a text (a friend of the keeper: %s)', async (isFriend) => {
+  const { world, ann, removeBob, takeBack, bobReads } = await pair(isFriend);
+  await removeBob();
+  await takeBack();
+  await world.settle();
+  expect(ann.trip.keepers).toEqual([]);
+  expect(await bobReads()).toEqual(['hello', 'after']);
+});
+
+test.each([true, false])('the last member redacts after a restart (a friend of the keeper: %s)', async (isFriend) => {
+  const { world, ann, cat, removeBob, takeBack, bobReads } = await pair(isFriend);
+  await removeBob();
+  await cat.stop();
+  await takeBack();
+  await ann.stop();
+  await cat.start({ keep: true });
+  await ann.start();
+  await world.settle();
+  expect(await bobReads()).toEqual(['hello', 'after']);
+});
+
+test('the last member redacts a text although it leaves right after the take-back', async () => {
+  const { world, ann, removeBob, takeBack, bobReads } = await pair();
+  await removeBob();
+  await takeBack();
+  await world.until(ann.trip.leave());
+  expect(await bobReads()).toEqual(['hello', 'after']);
+});
+
+test('a member who leaves is warned of an offline keeper that still has a taken-back text', async () => {
+  const { world, ann, cat, takeBack } = await pair();
+  await cat.stop();
+  await takeBack();
+  await world.until(ann.trip.leave());
+  expect(ann.events).toContainEqual(expect.objectContaining({ name: 'keeper', person: cat.id }));
+});
+
+test('a text leaves a keeper that the group dropped when its only friend was removed', async () => {
+  const { world, ann, removeBob, takeBack, bobReads } = await pair(false);
+  await (await world.device('Dan')).join(ann);
+  await removeBob();
+  expect(ann.trip.keepers).toEqual([]);
+  await takeBack();
+  await world.settle();
+  expect(await bobReads()).toEqual(['hello', 'after']);
+});
+
+test('a text leaves a keeper that has since joined the group', async () => {
+  const { world, ann, cat, copies, takeBack } = await circle();
+  await ann.say(SECRET);
+  await cat.join(ann);
+  await world.settle();
+  await takeBack();
+  expect(await copies()).toBe(0);
+});
+
 /** Real directories. Ann sends the secret, lets Cat keep it, and takes it back after a restart of both. */
 async function takeBackAt(keeperRelease: typeof current) {
   const network = new current.MemoryNetwork();

@@ -40,7 +40,8 @@ class Uploader {
     const save = (key: string, value: unknown): void =>
       void (value === undefined ? this.saved.delete(key) : this.saved.set(key, value));
     const port = { our: ANN, now: () => this.nowMs, save, storeIdAt: () => (this.isCurrent ? STORE.id : 'next') };
-    return new Uploads({ ...port, redact: (job) => void this.jobs.push(job) }, this.saved);
+    const selection = { addressesOf: () => undefined, find: () => {}, isRemoved: () => false, review: () => {} };
+    return new Uploads({ ...port, ...selection, redact: (job) => void this.jobs.push(job) }, this.saved);
   }
 
   /** Uploads a message in its first item. With more `parts`, the upload breaks off there. */
