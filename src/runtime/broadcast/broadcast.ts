@@ -20,7 +20,7 @@ import type { PeerMetrics } from '../../base/metrics-types.ts';
 import type { RemoteSubscriber, RemoteAgents, RemoteWatch } from './remote-agent-interfaces.ts';
 import { Flooder } from './flooder.ts';
 import type { ReceivedRecord } from './flooder.ts';
-import { SignaturePreverifyQueue } from './signature-preverify-queue.ts';
+import { SignaturePreverifyQueue } from './async-verification-queue.ts';
 
 export interface BroadcastPort {
   readonly our: PeerId;
