@@ -143,6 +143,7 @@ export class CoreComponents {
     const isErasing = protocol.eraser !== undefined;
     this.keepers = new KeeperSelection({
       ...common,
+      credentials,
       announced: told,
       isErasing,
       shared: this.shared.names,

@@ -281,11 +281,13 @@ export class GroupCore {
   /**
    * Deletes the group's saved values with this key prefix, by default all. It also deletes the encrypted store that
    * this device hosts, like a keeper, for the group's other members.
+   * @param keepsStore true after an upgrade: the upgraded group goes on reading documents from that store
    */
-  wipe(prefix: string = ''): void {
+  wipe(prefix: string = '', keepsStore: boolean = false): void {
     const { saved, event } = this.#parts;
     for (const key of saved.keys()) if (key.startsWith(prefix)) event.save(key, undefined);
-    this.keepers.wipe();
+    this.purge();
+    if (!keepsStore) this.keepers.wipe();
   }
 
   /** At a protocol upgrade, copies the values that the group had saved under the previous version's topic. */

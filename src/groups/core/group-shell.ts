@@ -143,7 +143,8 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
       our: port.our,
       keepers: port.keepers,
       members: port.memberStores,
-      isMember: (peer) => this.#core.isMember(peer),
+      // The v2 core of an upgraded group does not learn of removals in v3, so it grants no access to a hosted store.
+      isMember: (peer) => !this.members.isUpgraded && this.#core.isMember(peer),
       runEvent: (run) =>
         this.#runEvent((core) => core.keepers.run((keeperSync) => run(keeperSync, core.nowMs)), undefined, true),
       introduced: (keeper, addresses) => this.#core.keepers.introduced(keeper, addresses),

@@ -58,13 +58,14 @@ export class PredecessorGroups {
    * may be in the middle of admitting a newcomer when this method is called.
    */
   async #forget(old: GroupShell, app: GroupShell): Promise<void> {
-    if (app.succeeds(old)) {
+    const isUpgrade = app.succeeds(old);
+    if (isUpgrade) {
       app.earlier = old;
       await bridgeToSuccessor(old, app);
       app.earlier = undefined;
     }
-    await old.commandEarlier((core) => core.wipe());
-    await old.command((core) => core.wipe());
+    await old.commandEarlier((core) => core.wipe('', isUpgrade));
+    await old.command((core) => core.wipe('', isUpgrade));
     await old.close();
     // Look the group up again in the node's list of groups, because it may have been upgraded or merged into another
     // group during the awaits above.

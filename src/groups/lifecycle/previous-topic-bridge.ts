@@ -71,7 +71,7 @@ async function remainForBackups(old: GroupShell, successor: GroupShell): Promise
   await old
     .command((core) => {
       core.setRetention({ messages: 0, bytes: 0 });
-      core.wipe(APP_VALUES);
+      core.wipe(APP_VALUES, true);
     })
     .catch(() => undefined);
   await firstValueFrom(successor.updates$.pipe(ignoreElements()));

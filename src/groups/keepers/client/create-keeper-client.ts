@@ -10,8 +10,9 @@ import { KeeperFollowUp } from './keeper-follow-up.ts';
 import type { GroupKeepersPort, KeeperRequest } from './keeper-ports.ts';
 import type { KeeperSyncPort } from './keeper-sync-port.ts';
 import { KeeperSync } from './keeper-sync.ts';
-import type { ChainCursor } from './remote-store-state.ts';
+import type { ChainCursor, KeeperStoreKeys } from './remote-store-state.ts';
 import { RetiredStores } from './retired-stores.ts';
+import { storesBeforeUpgrade } from './stores-before-upgrade.ts';
 
 /**
  * The keeper client's access to the part of a group's core that chooses its keepers and collects the requests to them.
@@ -44,6 +45,8 @@ export interface KeeperClient {
   readonly former: FormerKeepers;
   readonly poster: MailboxPoster;
   readonly followUp: KeeperFollowUp;
+  /** The stores that this device hosted for members before the group's upgrade. */
+  readonly hostedBefore: readonly KeeperStoreKeys[];
   /**
    * The index of this device's uploads, which schedules their redaction at keepers. `undefined` unless the group's
    * protocol version erases messages.
@@ -85,6 +88,12 @@ export function createKeeperClient(port: GroupKeepersPort, selection: SelectionP
         port.saved,
       )
     : undefined;
+  const hostedBefore = storesBeforeUpgrade(port, port.our, true);
+  const follow = (keeper: PeerId, storeId: string): void => {
+    const ids = hostedBefore.map(({ id }) => id);
+    const predecessors = keeper === port.our && !ids.includes(storeId) ? ids : undefined;
+    request({ type: 'follow', keeper, storeId, isInside: isInside(keeper), predecessors });
+  };
   const syncPort: KeeperSyncPort = {
     our: port.our,
     retired: new RetiredStores({ saved: port.saved, save }),
@@ -100,12 +109,13 @@ export function createKeeperClient(port: GroupKeepersPort, selection: SelectionP
     wants: (keeper, name) =>
       !isInside(keeper) || (port.shared.has(name) && (keeper === port.our || port.sync.lacks(keeper, name))),
     storeAt: (keeper) => (isInside(keeper) ? ring.storeAtMember(keeper) : ring.storeAtKeeper(keeper)),
+    storesBeforeUpgrade: (keeper) => (port.shared.size > 0 ? storesBeforeUpgrade(port, keeper, isInside(keeper)) : []),
     merged: () => port.merged(),
     hashOf: hashOfItem,
     sealErasable: (name, item, upload) => (name === 'log' ? uploads?.seal(item, upload) : undefined),
     encode: (value) => encodePayload(value, Infinity),
     decode: dataIn,
-    follow: (keeper, storeId) => request({ type: 'follow', keeper, storeId, isInside: isInside(keeper) }),
+    follow,
     unfollow: (keeper, storeId) => request({ type: 'unfollow', keeper, storeId }),
     close: (keeper, storeId) => request({ type: 'close', keeper, storeId }),
     ask: (keeper, storeId, chain) => request({ type: 'ask', keeper, storeId, chain }),
@@ -123,7 +133,7 @@ export function createKeeperClient(port: GroupKeepersPort, selection: SelectionP
   };
   const sync = new KeeperSync(syncPort, FIRST, selection.cursors);
   const followUp = new KeeperFollowUp(port, { sync, mail, poster, uploads, isFriend });
-  return { sync, former, poster, followUp, uploads };
+  return { sync, former, poster, followUp, uploads, hostedBefore };
 }
 
 function posterFor(port: GroupKeepersPort, { mail, cursors }: SelectionPort): MailboxPoster {

@@ -5,6 +5,7 @@
  */
 import type { PeerId } from '../../../base/ids.ts';
 import type { GroupUpdate } from '../../core/group-update-types.ts';
+import type { GroupCredentials } from '../../keys/group-credentials.ts';
 import type { Keyring } from '../../keys/group-crypto.ts';
 import type { MembershipLog } from '../../membership/membership-log.ts';
 import type { AntiEntropy } from '../../sync/anti-entropy.ts';
@@ -21,7 +22,14 @@ import type { KeeperSync } from './keeper-sync.ts';
  * keepers, issues these requests.
  */
 export type StoreRequest =
-  | { readonly type: 'follow'; readonly keeper: PeerId; readonly storeId: string; readonly isInside: boolean }
+  | {
+      readonly type: 'follow';
+      readonly keeper: PeerId;
+      readonly storeId: string;
+      readonly isInside: boolean;
+      /** Set only for the current store that this device hosts: the ids of those that it hosted before an upgrade. */
+      readonly predecessors?: readonly string[] | undefined;
+    }
   | { readonly type: 'unfollow' | 'close'; readonly keeper: PeerId; readonly storeId: string }
   | { readonly type: 'ask'; readonly keeper: PeerId; readonly storeId: string; readonly chain: string }
   | {
@@ -48,6 +56,7 @@ export type KeeperRequest =
 export interface GroupKeepersPort {
   readonly our: PeerId;
   readonly members: MembershipLog;
+  readonly credentials: GroupCredentials;
   readonly ring: Keyring;
   readonly saved: ReadonlyMap<string, unknown>;
   /**

@@ -2,7 +2,6 @@
  * Sends a group's subscriptions, reads and writes to its encrypted stores at keepers and members, and feeds the answers
  * back as events of the core. I/O adapter.
  */
-import type { PeerId } from '../../../base/ids.ts';
 import type { KeeperAdapterPort, StoreRequest } from './keeper-ports.ts';
 import type { KeeperStoreClient } from './keeper-store-client.ts';
 
@@ -23,9 +22,10 @@ export class StoreRequests {
    */
   readonly #asked = new Map<() => void, { readonly storeId: string; readonly chain: string }>();
   /**
-   * Members act as keepers for each other. This is the id of the encrypted store that this device hosts in that role.
+   * Members act as keepers for each other. These are the ids of the encrypted store that this device hosts in that
+   * role, and of those that it hosted before the group's upgrade.
    */
-  #lent: string | undefined;
+  #lent: readonly [storeId: string, predecessors: readonly string[]] | undefined;
 
   constructor(port: KeeperAdapterPort, atKeepers: KeeperStoreClient, atMembers: KeeperStoreClient) {
     this.#port = port;
@@ -37,7 +37,7 @@ export class StoreRequests {
     const { keeper } = request;
     const { runEvent } = this.#port;
     const storeId = request.type === 'put' ? request.put.shelf : request.storeId;
-    if (request.type === 'follow') return this.#follow(keeper, storeId, request.isInside);
+    if (request.type === 'follow') return this.#follow(request);
     const links = this.#inside.has(storeId) ? this.#atMembers : this.#atKeepers;
     switch (request.type) {
       case 'unfollow':
@@ -74,7 +74,7 @@ export class StoreRequests {
    * data that it stores for them. Call it when the group's members have changed.
    */
   membersChanged(): void {
-    if (this.#lent !== undefined) this.#port.members.lend(this.#lent, (peer) => this.#port.isMember(peer));
+    if (this.#lent !== undefined) this.#port.members.lend(...this.#lent, (peer) => this.#port.isMember(peer));
   }
 
   /**
@@ -87,12 +87,12 @@ export class StoreRequests {
     this.#asked.clear();
   }
 
-  #follow(keeper: PeerId, storeId: string, isInside: boolean): void {
-    const { our, members, runEvent } = this.#port;
+  #follow({ keeper, storeId, isInside, predecessors }: Extract<StoreRequest, { type: 'follow' }>): void {
+    const { members, runEvent } = this.#port;
     this.#followed.get(storeId)?.();
     if (isInside) this.#inside.add(storeId);
-    if (keeper === our) {
-      this.#lent = storeId;
+    if (predecessors !== undefined) {
+      this.#lent = [storeId, predecessors];
       this.membersChanged();
     }
     const end = (isInside ? this.#atMembers : this.#atKeepers).follow(keeper, storeId, {
@@ -110,7 +110,7 @@ export class StoreRequests {
     });
     this.#followed.set(storeId, () => {
       end();
-      if (keeper !== our) return;
+      if (predecessors === undefined) return;
       this.#lent = undefined;
       members.takeBack(storeId);
     });

@@ -14,7 +14,7 @@ import { MailboxKeyDistribution } from '../../keys/distribution-through-mailboxe
 import type { MailboxPoster } from '../../keys/mailbox-poster.ts';
 import type { Redacted, Redaction, Uploads } from '../redaction/uploaded-message-index.ts';
 import { UNREDACTED } from '../../core/saved-group.ts';
-import type { ChainCursor } from './remote-store-state.ts';
+import type { ChainCursor, KeeperStoreKeys } from './remote-store-state.ts';
 import type { Replica } from '../../sync/anti-entropy.ts';
 import { MAX_ANNOUNCED } from './announced-keepers.ts';
 
@@ -62,6 +62,8 @@ export class KeeperSelection {
    * group's protocol version supports erasing messages.
    */
   #uploads: Uploads | undefined;
+  /** The stores that this device hosted for members before the group's upgrade. {@link attach} sets them. */
+  #hostedBefore: readonly KeeperStoreKeys[] = [];
   readonly #replicas = new Map<string, Replica>();
   /**
    * How far this device had read each chain at the group's keepers, as loaded from the group's saved values when this
@@ -143,6 +145,7 @@ export class KeeperSelection {
     this.#poster = client.poster;
     this.#followUp = client.followUp;
     this.#uploads = client.uploads;
+    this.#hostedBefore = client.hostedBefore;
     this.#sync = client.sync;
     for (const [name, replica] of this.#replicas) this.#sync.add(name, replica);
   }
@@ -193,13 +196,12 @@ export class KeeperSelection {
   }
 
   /**
-   * Deletes the encrypted store that this device hosts for members, and asks the database to remove all deleted values
-   * from its files. Call it when this device has left the group.
+   * Deletes the encrypted stores that this device hosts for members. Call it when this device has left the group.
    */
   wipe(): void {
     const { our, ring, outcome } = this.#port;
-    outcome().isErasure = true;
-    outcome().keeperRequests.push({ type: 'drop', keeper: our, storeId: ring.storeAtMember(our).id });
+    for (const { id } of [ring.storeAtMember(our), ...this.#hostedBefore])
+      outcome().keeperRequests.push({ type: 'drop', keeper: our, storeId: id });
   }
 
   /** Calls `act` with the object that syncs the group with its keepers, and then runs {@link KeeperFollowUp}. */

@@ -36,6 +36,8 @@ export interface KeeperSyncPort {
    * result is `undefined` while this device has not received all the epoch secrets that make up that key.
    */
   storeAt(keeper: PeerId): KeeperStoreKeys | undefined;
+  /** The stores at a keeper from before the group's upgrade, in which this device should look for shared data now. */
+  storesBeforeUpgrade?(keeper: PeerId): readonly KeeperStoreKeys[];
   /** Hashes an item in the same way as the keeper. */
   hashOf(item: Uint8Array): string;
   /**

@@ -14,7 +14,7 @@
  * keeper has evicted items, lost its disk, or lied.
  *
  * After a key rotation the group gets a new store. Members first read the old one to its end, and upload to the new one
- * only the data that the old one lacks.
+ * only the data that the old one lacks. An upgrade starts new stores, too: see `stores-before-upgrade.ts`.
  */
 import { concat } from '../../../base/util/concat.ts';
 import type { PeerId } from '../../../base/ids.ts';
@@ -48,6 +48,7 @@ import {
   WELL_MS,
 } from './remote-store-state.ts';
 import type { RemoteChain, ChainJob, ChainCursor, RemoteStore, Upload } from './remote-store-state.ts';
+import { SHARED } from '../../sync/app-replicas.ts';
 import type { Replica } from '../../sync/anti-entropy.ts';
 
 /**
@@ -150,9 +151,12 @@ export class KeeperSync {
    * members of the group are left out.
    */
   get #inUse(): readonly RemoteStore[] {
-    return [...this.#stores.values()].filter(
-      ({ keeper, isInside, isOld }) => !isInside && !isOld && !this.#port.isFormer?.(keeper),
-    );
+    return this.#current.filter(({ keeper, isInside }) => !isInside && !this.#port.isFormer?.(keeper));
+  }
+
+  /** The stores that neither a key rotation nor an upgrade has replaced. */
+  get #current(): readonly RemoteStore[] {
+    return [...this.#stores.values()].filter(({ isOld, isBeforeUpgrade }) => !isOld && !isBeforeUpgrade);
   }
 
   /**
@@ -160,7 +164,7 @@ export class KeeperSync {
    * after a key rotation, so it shows that this device lacks the newest epoch secret.
    */
   get isClosed(): boolean {
-    return [...this.#stores.values()].some(({ isClosed, isOld, isInside }) => isClosed && !isOld && !isInside);
+    return this.#current.some(({ isClosed, isInside }) => isClosed && !isInside);
   }
 
   /**
@@ -189,6 +193,7 @@ export class KeeperSync {
       const chain = store.chains.get(name);
       if (chain !== undefined) chain.isLeaving = false;
     }
+    this.#followBeforeUpgrade();
   }
 
   /**
@@ -442,6 +447,7 @@ export class KeeperSync {
       now.set(sealed.id, this.#stores.get(sealed.id) ?? remoteStoreOf(keeper, sealed, this.#port.isInside(keeper)));
     }
     for (const [id, store] of [...this.#stores]) {
+      if (store.isBeforeUpgrade) continue;
       if (now.has(id)) store.isOld = false;
       else if (!this.#keepers.includes(store.keeper) || store.isInside) this.#leave(store);
       else if (!store.isOld) this.#retire(store, nowMs);
@@ -452,10 +458,25 @@ export class KeeperSync {
       this.#stores.set(id, store);
       this.#port.follow(store.keeper, id);
     }
+    this.#followBeforeUpgrade();
     for (const store of [...this.#stores.values()]) {
       this.#fill(store);
       this.#finish(store, nowMs);
     }
+  }
+
+  /** Subscribes to the stores from before the group's upgrade that are needed now, and leaves the others. */
+  #followBeforeUpgrade(): void {
+    const needed = new Set<string>();
+    for (const keeper of this.#keepers)
+      for (const sealed of this.#port.storesBeforeUpgrade?.(keeper) ?? []) {
+        needed.add(sealed.id);
+        if (this.#stores.has(sealed.id)) continue;
+        const store = remoteStoreOf(keeper, sealed, this.#port.isInside(keeper));
+        this.#stores.set(sealed.id, { ...store, isBeforeUpgrade: true });
+        this.#port.follow(keeper, sealed.id);
+      }
+    for (const [id, store] of this.#stores) if (store.isBeforeUpgrade && !needed.has(id)) this.#leave(store);
   }
 
   /**
@@ -497,7 +518,7 @@ export class KeeperSync {
    * keeper. `undefined` if there is none, or if the given store is the current one.
    */
   #successorOf({ keeper, isOld }: RemoteStore): RemoteStore | undefined {
-    return isOld ? [...this.#stores.values()].find((other) => other.keeper === keeper && !other.isOld) : undefined;
+    return isOld ? this.#current.find((other) => other.keeper === keeper) : undefined;
   }
 
   #leave({ keeper, sealed, chains, isInside }: RemoteStore): void {
@@ -516,7 +537,7 @@ export class KeeperSync {
   #fill(store: RemoteStore, names: Iterable<string> = this.#replicas.keys()): void {
     if (store.states === undefined) return;
     for (const name of names) {
-      const isWanted = this.#port.wants(store.keeper, name);
+      const isWanted = this.#port.wants(store.keeper, name) && (!store.isBeforeUpgrade || name.startsWith(SHARED));
       if (isWanted === store.chains.has(name)) continue;
       if (!isWanted) store.chains.delete(name);
       else {
@@ -698,12 +719,13 @@ export class KeeperSync {
   }
 
   /**
-   * Whether to upload a replica to a keeper's store. Nothing is uploaded to a store for an earlier group key, or to a
+   * Whether to upload a replica to a keeper's store. Nothing is uploaded to a store for an earlier key or version, or to a
    * keeper whose address was published only by someone who is no longer a member. This device also acts as a keeper for
    * the other members. It copies a replica into that local store only when the app closes the replica or the group:
    * until then, members sync directly with the open replica.
    */
-  #isForOthers({ isOld, keeper }: RemoteStore, { isLeaving }: RemoteChain): boolean {
+  #isForOthers({ isOld, isBeforeUpgrade, keeper }: RemoteStore, { isLeaving }: RemoteChain): boolean {
+    if (isBeforeUpgrade) return false;
     return !isOld && !this.#port.isFormer?.(keeper) && (isLeaving || keeper !== this.#port.our);
   }
 
@@ -776,11 +798,12 @@ export class KeeperSync {
 
   /**
    * Reports to the app that a keeper has lost or altered items, at most once an hour. Nothing is reported if the keeper
-   * itself says that it has evicted the chain's oldest items, or if it is a member of the group.
+   * itself says that it has evicted the chain's oldest items, if it is a member of the group, or if the store is from
+   * before an upgrade, and so may have expired.
    */
   #accuse(store: RemoteStore, chain: RemoteChain, what: 'lost' | 'changed', nowMs: number): void {
     const [, , , , isCut] = stateOf(store, chain);
-    if (store.isInside || isCut || nowMs < store.accusedMs + WELL_MS) return;
+    if (store.isInside || store.isBeforeUpgrade || isCut || nowMs < store.accusedMs + WELL_MS) return;
     store.accusedMs = nowMs;
     this.#port.accuse(store.keeper, what);
   }

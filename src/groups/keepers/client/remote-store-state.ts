@@ -125,6 +125,11 @@ export interface RemoteStore {
    * only to download the items that it has not read yet.
    */
   isOld: boolean;
+  /**
+   * True if the store belongs to a protocol version from before the group's upgrade. This device only reads shared data
+   * there. It leaves the store open, since members who have not upgraded still exchange messages through it.
+   */
+  readonly isBeforeUpgrade?: true;
   /** True if a member has made the store at the keeper read-only, as after a key rotation. */
   isClosed: boolean;
   /**

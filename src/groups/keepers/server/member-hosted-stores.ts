@@ -30,6 +30,8 @@ export class MemberHostedStores {
    * store, this map has the function that tells whether a peer is a member, and so may use the store.
    */
   readonly #lent = new Map<string, (peer: PeerId) => boolean>();
+  /** For each store from before a group's upgrade, the id of the later store whose access check applies to it. */
+  readonly #successors = new Map<string, string>();
 
   constructor(our: PeerId, own: OwnAgents, peers: RemoteAgents, topic: string) {
     this.our = our;
@@ -41,10 +43,15 @@ export class MemberHostedStores {
   /**
    * Lets a group's members use the encrypted store that this device hosts for them. Call it again when the members have
    * changed.
+   * @param predecessors the stores that this device hosted before the group's upgrade
    */
-  lend(storeId: string, isMember: (peer: PeerId) => boolean): void {
+  lend(storeId: string, predecessors: readonly string[], isMember: (peer: PeerId) => boolean): void {
     this.#lent.set(storeId, isMember);
-    this.peers.reconsider(this.topic, [`/shelf/${storeId}`]);
+    for (const id of predecessors) this.#successors.set(id, storeId);
+    this.peers.reconsider(
+      this.topic,
+      [storeId, ...predecessors].map((id) => `/shelf/${id}`),
+    );
   }
 
   takeBack(storeId: string): void {
@@ -52,11 +59,14 @@ export class MemberHostedStores {
   }
 
   mayUse(peer: PeerId, storeId: string): boolean {
+    const successor = this.#successors.get(storeId);
+    if (successor !== undefined) return this.mayUse(peer, successor);
     return peer === this.our || this.#lent.get(storeId)?.(peer) === true;
   }
 
   /** Deletes an encrypted store that this device hosts for members, as when it leaves the group. */
   drop(storeId: string): void {
+    this.#successors.delete(storeId);
     this.own.poke(MEMBERS, DROP, storeId).catch(() => undefined);
   }
 }

@@ -1,0 +1,75 @@
+/** Documents that only a keeper or a member-hosted store holds when a group is upgraded. */
+import { expect, test } from '@jest/globals';
+import { openDoc } from '../../../../src/integrations/yjs/index.ts';
+import { done, keeperOf, startAll, stopAll } from '../../roles/ranked.ts';
+import { Timed } from '../../support/timed.ts';
+import type { Device } from '../../support/timed.ts';
+
+async function write(world: Timed, { trip }: Device, item: string): Promise<void> {
+  openDoc(trip).getArray('list').push([item]);
+  await world.settle();
+}
+
+async function read(world: Timed, { trip }: Device): Promise<unknown[]> {
+  const list = openDoc(trip).getArray('list');
+  await world.settle();
+  return list.toArray();
+}
+
+/** Ann has written a document and is offline. Only the store that Bob hosts has it, and Bob has upgraded the group. */
+async function hostedByBob(): Promise<{ world: Timed; bob: Device; cat: Device }> {
+  const world = new Timed(2);
+  const [ann, bob, cat] = await world.group('Ann', 'Bob', 'Cat');
+  await stopAll(bob, cat);
+  await bob.start({ keep: true });
+  await write(world, ann, 'milk');
+  await stopAll(ann);
+  await done(world, bob.trip.upgrade());
+  return { world, bob, cat };
+}
+
+test('a document at a keeper reaches a member and a newcomer after an upgrade by a member who never opened it', async () => {
+  const world = new Timed(2);
+  const [ann, bob, cat] = await world.group('Ann', 'Bob', 'Cat');
+  await keeperOf(world, ann, bob, cat);
+  await stopAll(bob, cat);
+  await write(world, ann, 'milk');
+  await stopAll(ann);
+  await startAll(world, bob);
+  await done(world, bob.trip.upgrade());
+  const dan = await (await world.device('Dan')).join(bob);
+  await stopAll(bob);
+  expect(await read(world, dan)).toEqual(['milk']);
+  await stopAll(dan);
+  await startAll(world, cat);
+  expect([cat.trip.protocolVersion, await read(world, cat)]).toEqual([3, ['milk']]);
+});
+
+test('a document in a member-hosted store reaches another member after an upgrade', async () => {
+  const { world, cat } = await hostedByBob();
+  await startAll(world, cat);
+  expect([cat.trip.protocolVersion, await read(world, cat)]).toEqual([3, ['milk']]);
+});
+
+test('a member-hosted store outlasts the move of the last member and a restart, and serves a newcomer', async () => {
+  const { world, bob, cat } = await hostedByBob();
+  await startAll(world, cat, world.devices[0]!);
+  await stopAll(...world.devices);
+  await bob.start({ keep: true });
+  expect(await read(world, await (await world.device('Dan')).join(bob))).toEqual(['milk']);
+});
+
+test('a member who is removed after the upgrade cannot change a document through the earlier stores', async () => {
+  const world = new Timed(2);
+  const [ann, bob, mal] = await world.group('Ann', 'Bob', 'Mal');
+  await keeperOf(world, ann, bob, mal);
+  await stopAll(mal);
+  await write(world, ann, 'milk');
+  await done(world, ann.trip.upgrade());
+  await done(world, ann.trip.remove(mal.id));
+  await stopAll(ann, bob);
+  await mal.start();
+  await write(world, mal, 'poison');
+  await startAll(world, ann);
+  expect(await read(world, ann)).toEqual(['milk']);
+});
