@@ -307,6 +307,11 @@ export class GroupCore {
     if (isChanged || added.length > 0) sync.changed();
   }
 
+  /** Merges entries of the shared map that arrived in the previous protocol version's topic, or from its keepers. */
+  bringMap(delta: Uint8Array): void {
+    if (this.map.replica.merge(delta)) this.#parts.sync.changed();
+  }
+
   /**
    * The current limits on the messages that this device stores for the group. The device lowers them by itself when
    * messages from other members no longer fit into the group's disk quota.

@@ -316,6 +316,12 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     return this.#core.map.values;
   }
 
+  /** The entries of the shared map that `other` lacks, as a delta. `undefined` if there are none. */
+  mapDeltaFor(other: GroupShell): Uint8Array | undefined {
+    const [ours, theirs] = [this.#core.map.replica, other.#core.map.replica];
+    return theirs.lacks(ours.summary()) ? ours.missing(theirs.summary(), Infinity) : undefined;
+  }
+
   /**
    * Whether this device has caught up with the group: it knows from anti-entropy which data at least one neighbour has,
    * it has no unanswered request for missing data, and it is not downloading from a keeper.

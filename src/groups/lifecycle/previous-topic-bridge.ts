@@ -1,7 +1,7 @@
 /**
  * Bridges a group's previous topic to its successor after a protocol upgrade (docs/protocol/appendix-upgrades.md). The
- * successor has the same creator and the same secret, so all members find it by themselves. Statements and messages
- * cross in one direction only: into the successor.
+ * successor has the same creator and the same secret, so all members find it by themselves. Statements, messages and
+ * map entries cross in one direction only: into the successor.
  */
 import { filter, firstValueFrom, ignoreElements } from 'rxjs';
 import type { GroupCore } from '../core/group-core.ts';
@@ -41,6 +41,8 @@ function forward(news: GroupUpdate, old: GroupShell, successor: GroupShell): voi
   const entries = entriesIn(news, old);
   if (hasStatements || entries.length > 0)
     run(successor, (core) => core.bring(hasStatements ? old.statements : [], entries));
+  const mapDelta = hasStatements || news.type === 'map' ? old.mapDeltaFor(successor) : undefined;
+  if (mapDelta !== undefined) run(successor, (core) => core.bringMap(mapDelta));
   // Copy the epoch secrets from the previous topic to the upgraded group. Do so also when anti-entropy reports progress
   // (a `sync` update), because a secret may arrive later than the statement that announces its key rotation.
   if (hasStatements || news.type === 'sync') run(successor, (core) => core.membership.importSecrets(old.secrets));

@@ -221,6 +221,21 @@ test('a backup from before the upgrade restores through a keeper alone', async (
   expect([ann.texts, rolesAt(ann)]).toEqual([['before', 'after', 'back'], 'Ann: owner, Bob: member']);
 });
 
+test('a map entry that only a keeper has reaches a member who upgrades before reading it', async () => {
+  const world = new Timed(2);
+  const [ann, bob] = await world.group('Ann', 'Bob');
+  await keeperOf(world, ann, bob);
+  await stopAll(bob);
+  await done(
+    world,
+    shellOf(ann).command((core) => core.map.put({ kept: 1 })),
+  );
+  await stopAll(ann);
+  await bob.start();
+  await done(world, bob.trip.upgrade());
+  expect(shellOf(bob).map.get('kept')).toBe(1);
+});
+
 test("the group's map goes on, also for a member who was away and for a newcomer", async () => {
   const world = new Timed(2);
   const [ann, bob] = await world.group('Ann', 'Bob');
