@@ -72,22 +72,7 @@ export function createKeeperClient(port: GroupKeepersPort, selection: SelectionP
   const save = (key: string, value: unknown): void => void port.outcome().saves.push([key, value]);
   const former = new FormerKeepers({ ...port, save });
   const poster = posterFor(port, selection);
-  const uploads = port.isErasing
-    ? new Uploads(
-        {
-          our: port.our,
-          now: () => port.now(),
-          save,
-          storeIdAt: (keeper) => ring.storeAtKeeper(keeper)?.id,
-          redact: (job) => request({ type: 'redact', keeper: job.keeper, job }),
-          addressesOf: (keeper) => (isFriend(keeper) ? undefined : port.announced.all.get(keeper)),
-          find: (keeper, addresses) => request({ type: 'find', keeper, addresses }),
-          isRemoved: () => port.members.isRemoved(port.our),
-          review,
-        },
-        port.saved,
-      )
-    : undefined;
+  const uploads = port.isErasing ? uploadsFor(port, selection) : undefined;
   const hostedBefore = storesBeforeUpgrade(port, port.our, true);
   const follow = (keeper: PeerId, storeId: string): void => {
     const ids = hostedBefore.map(({ id }) => id);
@@ -134,6 +119,24 @@ export function createKeeperClient(port: GroupKeepersPort, selection: SelectionP
   const sync = new KeeperSync(syncPort, FIRST, selection.cursors);
   const followUp = new KeeperFollowUp(port, { sync, mail, poster, uploads, isFriend });
   return { sync, former, poster, followUp, uploads, hostedBefore };
+}
+
+function uploadsFor(port: GroupKeepersPort, { isFriend, review }: SelectionPort): Uploads {
+  const request = (one: KeeperRequest): void => void port.outcome().keeperRequests.push(one);
+  return new Uploads(
+    {
+      our: port.our,
+      now: () => port.now(),
+      save: (key, value) => void port.outcome().saves.push([key, value]),
+      storeIdAt: (keeper) => port.ring.storeAtKeeper(keeper)?.id,
+      redact: (job) => request({ type: 'redact', keeper: job.keeper, job }),
+      addressesOf: (keeper) => (isFriend(keeper) ? undefined : port.announced.all.get(keeper)),
+      find: (keeper, addresses) => request({ type: 'find', keeper, addresses }),
+      isRemoved: () => port.members.isRemoved(port.our),
+      review,
+    },
+    port.saved,
+  );
 }
 
 function posterFor(port: GroupKeepersPort, { mail, cursors }: SelectionPort): MailboxPoster {
