@@ -144,12 +144,13 @@ export class RemoveAndLeaveOperations {
    * @param devices returns the devices that the statement will affect. The fetched statements may reveal more of them
    * @param isUrgent if true, this method waits for offline members only in the first moments after the group was
    *   opened, when they may simply not have connected yet
+   * @param asksAll whether to ask every neighbour for its latest data, and not only `devices`
    * @returns the names of the people who may hold messages or statements of these devices that this device lacks
    */
-  async unheard(devices: () => readonly PeerId[], isUrgent: boolean): Promise<readonly string[]> {
+  async unheard(devices: () => readonly PeerId[], isUrgent: boolean, asksAll?: boolean): Promise<readonly string[]> {
     const group = this.#group;
     const { shell, protocol } = group;
-    const unheard = await this.#catchUp(devices, isUrgent);
+    const unheard = await this.#catchUp(devices, isUrgent, asksAll);
     // If the other members have upgraded the group to a newer protocol version, upgrade it on this device, too. Skip
     // that while this device is leaving the group: an upgrade waits for a running `leave` call, which may be waiting
     // for this method, so the two would deadlock. If the group stays on its old version here, any member may hold
@@ -157,7 +158,7 @@ export class RemoveAndLeaveOperations {
     // of `devices`.
     if (group.shell === shell && this.isUpgradeDue && !group.isEnding)
       await this.#port.moves(protocol.successor).catch(() => undefined);
-    if (group.shell !== shell) return this.unheard(devices, isUrgent);
+    if (group.shell !== shell) return this.unheard(devices, isUrgent, asksAll);
     return this.isUpgradeDue ? this.#othersThan(devices()).map(({ name }) => name) : unheard;
   }
 
@@ -191,7 +192,7 @@ export class RemoveAndLeaveOperations {
    * @returns the names of the people who may still hold messages or statements that one of `devices` signed, and that
    *   this device has not received
    */
-  async #catchUp(devices: () => readonly PeerId[], isUrgent: boolean): Promise<readonly string[]> {
+  async #catchUp(devices: () => readonly PeerId[], isUrgent: boolean, asksAll?: boolean): Promise<readonly string[]> {
     const group = this.#group;
     const others = (): readonly Person[] => this.#othersThan(devices());
     const absent = (): readonly string[] =>
@@ -209,7 +210,7 @@ export class RemoveAndLeaveOperations {
     // Ask for the latest messages of the devices that are about to be removed or to change role. If this device has
     // only just opened the group, ask all its neighbours: so far it may have synchronised with only one of them, and
     // that one may be equally out of date.
-    await this.#poll(isOpening ? [...devices(), ...group.shell!.topic.neighbours] : devices());
+    await this.#poll(isOpening || asksAll ? [...devices(), ...group.shell!.topic.neighbours] : devices());
     return isInStep ? absent() : others().map(({ name }) => name);
   }
 
@@ -248,7 +249,9 @@ export class RemoveAndLeaveOperations {
     const signers = (): readonly PeerId[] => this.#peersAmong(this.devicesWith([our, ...owners()]));
     const linked$ = group.online$.pipe(filter(() => this.#areOnline([our, ...siblings()])));
     if (siblings().length > 0) await (this.#linking ??= firstValueFrom(merge(linked$, group.after(CATCH_UP_MS))));
-    const unheard = await this.unheard(signers, isUrgent || signers().length === 0);
+    // Ask every neighbour, because the change can concern any member. For example, restricting invites to admins
+    // invalidates each admission by a member that this device has not received.
+    const unheard = await this.unheard(signers, isUrgent || signers().length === 0, true);
     if (signers().length === 0) return [];
     if (unheard.length === 0 || isUrgent) return unheard;
     const unseen = `Changes of roles by ${isTakeover ? 'the owner' : 'your other devices'}`;

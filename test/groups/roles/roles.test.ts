@@ -409,3 +409,27 @@ describe.each<[string, Call]>([
     expect(state()).not.toBe(before);
   });
 });
+
+test.each(['setRole', 'setInviters', 'handOver'] as const)(
+  '%s on the only device of the owner waits for an admission that an online member has yet to deliver',
+  async (call) => {
+    const world = new Timed();
+    const [ann, bob] = await rankedGroup(world, 'Ann', 'Bob');
+    const cat = await world.device('Cat');
+    await world.settle();
+    const link = await world.until(bob.trip.invite());
+    world.network.stall('host-0');
+    await world.until(cat.node.accept(link, { as: 'trip' }));
+    world.time.after(1_000, 0, () => world.network.unstall('host-0'));
+    const calls = {
+      setRole: () => ann.trip.setRole(bob.id, 'admin'),
+      setInviters: () => ann.trip.setInviters('admins'),
+      handOver: () => ann.trip.handOver(bob.id),
+    };
+    await world.until(calls[call]());
+    const everybody = ['Ann: 1', 'Bob: 1', 'Cat: 1'];
+    expect(ann.people).toEqual(everybody);
+    await world.settle();
+    expect([ann.people, bob.people]).toEqual([everybody, everybody]);
+  },
+);
