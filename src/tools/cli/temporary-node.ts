@@ -14,7 +14,7 @@ import type { Terminal } from './terminal-output.ts';
  * the defaults, so the defaults could delete data that it would keep. The stopped node enforces its own limits again
  * when it next starts.
  */
-const WITHOUT_EVICTION: Partial<Limits> = {
+export const WITHOUT_EVICTION: Partial<Limits> = {
   maxPals: Number.MAX_SAFE_INTEGER,
   maxSavedBytes: Number.MAX_SAFE_INTEGER,
   maxSeen: MAX_IDS,

@@ -2,8 +2,12 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
+import { nodeLimits } from '../../../src/base/limits.ts';
 import { createNode } from '../../../src/index.ts';
 import type { HearsayNode } from '../../../src/index.ts';
+import { BUCKET_MS } from '../../../src/store/database/key-layout.ts';
+import { openStore } from '../../../src/store/open-store.ts';
+import { commit, event, idOf } from '../../store/fixtures/events.ts';
 import type { Running } from '../../support/child.ts';
 import { run } from './command.ts';
 import { complains, end, hearsay, newDir } from './processes.ts';
@@ -68,4 +72,28 @@ test('`link` reports that it has repaired a damaged database, on both devices', 
   const { errors } = await accepted;
   await end(laptop);
   expect([laptop.errors, errors.join()]).toEqual(Array(2).fill(expect.stringContaining('The database was damaged')));
+});
+
+test('`link` retains message ids that are older than the default limit allows, on both devices', async () => {
+  const dirs = [newDir(), newDir()] as const;
+  const [limits, nowMs] = [nodeLimits({ seenRetentionMs: 400 * BUCKET_MS }), Date.now()];
+  for (const dir of dirs) {
+    const store = await openStore({ dir }, limits, () => nowMs - 100 * BUCKET_MS);
+    await commit(store, event(1));
+    await store.close();
+    // The expiry clock advances by one bucket at each start. Sixty buckets are more than the default of 14 days.
+    for (let starts = 0; starts < 60; starts += 1) await (await openStore({ dir }, limits, () => nowMs)).close();
+  }
+  const laptop = hearsay('link', '-d', dirs[0], '-a', 'localhost');
+  const accepted = run(['link', await laptop.line(), '-d', dirs[1]]);
+  await answer(laptop, 1, 'yes');
+  expect(await accepted).toMatchObject({ code: 0 });
+  await end(laptop);
+  const retained: boolean[] = [];
+  for (const dir of dirs) {
+    const store = await openStore({ dir }, limits, () => nowMs);
+    retained.push(store.seen(idOf(1)) !== undefined);
+    await store.close();
+  }
+  expect(retained).toEqual([true, true]);
 });

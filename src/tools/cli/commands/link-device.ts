@@ -16,7 +16,7 @@ import { inBrowser, listenOptions, pageForFriends } from '../listen-options.ts';
 import { saveName, readName } from '../saved-user-display-name.ts';
 import { showCode } from '../qr-code.ts';
 import { Shutdown } from '../shutdown.ts';
-import { reportDamage } from '../temporary-node.ts';
+import { reportDamage, WITHOUT_EVICTION } from '../temporary-node.ts';
 import { note, print } from '../terminal-output.ts';
 import type { Terminal } from '../terminal-output.ts';
 import { textStream } from '../input-text-decoding.ts';
@@ -53,7 +53,7 @@ export function addLink(program: Command, terminal: Terminal): void {
 
 async function join(link: string, { dir }: LinkOptions, terminal: Terminal): Promise<void> {
   const show = (code: string): void => note(terminal, `Say yes on the other device if it shows ${code}, too.`);
-  await using node = await createNode({ dir, listen: false, link, showCode: show });
+  await using node = await createNode({ dir, listen: false, link, showCode: show, limits: WITHOUT_EVICTION });
   await reportDamage(node, terminal);
   await saveName(dir, node.name);
   note(terminal, newDeviceText(node, dir));
@@ -79,7 +79,8 @@ async function admitDevice({ dir, port, hostAlias, json }: LinkOptions, terminal
       return;
     }
     const listens = await listenOptions(hostAlias, 'ws', port);
-    await using node = await createNode({ dir, name: await readName(dir), ...listens, ...pageForFriends() });
+    const name = await readName(dir);
+    await using node = await createNode({ dir, name, limits: WITHOUT_EVICTION, ...listens, ...pageForFriends() });
     await reportDamage(node, terminal);
     const linking = new DeviceLinkPrompts(node.me);
     const { addresses } = node;
