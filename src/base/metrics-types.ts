@@ -34,7 +34,7 @@ export interface NodeMetrics {
   readonly lost: number;
   /** The number of message ids in the seen-set. */
   readonly seen: number;
-  /** The metrics of each running app that gossips. */
+  /** The metrics of each topic, each open group, and each running app that gossips outside a group. */
   readonly apps: readonly AppMetrics[];
 }
 
