@@ -26,6 +26,7 @@ import type { KeeperSyncPort } from './keeper-sync-port.ts';
 import { unwrap } from '../redaction/replaceable-item.ts';
 import {
   backOff,
+  beginChain,
   chainIn,
   chainOf,
   comesNext,
@@ -42,6 +43,7 @@ import {
   nextBackoffMs,
   partsIn,
   remoteStoreOf,
+  snapshotFor,
   START,
   stateOf,
   summaryAfter,
@@ -63,13 +65,6 @@ const MAX_KEEPERS = 4;
 const MAX_OLD = 4;
 /** The most bytes accepted for one read: twice the 1 MiB after which a correct keeper ends its answer. */
 const MAX_READ_BYTES: number = 2 * 2 ** 20;
-/**
- * Compaction: at every 64th item of a chain of at least 64 KiB, a snapshot of the replica replaces the items, if it has
- * less than a quarter of their size. All three numbers are our choice.
- */
-const COMPACT_EVERY = 64;
-const MIN_CHAIN_BYTES: number = 64 * 1024;
-const MUCH_SMALLER = 4;
 /** The timeout for a keeper's answer, and for the next part of another member's delta, in ms. */
 const TIMEOUT_MS = 10_000;
 /**
@@ -594,21 +589,9 @@ export class KeeperSync {
       this.#cursors.remember(store, chain);
     }
     if (isSame) return markDone(chain, ours);
-    this.#begin(store, chain);
+    beginChain(store, chain);
     if (chain.summary === undefined) return this.#ask(store, chain, nowMs);
     this.#add(store, chain, replica, ours, nowMs);
-  }
-
-  /**
-   * Avoids uploading a whole replica again after a key rotation, which starts a new store at the keeper. Each chain has
-   * a summary, such as a version vector, that says which of the replica's data are already uploaded. While the chain in
-   * the new store is empty, it is given the last summary of the same replica's chain in the old store, so only newer
-   * data are uploaded. Once a member has written to the new chain, the old summary is discarded: if the chain is ever
-   * empty again, the keeper has lost its data, and everything must be uploaded.
-   */
-  #begin(store: RemoteStore, chain: RemoteChain): void {
-    if (hasBegun(stateOf(store, chain))) store.before.delete(chain.name);
-    else chain.summary = store.before.get(chain.name) ?? null;
   }
 
   /**
@@ -702,7 +685,7 @@ export class KeeperSync {
       return backOff(chain, nowMs);
     }
     const after = summaryAfter(replica, summary, bytes, ours);
-    const whole = this.#wholeFor(store, chain, replica);
+    const whole = snapshotFor(store, chain, replica);
     const job: ChainJob = {
       type: 'put',
       untilMs: 0,
@@ -727,21 +710,6 @@ export class KeeperSync {
   #isForOthers({ isOld, isBeforeUpgrade, keeper }: RemoteStore, { isLeaving }: RemoteChain): boolean {
     if (isBeforeUpgrade) return false;
     return !isOld && !this.#port.isFormer?.(keeper) && (isLeaving || keeper !== this.#port.our);
-  }
-
-  /**
-   * A snapshot of the whole replica, to upload in place of a delta so that the chain's earlier items can be dropped. It
-   * is tried every {@link COMPACT_EVERY} items, and returned only if it is much smaller than the chain.
-   */
-  #wholeFor(store: RemoteStore, chain: RemoteChain, replica: Replica): Uint8Array | undefined {
-    const [last, , , bytes] = stateOf(store, chain);
-    if (last % COMPACT_EVERY !== 0 || bytes < MIN_CHAIN_BYTES || chain.againMs !== Infinity) return undefined;
-    const whole = replica.missing(null, MAX_DELTA_BYTES);
-    // The snapshot of the replica was encoded with a size limit, `MAX_DELTA_BYTES`, and data that do not fit may be
-    // left out. So a snapshot near that limit may be incomplete, and must not replace the items that the keeper stores
-    // for this replica.
-    const isSmall = whole !== undefined && whole.length < MAX_DELTA_BYTES / 2 && whole.length * MUCH_SMALLER < bytes;
-    return isSmall ? whole : undefined;
   }
 
   #putNext(store: RemoteStore, chain: RemoteChain, job: Extract<ChainJob, { type: 'put' }>, nowMs: number): void {

@@ -16,6 +16,13 @@ const MAX_PARTS: number = MAX_DELTA_BYTES / PART_BYTES;
 const REST_MS = 1_000;
 const MAX_REST_MS: number = 24 * 60 * 60 * 1000;
 export const WELL_MS: number = 60 * 60 * 1000;
+/**
+ * Compaction: at every 64th item of a chain of at least 64 KiB, a snapshot of the replica replaces the items, if it has
+ * less than a quarter of their size. All three numbers are our choice.
+ */
+const COMPACT_EVERY = 64;
+const MIN_CHAIN_BYTES: number = 64 * 1024;
+const MUCH_SMALLER = 4;
 
 /** The id and keys of the group's store at one keeper. Only members can derive them. */
 export interface KeeperStoreKeys {
@@ -406,4 +413,31 @@ export function nextBackoffMs(chain: RemoteChain, nowMs: number): number {
   chain.faults = nowMs > chain.faultMs + WELL_MS ? 1 : chain.faults + 1;
   chain.faultMs = nowMs;
   return backoff(REST_MS, chain.faults, MAX_REST_MS);
+}
+
+/**
+ * Avoids uploading a whole replica again after a key rotation, which starts a new store at the keeper. Each chain has
+ * a summary, such as a version vector, that says which of the replica's data are already uploaded. While the chain in
+ * the new store is empty, it is given the last summary of the same replica's chain in the old store, so only newer
+ * data are uploaded. Once a member has written to the new chain, the old summary is discarded: if the chain is ever
+ * empty again, the keeper has lost its data, and everything must be uploaded.
+ */
+export function beginChain(store: RemoteStore, chain: RemoteChain): void {
+  if (hasBegun(stateOf(store, chain))) store.before.delete(chain.name);
+  else chain.summary = store.before.get(chain.name) ?? null;
+}
+
+/**
+ * A snapshot of the whole replica, to upload in place of a delta so that the chain's earlier items can be dropped. It
+ * is tried every {@link COMPACT_EVERY} items, and returned only if it is much smaller than the chain.
+ */
+export function snapshotFor(store: RemoteStore, chain: RemoteChain, replica: Replica): Uint8Array | undefined {
+  const [last, , , bytes] = stateOf(store, chain);
+  if (last % COMPACT_EVERY !== 0 || bytes < MIN_CHAIN_BYTES || chain.againMs !== Infinity) return undefined;
+  const whole = replica.missing(null, MAX_DELTA_BYTES);
+  // The snapshot of the replica was encoded with a size limit, `MAX_DELTA_BYTES`, and data that do not fit may be
+  // left out. So a snapshot near that limit may be incomplete, and must not replace the items that the keeper stores
+  // for this replica.
+  const isSmall = whole !== undefined && whole.length < MAX_DELTA_BYTES / 2 && whole.length * MUCH_SMALLER < bytes;
+  return isSmall ? whole : undefined;
 }

@@ -1,7 +1,7 @@
 /**
  * Derives the stores that an upgraded group had under its earlier protocol versions. Each version derives other keys,
  * so an upgrade starts new stores. Only a device that has a document open can copy it to a new store, so the earlier
- * ones may hold the only reachable copy for any length of time. Sans-I/O.
+ * ones may hold the only reachable copy for any length of time.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { versionOf } from '../../keys/group-credentials.ts';
