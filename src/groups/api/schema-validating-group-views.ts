@@ -33,8 +33,8 @@ interface SharedFacade {
   readonly facade: Group;
   readonly schemas: Schema[];
   /**
-   * How many `Group` objects have been created so far for schemas with the same structure as those in `schemas`. Each
-   * such object is a view of the one group, and validates outgoing messages by the schemas of the callers that use it.
+   * How many `Group` objects `node.group` has created for app schemas that look alike, including this one. Such
+   * schemas normally share one object, but each that contains functions gets its own. This count bounds their number.
    */
   readonly count: number;
 }
