@@ -93,9 +93,9 @@ const ELSEWHERE = {
     'Lifetime of an invite, by default': 'pals/invite-link.ts INVITE_LIFE_MS',
     'Longest lifetime of an invite': 'pals/invites.ts MAX_INVITE_LIFE_MS',
     'Invites of one node. Past it, the one that expires first ends.': 'pals/invite-table.ts MAX_INVITES',
-    'Characters of a link': 'pals/find-pasted-invite.ts MAX_LINK_LENGTH',
-    'Characters of a pasted text in which a link is found': 'pals/find-pasted-invite.ts MAX_TEXT_LENGTH',
-    'Links in a pasted text that are tried': 'pals/find-pasted-invite.ts MAX_LINKS',
+    'Characters of a link': 'pals/pasted-invite-parser.ts MAX_LINK_LENGTH',
+    'Characters of a pasted text in which a link is found': 'pals/pasted-invite-parser.ts MAX_TEXT_LENGTH',
+    'Links in a pasted text that are tried': 'pals/pasted-invite-parser.ts MAX_LINKS',
     'Devices that an `anyMember` link names': 'groups/invites/any-member/link-format.ts MAX_CONTACTS',
     'Size of their ids and addresses': 'groups/invites/any-member/link-format.ts MAX_CONTACT_BYTES',
     'Time for which an expired `anyMember` link holds its link keys, unless the inviter needs them':
@@ -161,7 +161,7 @@ const ELSEWHERE = {
     'Friends whom a group asks to be keepers': 'groups/keepers/client/keeper-selection.ts MAX_ASKED',
     'Keepers that a device uses for one group': 'groups/keepers/client/keeper-sync.ts MAX_KEEPERS',
     'Stores from before key rotations that a device still has to read':
-      'groups/keepers/client/retired-stores.ts MAX_RETIRED',
+      'groups/keepers/client/previous-epoch-store-keys.ts MAX_RETIRED',
     'Keepers that are friends of other members only': 'groups/keepers/client/keeper-selection.ts MAX_ANNOUNCED',
     'Keepers of departed members that a device still has to read':
       'groups/keepers/client/former-keepers.ts MAX_ANNOUNCED',

@@ -24,7 +24,7 @@ import type { AnyMemberLinks } from './invites/any-member/any-member-chunk.ts';
 import { GroupJoiner } from './invites/group-joiner.ts';
 import type { AnyHandle } from './lifecycle/group-handle-registry.ts';
 import { offlineText } from './keepers/client/keeper-status-text.ts';
-import { noGroupError } from './api/refusal-errors.ts';
+import { noGroupError } from './api/rejected-command-errors.ts';
 import { RunningGroups } from './lifecycle/group-startup-and-upgrade.ts';
 import type { RunningPort } from './lifecycle/group-startup-and-upgrade.ts';
 import type { SchemaValidatingGroupViews } from './api/schema-validating-group-views.ts';

@@ -20,7 +20,7 @@ import { isAddress, isDialable, parseAddress } from '../transport/address/addres
 import { peerIdOf, verify } from '../transport/identity.ts';
 import type { Identity } from '../transport/identity.ts';
 import { TOKEN_BYTES } from './messages.ts';
-import { findLinks } from './find-pasted-invite.ts';
+import { findLinks } from './pasted-invite-parser.ts';
 
 /** The most addresses in an invite: the same limit as in the address records that peers exchange. */
 const MAX_INVITE_ADDRESSES = 8;

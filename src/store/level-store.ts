@@ -51,7 +51,7 @@ import { SeenLog } from './seen-log/seen-log.ts';
 import { BatchSequenceNumberAllocator } from './seen-log/batch-sequence-number-allocator.ts';
 import type { Purger } from './purge/deleted-data-eraser.ts';
 import { randomHashKey } from './seen/random-hash-key.ts';
-import { IdRing } from './seen/id-ring.ts';
+import { IdRing } from './seen/id-ring-buffer.ts';
 import { agentAt, ID_RECORD_BYTES, isPackedIds, readId } from './seen/id-record.ts';
 import { SeenSet } from './seen/seen-set.ts';
 import { SenderHashTags } from './seen/sender-hashes-for-fair-eviction.ts';

@@ -13,10 +13,10 @@ import { rescued } from './database/corruption-report.ts';
 import type { Rescue } from './database/corruption-report.ts';
 import { LevelStore } from './level-store.ts';
 import { readCompactionState } from './seen-log/compaction.ts';
-import { MAX_IDS } from './seen/id-ring.ts';
+import { MAX_IDS } from './seen/id-ring-buffer.ts';
 import type { Store } from './store.ts';
 
-const loadRepair = /* @__PURE__ */ lazily(() => import('./database/repair.ts'));
+const loadRepair = /* @__PURE__ */ lazily(() => import('./database/corruption-recovery.ts'));
 
 export interface StoreOptions {
   /**

@@ -22,7 +22,7 @@ import { GossipCore } from './core/core.ts';
 import type { Input, NeighborChange, PalChange, PalsList } from './core/inputs-and-effects.ts';
 import { REJECTED } from './core/rumor-routing-decisions.ts';
 import { COUNTED, hostEffect } from './effects/core-to-host-effects.ts';
-import { innerBowl } from './effects/inner-bowl.ts';
+import { innerBowl } from './effects/wrapped-agent-context.ts';
 import { mapEffects } from './effects/transform-handler-effects.ts';
 import type { Transform } from './effects/transform-handler-effects.ts';
 import { isPublication, routeEffects, publication } from './effects/wrapped-agent-effect-router.ts';

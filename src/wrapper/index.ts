@@ -1,3 +1,3 @@
 /** The values that the package exports for `withGossip`. */
-export { configure, readConfig } from './read-and-change-gossip-config.ts';
+export { configure, readConfig } from './gossip-config-accessors.ts';
 export { withGossip } from './with-gossip.ts';

@@ -14,7 +14,7 @@ import { BUCKET_MS, LOG_END, LOG_START, logKey } from '../../src/store/database/
 import type { StoreLocation } from '../../src/store/database/open-database.ts';
 import { CHECKSUM_BYTES } from '../../src/store/database/checksum.ts';
 import { openStore } from '../../src/store/open-store.ts';
-import { MAX_IDS } from '../../src/store/seen/id-ring.ts';
+import { MAX_IDS } from '../../src/store/seen/id-ring-buffer.ts';
 import { ID_RECORD_BYTES } from '../../src/store/seen/id-record.ts';
 import type { EventChanges, Remembered, Store } from '../../src/store/store.ts';
 import { AGENT, commit, event, idOf, numberBytes, replayed, rumorsOf, stateAfter } from './fixtures/events.ts';

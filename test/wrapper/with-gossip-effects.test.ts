@@ -4,7 +4,7 @@ import { of, Subject } from 'rxjs';
 import { fact, forget, kick, leave, poke, refuse, rest, save, wait, watch } from '../../src/base/agent.ts';
 import type { Agent, Effect, Effects, Emission } from '../../src/base/agent.ts';
 import { gossipConfig } from '../../src/wrapper/config.ts';
-import { configure, readConfig } from '../../src/wrapper/read-and-change-gossip-config.ts';
+import { configure, readConfig } from '../../src/wrapper/gossip-config-accessors.ts';
 import { loneHost } from '../support/lone-host.ts';
 import { ANN, BOB } from './core/names.ts';
 import {

@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { poke, save, wait } from '../../src/base/agent.ts';
 import { defineMarks } from '../../src/marks/define-marks.ts';
 import type { Random } from '../../src/base/random.ts';
-import { configure, readConfig } from '../../src/wrapper/read-and-change-gossip-config.ts';
+import { configure, readConfig } from '../../src/wrapper/gossip-config-accessors.ts';
 import { withGossip } from '../../src/wrapper/with-gossip.ts';
 import { BOB, CAT, DAN, peerOf } from './core/names.ts';
 import { TestHost } from './test-host.ts';

@@ -6,7 +6,7 @@ import { of, Subject } from 'rxjs';
 import { fact, kick, leave, refuse, rest, save, wait, watch } from '../../src/base/agent.ts';
 import type { Effects, Emission, Sign } from '../../src/base/agent.ts';
 import type { PeerId } from '../../src/base/ids.ts';
-import { configure, readConfig } from '../../src/wrapper/read-and-change-gossip-config.ts';
+import { configure, readConfig } from '../../src/wrapper/gossip-config-accessors.ts';
 import { ANN, BOB, CAT } from './core/names.ts';
 import { answers, CONFIG, Echo, errorCode, GOSSIP, idOf, marks, ofType, started, wireOf, wrap } from './wrapped.ts';
 

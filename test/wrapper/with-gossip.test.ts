@@ -7,7 +7,7 @@ import { of } from 'rxjs';
 import { save, watch } from '../../src/base/agent.ts';
 import type { Agent, Bowl, Effect, Effects, ReadRumor } from '../../src/base/agent.ts';
 import { gossipConfig } from '../../src/wrapper/config.ts';
-import { configure, readConfig } from '../../src/wrapper/read-and-change-gossip-config.ts';
+import { configure, readConfig } from '../../src/wrapper/gossip-config-accessors.ts';
 import { withGossip } from '../../src/wrapper/with-gossip.ts';
 import type { GossipOptions } from '../../src/wrapper/with-gossip.ts';
 import { ANN, BOB, CAT, DAN } from './core/names.ts';

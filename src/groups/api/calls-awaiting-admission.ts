@@ -10,7 +10,7 @@ import { rareCalls, loadRareCalls } from './membership-and-edit-calls-loader.ts'
 import type { GroupShell } from '../core/group-shell.ts';
 import type { PresenceDriver } from '../presence/heartbeat-sender-and-receiver.ts';
 import type { HistoryView } from '../history/history-view.ts';
-import { refusalOf } from './refusal-errors.ts';
+import { refusalOf } from './rejected-command-errors.ts';
 import type { MemberAndSyncState } from './member-and-sync-state.ts';
 
 /**

@@ -12,8 +12,8 @@ import type { GroupShell } from '../core/group-shell.ts';
 import type { Group } from '../group-types.ts';
 import type { HandlePort } from './group-handle-ports.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
-import { closedError, refusalOf } from './refusal-errors.ts';
-import { APP_VALUES } from '../core/saved-group.ts';
+import { closedError, refusalOf } from './rejected-command-errors.ts';
+import { APP_VALUES } from '../core/storage-keys-and-loader.ts';
 
 /** The part of a group's handle that closing needs. */
 export interface ClosingHost {

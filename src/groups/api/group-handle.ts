@@ -40,7 +40,7 @@ import type { GroupUpdate } from '../core/group-update-types.ts';
 import { PersonalStore } from '../history/read-marks-and-mutes.ts';
 import { protocolOf } from '../protocol-versions.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
-import { closedError, refusalOf } from './refusal-errors.ts';
+import { closedError, refusalOf } from './rejected-command-errors.ts';
 import type { RoleCalls } from '../roles/role-calls.ts';
 import { Sending } from './sending.ts';
 import { AppReplicaRegistry } from './app-replica-registry.ts';

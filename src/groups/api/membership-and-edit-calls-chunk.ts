@@ -9,4 +9,4 @@ export { MembershipCalls } from './membership-calls.ts';
 export { RoleCalls } from '../roles/role-calls.ts';
 export { CHANGE_REFUSALS } from '../roles/role-change-signer.ts';
 export { sendPendingCopies } from '../lifecycle/send-pending-copies.ts';
-export { dropPending, changeOutsideHistory } from '../history/edit-old-or-pending-messages.ts';
+export { dropPending, changeOutsideHistory } from '../history/edits-of-unlisted-messages.ts';

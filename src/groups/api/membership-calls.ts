@@ -14,7 +14,7 @@ import type { HandlePort } from './group-handle-ports.ts';
 import { expelledIn } from '../invites/removed-device-readmission-check.ts';
 import { UPGRADE_TEXT } from '../lifecycle/protocol-upgrade-chat-message.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
-import { closedError, refusalOf } from './refusal-errors.ts';
+import { closedError, refusalOf } from './rejected-command-errors.ts';
 import type { MemberAndSyncState } from './member-and-sync-state.ts';
 
 /** The part of a group's handle that `invite`, `remove` and the other membership calls need. */

@@ -10,7 +10,7 @@ import type { SendOptions } from '../group-types.ts';
 import type { HandlePort } from './group-handle-ports.ts';
 import type { HistoryView } from '../history/history-view.ts';
 import type { MessageChange, MessageFields } from '../messages/message-log.ts';
-import { notOursError } from './refusal-errors.ts';
+import { notOursError } from './rejected-command-errors.ts';
 
 /** The part of a group's handle that sending needs. */
 export interface SendingHost {

@@ -11,7 +11,7 @@ import type { AttachmentLifecycle } from '../attachments/attachment-lifecycle.ts
 import type { GroupShell } from '../core/group-shell.ts';
 import type { GroupEvent } from '../group-types.ts';
 import type { Companion } from './group-handle-ports.ts';
-import { updatesForFiles } from '../attachments/app-entries-as-messages.ts';
+import { updatesForFiles } from '../attachments/app-entry-message-adapter.ts';
 import { PRESENCE_KINDS } from '../presence/heartbeat-sender-and-receiver.ts';
 import type { PresenceDriver } from '../presence/heartbeat-sender-and-receiver.ts';
 import type { HistoryView } from '../history/history-view.ts';

@@ -22,7 +22,7 @@ import type { KeeperFiles, KeeperFilesPort } from './keeper-file-transfer.ts';
 import type { Entry } from '../messages/message-log.ts';
 import type { GroupUpdate } from '../core/group-update-types.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
-import { ERASED_FILES } from '../core/saved-group.ts';
+import { ERASED_FILES } from '../core/storage-keys-and-loader.ts';
 import { FileGarbageCollector } from './file-garbage-collector.ts';
 
 /**

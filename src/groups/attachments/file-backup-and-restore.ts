@@ -14,7 +14,7 @@ import { FileIndex } from './file-index.ts';
 import { MessageLog } from '../messages/message-log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import { protocolOf } from '../protocol-versions.ts';
-import { APP_VALUES, ERASED_FILES, restore } from '../core/saved-group.ts';
+import { APP_VALUES, ERASED_FILES, restore } from '../core/storage-keys-and-loader.ts';
 import { Keyring } from '../keys/group-crypto.ts';
 import { FileGarbageCollector } from './file-garbage-collector.ts';
 

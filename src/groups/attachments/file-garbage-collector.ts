@@ -15,7 +15,7 @@ import type { Erasure } from '../files/group-files-lazy-import.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import type { FileIndex, FileUse } from './file-index.ts';
-import { DISCARDED_FILES, ERASED_FILES } from '../core/saved-group.ts';
+import { DISCARDED_FILES, ERASED_FILES } from '../core/storage-keys-and-loader.ts';
 
 /**
  * The key prefix of the saved notes that record where a taken-back message's files have been deleted already: on this

@@ -6,7 +6,7 @@
 import { attachmentsIn } from '../files/attachment.ts';
 import type { GroupCore } from '../core/group-core.ts';
 import type { MessageFields } from '../messages/message-log.ts';
-import { DISCARDED_FILES } from '../core/saved-group.ts';
+import { DISCARDED_FILES } from '../core/storage-keys-and-loader.ts';
 
 /**
  * When a merge of groups drops a message, each of its attachments is listed for deletion under a database key. That key

@@ -24,7 +24,7 @@ import { peopleIn } from '../membership/devices-by-person.ts';
 import type { HeartbeatPlan } from '../presence/failure-detector.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
 import type { RoleEnforcement } from '../roles/role-enforcement.ts';
-import { APP_VALUES } from './saved-group.ts';
+import { APP_VALUES } from './storage-keys-and-loader.ts';
 import { SHARED } from '../sync/app-replicas.ts';
 import type { Replica } from '../sync/anti-entropy.ts';
 

@@ -9,7 +9,7 @@ import type { Clock } from '../../base/clock.ts';
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { LazyGroupFiles } from '../files/group-files-lazy-import.ts';
-import type { KeeperRegistry } from '../keepers/client/keeper-registry.ts';
+import type { KeeperRegistry } from '../keepers/client/node-wide-keeper-state.ts';
 import type { MemberHostedStores } from '../keepers/server/member-hosted-stores.ts';
 import type { NodeLimits } from '../../base/limits.ts';
 import { dataIn, encodePayload, viewBytes } from '../../marks/payload-cbor-codec.ts';
@@ -33,7 +33,7 @@ import type { GossipMark, EventOutcome } from './event-outcome.ts';
 import { distantMembers, mayBeEclipsed } from './unlinked-member-and-eclipse-checks.ts';
 import { protocolOf } from '../protocol-versions.ts';
 import { ReceiptSender } from '../messages/receipt-sender.ts';
-import { APP_VALUES } from './saved-group.ts';
+import { APP_VALUES } from './storage-keys-and-loader.ts';
 import { loadSchemaCode } from '../api/schema-validator-lazy-import.ts';
 
 /** The mark of anti-entropy packets between neighbours. */

@@ -17,7 +17,7 @@ import { OwnSequence } from '../messages/sequence-number-allocator.ts';
 import type { PacketBatcher } from '../sync/packet-batcher.ts';
 import type { HeartbeatPlan } from '../presence/failure-detector.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
-import { NEXT_NUMBER } from './saved-group.ts';
+import { NEXT_NUMBER } from './storage-keys-and-loader.ts';
 import type { Keyring } from '../keys/group-crypto.ts';
 import type { AppReplicas } from '../sync/app-replicas.ts';
 import type { AntiEntropy } from '../sync/anti-entropy.ts';

@@ -8,7 +8,7 @@ import { PalsHandle } from '../../pals/pals-handle.ts';
 import type { RemoteAgents } from '../../runtime/broadcast/remote-agent-interfaces.ts';
 import { takeCause } from './pal-change-reasons.ts';
 import type { FriendChangeCause } from './pal-change-reasons.ts';
-import { groupTag } from './lost-devices-of-friends.ts';
+import { groupTag } from './friend-device-revocation.ts';
 import { DEVICES } from './device-linking-agent.ts';
 import { endedKey, PAL, VIA } from './device-map.ts';
 import type { DeviceMap } from './device-map.ts';

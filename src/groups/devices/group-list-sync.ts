@@ -11,7 +11,7 @@ import { credentialsOf, idOfGroup, isBelow, isAboveV2, isSpoken, versionOf } fro
 import type { SavedGroup } from '../invites/group-registry-agent.ts';
 import type { GroupRegistry } from '../invites/group-registry.ts';
 import { DEFAULT_RETENTION } from '../api/group-options.ts';
-import { lostKey } from './lost-devices-of-friends.ts';
+import { lostKey } from './friend-device-revocation.ts';
 import { INVITED } from '../sync/shared-map-wiring.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';

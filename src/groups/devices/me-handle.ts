@@ -29,7 +29,7 @@ import type { KnownDevices } from './signed-device-lists.ts';
 const load = /* @__PURE__ */ lazily(() => import('./device-linking.ts'));
 const loadFriends = /* @__PURE__ */ lazily(async () => ({
   ...(await import('./signed-device-lists.ts')),
-  ...(await import('./lost-devices-of-friends.ts')),
+  ...(await import('./friend-device-revocation.ts')),
 }));
 
 /** The dependencies of `node.me` beyond those that all groups have. */

@@ -17,7 +17,7 @@ import { encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { PalsHandle } from '../../pals/pals-handle.ts';
 import type { RemoteAgents } from '../../runtime/broadcast/remote-agent-interfaces.ts';
 import { noteCause } from './pal-change-reasons.ts';
-import type { DeviceLoss } from './lost-devices-of-friends.ts';
+import type { DeviceLoss } from './friend-device-revocation.ts';
 import { FRIEND, YOUR_DEVICES } from './device-linking-agent.ts';
 
 export interface SignedDeviceList {

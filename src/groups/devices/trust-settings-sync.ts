@@ -17,7 +17,7 @@ import type { BlockChange, PalsHandle } from '../../pals/pals-handle.ts';
 import { mergeRegisters, nextVersion } from '../../base/trust-settings-crdt.ts';
 import type { Register, Registers } from '../../base/trust-settings-crdt.ts';
 import type { Store } from '../../store/store.ts';
-import { mayBeApp } from './app-name-filter.ts';
+import { mayBeApp } from './internal-agent-name-check.ts';
 import { APP_TRUST, TRUST } from './device-linking-agent.ts';
 import { isEqual } from './device-map.ts';
 import type { DeviceMap } from './device-map.ts';

@@ -23,7 +23,7 @@ import type { Retention } from '../messages/message-store.ts';
 import type { GroupShell, GroupShellPort } from '../core/group-shell.ts';
 import { OpenGroupRegistry } from './group-handle-registry.ts';
 import type { AnyHandle } from './group-handle-registry.ts';
-import { noGroupError } from '../api/refusal-errors.ts';
+import { noGroupError } from '../api/rejected-command-errors.ts';
 
 /** Loads the code of groups. Call it before changing anything, since in a browser the download can fail. */
 const load = /* @__PURE__ */ lazily(async () => {

@@ -9,7 +9,7 @@ import type { GroupShell } from '../core/group-shell.ts';
 import type { Entry } from '../messages/message-log.ts';
 import type { GroupUpdate } from '../core/group-update-types.ts';
 import { protocolOf } from '../protocol-versions.ts';
-import { APP_VALUES } from '../core/saved-group.ts';
+import { APP_VALUES } from '../core/storage-keys-and-loader.ts';
 
 /**
  * Keeps an upgraded group's previous topic running for members who are offline or have yet to update, and forwards

@@ -13,7 +13,7 @@ import type { EventOutcome } from '../core/event-outcome.ts';
 import { peopleIn } from './devices-by-person.ts';
 import { RotationSchedule } from '../keys/rotation-schedule.ts';
 import type { EpochStart } from '../keys/rotation-schedule.ts';
-import { MAILBOX_SECRET, KEY_ROTATION } from '../core/saved-group.ts';
+import { MAILBOX_SECRET, KEY_ROTATION } from '../core/storage-keys-and-loader.ts';
 import type { Keyring } from '../keys/group-crypto.ts';
 import type { AntiEntropy } from '../sync/anti-entropy.ts';
 import { listOf } from '../messages/wire-format-codecs.ts';

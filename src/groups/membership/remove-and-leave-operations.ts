@@ -17,7 +17,7 @@ import { goodbyeDelivered$, stayOut } from '../lifecycle/goodbye-delivery.ts';
 import type { GroupUpdate } from '../core/group-update-types.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
 import type { PastMembership } from './membership-log.ts';
-import { refusalOf } from '../api/refusal-errors.ts';
+import { refusalOf } from '../api/rejected-command-errors.ts';
 import { RoleChangeSigner } from '../roles/role-change-signer.ts';
 
 /** The methods and fields of the app's `Group` object that are needed to remove people and to leave. */

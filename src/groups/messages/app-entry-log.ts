@@ -8,7 +8,7 @@
  */
 import type { PeerId } from '../../base/ids.ts';
 import { BLOCK } from './on-disk-layout.ts';
-import { lowerBound, withNumber } from './entry-binary-search-and-merge.ts';
+import { lowerBound, withNumber } from './sorted-entry-lists.ts';
 
 /**
  * Marks an app entry, which an app in the group writes to the message log. Such an entry is encoded as an edit of a

@@ -9,11 +9,11 @@ import type { PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload-cbor-codec.ts';
 import type { AppEntryLog } from './app-entry-log.ts';
 import { numbersOf } from './on-disk-layout.ts';
-import { lowerBound } from './entry-binary-search-and-merge.ts';
+import { lowerBound } from './sorted-entry-lists.ts';
 import type { Entry, MessageLog, MessageFields } from './message-log.ts';
 import type { EventOutcome } from '../core/event-outcome.ts';
 import type { VoidQuota } from '../roles/void-entry-quota.ts';
-import { appBlocksKey, closedBlocksKey } from '../core/saved-group.ts';
+import { appBlocksKey, closedBlocksKey } from '../core/storage-keys-and-loader.ts';
 import type { AskedReplica, AntiEntropy } from '../sync/anti-entropy.ts';
 import { listOf } from './wire-format-codecs.ts';
 

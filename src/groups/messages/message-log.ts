@@ -10,7 +10,7 @@ import { maxBy } from '../../base/util/fair-eviction.ts';
 import { AppEntryLog, isOfApp } from './app-entry-log.ts';
 import type { ClosedBlock } from './app-entry-log.ts';
 import { BLOCK } from './on-disk-layout.ts';
-import { merged, lowerBound, withNumber } from './entry-binary-search-and-merge.ts';
+import { merged, lowerBound, withNumber } from './sorted-entry-lists.ts';
 
 /** An edit or a take-back of an earlier message of the same person. */
 export interface MessageChange {

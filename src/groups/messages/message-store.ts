@@ -18,7 +18,7 @@ import type { GroupProtocol } from '../protocol-versions.ts';
 import { Tombstones, TOMBSTONES } from './tombstones.ts';
 import type { TombstonesPort } from './tombstones.ts';
 import type { VoidQuota } from '../roles/void-entry-quota.ts';
-import { HAS_EXTENDED } from '../core/saved-group.ts';
+import { HAS_EXTENDED } from '../core/storage-keys-and-loader.ts';
 import { isLinkTo } from '../keys/group-crypto.ts';
 
 /** The limits on the messages that this device stores for a group. */

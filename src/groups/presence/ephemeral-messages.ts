@@ -13,7 +13,7 @@ import type { GroupUpdate } from '../core/group-update-types.ts';
 import type { EventOutcome } from '../core/event-outcome.ts';
 import { EphemeralSequenceNumbers } from './ephemeral-message-sequence-numbers.ts';
 import type { HeartbeatPlan } from './failure-detector.ts';
-import { LAST_EPHEMERAL } from '../core/saved-group.ts';
+import { LAST_EPHEMERAL } from '../core/storage-keys-and-loader.ts';
 import type { Keyring } from '../keys/group-crypto.ts';
 import { authorOf } from '../keys/group-crypto.ts';
 import { HeartbeatPayloads } from './heartbeat-payloads.ts';

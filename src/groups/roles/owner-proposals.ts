@@ -3,7 +3,7 @@ import type { PeerId } from '../../base/ids.ts';
 import type { Proposal } from '../group-types.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import { peopleIn } from '../membership/devices-by-person.ts';
-import { memoizedPerState } from './memoize-by-membership.ts';
+import { memoizedPerState } from './membership-keyed-cache.ts';
 
 /** A proposal of a new owner that this device's user could accept. */
 export interface OpenProposal extends Proposal {

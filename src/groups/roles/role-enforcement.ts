@@ -11,7 +11,7 @@ import { eventsBetween, stateOf } from './role-events.ts';
 import type { RoleState } from './role-events.ts';
 import { VoidEntryFilter } from './void-entry-filter.ts';
 import { VoidQuota } from './void-entry-quota.ts';
-import { voidRangesOf } from './void-ranges.ts';
+import { voidRangesOf } from './void-entry-ranges.ts';
 
 /**
  * The components of a group's core that roles need. `protocol-versions.ts` imports this file, so importing the core's

@@ -9,8 +9,8 @@ import { isOfApp } from '../messages/app-entry-log.ts';
 import type { Entry, MessageLog } from '../messages/message-log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import type { GroupUpdate } from '../core/group-update-types.ts';
-import { voidRangesOf } from './void-ranges.ts';
-import type { VoidRanges } from './void-ranges.ts';
+import { voidRangesOf } from './void-entry-ranges.ts';
+import type { VoidRanges } from './void-entry-ranges.ts';
 
 export class VoidEntryFilter {
   readonly #members: MembershipLog;

@@ -10,8 +10,8 @@ import type { Entry, MessageLog } from '../messages/message-log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import { MAX_TAKE_BACK_BYTES } from '../messages/tombstones.ts';
 import { groupBy } from '../membership/v3/grant-tree.ts';
-import { voidRangesOf } from './void-ranges.ts';
-import type { VoidRanges } from './void-ranges.ts';
+import { voidRangesOf } from './void-entry-ranges.ts';
+import type { VoidRanges } from './void-entry-ranges.ts';
 
 /**
  * The most void messages, those written by members who may only read, that a device stores in all (our choice). An

@@ -5,7 +5,7 @@
  */
 import type * as Y from 'yjs';
 import type { DocumentGroup } from '../../groups/api/group-internals.ts';
-import type { Yjs } from './find-yjs-library-copy.ts';
+import type { Yjs } from './library-instance-lookup.ts';
 
 export interface ReadOnlyReplicaPort {
   readonly yjs: Yjs;

@@ -2,9 +2,9 @@
 import type * as Y from 'yjs';
 import type { DocumentGroup } from '../../groups/api/group-internals.ts';
 import type { Companion } from '../../groups/api/group-handle-ports.ts';
-import type { Yjs } from './find-yjs-library-copy.ts';
-import { DocumentOnDisk } from './document-on-disk.ts';
-import { mergeChanges } from './merge-updates.ts';
+import type { Yjs } from './library-instance-lookup.ts';
+import { DocumentOnDisk } from './document-persistence.ts';
+import { mergeChanges } from './batched-update-merger.ts';
 import { ReadOnlyReplica } from './read-only-replica.ts';
 
 /**

@@ -38,7 +38,7 @@ import type { Reach } from './addresses/reachability.ts';
 import { DirectAddresses } from './addresses/own-direct-addresses.ts';
 import type { DirectAddressesConfig } from './addresses/own-direct-addresses.ts';
 import type { NodeEvents } from './node-events.ts';
-import { connectPeer } from './links/connect-peer.ts';
+import { connectPeer } from './links/happy-eyeballs-dialer.ts';
 import { UntrustedAddressGuard } from './links/untrusted-address-guard.ts';
 import { ConnectionDriver } from './links/connection-manager-io-adapter.ts';
 import { LinkChangeSource, LINKS } from './overlays/link-change-publisher.ts';

@@ -10,7 +10,7 @@ import { attachmentOf } from '../../groups/files/attachment.ts';
 import type { Attachment } from '../../groups/files/attachment.ts';
 import type { LinkAnswer } from './device-link-prompts.ts';
 import { roleChange } from './role-change-schema.ts';
-import type { ChatChange } from './chat-command-group-api.ts';
+import type { ChatChange } from './cli-chat-backend.ts';
 
 /** The schema of a short string, such as a peer id, a topic or a label. The handler validates the content. */
 const text = z.string().max(512);

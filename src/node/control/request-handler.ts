@@ -23,7 +23,7 @@ import type { ControlPort, PalOutlook } from './control-socket-node-interface.ts
 import { controlRequest, toControlError } from './protocol.ts';
 import type { ConfigTarget, ControlReply, ControlRequest } from './protocol.ts';
 import { remoteConfig } from './remote-agent-config-client.ts';
-import { changeGroup, enter, isHere, updatesOf, sendFile } from './chat-command-group-api.ts';
+import { changeGroup, enter, isHere, updatesOf, sendFile } from './cli-chat-backend.ts';
 
 export interface NodeStatus {
   readonly id: PeerId;

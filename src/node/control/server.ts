@@ -10,7 +10,7 @@ import type { Observable } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
 import { controlPath, MAX_REQUEST_BYTES } from './socket-path.ts';
-import { controlPortOf } from './control-port.ts';
+import { controlPortOf } from './node-interface-factory.ts';
 import type { ControlServer, NodeParts } from './control-socket-node-interface.ts';
 import type { ControlReply } from './protocol.ts';
 import type { RequestHandler } from './request-handler.ts';

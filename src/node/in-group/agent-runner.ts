@@ -20,7 +20,7 @@ import {
 import { copyData, dataIn, encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { rumorId } from '../../marks/rumor-format.ts';
 import { validate } from '../../marks/schema-validation.ts';
-import { innerBowl } from '../../wrapper/effects/inner-bowl.ts';
+import { innerBowl } from '../../wrapper/effects/wrapped-agent-context.ts';
 import { mapEffects } from '../../wrapper/effects/transform-handler-effects.ts';
 import type { Transform } from '../../wrapper/effects/transform-handler-effects.ts';
 import { routeEffects } from '../../wrapper/effects/wrapped-agent-effect-router.ts';

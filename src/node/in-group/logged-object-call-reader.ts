@@ -6,7 +6,7 @@
 import { save } from '../../base/agent.ts';
 import type { Bowl, Effect } from '../../base/agent.ts';
 import type { Entry } from '../../groups/messages/message-log.ts';
-import type { VoidRanges } from '../../groups/roles/void-ranges.ts';
+import type { VoidRanges } from '../../groups/roles/void-entry-ranges.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { byOrder } from '../../wrapper/object/call-codec.ts';
 import type { Snapshot } from '../../wrapper/object/call-log.ts';

@@ -6,7 +6,7 @@ import { expect, HearsayError } from '../../base/errors.ts';
 import { implementationOf } from '../../base/util/public-api-facade.ts';
 import { GroupHandle } from '../../groups/api/group-handle.ts';
 import { APP_AGENTS } from '../../groups/core/group-shell.ts';
-import { closedError, refusalOf } from '../../groups/api/refusal-errors.ts';
+import { closedError, refusalOf } from '../../groups/api/rejected-command-errors.ts';
 import { notRunning } from '../../runtime/host/agent/errors.ts';
 import type { Host } from '../../runtime/host/host.ts';
 import type { PeerId } from '../../base/ids.ts';

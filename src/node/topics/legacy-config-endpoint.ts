@@ -5,7 +5,7 @@
  */
 import { fact, refuse } from '../../base/agent.ts';
 import type { Bowl, Effect, Path } from '../../base/agent.ts';
-import { readConfig } from '../../wrapper/read-and-change-gossip-config.ts';
+import { readConfig } from '../../wrapper/gossip-config-accessors.ts';
 
 /**
  * The path at which a peer reads a topic's gossip config. Any peer can send a watch for it, but is refused unless this

@@ -4,8 +4,8 @@
  */
 import { Observable, Subject } from 'rxjs';
 import type { TopicMessage } from './topic-message-format.ts';
-import { UnreadQueue } from './unread-queue.ts';
-import type { UnreadLimits } from './unread-queue.ts';
+import { UnreadQueue } from './unread-message-queue.ts';
+import type { UnreadLimits } from './unread-message-queue.ts';
 
 export class SubscriptionFanOut {
   readonly #messages = new Subject<TopicMessage>();

@@ -12,7 +12,7 @@ import type { Database, Operation } from '../database/abstract-level-operations.
 import { logKey, logPosition } from '../database/key-layout.ts';
 import type { LogPosition } from '../database/key-layout.ts';
 import { randomHashKey } from '../seen/random-hash-key.ts';
-import { IdRing, MAX_IDS } from '../seen/id-ring.ts';
+import { IdRing, MAX_IDS } from '../seen/id-ring-buffer.ts';
 import { ID_RECORD_BYTES, mergeStates } from '../seen/id-record.ts';
 import { GrowableBuffer } from './growable-buffer.ts';
 

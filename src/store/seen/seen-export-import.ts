@@ -10,7 +10,7 @@ import { nodeLimits } from '../../base/limits.ts';
 import { openStore } from '../open-store.ts';
 import type { StoreOptions } from '../open-store.ts';
 import type { SeenEntry, Store } from '../store.ts';
-import { MAX_IDS } from './id-ring.ts';
+import { MAX_IDS } from './id-ring-buffer.ts';
 
 /**
  * An import of a seen-set writes this many entries in each commit, with up to `MAX_COMMITS_IN_FLIGHT` commits at once

@@ -9,8 +9,8 @@ import { ID_BYTES } from '../../base/ids.ts';
 import type { RumorId } from '../../base/ids.ts';
 import { BUCKET_MS } from '../database/key-layout.ts';
 import type { Remembered } from '../store.ts';
-import { IdRing } from './id-ring.ts';
-import type { IdHashKey } from './id-ring.ts';
+import { IdRing } from './id-ring-buffer.ts';
+import type { IdHashKey } from './id-ring-buffer.ts';
 import { mergeStates, packSeen, tagAt, unpackSeen } from './id-record.ts';
 
 /**

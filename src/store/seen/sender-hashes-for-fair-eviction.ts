@@ -5,8 +5,8 @@
  * another peer. Sans-I/O.
  */
 import type { PeerId } from '../../base/ids.ts';
-import { hashIndex } from './id-ring.ts';
-import type { IdHashKey } from './id-ring.ts';
+import { hashIndex } from './id-ring-buffer.ts';
+import type { IdHashKey } from './id-ring-buffer.ts';
 
 export const SOURCES_SECRET_BYTES = 8;
 

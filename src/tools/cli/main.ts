@@ -14,7 +14,7 @@ import { addNode } from './commands/node-status-queries.ts';
 import { addPals } from './commands/pals.ts';
 import { addService } from './commands/print-systemd-unit.ts';
 import type { Simulator } from './commands/sim.ts';
-import { addStore } from './commands/inspect-store.ts';
+import { addStore } from './commands/database-inspection.ts';
 import { addUp } from './commands/up.ts';
 import { note, showsColours } from './terminal-output.ts';
 import type { Terminal } from './terminal-output.ts';

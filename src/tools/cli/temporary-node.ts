@@ -3,7 +3,7 @@ import { setImmediate } from 'node:timers/promises';
 import type { Limits } from '../../base/limits.ts';
 import { createNode } from '../../node/create-node.ts';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
-import { MAX_IDS } from '../../store/seen/id-ring.ts';
+import { MAX_IDS } from '../../store/seen/id-ring-buffer.ts';
 import { readName } from './saved-user-display-name.ts';
 import { note } from './terminal-output.ts';
 import type { Terminal } from './terminal-output.ts';

@@ -23,7 +23,7 @@ import { runKeepers } from './scenarios/keepers.ts';
 import { runOverlay } from './scenarios/overlay.ts';
 import { runPartition } from './scenarios/partition.ts';
 import { runPass } from './scenarios/proxy-passing.ts';
-import { runReach } from './scenarios/reach.ts';
+import { runReach } from './scenarios/rumor-coverage.ts';
 import { runStrangers } from './scenarios/rendezvous-discovery.ts';
 import { runSybils } from './scenarios/sybils.ts';
 
@@ -39,7 +39,7 @@ export type { PartitionFigures } from './scenarios/partition.ts';
 export type { ScenarioOptions } from './scenarios/scenario-setup.ts';
 export type { PassFigures } from './scenarios/proxy-passing.ts';
 export type { RemovalFigures } from './removal/removed-member-attack.ts';
-export type { ReachFigures } from './scenarios/reach.ts';
+export type { ReachFigures } from './scenarios/rumor-coverage.ts';
 export type { StrangersFigures } from './scenarios/rendezvous-discovery.ts';
 export type { SybilsFigures } from './scenarios/sybils.ts';
 export { GRAPH_NAMES, readEdgeList } from './gossip/friend-graph-models.ts';

@@ -6,7 +6,7 @@
 import { assert } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
-import { atTurnEnd } from '../../base/util/turn-end-flush.ts';
+import { atTurnEnd } from '../../base/util/end-of-turn-callbacks.ts';
 import { MAX_MESSAGE_BYTES } from '../transport.ts';
 import type { Connection, ConnectionListener } from '../transport.ts';
 import type { ChannelFault } from './failure-reasons.ts';

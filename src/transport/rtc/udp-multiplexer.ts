@@ -8,7 +8,7 @@ import type { Caller, UdpSender } from './source-address-validation.ts';
 import type { Certificate } from './certificate.ts';
 import { openNative } from './node-datachannel-endpoint.ts';
 import type { Library } from './node-datachannel-endpoint.ts';
-import { ignore, LOOPBACK, EndpointUdpProxy } from './listener-to-endpoint-udp-proxy.ts';
+import { ignore, LOOPBACK, EndpointUdpProxy } from './loopback-udp-proxy.ts';
 import { StunResponder } from './stun.ts';
 import type { UdpSockets } from './udp-sockets.ts';
 

@@ -9,7 +9,7 @@ import { isIPv4, isIPv6 } from 'node:net';
 import { localHosts } from '../../base/platform/network-interfaces.ts';
 import { onWake } from '../../base/platform/wake-detector.ts';
 import type { UdpSender } from './source-address-validation.ts';
-import { ignore, reply } from './listener-to-endpoint-udp-proxy.ts';
+import { ignore, reply } from './loopback-udp-proxy.ts';
 
 /**
  * The most IP addresses of this machine that each get a UDP socket (our choice). The addresses that peers are likeliest

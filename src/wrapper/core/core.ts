@@ -20,7 +20,7 @@ import { HearTellEnforcement } from './hear-tell-enforcement.ts';
 import type { Refusal } from './hear-tell-peer-policy.ts';
 import { GossipContext } from './shared-core-state.ts';
 import type { HeldRoute } from './held-rumors.ts';
-import { PalsAndOverlayWatches } from './pals-and-overlay-watches.ts';
+import { PalsAndOverlayWatches } from './peer-list-subscriptions.ts';
 import type { GossipEffect, Input, Timer, Verdict } from './inputs-and-effects.ts';
 import { ProxyPassing } from './proxy-passing.ts';
 import type { RestoredRumor } from './proxy-passing.ts';

@@ -5,7 +5,7 @@
 import { map, Observable, startWith } from 'rxjs';
 import type { Bowl, Deferred, Effect, Effects, Emission } from '../../base/agent.ts';
 import { isPromise, isStream, listOf } from '../../base/agent-effects-type-guards.ts';
-import { innerBowl } from './inner-bowl.ts';
+import { innerBowl } from './wrapped-agent-context.ts';
 
 /**
  * Turns the wrapped agent's effects into effects for the host. If they are invalid, it throws before changing any

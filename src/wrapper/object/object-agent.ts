@@ -10,7 +10,7 @@ import type { MarkCodec } from '../../marks/define-marks.ts';
 import { RUMORS_PATH, SOURCE_PATH } from '../../marks/reserved-paths.ts';
 import { rumorId } from '../../marks/rumor-format.ts';
 import { expectNoPass } from '../config.ts';
-import { readConfig } from '../read-and-change-gossip-config.ts';
+import { readConfig } from '../gossip-config-accessors.ts';
 import { CallCodec } from './call-codec.ts';
 import type { Call, CallMessage } from './call-codec.ts';
 import { CallLog } from './call-log.ts';

@@ -1,7 +1,7 @@
 /** The sealed boxes of a device leave, or somebody learns that they did not. */
 import { expect, test } from '@jest/globals';
 import { MailboxKeyDistribution } from '../../../src/groups/keys/distribution-through-mailboxes.ts';
-import { MailboxPoster } from '../../../src/groups/keys/mailbox-poster.ts';
+import { MailboxPoster } from '../../../src/groups/keys/sealed-box-sender.ts';
 import { boxPublicKeyOf } from '../../../src/groups/keys/sealed-box.ts';
 import type { MembershipLog } from '../../../src/groups/membership/membership-log.ts';
 import { Keyring, shortHash } from '../../../src/groups/keys/group-crypto.ts';

@@ -8,7 +8,7 @@ import {
   signed,
 } from '../../../src/groups/keys/group-crypto.ts';
 import { signaturePrefix, signAs } from '../../../src/base/agent-ed25519-signatures.ts';
-import { verifyAgent } from '../../../src/base/verify-agent-signature.ts';
+import { verifyAgent } from '../../../src/base/agent-signature-verifier.ts';
 import { topicOf } from '../../../src/groups/keys/group-credentials.ts';
 import { createIdentity } from '../../../src/transport/identity.ts';
 

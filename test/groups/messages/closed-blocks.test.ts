@@ -1,7 +1,7 @@
 /** Blocks of app entries that a start leaves closed, and all that needs them later. */
 import { expect, test } from '@jest/globals';
-import { updatesForFiles } from '../../../src/groups/attachments/app-entries-as-messages.ts';
-import { appBlocksKey, closedBlocksKey } from '../../../src/groups/core/saved-group.ts';
+import { updatesForFiles } from '../../../src/groups/attachments/app-entry-message-adapter.ts';
+import { appBlocksKey, closedBlocksKey } from '../../../src/groups/core/storage-keys-and-loader.ts';
 import { entryContentOf } from '../../../src/node/in-group/app-message-codec.ts';
 import { LaterCircle } from '../support/circle.ts';
 import type { Member } from '../support/circle.ts';

@@ -6,7 +6,7 @@ import { fact, kick, leave, poke, refuse, save, wait, watch } from '../../../src
 import type { Agent, Effect, Effects } from '../../../src/base/agent.ts';
 import { HearsayError } from '../../../src/base/errors.ts';
 import { defineMarks } from '../../../src/marks/define-marks.ts';
-import { configure, readConfig } from '../../../src/wrapper/read-and-change-gossip-config.ts';
+import { configure, readConfig } from '../../../src/wrapper/gossip-config-accessors.ts';
 import { withGossip } from '../../../src/wrapper/with-gossip.ts';
 import { OUR, STRANGER, loneHost as start } from '../../support/lone-host.ts';
 import type { Level } from '../../support/lone-host.ts';

@@ -5,7 +5,7 @@ import { fact, refuse, watch } from '../../../src/base/agent.ts';
 import type { Agent } from '../../../src/base/agent.ts';
 import { defineMarks } from '../../../src/marks/define-marks.ts';
 import type { GossipConfig } from '../../../src/wrapper/config.ts';
-import { configure } from '../../../src/wrapper/read-and-change-gossip-config.ts';
+import { configure } from '../../../src/wrapper/gossip-config-accessors.ts';
 import { withGossip } from '../../../src/wrapper/with-gossip.ts';
 import { LinkedHosts } from '../../support/linked-hosts.ts';
 import type { LinkedHost } from '../../support/linked-hosts.ts';

@@ -10,7 +10,7 @@ import { nodeLimits } from '../../../src/base/limits.ts';
 import type { AnyLevel } from '../../../src/store/database/abstract-level-operations.ts';
 import { logKey, SCHEMA_KEY, SCHEMA_VERSION } from '../../../src/store/database/key-layout.ts';
 import type { StoreLocation } from '../../../src/store/database/open-database.ts';
-import { setAside } from '../../../src/store/database/repair.ts';
+import { setAside } from '../../../src/store/database/corruption-recovery.ts';
 import type { Rescue } from '../../../src/store/database/corruption-report.ts';
 import { withChecksum } from '../../../src/store/database/checksum.ts';
 import { openStore } from '../../../src/store/open-store.ts';

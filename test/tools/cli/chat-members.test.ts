@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import { MemberCommands } from '../../../src/tools/cli/chat/member-commands.ts';
 import type { Group, HearsayNode } from '../../../src/index.ts';
-import { enter } from '../../../src/node/control/chat-command-group-api.ts';
+import { enter } from '../../../src/node/control/cli-chat-backend.ts';
 import { Friends, people } from '../../groups/support/friends.ts';
 
 async function typing(node: HearsayNode, group: Group<string>): Promise<(line: string) => Promise<string | undefined>> {

@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import { MemberCommands } from '../../../src/tools/cli/chat/member-commands.ts';
 import { RoleCommands } from '../../../src/tools/cli/chat/role-commands.ts';
-import { enter } from '../../../src/node/control/chat-command-group-api.ts';
+import { enter } from '../../../src/node/control/cli-chat-backend.ts';
 import { rankedGroup, rolesAt, startAll, stopAll } from '../../groups/roles/ranked.ts';
 import { Timed } from '../../groups/support/timed.ts';
 import type { Device } from '../../groups/support/timed.ts';

@@ -1,6 +1,6 @@
 /** What `hearsay status` says about pals. */
 import { expect, test } from '@jest/globals';
-import { keptText, palLine } from '../../../src/tools/cli/commands/format-status.ts';
+import { keptText, palLine } from '../../../src/tools/cli/commands/status-output-formatter.ts';
 import { createNode } from '../../../src/index.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
 import type { PalOutlook } from '../../../src/node/control/control-socket-node-interface.ts';

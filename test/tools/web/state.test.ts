@@ -1,7 +1,7 @@
 /** What the page knows of people. */
 import { expect, test } from '@jest/globals';
 import type { PersonView } from '../../../src/tools/web/page-protocol.ts';
-import { friendOf, isUp, nameOf, applyUpdate } from '../../../src/tools/web/page/state.ts';
+import { friendOf, isUp, nameOf, applyUpdate } from '../../../src/tools/web/page/ui-state.ts';
 
 test('a friend with several devices is the same one in a group, which names any of them', () => {
   const bob = { id: 'laptop', devices: ['laptop', 'phone'], name: 'Bob', relation: 'friend' } as unknown as PersonView;

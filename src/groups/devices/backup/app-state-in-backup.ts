@@ -6,7 +6,7 @@ import { CALLS_PATH, CONFIG_PATH, HELD_PATH, isReserved, SEGMENTS_PATH } from '.
 import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';
 import { packSeen, unpackSeen } from '../../../store/seen/id-record.ts';
 import type { EventChanges, Remembered, ValueChange, SavedAgent, Store } from '../../../store/store.ts';
-import { mayBeApp } from '../app-name-filter.ts';
+import { mayBeApp } from '../internal-agent-name-check.ts';
 import { isMarked } from '../user-app-database-markers.ts';
 
 export interface BackedUpApp {

@@ -14,7 +14,7 @@ import { idOfGroup, topicOf } from '../../keys/group-credentials.ts';
 import { FOLDER, GROUP, GROUPS } from '../../invites/group-registry-agent.ts';
 import type { SavedGroup } from '../../invites/group-registry-agent.ts';
 import { protocolOf } from '../../group-chunk.ts';
-import { LAST_EPHEMERAL, MAILBOX_SECRET, NEXT_NUMBER } from '../../core/saved-group.ts';
+import { LAST_EPHEMERAL, MAILBOX_SECRET, NEXT_NUMBER } from '../../core/storage-keys-and-loader.ts';
 import { authorOf } from '../../keys/group-crypto.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';

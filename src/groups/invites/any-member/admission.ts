@@ -13,7 +13,7 @@ import { contextOf, contextsOf, credentialsOf, idOfGroup, isSpoken } from '../..
 import type { SavedGroup } from '../group-registry-agent.ts';
 import type { GroupCore } from '../../core/group-core.ts';
 import type { AnyHandle } from '../../lifecycle/group-handle-registry.ts';
-import { refusalOf } from '../../api/refusal-errors.ts';
+import { refusalOf } from '../../api/rejected-command-errors.ts';
 import { hasValidSignature } from '../../keys/group-crypto.ts';
 import { keysOf, offerOf } from './link-keys.ts';
 import type { Admitted, AnyMemberLinkPort, Offer, LinkRequest } from './invite-link-interfaces.ts';

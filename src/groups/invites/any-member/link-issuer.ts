@@ -17,7 +17,7 @@ import type { PeerContact } from '../group-registry-agent.ts';
 import type { GroupCore } from '../../core/group-core.ts';
 import type { LinkOptions } from '../../api/group-handle-ports.ts';
 import type { AnyHandle } from '../../lifecycle/group-handle-registry.ts';
-import { refusalOf } from '../../api/refusal-errors.ts';
+import { refusalOf } from '../../api/rejected-command-errors.ts';
 import { contactsAmong, keysFrom, writeGroupPart } from './link-format.ts';
 import { expired, freeKeys, isOpen, keysIn, keysOf, keysUnder, withRemovedUser } from './link-keys.ts';
 import type { LinkKey } from './link-keys.ts';

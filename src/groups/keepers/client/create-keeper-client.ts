@@ -2,16 +2,16 @@
 import type { PeerId } from '../../../base/ids.ts';
 import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';
 import type { MailboxKeyDistribution } from '../../keys/distribution-through-mailboxes.ts';
-import { MailboxPoster } from '../../keys/mailbox-poster.ts';
+import { MailboxPoster } from '../../keys/sealed-box-sender.ts';
 import { Uploads } from '../redaction/uploaded-message-index.ts';
 import { hashOfItem } from '../server/item-hash.ts';
 import { FormerKeepers } from './former-keepers.ts';
-import { KeeperFollowUp } from './keeper-follow-up.ts';
+import { KeeperFollowUp } from './tasks-after-keeper-sync.ts';
 import type { GroupKeepersPort, KeeperRequest } from './keeper-ports.ts';
 import type { KeeperSyncPort } from './keeper-sync-port.ts';
 import { KeeperSync } from './keeper-sync.ts';
 import type { ChainCursor, KeeperStoreKeys } from './remote-store-state.ts';
-import { RetiredStores } from './retired-stores.ts';
+import { RetiredStores } from './previous-epoch-store-keys.ts';
 import { storesBeforeUpgrade } from './stores-before-upgrade.ts';
 
 /**

@@ -4,4 +4,4 @@ export { StoreRequests } from './keeper-request-sender.ts';
 export { KeeperFiles } from '../../attachments/keeper-file-transfer.ts';
 export { redact } from '../redaction/redact-chain-range.ts';
 export { connectionsOf } from './shared-keeper-connections.ts';
-export { memberStoreClient } from '../server/member-store-client.ts';
+export { memberStoreClient } from '../server/member-hosted-store-client.ts';

@@ -13,7 +13,7 @@ import type { Redacted, Redaction } from '../redaction/uploaded-message-index.ts
 import type { MemberHostedStores } from '../server/member-hosted-stores.ts';
 import type { Post, Put } from '../server/wire.ts';
 import type { AnnouncedKeepers } from './announced-keepers.ts';
-import type { KeeperRegistry } from './keeper-registry.ts';
+import type { KeeperRegistry } from './node-wide-keeper-state.ts';
 import type { KeeperSync } from './keeper-sync.ts';
 
 /**

@@ -8,7 +8,7 @@ import { keepNewest } from '../../../base/util/fifo-eviction.ts';
 import { isPersonName } from '../../../marks/name-validation.ts';
 import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';
 import type { RemoteWatch } from '../../../runtime/broadcast/remote-agent-interfaces.ts';
-import type { KeeperConnections, KeeperRegistry, MailboxReader } from './keeper-registry.ts';
+import type { KeeperConnections, KeeperRegistry, MailboxReader } from './node-wide-keeper-state.ts';
 import { KeeperStoreClient } from './keeper-store-client.ts';
 import type { KeeperStoreEvents } from './keeper-store-client.ts';
 import { isMailboxItem, POST, RELEASE, TOOK } from '../server/wire.ts';

@@ -10,7 +10,7 @@
 import type { PeerId } from '../../../base/ids.ts';
 import { TokenBucket } from '../../../base/util/token-bucket.ts';
 import { idOf } from '../../messages/message-log.ts';
-import { UNREDACTED } from '../../core/saved-group.ts';
+import { UNREDACTED } from '../../core/storage-keys-and-loader.ts';
 import type { Upload } from '../client/remote-store-state.ts';
 import { UNUSED_STORE_MS } from '../server/wire.ts';
 import { erasableIn } from './erase-content-in-delta.ts';

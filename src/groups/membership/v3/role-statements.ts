@@ -14,7 +14,7 @@ import type { V3Roster } from './v3-roster.ts';
 import { V3RoleView } from './v3-role-view.ts';
 import type { LastOf } from './v3-role-view.ts';
 import { bodyFor } from './statement-codec.ts';
-import { withTerms } from './build-charter-or-succession.ts';
+import { withTerms } from './charter-and-succession-builder.ts';
 import { kindOf, QUOTAS } from './per-person-statement-validity.ts';
 
 export class RoleStatements {

@@ -16,7 +16,7 @@ import { idOf, isTakeBack } from '../message-log.ts';
 import type { Entry, MessageLog } from '../message-log.ts';
 import type { MembershipLog } from '../../membership/membership-log.ts';
 import { MAX_TAKE_BACK_BYTES } from '../tombstones.ts';
-import { APP_VALUES, ERASED_FILES } from '../../core/saved-group.ts';
+import { APP_VALUES, ERASED_FILES } from '../../core/storage-keys-and-loader.ts';
 import { headerOf } from '../../keys/group-crypto.ts';
 import { erased } from './detached-content-format.ts';
 import { isSamePerson, TakeBackTargetMatcher } from './take-back-target-matcher.ts';

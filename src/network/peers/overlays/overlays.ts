@@ -19,7 +19,7 @@ import { FIRST_VERSION } from '../../../transport/channel/version-negotiation.ts
 import type { AnyLinks } from '../../../transport/links/links.ts';
 import type { AddressManager } from '../addresses/record-signing-and-persistence.ts';
 import type { NodeEvents } from '../node-events.ts';
-import { connectPeer } from '../links/connect-peer.ts';
+import { connectPeer } from '../links/happy-eyeballs-dialer.ts';
 import { encodeMessage, MAX_OVERLAY_BYTES, UNKNOWN_TYPE } from '../wire/messages.ts';
 import type { TopicNames } from '../wire/blinded-topic-names.ts';
 import {
@@ -32,7 +32,7 @@ import {
   NO_TOPIC,
 } from './overlay-codec.ts';
 import type { StrangersMessage, WireOverlayMessage } from './overlay-codec.ts';
-import { SharedTimers } from './shared-timers.ts';
+import { SharedTimers } from './timer-coalescing.ts';
 import { Rendezvous } from './rendezvous.ts';
 import type { OverlayChange, TopicOverlay, TopicOverlayPort } from './topic-overlay.ts';
 

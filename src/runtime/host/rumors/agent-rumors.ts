@@ -25,9 +25,9 @@ import { ExchangeIoAdapter } from './exchange-io-adapter.ts';
 import type { AgentRumorsPort } from './exchange-io-adapter.ts';
 import { DisconnectedSubscribers } from './disconnected-subscribers.ts';
 import { ShutdownAckBarrier } from './shutdown-ack-barrier.ts';
-import { explain } from './explain-delivery.ts';
-import type { ExplainPort } from './explain-delivery.ts';
-import { readLog } from './recover-exchange.ts';
+import { explain } from './delivery-diagnostics.ts';
+import type { ExplainPort } from './delivery-diagnostics.ts';
+import { readLog } from './exchange-recovery.ts';
 
 type PublishedReport = Extract<Report, { type: 'published' }>;
 

@@ -4,7 +4,7 @@ import { join, parse } from 'node:path';
 import { from, lastValueFrom, mergeMap } from 'rxjs';
 import { attachmentsIn } from '../../../groups/files/attachment.ts';
 import type { Attachment } from '../../../groups/files/attachment.ts';
-import type { ChatGroup } from '../../../node/control/chat-command-group-api.ts';
+import type { ChatGroup } from '../../../node/control/cli-chat-backend.ts';
 import { payloadText } from '../../../base/util/format-payload-for-display.ts';
 
 /**

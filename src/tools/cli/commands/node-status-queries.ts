@@ -11,7 +11,7 @@ import type { NodeStatus, PeerRow } from '../../../node/control/request-handler.
 import { print } from '../terminal-output.ts';
 import type { Terminal } from '../terminal-output.ts';
 import { relationText } from './pals.ts';
-import { statusLines } from './format-status.ts';
+import { statusLines } from './status-output-formatter.ts';
 
 export function addNode(program: Command, terminal: Terminal): void {
   const add = (name: string, description: string): Command =>

@@ -8,7 +8,7 @@ import { expect } from '../../../base/errors.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import { GOSSIP_CONFIG_MARK } from '../../../marks/reserved-paths.ts';
-import { MAX_MEMBERS } from './member-links.ts';
+import { MAX_MEMBERS } from './connections-to-members.ts';
 import { CONFIG_PATH } from '../../../node/topics/legacy-config-endpoint.ts';
 
 export interface UpSettings {

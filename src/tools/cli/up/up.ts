@@ -23,7 +23,7 @@ import { Shutdown } from '../shutdown.ts';
 import { note, print } from '../terminal-output.ts';
 import type { Terminal } from '../terminal-output.ts';
 import { encodingWarning, expectWholeLine, textStream } from '../input-text-decoding.ts';
-import { MemberLinks } from './member-links.ts';
+import { MemberLinks } from './connections-to-members.ts';
 import { openInBrowser } from './open-browser.ts';
 import { verboseLogger } from './verbose-logger.ts';
 import { addressOf, configs, nodeOptions, passwordWarnings } from './options.ts';

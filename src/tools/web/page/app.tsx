@@ -8,7 +8,7 @@ import { PeopleGraph } from './graph/people-graph.tsx';
 import { StatsTable } from './graph/stats-table.tsx';
 import { show, shown } from './graph/propagation-playback.ts';
 import { Composer } from './chat/composer.tsx';
-import { all, attempt, demoGraph, isUp, selectPerson, me, people, person, announcement, status } from './state.ts';
+import { all, attempt, demoGraph, isUp, selectPerson, me, people, person, announcement, status } from './ui-state.ts';
 import { Timeline } from './chat/timeline.tsx';
 import { Undo } from './chat/undoable-friend-removal.tsx';
 import { times } from './text-formatting.ts';

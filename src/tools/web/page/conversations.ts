@@ -4,7 +4,18 @@ import type { ReadonlySignal, Signal } from '@preact/signals';
 import type { GroupView, MessageView } from '../page-protocol.ts';
 import { autoGroupCreatedMs } from '../default-gossip-app.ts';
 import { show } from './graph/propagation-playback.ts';
-import { all, demoGraph, drafts, groups, messages, myId, nameOf, person, conversation, announcement } from './state.ts';
+import {
+  all,
+  demoGraph,
+  drafts,
+  groups,
+  messages,
+  myId,
+  nameOf,
+  person,
+  conversation,
+  announcement,
+} from './ui-state.ts';
 import { list } from './text-formatting.ts';
 
 const SEEN = 'seen';

@@ -17,7 +17,7 @@ import { DisplayNames } from '../display-name-agent.ts';
 import { NodeBackend } from '../node-backend.ts';
 import { DEFAULT_CHAT } from '../default-gossip-app.ts';
 import { App, listenToKeys } from './app.tsx';
-import { hostName, me, setBackend, applyUpdate } from './state.ts';
+import { hostName, me, setBackend, applyUpdate } from './ui-state.ts';
 
 /** The invite from the URL's fragment. The invite works only once, so it is removed from the address bar. */
 const link = signal(decoded(location.hash.slice(1)));

@@ -1,5 +1,5 @@
 /** Formats numbers, times, sizes and lists of names for the page. */
-import { config, nameOf } from './state.ts';
+import { config, nameOf } from './ui-state.ts';
 
 const number = new Intl.NumberFormat('en');
 const conjunction = new Intl.ListFormat('en');

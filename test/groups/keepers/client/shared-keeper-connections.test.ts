@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { PeerId } from '../../../../src/base/ids.ts';
-import { KeeperRegistry } from '../../../../src/groups/keepers/client/keeper-registry.ts';
+import { KeeperRegistry } from '../../../../src/groups/keepers/client/node-wide-keeper-state.ts';
 import { connectionsOf } from '../../../../src/groups/keepers/client/shared-keeper-connections.ts';
 import type { KeeperStoreEvents } from '../../../../src/groups/keepers/client/keeper-store-client.ts';
 import { encodePayload } from '../../../../src/marks/payload-cbor-codec.ts';

@@ -7,7 +7,7 @@ import { redact } from '../../../../src/groups/keepers/redaction/redact-chain-ra
 import { unwrap } from '../../../../src/groups/keepers/redaction/replaceable-item.ts';
 import { Uploads } from '../../../../src/groups/keepers/redaction/uploaded-message-index.ts';
 import type { Redaction } from '../../../../src/groups/keepers/redaction/uploaded-message-index.ts';
-import { UNREDACTED } from '../../../../src/groups/core/saved-group.ts';
+import { UNREDACTED } from '../../../../src/groups/core/storage-keys-and-loader.ts';
 import { AUTHOR_BYTES, signed } from '../../../../src/groups/keys/group-crypto.ts';
 import { storeKeysAt } from '../../../../src/groups/keys/keeper-store-keys.ts';
 import type { Replacement } from '../../../../src/groups/keepers/server/wire.ts';

@@ -4,7 +4,7 @@ import { concat } from '../../../../src/base/util/concat.ts';
 import { BLOCK } from '../../../../src/groups/messages/on-disk-layout.ts';
 import { contextOf } from '../../../../src/groups/keys/group-credentials.ts';
 import { erased } from '../../../../src/groups/messages/erasure/detached-content-format.ts';
-import { changeOutsideHistory } from '../../../../src/groups/history/edit-old-or-pending-messages.ts';
+import { changeOutsideHistory } from '../../../../src/groups/history/edits-of-unlisted-messages.ts';
 import { idOf } from '../../../../src/groups/messages/message-log.ts';
 import type { MessageChange, Entry } from '../../../../src/groups/messages/message-log.ts';
 import { AUTHOR_BYTES, bodyOf, hashOfMessage, headerOf, signed } from '../../../../src/groups/keys/group-crypto.ts';

@@ -121,7 +121,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
         'if (given.length > 0) {',
         'if (given.length > 0) { return;',
       ),
-      change('groups/keys/mailbox-poster.ts', 'if (wasAway || isLeftBehind) this.#mail.askForSecrets();'),
+      change('groups/keys/sealed-box-sender.ts', 'if (wasAway || isLeftBehind) this.#mail.askForSecrets();'),
     ],
     checker: 'keepers-deliver',
     seed: 15,
@@ -197,7 +197,9 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   'reader-writes-on': {
     fault: 'Members show what a reader wrote before hearing of that role',
-    changes: [change('groups/roles/void-ranges.ts', 'return this.covers(entry.author, entry.number)', 'return false')],
+    changes: [
+      change('groups/roles/void-entry-ranges.ts', 'return this.covers(entry.author, entry.number)', 'return false'),
+    ],
     checker: 'readers-write-nothing',
     seed: 100204,
   },

@@ -3,7 +3,7 @@ import { useEffect, useState } from 'preact/hooks';
 import type { VNode } from 'preact';
 import type { Attachment } from '../../../../groups/files/attachment.ts';
 import type { MessageView } from '../../page-protocol.ts';
-import { addressOf, problem, progress } from '../state.ts';
+import { addressOf, problem, progress } from '../ui-state.ts';
 import { bytes } from '../text-formatting.ts';
 
 /** The largest image that loads without a click, the same as a group's limit for automatic downloads. */

@@ -6,8 +6,8 @@ import type { VNode } from 'preact';
 import type { MessageView } from '../../page-protocol.ts';
 import { messagesIn, titleOf } from '../conversations.ts';
 import { myRole } from '../panels/roles.tsx';
-import { attach, attempt, demoGraph, config, drafts, conversation, problem } from '../state.ts';
-import type { MessageDraft } from '../state.ts';
+import { attach, attempt, demoGraph, config, drafts, conversation, problem } from '../ui-state.ts';
+import type { MessageDraft } from '../ui-state.ts';
 import { bytes, times } from '../text-formatting.ts';
 
 const MAX_TEXT = 2_000;

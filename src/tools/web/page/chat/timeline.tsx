@@ -6,7 +6,7 @@ import { HopIndicator } from '../graph/hop-indicator.tsx';
 import { messagesIn, unreadIn, open, othersIn, conversations, titleOf } from '../conversations.ts';
 import { show, shown, authorOf } from '../graph/propagation-playback.ts';
 import { Proposals } from '../panels/roles.tsx';
-import { attempt, demoGraph, groups, hostName, nameOf, person, conversation } from '../state.ts';
+import { attempt, demoGraph, groups, hostName, nameOf, person, conversation } from '../ui-state.ts';
 import { day, list, time } from '../text-formatting.ts';
 
 /** The author's name is hidden on a message that follows their previous one within this time. */

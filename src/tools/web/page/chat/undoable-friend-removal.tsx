@@ -1,7 +1,7 @@
 /** Removes a friend, and offers to undo that for ten seconds. */
 import { signal } from '@preact/signals';
 import type { VNode } from 'preact';
-import { attempt, selectPerson } from '../state.ts';
+import { attempt, selectPerson } from '../ui-state.ts';
 
 const UNDO_MS = 10_000;
 const removed = signal<{ readonly id: string; readonly name: string } | undefined>(undefined);

@@ -2,7 +2,7 @@
 import type { VNode } from 'preact';
 import type { GraphLayout, Spot } from './layout.ts';
 import { othersIn } from '../conversations.ts';
-import { demoGraph, friendOf, groups, isUp, selectPerson, myId, nameOf, person, conversation } from '../state.ts';
+import { demoGraph, friendOf, groups, isUp, selectPerson, myId, nameOf, person, conversation } from '../ui-state.ts';
 import { heat, times } from '../text-formatting.ts';
 
 /** An avatar's radius in px, by distance from the user: the user, friends, friends of friends, and so on. */

@@ -7,7 +7,7 @@ import type { MessageView } from '../../page-protocol.ts';
 import { inviting } from '../panels/invite-dialog.tsx';
 import { authorOf, pathTo } from './propagation-playback.ts';
 import { savePicture } from './export-propagation-png.ts';
-import { demoGraph, messages, nameOf, problem } from '../state.ts';
+import { demoGraph, messages, nameOf, problem } from '../ui-state.ts';
 
 /**
  * Explains, in the demo, by which path the user's previous message reached the stranger who answered it with `message`.

@@ -2,7 +2,7 @@
 import type { MessageView } from '../../page-protocol.ts';
 import { layOut } from './layout.ts';
 import { pathTo } from './propagation-playback.ts';
-import { demoGraph, myId, nameOf, people } from '../state.ts';
+import { demoGraph, myId, nameOf, people } from '../ui-state.ts';
 import { times } from '../text-formatting.ts';
 
 const [WIDTH, HEIGHT] = [1_200, 630];

@@ -1,6 +1,6 @@
 /** Shows the hops that a message has left as dots: ●●○ */
 import type { VNode } from 'preact';
-import { config } from '../state.ts';
+import { config } from '../ui-state.ts';
 import { times } from '../text-formatting.ts';
 
 /** The most dots that the indicator draws. More would not fit into a line, so a number replaces them. */

@@ -2,7 +2,7 @@
 import type { VNode } from 'preact';
 import { othersIn, titleOf } from '../conversations.ts';
 import { GossipSettings } from '../panels/gossip-settings.tsx';
-import { groups, conversation } from '../state.ts';
+import { groups, conversation } from '../ui-state.ts';
 import { list } from '../text-formatting.ts';
 
 export function Heading(): VNode {

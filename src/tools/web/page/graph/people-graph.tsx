@@ -21,7 +21,7 @@ import {
   people,
   conversation,
   status,
-} from '../state.ts';
+} from '../ui-state.ts';
 import { heat } from '../text-formatting.ts';
 
 /** Placeholder people, drawn while the user has no friends. */

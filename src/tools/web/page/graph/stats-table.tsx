@@ -1,7 +1,7 @@
 /** The graph's data as a collapsed table, with each peer's metrics and the activity log. */
 import type { VNode } from 'preact';
 import type { ActivityEntry, PersonView } from '../../page-protocol.ts';
-import { all, activity, selectPerson, nameOf, people, person, roundTrips } from '../state.ts';
+import { all, activity, selectPerson, nameOf, people, person, roundTrips } from '../ui-state.ts';
 import { bytes, count, time } from '../text-formatting.ts';
 
 export function StatsTable(): VNode | null {

@@ -22,9 +22,9 @@ import {
   nameOf,
   conversation,
   problem,
-} from '../state.ts';
+} from '../ui-state.ts';
 import { remove } from '../chat/undoable-friend-removal.tsx';
-import { UndeliveredRow } from './undelivered-row.tsx';
+import { UndeliveredRow } from './undelivered-message-row.tsx';
 import { heat, times } from '../text-formatting.ts';
 
 const STANDING = {

@@ -1,7 +1,7 @@
 /** The details panel for a stranger in the demo: their distance in hops, and whether messages reach them. */
 import type { VNode } from 'preact';
 import { treeOf } from '../graph/layout.ts';
-import { attempt, demoGraph, config, selectPerson, myId, nameOf, people } from '../state.ts';
+import { attempt, demoGraph, config, selectPerson, myId, nameOf, people } from '../ui-state.ts';
 
 export function AboutStranger({ id }: { readonly id: string }): VNode {
   const name = nameOf(id);

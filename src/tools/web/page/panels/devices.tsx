@@ -6,7 +6,7 @@ import type { Device, StillThere } from '../../../../groups/devices/me-types.ts'
 import { stillThereText } from '../../group-event-wording.ts';
 import type { Invitation } from '../../page-protocol.ts';
 import { QrCode } from './qr-code.tsx';
-import { ask, attempt as tryTo, me } from '../state.ts';
+import { ask, attempt as tryTo, me } from '../ui-state.ts';
 
 const link = signal<Invitation | undefined>(undefined);
 /** The device that the user is about to remove. */

@@ -4,7 +4,7 @@
  */
 import type { VNode } from 'preact';
 import type { Whos } from '../../../../wrapper/config.ts';
-import { attempt, config } from '../state.ts';
+import { attempt, config } from '../ui-state.ts';
 
 const MAX_HOPS = 15;
 /**

@@ -9,7 +9,7 @@ import { DEFAULT_CHAT } from '../../default-gossip-app.ts';
 import { Dialog } from './dialog.tsx';
 import { conversations, titleOf } from '../conversations.ts';
 import { QrCode } from './qr-code.tsx';
-import { added, all, ask, groups, announcement } from '../state.ts';
+import { added, all, ask, groups, announcement } from '../ui-state.ts';
 
 export const inviting: Signal<boolean> = signal(false);
 const invitation = signal<Invitation | undefined>(undefined);

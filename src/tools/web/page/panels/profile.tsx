@@ -10,7 +10,7 @@ import { Devices } from './devices.tsx';
 import { Dialog } from './dialog.tsx';
 import { othersIn, titleOf } from '../conversations.ts';
 import { myRole, Roles } from './roles.tsx';
-import { ask, me, nameOf, conversation } from '../state.ts';
+import { ask, me, nameOf, conversation } from '../ui-state.ts';
 import { day, time } from '../text-formatting.ts';
 
 export const isProfileOpen: Signal<boolean> = signal(false);

@@ -8,7 +8,7 @@ import type { RoleChange } from '../../../../node/control/role-change-requests.t
 import type { GroupView } from '../../page-protocol.ts';
 import { followText, handOverText, invitersText, NO_OWNER, proposalText, roleText } from '../../role-wording.ts';
 import { TAKE_OVER, unheardOwnerText, unheardReaderText, UPGRADE } from '../../role-wording.ts';
-import { ask, groups, nameOf, conversation } from '../state.ts';
+import { ask, groups, nameOf, conversation } from '../ui-state.ts';
 
 /**
  * The group whose chat the page is showing, if its members have roles, such as owner and admin. Otherwise `undefined`.

@@ -13,9 +13,9 @@ import { startEditing } from '../chat/composer.tsx';
 import { isHeld, show, shown } from '../graph/propagation-playback.ts';
 import { reasonOf } from './undelivered-message-explanations.ts';
 import type { DeliveryReason } from './undelivered-message-explanations.ts';
-import { attempt, demoGraph, config, friendOf, message, nameOf, people, person, conversation } from '../state.ts';
+import { attempt, demoGraph, config, friendOf, message, nameOf, people, person, conversation } from '../ui-state.ts';
 import { DemoGossipExplanation } from '../graph/demo-gossip-explanation.tsx';
-import { UndeliveredRow } from './undelivered-row.tsx';
+import { UndeliveredRow } from './undelivered-message-row.tsx';
 import { heat, list, time } from '../text-formatting.ts';
 
 export function Details(): VNode {

@@ -30,7 +30,7 @@ import { dataIn, encodePayload } from '../../../../../src/marks/payload-cbor-cod
 import { payloadOf } from '../../../../../src/groups/devices/backup/backup-content.ts';
 import { encryptBackup } from '../../../../../src/groups/devices/backup/backup-file.ts';
 import { admitOffline, membersOf } from '../../../../../src/groups/devices/backup/offline-device-admission.ts';
-import { groupTag } from '../../../../../src/groups/devices/lost-devices-of-friends.ts';
+import { groupTag } from '../../../../../src/groups/devices/friend-device-revocation.ts';
 import { tokenHash } from '../../../../../src/pals/invite-table.ts';
 import { createInvite, type InvitePurpose } from '../../../../../src/pals/invite-link.ts';
 import { identityFromSeed } from '../../../../../src/transport/identity.ts';

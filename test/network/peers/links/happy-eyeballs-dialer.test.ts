@@ -3,7 +3,7 @@ import { expect, jest, test } from '@jest/globals';
 import { HearsayError } from '../../../../src/base/errors.ts';
 import type { ErrorCode } from '../../../../src/base/errors.ts';
 import type { PeerId } from '../../../../src/base/ids.ts';
-import { connectPeer } from '../../../../src/network/peers/links/connect-peer.ts';
+import { connectPeer } from '../../../../src/network/peers/links/happy-eyeballs-dialer.ts';
 
 test.each<{ what: string; codes: readonly ErrorCode[]; says: ErrorCode }>([
   {

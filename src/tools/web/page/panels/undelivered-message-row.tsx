@@ -1,7 +1,7 @@
 /** A row of the details panel: why some peers have not received a message, with a button for the remedy. */
 import type { VNode } from 'preact';
 import type { DeliveryReason } from './undelivered-message-explanations.ts';
-import { attempt, nameOf } from '../state.ts';
+import { attempt, nameOf } from '../ui-state.ts';
 import { list } from '../text-formatting.ts';
 
 export function UndeliveredRow({

@@ -6,7 +6,7 @@ import type { PeerId } from '../../base/ids.ts';
 import { isOfApp } from '../messages/app-entry-log.ts';
 import type { Entry } from '../messages/message-log.ts';
 import type { MembershipLog, Roles } from '../membership/membership-log.ts';
-import { memoizedPerState } from './memoize-by-membership.ts';
+import { memoizedPerState } from './membership-keyed-cache.ts';
 
 /**
  * An immutable snapshot of the ranges of sequence numbers in which each device was a reader, so that its entries there

@@ -2,7 +2,7 @@
 import type { PeerId } from '../../../base/ids.ts';
 import type { Keeper } from '../../group-types.ts';
 import type { MailboxKeyDistribution } from '../../keys/distribution-through-mailboxes.ts';
-import type { MailboxPoster } from '../../keys/mailbox-poster.ts';
+import type { MailboxPoster } from '../../keys/sealed-box-sender.ts';
 import type { Uploads } from '../redaction/uploaded-message-index.ts';
 import type { GroupKeepersPort } from './keeper-ports.ts';
 import type { KeeperSync } from './keeper-sync.ts';

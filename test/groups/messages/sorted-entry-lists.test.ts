@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { lowerBound } from '../../../src/groups/messages/entry-binary-search-and-merge.ts';
+import { lowerBound } from '../../../src/groups/messages/sorted-entry-lists.ts';
 
 test('placeOf finds the first entry from a number on, with and without gaps', () => {
   const wanted = fc.oneof(fc.integer({ min: -5, max: 70 }), fc.constantFrom(Infinity, -Infinity, 7.5));
