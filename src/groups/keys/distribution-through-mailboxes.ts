@@ -9,7 +9,7 @@
  *   - If a received box does not contain all current secrets, its receiver sends all of them back to the box's sender.
  *
  * A box holds a list of secrets and signed statements. The author of its last statement is the sender of the box.
- * This file queues the boxes in an outbox, and `mailbox-poster.ts` posts them.
+ * This file queues the boxes in an outbox, and `sealed-box-sender.ts` posts them.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { MAX_MAILBOX_ITEM_BYTES } from '../keepers/server/wire.ts';

@@ -1,5 +1,5 @@
 /**
- * When a group replaces one in which the user wrote alone, `copy-into-successor-group.ts` copies the old messages over.
+ * When a group replaces one in which the user wrote alone, `group-data-migration.ts` copies the old messages over.
  * This file signs and sends them in the new group, since a signature is valid in only one group.
  */
 import type { PeerId } from '../../base/ids.ts';

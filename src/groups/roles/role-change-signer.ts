@@ -15,7 +15,7 @@ import { voidRangesOf } from './void-entry-ranges.ts';
 
 /**
  * Maps each reason for refusing a change of roles to the error code and message that the app gets. General reasons,
- * such as `not-a-member`, are in `api/refusal-errors.ts`. In a message, `$` is replaced with the group's name.
+ * such as `not-a-member`, are in `api/rejected-command-errors.ts`. In a message, `$` is replaced with the group's name.
  */
 export const CHANGE_REFUSALS: Refusals = {
   'owner-only': [

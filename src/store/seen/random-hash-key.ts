@@ -1,4 +1,4 @@
-/** Draws the secret key of the hash function in id-ring.ts, which is sans-I/O and so has no random source. */
+/** Draws the secret key of the hash function in id-ring-buffer.ts, which is sans-I/O and so has no random source. */
 import type { IdHashKey } from './id-ring-buffer.ts';
 
 export function randomHashKey(): IdHashKey {

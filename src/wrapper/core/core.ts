@@ -4,7 +4,7 @@
  * clock and the RNG come from outside.
  *
  * Subscriptions are in hear-tell-enforcement.ts, the watches of the local pals and overlay in
- * pals-and-overlay-watches.ts, decisions about rumors in rumor-routing-decisions.ts, and passing in proxy-passing.ts.
+ * peer-list-subscriptions.ts, decisions about rumors in rumor-routing-decisions.ts, and passing in proxy-passing.ts.
  * `src/runtime/exchange` moves rumors between nodes.
  *
  * The caller must perform all effects in order. It must also validate an agent's output (`configChange`, the marks)

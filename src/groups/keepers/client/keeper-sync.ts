@@ -702,10 +702,10 @@ export class KeeperSync {
   }
 
   /**
-   * Whether to upload a replica to a keeper's store. Nothing is uploaded to a store for an earlier key or version, or to a
-   * keeper whose address was published only by someone who is no longer a member. This device also acts as a keeper for
-   * the other members. It copies a replica into that local store only when the app closes the replica or the group:
-   * until then, members sync directly with the open replica.
+   * Whether to upload a replica to a keeper's store. Nothing is uploaded to a store for an earlier key or version, or
+   * to a keeper whose address was published only by someone who is no longer a member. This device also acts as a
+   * keeper for the other members. It copies a replica into that local store only when the app closes the replica or the
+   * group: until then, members sync directly with the open replica.
    */
   #isForOthers({ isOld, isBeforeUpgrade, keeper }: RemoteStore, { isLeaving }: RemoteChain): boolean {
     if (isBeforeUpgrade) return false;
