@@ -1,4 +1,7 @@
-/** Verifies the signatures of `agent-ed25519-signatures.ts`. */
+/**
+ * Verifies the Ed25519 signatures that agents make with `bowl.sign`. The signing code is in
+ * `agent-ed25519-signatures.ts`.
+ */
 import { signedBytes } from './agent-ed25519-signatures.ts';
 import { primitives } from './crypto/index.ts';
 import { ID_BYTES, isPeerId, writeHex } from './ids.ts';

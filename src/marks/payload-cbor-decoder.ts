@@ -139,8 +139,8 @@ class PayloadReader {
   }
 
   #unsigned(at: number, width: number): number | bigint {
-    // The integer is assembled from its bytes in a plain loop, because a DataView or a bigint is slower, and every
-    // message has an 8-byte timestamp.
+    // Assemble the integer from its bytes in a plain loop, which is faster than using a DataView or a bigint. Speed
+    // matters even for 8-byte integers, because every message has one as its timestamp.
     let value = 0;
     for (let i = 0; i < width; i += 1) value = value * 256 + this.#bytes[at + i]!;
     return value <= Number.MAX_SAFE_INTEGER ? value : this.#view.getBigUint64(at);

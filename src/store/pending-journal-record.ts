@@ -42,9 +42,9 @@ export class CommitBatch {
    */
   #last: AgentChanges | undefined;
   /**
-   * For each event in this journal record, the callback to call once the write to the journal has succeeded or failed.
-   * `place` is the index of that event's rumors in the record's list of rumors (`#rumors`), or `undefined` if it has
-   * none.
+   * A journal record combines the changes of several events that agents have handled. For each such event, `done` is
+   * the callback to call once the write to the journal has succeeded or failed. If the event logged rumors, `place` is
+   * the index of their entry in this record's list of rumors, and otherwise it is `undefined`.
    */
   readonly #callbacks: { readonly done: CommitCallback; readonly place: number | undefined }[] = [];
   readonly #rumors: JournalRecord['rumors'][number][] = [];

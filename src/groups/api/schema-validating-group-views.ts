@@ -33,8 +33,10 @@ interface SharedFacade {
   readonly facade: Group;
   readonly schemas: Schema[];
   /**
-   * How many `Group` objects `node.group` has created for app schemas that look alike, including this one. Such
-   * schemas normally share one object, but each that contains functions gets its own. This count bounds their number.
+   * `node.group` returns a `Group` object that validates messages against the app's schema. Schemas with the same
+   * structure normally share one such object, but a schema that contains functions gets its own, since the functions
+   * may behave differently. This counts the objects created so far for one structure, so that their number can be
+   * limited.
    */
   readonly count: number;
 }

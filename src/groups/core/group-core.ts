@@ -279,9 +279,11 @@ export class GroupCore {
   }
 
   /**
-   * Deletes the group's saved values with this key prefix, by default all. It also deletes the encrypted store that
+   * Deletes the group's saved values with this key prefix, by default all. It also deletes the encrypted stores that
    * this device hosts, like a keeper, for the group's other members.
-   * @param keepsStore true after an upgrade: the upgraded group goes on reading documents from that store
+   * @param keepsStore if true, those stores are not deleted. Pass true when clearing the group's previous protocol
+   *   version after an upgrade, since members of the upgraded group still read shared data, such as Yjs documents, from
+   *   them
    */
   wipe(prefix: string = '', keepsStore: boolean = false): void {
     const { saved, event } = this.#parts;
@@ -307,7 +309,10 @@ export class GroupCore {
     if (isChanged || added.length > 0) sync.changed();
   }
 
-  /** Merges entries of the shared map that arrived in the previous protocol version's topic, or from its keepers. */
+  /**
+   * After a protocol upgrade, members who have not upgraded yet still write to the shared map of the group's previous
+   * version. This merges a delta of that map into the upgraded group's shared map.
+   */
   bringMap(delta: Uint8Array): void {
     if (this.map.replica.merge(delta)) this.#parts.sync.changed();
   }

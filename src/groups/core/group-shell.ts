@@ -143,7 +143,9 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
       our: port.our,
       keepers: port.keepers,
       members: port.memberStores,
-      // The v2 core of an upgraded group does not learn of removals in v3, so it grants no access to a hosted store.
+      // Decides whether a peer may use the encrypted store that this device hosts, as a keeper would, for the group's
+      // members. After an upgrade to protocol v3, the group's v2 state machine keeps running, but does not learn of
+      // members who are removed in v3. Its list of members may be stale, so it refuses every peer.
       isMember: (peer) => !this.members.isUpgraded && this.#core.isMember(peer),
       runEvent: (run) =>
         this.#runEvent((core) => core.keepers.run((keeperSync) => run(keeperSync, core.nowMs)), undefined, true),
@@ -316,7 +318,10 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
     return this.#core.map.values;
   }
 
-  /** The entries of the shared map that `other` lacks, as a delta. `undefined` if there are none. */
+  /**
+   * Returns a delta with the entries of this group's shared map that are missing from the shared map of `other`, or
+   * `undefined` if there are none. It is used after a protocol upgrade, where `other` is the upgraded group.
+   */
   mapDeltaFor(other: GroupShell): Uint8Array | undefined {
     const [ours, theirs] = [this.#core.map.replica, other.#core.map.replica];
     return theirs.lacks(ours.summary()) ? ours.missing(theirs.summary(), Infinity) : undefined;

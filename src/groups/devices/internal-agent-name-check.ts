@@ -1,4 +1,7 @@
-/** Tells by its name that an agent is none of the user's apps, for backups and the sync of trust settings. */
+/**
+ * Recognises the names of the library's own agents, such as those that run groups. Backups of app state, and the sync
+ * of the apps' settings between a person's devices, use this to skip agents that are not the user's apps.
+ */
 
 /**
  * Whether an agent may be one of the user's apps, judging by its name alone. To know for sure, a caller has to load the

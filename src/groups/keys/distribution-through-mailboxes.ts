@@ -118,7 +118,10 @@ export class MailboxKeyDistribution {
     return this.#outbox;
   }
 
-  /** The id of the group's store at a keeper, if the keeper has confirmed since the group opened that it exists. */
+  /**
+   * Returns the id of the group's store at a keeper, or `undefined` unless the keeper has confirmed that this store
+   * exists, at some time since this device opened the group.
+   */
   confirmedStoreAt(keeper: PeerId): string | undefined {
     const known = this.#stores.get(keeper);
     return known?.isSeen === true ? known.id : undefined;

@@ -1,6 +1,7 @@
 /**
- * Encrypts the sealed boxes that `distribution-through-mailboxes.ts` has queued, and posts them to the mailboxes of
- * keepers, with back-off. It is part of the keeper client, which a page loads on demand.
+ * Sends sealed boxes, such as those that carry a new epoch secret, to other devices' mailboxes at keepers. It takes
+ * their content from the queue in `distribution-through-mailboxes.ts`, encrypts it for each recipient, and retries with
+ * back-off if a keeper refuses. A browser loads this file on demand, with the rest of the code that talks to keepers.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { backoff } from '../../base/util/backoff.ts';
@@ -26,7 +27,11 @@ export interface ReachableKeepers {
   readonly isClosed: boolean;
 }
 
-/** The storage key under which a device saves the time at which a keeper last answered. */
+/**
+ * The key of the saved value that records, to within a day, when this device was last in contact with any of the
+ * group's keepers. After about a month without contact, the device may have missed a sealed box, and so asks the
+ * members for the epoch secrets.
+ */
 const LAST_ANSWER_KEY = 'keeper-heard';
 /**
  * After a key rotation, members make the group's old store at a keeper read-only. A device that sees this, and lacks

@@ -1,7 +1,8 @@
 /**
- * Bridges a group's previous topic to its successor after a protocol upgrade (docs/protocol/appendix-upgrades.md). The
- * successor has the same creator and the same secret, so all members find it by themselves. Statements, messages and
- * map entries cross in one direction only: into the successor.
+ * An upgrade of a group's protocol version moves the group to a new topic (docs/protocol/appendix-upgrades.md). Every
+ * member can derive the new topic's name from the group's credentials, so nobody needs a new invite. This file copies
+ * the statements, messages and shared-map entries that still arrive in the previous topic into the new one. None are
+ * copied in the other direction.
  */
 import { filter, firstValueFrom, ignoreElements } from 'rxjs';
 import type { GroupCore } from '../core/group-core.ts';

@@ -378,10 +378,13 @@ export class MembershipWriter {
   }
 
   /**
-   * Signs any missing statements that this device makes automatically. These include its profile, and the `agree` that
-   * confirms which person it belongs to. It also signs a removal of a device that has left, which could otherwise still
-   * cancel its own goodbye. And it signs anew a removal that no longer counts, as when that removal's author was
-   * removed concurrently.
+   * Signs those membership statements that this device makes without the user asking, unless it has signed them
+   * already. They include:
+   * - its profile;
+   * - the `agree` statement that confirms which person it belongs to;
+   * - a removal of any device that has left by removing itself, so that the departure no longer rests on that device's
+   *   own statement alone, which the device could still invalidate;
+   * - a repeat of any removal that has become invalid, as when its author was removed concurrently.
    */
   introduce(): void {
     const { profile, saved, keepers, now, newSecret } = this.#port;

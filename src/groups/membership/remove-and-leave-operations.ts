@@ -58,7 +58,10 @@ const POLL_INTERVAL_MS = 50;
  * to deliver the goodbye in the background.
  */
 const GOODBYE_MS = 2_000;
-/** How long `leave` waits for keepers to redact taken-back messages, in ms (our choice). */
+/**
+ * How long a device that is leaving a group waits for the taken-back messages that it had uploaded to keepers to be
+ * erased there, in ms (our choice).
+ */
 const REDACTION_MS = 5_000;
 
 export class RemoveAndLeaveOperations {
@@ -249,8 +252,9 @@ export class RemoveAndLeaveOperations {
     const signers = (): readonly PeerId[] => this.#peersAmong(this.devicesWith([our, ...owners()]));
     const linked$ = group.online$.pipe(filter(() => this.#areOnline([our, ...siblings()])));
     if (siblings().length > 0) await (this.#linking ??= firstValueFrom(merge(linked$, group.after(CATCH_UP_MS))));
-    // Ask every neighbour, because the change can concern any member. For example, restricting invites to admins
-    // invalidates each admission by a member that this device has not received.
+    // Fetch the latest statements from every neighbour, because a change of roles can invalidate statements by any
+    // member. For example, if the user allows only admins to invite, and an ordinary member has already admitted a
+    // newcomer, that admission stays valid only if this device has received it first.
     const unheard = await this.unheard(signers, isUrgent || signers().length === 0, true);
     if (signers().length === 0) return [];
     if (unheard.length === 0 || isUrgent) return unheard;
@@ -369,15 +373,18 @@ export class RemoveAndLeaveOperations {
   }
 
   /**
-   * Waits up to {@link REDACTION_MS} for the redactions that are due, and warns the app of each keeper that has not
-   * confirmed them. Leaving deletes the index of this device's uploads, and no other device may redact them.
+   * Before this device leaves the group, waits up to {@link REDACTION_MS} until the taken-back messages that it had
+   * uploaded to keepers have been erased there. It warns the app about each keeper that has not confirmed the erasure
+   * by then. There is no later chance: leaving deletes this device's record of where its uploads are stored, and a
+   * keeper lets only the device that uploaded an item replace it.
    */
   async #awaitRedactions(): Promise<void> {
     const group = this.#group;
     let unredacted: readonly PeerId[] = [];
     for (let waitedMs = 0; waitedMs < REDACTION_MS; waitedMs += POLL_INTERVAL_MS) {
       await group.command(({ keepers }) => {
-        // Start the redactions now, and not at the next tick.
+        // Start erasing taken-back messages at the keepers now, instead of at the group's next tick. `keepers.run`
+        // calls the given function and then starts any pending erasures, so an empty function will do.
         keepers.run(() => undefined);
         ({ unredacted } = keepers);
       });

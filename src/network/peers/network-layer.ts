@@ -422,8 +422,11 @@ export class NetworkLayer {
   }
 
   /**
-   * Notes a signed address record. Its addresses get the same checks as any stranger's.
-   * @returns the record's peer, or `undefined` if the record is invalid or this node's own
+   * Adds a peer's signed address record to this node's address book. Unless the peer is a pal, the record must have an
+   * address that has worked before, or that passes the filter which keeps strangers from directing dials into private
+   * networks.
+   * @returns the peer that the record describes, or `undefined` if the record is invalid, has no address that this node
+   *   may dial, or is this node's own
    */
   learnRecord(record: Uint8Array): PeerId | undefined {
     const checked = this.#addresses.checkContact(record);

@@ -36,17 +36,26 @@ export interface PalOutlook extends PalLinkStatus {
   readonly name?: string;
 }
 
-/** The parts of a node from which `controlPortOf` builds its {@link ControlPort}. */
+/**
+ * The components of a node that are needed to serve its control socket, through which the `hearsay` command queries and
+ * configures the running node.
+ */
 export interface NodeParts {
   readonly node: HearsayNode;
   /** A live view of the running apps, topics and groups, by name. */
   readonly apps: ReadonlyMap<string, RunningApp>;
   readonly host: Pick<Host, 'peek'>;
   readonly peers: Pick<NetworkLayer, 'outlook' | 'router'>;
-  /** Returns `undefined` until the node's start has created its groups. */
+  /**
+   * Returns the object that manages the node's groups, or `undefined` if the node is still starting and has not created
+   * it.
+   */
   readonly groups: () => Pick<GroupManager, 'directory' | 'nameOf'> | undefined;
   readonly clock: Clock;
-  /** The node's option `network`. */
+  /**
+   * The name of the network that the node belongs to, from the `network` option of `createNode`. Nodes with different
+   * network names refuse each other.
+   */
   readonly network: string;
   /** Resolves once the node has started. Requests on the control socket are not executed before that. */
   readonly started: Promise<void>;

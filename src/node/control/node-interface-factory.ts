@@ -1,11 +1,17 @@
-/** Builds the view of a node that the control socket's requests use. A browser has no such socket, and omits this. */
+/**
+ * Builds the interface through which the control socket, a local socket on which the `hearsay` command sends requests
+ * to a running node, accesses that node. A browser has no such socket, so its build omits this file.
+ */
 import { KEEPER } from '../../groups/keepers/server/wire.ts';
 import type { KeeperUsage } from '../../groups/keepers/server/wire.ts';
 import { topicOf } from '../../runtime/host/broadcast-registry.ts';
 import { PAGE, UP } from './control-socket-node-interface.ts';
 import type { ControlPort, NodeParts, PageAddress } from './control-socket-node-interface.ts';
 
-/** Call it once the node has started. */
+/**
+ * Builds the interface through which requests on the control socket, sent by the `hearsay` command, query and configure
+ * a running node. Call this function only after the node has started.
+ */
 export function controlPortOf(
   dir: string,
   { node, apps, host, peers, groups, clock, network }: NodeParts,

@@ -1,17 +1,18 @@
 /**
- * The handshake of a secure channel, from the first byte to two ciphers (docs/protocol/links.md#handshake). It takes
- * three messages of at most 1 KiB:
+ * The handshake of a secure channel, from the first byte until each direction has its cipher
+ * (docs/protocol/links.md#handshake). It takes three messages of at most 1 KiB:
  *
  *     1. dialler → responder: the hello, which holds Noise message 1 (version-negotiation.ts)
  *     2. responder → dialler: Noise message 2, with a certificate
  *     3. dialler → responder: Noise message 3, with a certificate
  *
+ * In its certificate, a node signs its Noise static key with its Ed25519 identity, which binds that key to its peer id.
  * The hello lists the dialler's link protocol versions. If version 2 is among them, the responder appends its own
- * version to its certificate. Whatever else follows a certificate is for future versions.
+ * version to its certificate. Any other bytes after a certificate are reserved for future versions.
  *
  * The pattern is Noise XX, or XXpsk3 in a network with a password. Afterwards both sides have proved who they are, but
- * the dialler does not know yet whether it was let in: the first encrypted frame says so. No sockets or clocks here,
- * and no message from a peer makes this throw.
+ * the dialler does not know yet whether the responder accepts the connection: the first encrypted frame tells it. This
+ * code uses no sockets or clocks, and no message from a peer makes it throw.
  */
 import { concat } from '../../base/util/concat.ts';
 import type { PeerId } from '../../base/ids.ts';

@@ -20,7 +20,10 @@ import { storesBeforeUpgrade } from './stores-before-upgrade.ts';
 export interface SelectionPort {
   /** The saved cursors in the keepers' chains, as they were when the group opened. */
   readonly cursors: ReadonlyMap<string, ChainCursor | undefined>;
-  /** The outbox of sealed boxes. */
+  /**
+   * Holds the queue of sealed boxes, such as those with a new epoch secret, that this device sends to mailboxes at
+   * keepers.
+   */
   readonly mail: MailboxKeyDistribution;
   /**
    * Saves this device's read position in a chain at a keeper.
@@ -34,8 +37,10 @@ export interface SelectionPort {
   readonly isInside: (keeper: PeerId) => boolean;
   readonly isFriend: (keeper: PeerId) => boolean;
   /**
-   * Requests a new selection of keepers. Called when this device has finished reading all stores at a keeper that only
-   * a former member had announced, and when a redaction becomes due, or ends, at a keeper that the group does not use.
+   * Asks the group's core to choose anew which keepers this device connects to. It is called in two cases. One is when
+   * this device has finished downloading from a keeper whose address only a former member had published. The other is
+   * when it begins or ceases to need a keeper that the group no longer uses, in order to erase taken-back messages
+   * there.
    */
   readonly review: () => void;
 }
@@ -45,7 +50,10 @@ export interface KeeperClient {
   readonly former: FormerKeepers;
   readonly poster: MailboxPoster;
   readonly followUp: KeeperFollowUp;
-  /** The stores that this device hosted for members before the group's upgrade. */
+  /**
+   * Members act as keepers for each other. These are the ids and encryption keys of the stores that this device hosted
+   * in that role under the group's earlier protocol versions. Empty if the group was never upgraded.
+   */
   readonly hostedBefore: readonly KeeperStoreKeys[];
   /**
    * The index of this device's uploads, which schedules their redaction at keepers. `undefined` unless the group's

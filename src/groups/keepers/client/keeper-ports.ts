@@ -27,7 +27,11 @@ export type StoreRequest =
       readonly keeper: PeerId;
       readonly storeId: string;
       readonly isInside: boolean;
-      /** Set only for the current store that this device hosts: the ids of those that it hosted before an upgrade. */
+      /**
+       * Members act as keepers for each other. If this request subscribes to the store that this device currently hosts
+       * in that role, these are the ids of the stores that it hosted under the group's earlier protocol versions.
+       * `undefined` in a request for any other store.
+       */
       readonly predecessors?: readonly string[] | undefined;
     }
   | { readonly type: 'unfollow' | 'close'; readonly keeper: PeerId; readonly storeId: string }

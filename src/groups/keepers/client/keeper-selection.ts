@@ -19,10 +19,12 @@ import type { Replica } from '../../sync/anti-entropy.ts';
 import { MAX_ANNOUNCED } from './announced-keepers.ts';
 
 /**
- * The reason to select again the keepers that this device syncs with.
- * - `neighbours`: the group's neighbours have changed, or the replicas that they sync, such as Yjs documents.
- * - `told`: the keepers that members list in the group's shared map have changed, or this device has finished reading
- *   from a keeper that only a former member had listed, or a redaction needs a keeper that the group does not use.
+ * A reason to choose anew the keepers that this device syncs with.
+ * - `neighbours`: this device's neighbours in the group have changed, or a neighbour has opened or closed shared data,
+ *   such as a Yjs document. Neighbours are asked to act as keepers for the shared data that they do not have open.
+ * - `told`: the keepers that members list in the group's shared map have changed; or this device has finished
+ *   downloading from a keeper that only a former member had listed; or it begins or ceases to need a keeper that the
+ *   group no longer uses, in order to erase taken-back messages there.
  */
 type ReviewReason = 'neighbours' | 'told';
 
@@ -62,7 +64,11 @@ export class KeeperSelection {
    * group's protocol version supports erasing messages.
    */
   #uploads: Uploads | undefined;
-  /** The stores that this device hosted for members before the group's upgrade. {@link attach} sets them. */
+  /**
+   * Members act as keepers for each other. These are the ids and encryption keys of the stores that this device hosted
+   * in that role under the group's earlier protocol versions, so that they can be deleted when it leaves the group. The
+   * list is empty until the lazily imported code that syncs with keepers has been started.
+   */
   #hostedBefore: readonly KeeperStoreKeys[] = [];
   readonly #replicas = new Map<string, Replica>();
   /**
@@ -84,7 +90,10 @@ export class KeeperSelection {
    */
   isReading = false;
   readonly #mail: MailboxKeyDistribution;
-  /** Posts the queued sealed boxes to keepers. {@link attach} creates it. */
+  /**
+   * Sends this device's queued sealed boxes to other devices' mailboxes at keepers. `undefined` until the lazily
+   * imported code that syncs with keepers has been started.
+   */
   #poster: MailboxPoster | undefined;
   #followUp: KeeperFollowUp | undefined;
   /**
@@ -158,7 +167,9 @@ export class KeeperSelection {
     return this.#followUp?.keepers.some(({ hasAll }) => hasAll) === true;
   }
 
-  /** The keepers that still have taken-back content in this device's uploads. */
+  /**
+   * The keepers to which this device has uploaded messages that were later taken back, and have yet to be erased there.
+   */
   get unredacted(): readonly PeerId[] {
     return this.#uploads?.dueAt ?? [];
   }
@@ -204,7 +215,11 @@ export class KeeperSelection {
       outcome().keeperRequests.push({ type: 'drop', keeper: our, storeId: id });
   }
 
-  /** Calls `act` with the object that syncs the group with its keepers, and then runs {@link KeeperFollowUp}. */
+  /**
+   * Calls `act` with the state machine that syncs the group with its keepers. Afterwards it sends any queued sealed
+   * boxes, starts any pending erasure of taken-back messages at keepers, and tells the app if the keepers' status has
+   * changed. That state machine is imported lazily, and `act` is not called if it has not been started yet.
+   */
   run(act: (keeperSync: KeeperSync) => void): void {
     // The keeper client's code has not loaded yet. Members act as keepers for each other's shared data, such as Yjs
     // documents, and may store changes that this device lacks. So if the app has such data open, report that reading

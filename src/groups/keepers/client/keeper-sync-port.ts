@@ -19,9 +19,9 @@ export interface KeeperSyncPort {
   /** Whether this device may create a store at the keeper. */
   mayBegin(keeper: PeerId): boolean;
   /**
-   * Whether the group has stopped using this keeper: the only member who had published its address is no longer in the
-   * group, or this device contacts it only to redact. This device still downloads the group's data from such a keeper,
-   * but uploads nothing to it.
+   * Whether the group has stopped using this keeper. That is so if the only member who had published its address is no
+   * longer in the group, or if this device stays in contact with it only to erase taken-back messages that it uploaded
+   * earlier. This device still downloads the group's data from such a keeper, but uploads no new data to it.
    */
   isFormer?(keeper: PeerId): boolean;
   /**
@@ -36,7 +36,10 @@ export interface KeeperSyncPort {
    * result is `undefined` while this device has not received all the epoch secrets that make up that key.
    */
   storeAt(keeper: PeerId): KeeperStoreKeys | undefined;
-  /** The stores at a keeper from before the group's upgrade, in which this device should look for shared data now. */
+  /**
+   * The ids and encryption keys of the stores that the group had at a keeper under its earlier protocol versions. This
+   * device reads them only for shared data, such as Yjs documents, so the list is empty while the app has none open.
+   */
   storesBeforeUpgrade?(keeper: PeerId): readonly KeeperStoreKeys[];
   /** Hashes an item in the same way as the keeper. */
   hashOf(item: Uint8Array): string;

@@ -14,7 +14,8 @@
  * keeper has evicted items, lost its disk, or lied.
  *
  * After a key rotation the group gets a new store. Members first read the old one to its end, and upload to the new one
- * only the data that the old one lacks. An upgrade starts new stores, too: see `stores-before-upgrade.ts`.
+ * only the data that the old one lacks. An upgrade of the group's protocol version also gives it a new store at each
+ * keeper: see `stores-before-upgrade.ts`.
  */
 import { concat } from '../../../base/util/concat.ts';
 import type { PeerId } from '../../../base/ids.ts';
@@ -135,7 +136,10 @@ export class KeeperSync {
     return this.#inUse.flatMap(({ keeper, states }) => (states ? keeper : []));
   }
 
-  /** All keepers and members that have answered on their current link, also those that get no uploads. */
+  /**
+   * The keepers that are connected now and have answered this device's subscription to one of the group's stores. The
+   * list includes members that act as keepers, and keepers that the group no longer uploads to.
+   */
   get reachable(): readonly PeerId[] {
     const others = [...this.#stores.values()].flatMap(({ keeper, states, isOld }) => (states && !isOld ? keeper : []));
     return [...new Set([...this.answering, ...others])];
@@ -149,7 +153,10 @@ export class KeeperSync {
     return this.#current.filter(({ keeper, isInside }) => !isInside && !this.#port.isFormer?.(keeper));
   }
 
-  /** The stores that neither a key rotation nor an upgrade has replaced. */
+  /**
+   * The group's current stores at keepers and members. This leaves out the older stores that this device still reads:
+   * those from before a key rotation, and those from before an upgrade of the group's protocol version.
+   */
   get #current(): readonly RemoteStore[] {
     return [...this.#stores.values()].filter(({ isOld, isBeforeUpgrade }) => !isOld && !isBeforeUpgrade);
   }
@@ -460,7 +467,12 @@ export class KeeperSync {
     }
   }
 
-  /** Subscribes to the stores from before the group's upgrade that are needed now, and leaves the others. */
+  /**
+   * An upgrade of the group's protocol version starts a new store at each keeper, but the earlier stores may hold the
+   * only reachable copy of shared data, such as a Yjs document. This subscribes to those earlier stores while the app
+   * has shared data open. It unsubscribes from them if the app has none open, or if this device no longer uses their
+   * keeper.
+   */
   #followBeforeUpgrade(): void {
     const needed = new Set<string>();
     for (const keeper of this.#keepers)
@@ -702,10 +714,11 @@ export class KeeperSync {
   }
 
   /**
-   * Whether to upload a replica to a keeper's store. Nothing is uploaded to a store for an earlier key or version, or
-   * to a keeper whose address was published only by someone who is no longer a member. This device also acts as a
-   * keeper for the other members. It copies a replica into that local store only when the app closes the replica or the
-   * group: until then, members sync directly with the open replica.
+   * Whether this device should upload a replica to a keeper's store. It uploads nothing to a store from before a key
+   * rotation or a protocol upgrade, nor to a keeper that the group has stopped using, such as one whose address only a
+   * former member had published. This device also hosts a store itself, as a keeper for the other members. It copies a
+   * replica into that store only when the app closes the replica or the group: until then, members sync directly with
+   * the open replica.
    */
   #isForOthers({ isOld, isBeforeUpgrade, keeper }: RemoteStore, { isLeaving }: RemoteChain): boolean {
     if (isBeforeUpgrade) return false;
@@ -765,9 +778,10 @@ export class KeeperSync {
   }
 
   /**
-   * Reports to the app that a keeper has lost or altered items, at most once an hour. Nothing is reported if the keeper
-   * itself says that it has evicted the chain's oldest items, if it is a member of the group, or if the store is from
-   * before an upgrade, and so may have expired.
+   * Warns the app that a keeper has lost or altered data that members uploaded to it, at most once an hour for each
+   * store. There is no warning if the keeper has itself reported that it evicted the chain's oldest items, or if the
+   * keeper is a member of the group. Nor is there one for a store that the group used before a protocol upgrade, since
+   * keepers delete stores that have gone unused for a month.
    */
   #accuse(store: RemoteStore, chain: RemoteChain, what: 'lost' | 'changed', nowMs: number): void {
     const [, , , , isCut] = stateOf(store, chain);

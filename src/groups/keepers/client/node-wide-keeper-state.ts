@@ -1,6 +1,7 @@
 /**
- * The state about keepers that all groups of a node share: the friends that may be keepers, and the readers of this
- * device's mailboxes. The connections to keepers are in `shared-keeper-connections.ts`, which loads on demand.
+ * The state about keepers that all groups of a node share: the list of the user's friends, who may be asked to be
+ * keepers, and the callbacks by which groups receive the sealed boxes from this device's mailboxes at keepers. The
+ * connections to keepers are managed in `shared-keeper-connections.ts`, which is imported lazily.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import type { RemoteAgents } from '../../../runtime/broadcast/remote-agent-interfaces.ts';
@@ -12,12 +13,19 @@ import type { RemoteAgents } from '../../../runtime/broadcast/remote-agent-inter
  */
 export type MailboxReader = (bytes: Uint8Array, took: () => void) => boolean;
 
-/** The calls that the registry makes on the node's connections to keepers. */
+/**
+ * The methods of the object that manages this node's client connections to keepers, as far as they are needed by
+ * {@link KeeperRegistry}, the class that holds the state about keepers that all of the node's groups share.
+ */
 export interface KeeperConnections {
   nameOf(keeper: PeerId): string | undefined;
   /** Called when the peer has added this user as a pal. */
   befriendedBy(peer: PeerId): void;
-  /** Offers a new reader the mailbox items that no other reader could decrypt. */
+  /**
+   * Passes to a newly registered callback the sealed boxes that have arrived from this device's mailboxes at keepers,
+   * and that none of the node's open groups could decrypt. They may be meant for the group that has registered the
+   * callback.
+   */
   offerUnopened(reads: MailboxReader): void;
 }
 
@@ -29,16 +37,25 @@ interface LinksByAddress {
 export class KeeperRegistry {
   readonly our: PeerId;
   readonly peers: RemoteAgents;
-  /** The keeper agent's topic on the wire. */
+  /**
+   * The identifier by which peers address `hearsay/keeper`, the built-in agent that makes a node a keeper. It is a hash
+   * of the network's name and the agent's name.
+   */
   readonly topic: string;
-  /** The node's connections to keepers. `connectionsOf` sets them when a group first sends a request to a keeper. */
+  /**
+   * The object that manages this node's client connections to keepers, for all of its groups. Its code is imported
+   * lazily, so this is `undefined` until a group first needs to talk to a keeper.
+   */
   connections: KeeperConnections | undefined;
   readonly #friends = new Set<PeerId>();
   readonly #listeners = new Set<() => void>();
   readonly #readers = new Set<MailboxReader>();
   readonly #links: LinksByAddress | undefined;
 
-  /** @param links dials keepers that are no friends of this user */
+  /**
+   * @param links receives the addresses of keepers that are not friends of this user, so that the node's connection
+   *   manager can dial them
+   */
   constructor(our: PeerId, peers: RemoteAgents, topic: string, links?: LinksByAddress) {
     this.our = our;
     this.peers = peers;

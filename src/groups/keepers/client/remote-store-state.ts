@@ -133,8 +133,9 @@ export interface RemoteStore {
    */
   isOld: boolean;
   /**
-   * True if the store belongs to a protocol version from before the group's upgrade. This device only reads shared data
-   * there. It leaves the store open, since members who have not upgraded still exchange messages through it.
+   * True if the group used this store under an earlier protocol version, before an upgrade. This device only downloads
+   * shared data from it, such as Yjs documents. It does not ask the keeper to make the store read-only, as it would
+   * after a key rotation, because members who have not upgraded still exchange messages through it.
    */
   readonly isBeforeUpgrade?: true;
   /** True if a member has made the store at the keeper read-only, as after a key rotation. */

@@ -38,7 +38,10 @@ interface Gate {
   readonly waiting: Set<() => void>;
 }
 
-/** Returns the node's connections to keepers, and creates them at the first call. */
+/**
+ * Returns the object that manages this node's client connections to keepers, which all of its groups share. The first
+ * call creates the object, and caches it in `registry`.
+ */
 export function connectionsOf(registry: KeeperRegistry): SharedKeeperConnections {
   if (registry.connections instanceof SharedKeeperConnections) return registry.connections;
   return (registry.connections = new SharedKeeperConnections(registry));
@@ -65,8 +68,9 @@ export class SharedKeeperConnections extends KeeperStoreClient implements Keeper
   }
 
   befriendedBy(peer: PeerId): void {
-    // A keeper tells its user's display name only to its pals, when they subscribe. So if the peer is a keeper that has
-    // not sent the name yet, each group subscribes to its store there again.
+    // The peer has just added this user as a pal. A keeper sends its user's display name only to its own pals, in reply
+    // to a subscription. So if this node already uses the peer as a keeper and has not received that name, each of its
+    // groups subscribes to its store there again, to get the name.
     const gate = this.#gates.get(peer);
     if (gate?.isOpen === true && gate.isIntroduced !== true) for (const start of [...gate.followers]) start();
   }

@@ -1,7 +1,8 @@
 /**
- * Derives the stores that an upgraded group had under its earlier protocol versions. Each version derives other keys,
- * so an upgrade starts new stores. Only a device that has a document open can copy it to a new store, so the earlier
- * ones may hold the only reachable copy for any length of time.
+ * Derives the ids and encryption keys of the stores that an upgraded group had at keepers under its earlier protocol
+ * versions. Each version derives different ids and keys, so after an upgrade the group starts with empty stores. Shared
+ * data, such as a Yjs document, reach a new store only when a device opens them and uploads them again. Until then,
+ * which may take any length of time, an earlier store may hold the only reachable copy.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { versionOf } from '../../keys/group-credentials.ts';
@@ -10,8 +11,10 @@ import type { GroupKeepersPort } from './keeper-ports.ts';
 import type { KeeperStoreKeys } from './remote-store-state.ts';
 
 /**
- * The stores at an outside keeper are derived from the current epoch secrets, so a key rotation ends their use. It has
- * to: a removed member can still write to them.
+ * Derives the ids and encryption keys of the group's stores at a keeper, one for each protocol version that the group
+ * used before its current one. For a keeper outside the group, they are derived from the current epoch secrets. So
+ * after a key rotation this no longer returns the stores that were in use before it. That is intended: a removed member
+ * still has the keys of those stores, and could write to them.
  * @param isInside whether the keeper is a member of the group
  */
 export function storesBeforeUpgrade(

@@ -1,4 +1,7 @@
-/** The work that follows each step of a group's sync with its keepers. It is part of the keeper client. */
+/**
+ * The tasks that run after each event in a group's synchronisation with its keepers: sending queued sealed boxes,
+ * starting to erase taken-back messages at the keepers, and reporting the keepers' status to the app.
+ */
 import type { PeerId } from '../../../base/ids.ts';
 import type { Keeper } from '../../group-types.ts';
 import type { MailboxKeyDistribution } from '../../keys/distribution-through-mailboxes.ts';

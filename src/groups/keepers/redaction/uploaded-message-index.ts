@@ -53,8 +53,10 @@ const BASE_BYTES: number = 32 * 1024;
 const TIMEOUT_MS = 120_000;
 const RETRY_MS = 30_000;
 /**
- * How long after an upload this device still dials a keeper only to redact it, in ms (our choice). The group leaves a
- * store at its monthly key rotation, and the keeper deletes it 30 days later. A third month is the margin.
+ * This device dials even a keeper that the group no longer uses, if it has to erase a taken-back message that it
+ * uploaded there. This is how long after the upload it still does so, in ms: three months (our choice). The group stops
+ * using a store at its next monthly key rotation, and the keeper deletes an unused store after 30 days. So the message
+ * should be gone after two months, and the third is a safety margin.
  */
 const DIAL_MS: number = 3 * UNUSED_STORE_MS;
 
@@ -65,7 +67,11 @@ const DIAL_MS: number = 3 * UNUSED_STORE_MS;
  */
 interface Span {
   readonly keeper: PeerId;
-  /** The addresses of a keeper that is no friend. The group's map loses them when the member who wrote them leaves. */
+  /**
+   * The keeper's addresses, unless it is a friend of this user. They are copied from the group's shared map, which
+   * loses them when the member who published them leaves. This device may still have to dial the keeper after that, to
+   * erase a taken-back message.
+   */
   readonly addresses?: readonly string[];
   readonly shelf: string;
   /**
@@ -96,8 +102,9 @@ interface Span {
 
 export interface Redaction extends Span {
   /**
-   * Whether this device still uploads to the store in which messages are to be erased. It stops at a key rotation,
-   * and when the group no longer uses the keeper.
+   * Whether the keeper's store from which taken-back messages are to be erased is one to which this device still
+   * uploads new data. False if a key rotation has moved the group to a new store, or if the group no longer uses that
+   * keeper.
    */
   readonly isCurrent: boolean;
 }
@@ -126,13 +133,19 @@ export interface UploadsPort {
    * implementation must pass the result to {@link Uploads.redacted}, unless the link to the keeper is lost first.
    */
   redact(job: Redaction): void;
-  /** The addresses that members have announced for a keeper, unless it is a friend, which the node dials anyway. */
+  /**
+   * The addresses that members have published for a keeper in the group's shared map. `undefined` if there are none, or
+   * if the keeper is a friend of this user, since the node dials friends anyway.
+   */
   addressesOf(keeper: PeerId): readonly string[] | undefined;
-  /** Gives connection management a keeper's addresses. */
+  /** Passes a keeper's addresses to the node's connection manager, so that the node can dial that keeper. */
   find(keeper: PeerId, addresses: readonly string[]): void;
   /** Whether this device has been removed from the group. It then contacts no keeper. */
   isRemoved(): boolean;
-  /** Requests a new selection of keepers, which calls {@link Uploads.withDue}. */
+  /**
+   * Asks the group's core to choose anew which keepers this device connects to. The core then calls
+   * {@link Uploads.withDue}, which adds the keepers at which taken-back messages have yet to be erased.
+   */
   review(): void;
 }
 
@@ -168,9 +181,15 @@ export class Uploads {
    */
   readonly #unindexed: string[];
   readonly #schedules = new Map<PeerId, Schedule>();
-  /** The keepers that the group has selected for its data. `undefined` before the first selection. */
+  /**
+   * The peers that this device most recently chose to ask to store the group's data as keepers. `undefined` until it
+   * has made that choice for the first time since opening the group.
+   */
   #selected: readonly PeerId[] | undefined;
-  /** The other keepers that this device stays subscribed to, only because a redaction is due there. */
+  /**
+   * The keepers that the group no longer uses, but to which this device stays subscribed because it has yet to erase
+   * taken-back messages that it uploaded there.
+   */
   #unselected: readonly PeerId[] = [];
 
   constructor(port: UploadsPort, saved: ReadonlyMap<string, unknown>) {
@@ -213,14 +232,15 @@ export class Uploads {
     );
   }
 
-  /** The keepers at which a redaction is due. */
+  /** The keepers at which this device has yet to erase taken-back messages from the data that it uploaded. */
   get dueAt(): readonly PeerId[] {
     return [...new Set([...this.#due].map((key) => this.#spans.get(key)!.keeper))];
   }
 
   /**
-   * Extends the group's selection of keepers by those at which a redaction is due. A keeper retains its items after the
-   * group has stopped using it, as when this device is the last member.
+   * Returns the keepers that this device should connect to: those in `selected`, which were chosen to store the group's
+   * data, plus any others at which it has yet to erase taken-back messages. A keeper still holds earlier uploads after
+   * the group has stopped using it, as happens when all other members have left.
    */
   withDue(selected: readonly PeerId[]): readonly PeerId[] {
     this.#selected = selected;
@@ -233,16 +253,20 @@ export class Uploads {
     return [...selected, ...this.#unselected];
   }
 
-  /** Whether this device contacts the keeper only to redact. Such a keeper gets no uploads. */
+  /**
+   * Whether the group no longer uses this keeper, and this device stays in contact with it only to erase taken-back
+   * messages that it uploaded there earlier. No new data are uploaded to such a keeper.
+   */
   isOnlyRedacting(keeper: PeerId): boolean {
     return this.#unselected.includes(keeper);
   }
 
   /**
-   * Starts the redactions that are due.
-   * @param answering the keepers that have a link now, whether or not this device uploads to them
+   * Starts erasing taken-back messages from the data that this device has uploaded to keepers. Each keeper gets one
+   * such job at a time, subject to a rate limit.
+   * @param answering the keepers that are connected and have answered, whether or not this device still uploads to them
    * @param isUploading whether an upload to a keeper is in progress. The upload may contain a taken-back message, so
-   *   redactions at that keeper wait for it to finish
+   *   erasure at that keeper waits for it to finish
    */
   startDue(answering: readonly PeerId[], isUploading: (keeper: PeerId) => boolean): void {
     for (const key of this.#unindexed.splice(0)) {
@@ -318,7 +342,11 @@ export class Uploads {
     this.#port.save(key, span);
   }
 
-  /** For each keeper outside the group's selection, an index entry that waits for its redaction there. */
+  /**
+   * Finds the keepers that the group no longer uses, but at which this device has yet to erase taken-back messages.
+   * Maps each to the record of one range of uploads that contains such a message. Uploads older than {@link DIAL_MS}
+   * are ignored, since the keeper should have deleted them by then.
+   */
   #dueElsewhere(): ReadonlyMap<PeerId, Span> {
     const selected = this.#selected;
     if (selected === undefined || this.#due.size === 0 || this.#port.isRemoved()) return new Map();

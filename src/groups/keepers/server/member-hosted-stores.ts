@@ -30,7 +30,11 @@ export class MemberHostedStores {
    * store, this map has the function that tells whether a peer is a member, and so may use the store.
    */
   readonly #lent = new Map<string, (peer: PeerId) => boolean>();
-  /** For each store from before a group's upgrade, the id of the later store whose access check applies to it. */
+  /**
+   * A protocol upgrade gives a group a new store on this device, which hosts it for the other members as a keeper
+   * would. This maps the id of each store from before an upgrade to the id of the store that replaced it. A peer may
+   * use the old store only if it may use the new one.
+   */
   readonly #successors = new Map<string, string>();
 
   constructor(our: PeerId, own: OwnAgents, peers: RemoteAgents, topic: string) {
@@ -41,9 +45,10 @@ export class MemberHostedStores {
   }
 
   /**
-   * Lets a group's members use the encrypted store that this device hosts for them. Call it again when the members have
-   * changed.
-   * @param predecessors the stores that this device hosted before the group's upgrade
+   * Lets a group's members use the encrypted store that this device hosts for them, in the role of a keeper. Call it
+   * again when the members have changed.
+   * @param predecessors the ids of the stores that this device hosted for the same group under earlier protocol
+   *   versions. The same members may use those, too
    */
   lend(storeId: string, predecessors: readonly string[], isMember: (peer: PeerId) => boolean): void {
     this.#lent.set(storeId, isMember);
