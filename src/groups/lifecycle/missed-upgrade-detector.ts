@@ -42,9 +42,13 @@ export function reportMissedUpgrades(handle: AnyHandle, clock: Clock): void {
  */
 function findUnreachable(handle: AnyHandle, found: (person: PeerId) => void): void {
   const shell = handle.shell!;
+  // A former member who is admitted again still has its profile from before the upgrade, until its new one arrives.
+  const former = new Set<PeerId>();
+  const isMissing = (device: PeerId): boolean => !former.has(device) && isBehind(shell, device);
   handle.people$.pipe(takeWhile(() => handle.shell === shell)).subscribe((people) => {
     if (!people.some(({ me }) => me)) return;
-    for (const { id, devices } of people) if (devices.some((device) => isBehind(shell, device))) found(id);
+    for (const { device, isIn } of shell.members.members.values()) if (!isIn) former.add(device);
+    for (const { id, devices } of people) if (devices.some(isMissing)) found(id);
   });
 }
 

@@ -7,6 +7,7 @@ import type { PeerId } from '../../base/ids.ts';
 import type { KeeperSelection } from '../keepers/client/keeper-selection.ts';
 import type { GroupEvent } from '../group-types.ts';
 import { boxPublicKeyOf, openBox } from '../keys/sealed-box.ts';
+import { isUpgradeNotice } from '../lifecycle/protocol-upgrade-chat-message.ts';
 import type { Entry } from '../messages/message-log.ts';
 import type { Member, MembershipLog, OwnProfile } from './membership-log.ts';
 import type { EventOutcome } from '../core/event-outcome.ts';
@@ -286,7 +287,7 @@ export class MembershipWriter {
    */
   #reportLosses(before: ReadonlyMap<PeerId, Member>, dropped: readonly Entry[]): void {
     const counts = new Map<PeerId, number>();
-    for (const { author } of dropped) {
+    for (const { author } of dropped.filter((entry) => !isUpgradeNotice(entry))) {
       const person = before.get(author)?.person ?? author;
       counts.set(person, (counts.get(person) ?? 0) + 1);
     }

@@ -12,7 +12,7 @@ import { brokenKey } from './fork-repair.ts';
 import { floorKey } from './message-log.ts';
 import type { Entry, MessageLog } from './message-log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
-import { UPGRADE_TEXT } from '../lifecycle/protocol-upgrade-chat-message.ts';
+import { isUpgradeNotice, UPGRADE_TEXT } from '../lifecycle/protocol-upgrade-chat-message.ts';
 import type { EventOutcome } from '../core/event-outcome.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
 import { Tombstones, TOMBSTONES } from './tombstones.ts';
@@ -36,6 +36,11 @@ const STILL_FITS = 0.8;
  * it stops storing the messages of others (our choice). That is the size of one message with a small photo.
  */
 const MIN_RETAINED_BYTES: number = 64 * 1_024;
+/**
+ * The most upgrade notices that are exempt from retention (our choice). Only members who upgrade concurrently send more
+ * than one for each protocol version.
+ */
+const MAX_NOTICES = 8;
 
 /** The group's saved values, and the domain-separation prefixes (`contexts`) under which its messages are signed. */
 interface Stored {
@@ -85,6 +90,11 @@ export class MessageStore {
    * that these were dropped, and that their erased forms are new.
    */
   readonly #replaced: Entry[] = [];
+  /**
+   * The upgrade notices that are exempt from retention. `undefined` until the log first exceeds its limits, since
+   * finding them decodes every entry.
+   */
+  #notices: Entry[] | undefined;
 
   /**
    * @param outcome returns the object that collects the effects, such as writes to disk, of the event that the group's
@@ -227,6 +237,7 @@ export class MessageStore {
     if (isOfApp(entry)) this.apps.added(entry);
     else if (entry.isUnreadable !== true) this.#fresh.push(entry);
     if (this.#protocol.isSuperseded && entry.data === UPGRADE_TEXT) this.#outcome().updates.push({ type: 'moved' });
+    if (isUpgradeNotice(entry)) this.#notices?.push(entry);
     const before = this.#log.get(author, number - 1);
     if (follows === undefined || follows !== before?.signed) this.#compare(before, entry);
     this.#compare(entry, this.#log.get(author, number + 1));
@@ -293,8 +304,7 @@ export class MessageStore {
     const voids = this.voids?.prune(this.#retention) ?? [];
     const { messages, bytes } = this.voids?.beside(this.#retention) ?? this.#retention;
     if (voids.length === 0 && this.#log.count <= messages && this.#log.bytes <= bytes) return;
-    const personOf = (author: PeerId): PeerId => this.#members.members.get(author)?.person ?? author;
-    const dropped = [...voids, ...this.#log.prune(messages, bytes, personOf)];
+    const dropped = [...voids, ...this.#evict(messages, bytes)];
     const floors = new Set<PeerId>();
     for (const entry of dropped) {
       const target = this.#changedBy(entry);
@@ -306,6 +316,25 @@ export class MessageStore {
     }
     this.#drop(dropped, true);
     for (const author of floors) this.#save(floorKey(author), this.#log.floor(author));
+  }
+
+  /**
+   * Evicts messages until the log is within these limits. Upgrade notices do not count, since the app neither sent nor
+   * sees them. Limits of zero empty the log.
+   * @returns the evicted entries
+   */
+  #evict(messages: number, bytes: number): readonly Entry[] {
+    const log = this.#log;
+    const personOf = (author: PeerId): PeerId => this.#members.members.get(author)?.person ?? author;
+    if (messages === 0) return log.prune(0, bytes, personOf);
+    const notices = (this.#notices ?? log.entries.filter(isUpgradeNotice))
+      .filter((notice) => log.get(notice.author, notice.number) === notice)
+      .slice(0, MAX_NOTICES);
+    this.#notices = notices;
+    const maxBytes = notices.reduce((sum, { signed }) => sum + signed.length, bytes);
+    const evicted = log.prune(messages + notices.length, maxBytes, personOf);
+    // Evicting a notice frees no room for messages, so the log may still exceed its limits.
+    return evicted.some((entry) => notices.includes(entry)) ? [...evicted, ...this.#evict(messages, bytes)] : evicted;
   }
 
   /**

@@ -5,6 +5,7 @@
  * take-back can delete their files.
  */
 import type { PeerId } from '../../base/ids.ts';
+import { isUpgradeNotice } from '../lifecycle/protocol-upgrade-chat-message.ts';
 import { isOfApp } from '../messages/app-entry-log.ts';
 import type { Entry, MessageLog } from '../messages/message-log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
@@ -76,7 +77,7 @@ export class VoidEntryFilter {
 
   #reports(revoked: readonly Entry[]): readonly GroupUpdate[] {
     const counts = new Map<PeerId, number>();
-    for (const { author } of revoked) {
+    for (const { author } of revoked.filter((entry) => !isUpgradeNotice(entry))) {
       const person = this.#members.members.get(author)?.person ?? author;
       counts.set(person, (counts.get(person) ?? 0) + 1);
     }

@@ -345,3 +345,57 @@ test('a newcomer is told of a member who has missed the upgrade, and an invite l
   await startAll(world, cat);
   expect(cat.eventNames).toEqual(['not-upgraded']);
 });
+
+test('the upgrade notice evicts no message from a full log, also after a restart', async () => {
+  const world = new Timed(2);
+  const [ann, bob, cat] = await world.group('Ann', 'Bob', 'Cat');
+  const limit = (one: Device) => world.until(one.open({ retention: { messages: 3 } }));
+  for (const one of [ann, bob]) await limit(one);
+  await stopAll(cat);
+  for (const text of ['a', 'b', 'c']) await ann.say(text);
+  await done(world, bob.trip.upgrade());
+  await stopAll(ann);
+  await startAll(world, ann, cat);
+  await limit(ann);
+  for (const one of [ann, bob, cat]) expect(one.texts).toEqual(['a', 'b', 'c']);
+  for (const text of ['d', 'e', 'f', 'g']) await bob.say(text);
+  for (const one of [ann, bob]) expect(one.texts).toHaveLength(3);
+});
+
+test('a removal that drops only the upgrade notice reports no revoked message', async () => {
+  const world = new Timed(2);
+  const [ann, bob, cat] = await world.group('Ann', 'Bob', 'Cat');
+  await stopAll(ann);
+  await done(world, cat.trip.upgrade());
+  await stopAll(bob, cat);
+  await startAll(world, ann);
+  await done(world, ann.trip.remove(cat.id));
+  await startAll(world, bob);
+  expect([bob.people, bob.events]).toEqual([['Ann: 1', 'Bob: 1'], []]);
+});
+
+test('a newcomer is not told that a former member who joins again has missed the upgrade', async () => {
+  const world = new Timed(2);
+  const [ann, bob] = await world.group('Ann', 'Bob');
+  await done(world, ann.trip.remove(bob.id));
+  await done(world, ann.trip.upgrade());
+  const cat = await (await world.device('Cat')).join(ann);
+  await bob.join(ann);
+  expect([cat.people, cat.events]).toEqual([['Ann: 1', 'Bob: 1', 'Cat: 1'], []]);
+});
+
+test('a newcomer who joins by a link from before the upgrade is not told of members who have followed', async () => {
+  const world = new Timed(2);
+  const [ann, bob, cat] = await world.group('Ann', 'Bob', 'Cat');
+  const links = [await world.until(ann.trip.invite({ anyMember: true })), await world.until(bob.trip.invite())];
+  await done(world, ann.trip.remove(cat.id));
+  await done(world, bob.trip.upgrade());
+  await stopAll(ann);
+  const events: unknown[] = [];
+  for (const [i, link] of links.entries()) {
+    const group = await world.until((await world.device(`Guest${i}`)).node.accept(link));
+    group.events$.subscribe((event) => events.push(event));
+    await world.settle(6_000);
+  }
+  expect(events).toEqual([]);
+});
