@@ -14,8 +14,9 @@ import type { PeopleLookup } from './pals-handle.ts';
 export function trustOf(peek: (path: string) => unknown, known: Pick<PeopleLookup, 'devicesOf' | 'isOurs'>): Trust {
   const devicesOf = (peer: PeerId): readonly PeerId[] => [...new Set([peer, ...known.devicesOf(peer)])];
   const labelsOf = (device: PeerId): readonly string[] => (peek(`/labels/${device}`) as string[] | undefined) ?? [];
-  // `known.isOurs` tells whether a peer is one of the user's own devices. It is slow, since it searches all groups, so
-  // both conditions below evaluate it last.
+  // The user's own devices are never blocked, and count as having every label. `known.isOurs` tells whether a peer is
+  // such a device. It is slow, since it searches all groups, so `isBlocked` and `hasLabel` call it only if it could
+  // change their answer.
   return {
     isBlocked: (peer) => devicesOf(peer).some((device) => peek(`/blocked/${device}`) !== false) && !known.isOurs(peer),
     hasLabel: (peer, label) => devicesOf(peer).some((device) => labelsOf(device).includes(label)) || known.isOurs(peer),

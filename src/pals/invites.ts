@@ -186,8 +186,9 @@ export class Invites {
       map(({ data }) => data as RedeemAnswer),
       filter((answer) => answer.peer === inviter && answer.hash === hash),
     );
-    // The `merge` below subscribes to the inviter's answers before it tells the pals agent to redeem the invite, so
-    // that no answer is missed.
+    // The order matters when redeeming an invite: subscribe to the inviter's answers first, and only then send this
+    // command to the agent that manages the friend graph, so that no answer is missed. RxJS's `merge` ensures that
+    // order, since it subscribes to its arguments from left to right.
     const type = isGuest ? 'redeem-as-guest' : 'redeem';
     const asked = defer(() => this.command({ type, peer: inviter, token })).pipe(ignoreElements());
     const { refused } = await this.#first(merge(answers, asked), 'The inviter did not answer in time. Try again.');

@@ -121,8 +121,10 @@ function signatures(): Pick<Primitives, 'ed25519PublicKey' | 'ed25519Sign' | 'ed
         authors.set(name, importPublic('Ed25519', publicKey));
         keepNewest(authors, MAX_CACHED_KEYS);
       }
-      // The signature (R, S) needs no check of its own: OpenSSL refuses an S at or above the group order L, and
-      // compares R as bytes, so only a canonical R passes.
+      // Unlike the public key, the signature needs no separate check for a non-canonical encoding. An Ed25519 signature
+      // consists of a curve point R and a scalar S (RFC 8032). OpenSSL rejects an S that is not less than the order of
+      // the curve's base point. It also recomputes R and compares the two encodings byte for byte, so only a canonical
+      // R passes.
       return verify(null, message, authors.get(name)!, signature);
     },
   };

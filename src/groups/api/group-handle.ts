@@ -166,7 +166,8 @@ export class GroupHandle<T = unknown> implements Group<T> {
         heartbeats.listPeople();
       },
     });
-    // `AttachmentLifecycle` subscribes to the streams above, so it is made last.
+    // Create the manager of the group's file attachments last. Its constructor subscribes to this handle's streams,
+    // such as `online$` (the devices that are online), so they must be assigned first.
     this.files = new AttachmentLifecycle(this, port, (keepers) => this.#keepers$.next(keepers));
   }
 
@@ -244,7 +245,8 @@ export class GroupHandle<T = unknown> implements Group<T> {
     return this.close();
   }
 
-  // The properties and methods below give access to the group's core, through its I/O adapter.
+  // This section of the class is for other modules of the library. It lets them read the group's state, and run
+  // commands on the group's sans-I/O state machine, through the I/O adapter that drives it.
 
   /**
    * The group's current I/O adapter, whose updates the handle subscribes to. An upgrade or a merge of groups replaces

@@ -153,9 +153,11 @@ export class FriendListSync {
     }
     const [added, all] = [without(ours ?? [], before), merged(noted ?? ours!, before, ours ?? before)];
     const next = all.filter((label) => added.includes(label) || !isEnded(label));
-    // When the user drops a friend or one of a friend's labels, a tombstone in the device map records that. The merge
-    // above has kept this friend, so any tombstones for the friend or for the labels that were kept must be cleared.
-    // Collect them before the `await` below, so that a tombstone that arrives during the wait is not cleared with them.
+    // When the user drops a friend or one of a friend's labels, a tombstone in the device map records that. This friend
+    // remains a friend after merging this device's list of friends with the device map's, so any tombstones for the
+    // friend, or for the labels that the friend still has, must be cleared. Collect them before awaiting the update of
+    // the friend's labels on this device, so that a tombstone that arrives from another device during that wait is not
+    // cleared with them.
     const overruled = ['', ...next]
       .flatMap((label) => [pal, ...scope].map((one) => endedKey(one, label)))
       .filter((key) => this.#map.get(key) === true);

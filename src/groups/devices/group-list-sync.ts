@@ -253,10 +253,11 @@ export class GroupListSync {
     );
     const taken = new Set(directory.groups.keys());
     const joined = await Promise.allSettled(missing.map(([, noted]) => this.#join(noted, taken, retries)));
-    // Add the groups that were just joined automatically to `#had`, the groups that this device had at its last
-    // reconciliation. `#reconcileLeft`, below, assumes that the user has joined any group outside that set by hand, and
-    // so deletes any entry in the device map which says that the user left that group. For a group that was joined
-    // automatically, and that the user has left meanwhile, that entry must stay.
+    // `#had` holds the groups that this device was in at its last reconciliation with the device map. If a group is
+    // outside that set, and the map says that this device left it, `#reconcileLeft` concludes that the user has
+    // rejoined it by hand, and deletes the map's records of leaving it. Add to the set the groups that this method has
+    // just tried to join automatically, so that those records survive if the user has left one of these groups in the
+    // meantime.
     if (this.#had !== undefined) this.#had = new Set([...this.#had, ...missing.map(([id]) => id)]);
     await this.#reconcileLeft(others);
     const here = this.#here;
@@ -351,8 +352,9 @@ export class GroupListSync {
     const same = directory.groups.get(name);
     const verdict = same && (await this.#mayReplace(name, same, group, replaces));
     return running.enter(id, async () => {
-      // Do not join the group if this device is already in it: the user may have joined it by an invite link while this
-      // method was awaiting the calls above.
+      // Do not join the group if this device is already in it. The user may have joined it by an invite link in the
+      // meantime, for example while this method was checking whether the group should replace a local group of the same
+      // name.
       if (this.#here.has(id)) return true;
       if (verdict === 'yes') {
         (await running.replace(name, group, DEFAULT_RETENTION)).release();
@@ -497,8 +499,8 @@ export class GroupListSync {
     const { missing, apart, lost } = differencesIn(members, our, wanted, this.#out, group.protocol);
     if (missing.length + apart.length + lost.length === 0) return true;
     // Remove from the group the devices and spare keys that no longer belong to the user, as after a device was lost.
-    // Do so at once. Admissions, below, may wait until the user's other devices have had a chance to sign them, which
-    // avoids duplicate statements, but a removal must not wait.
+    // Do so at once. When a device has to be added to the group, the user's devices take turns to sign its admission,
+    // which avoids duplicate statements, but a removal must not wait for this device's turn.
     if (lost.length > 0) await this.#reported(group, 'lost-device', this.removeFrom(group, id, lost));
     const person = members.members.get(our)?.person;
     const present = this.#devices.inside.filter((device) => members.isIn(device));

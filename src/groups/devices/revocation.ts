@@ -183,9 +183,11 @@ export class Revocation {
           if (key === undefined) core.membership.revoke(id);
           else core.remove([key]);
         }
-        // A backup is revoked first in the device group, as above, and then in each of the user's other groups. Save
-        // the list of those groups in the same commit as the first step, since a full disk or a crash may prevent any
-        // later write. Save nothing if the first step was refused, which leaves the backup valid in the device group.
+        // A backup is revoked first in the device group, which this command has just attempted, and then in each of the
+        // user's other groups. Save the list of those other groups, so that the revocation can be resumed if it is
+        // interrupted. Write the list atomically with the revocation in the device group, since a full disk or a crash
+        // may prevent any later write. Save nothing if that revocation was refused, which leaves the backup valid in
+        // the device group.
         if (this.#makerOf(id) === undefined) core.save({ [REVOKING + id]: intent });
       });
       const results = await this.#finish(id, intent, all, backup);

@@ -310,8 +310,9 @@ export class Files {
     const request = readChunkRequest(payload);
     if (request === undefined || !this.#port.isMember(from)) return answer('forbidden');
     const { file, chunk, at, bytes, number, form, key } = request;
-    // Each download starts by requesting the list of chunk hashes, so that is the moment to check that the file is
-    // intact on disk. A disk error can be ignored here, since the read below fails, too.
+    // A member starts each download by requesting the file's list of chunk hashes, so that is the moment to check that
+    // this device's copy is intact on disk. A disk error can be ignored here: reading the requested data will then fail
+    // too, and the member is told that this device lacks it.
     if (chunk === HASHES) await this.#check(file).catch(() => undefined);
     const isComing = !this.#store.files.has(file) && (await this.#port.copy(file));
     if (!this.#has(file, chunk)) return answer(isComing ? BUSY : this.#lacks(file));
@@ -354,8 +355,8 @@ export class Files {
   async #check(file: string): Promise<void> {
     const wasWhole = this.isWhole(file);
     await this.#store.check?.(file).catch(notRead);
-    // The group may have closed, or the file may have been deleted, while its integrity was being checked above. In
-    // that case throw, so that the caller does not start to download the file again.
+    // The group may have closed, or the file may have been deleted, while this method was waiting for the check that
+    // the stored file is intact. In that case throw, so that the caller does not start to download the file again.
     if (this.#isClosed || (wasWhole && this.#deleting.has(file))) throw gone(file);
   }
 

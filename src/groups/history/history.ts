@@ -316,9 +316,11 @@ export class History<T> {
     const ours = Object.entries(numbers).filter(([author]) => this.#senders.get(author as PeerId)?.me === true);
     const advances = this.#receipts.add(person.id, Object.fromEntries(ours));
     for (const [author, after, upTo] of advances) {
-      // Find the messages that the receipt newly confirms: this author's sequence numbers above `after`, up to `upTo`.
-      // Not every number belongs to a chat message, since app entries use numbers too, and a restore from a backup can
-      // skip very many. So if there are more numbers than stored messages, scan the stored ids instead.
+      // Find the messages that the delivery receipt newly confirms: those of this author with a sequence number greater
+      // than `after`, the highest that the recipient had confirmed before, and at most `upTo`, the highest that it
+      // confirms now. That range can be far larger than the number of chat messages in it, since app entries use
+      // sequence numbers too, and a device that is restored from a backup can skip very many. So if the range has more
+      // numbers than there are stored messages, scan the ids of the stored messages instead.
       const ids =
         upTo - after <= this.#stored.size
           ? Array.from({ length: upTo - after }, (_, i) => idOf(author, after + 1 + i))

@@ -175,8 +175,9 @@ export class GroupJoiner {
     const invitedTo = await inviter.group().catch((error: unknown) => {
       if (as === undefined) throw error;
     });
-    // Check whether this device has the group already. An any-member invite link contains the group's id, so this works
-    // even if no member answered the request above, or all of them refused it.
+    // Check whether this device already has the group that the invite link is for. The group's id normally comes from
+    // asking the inviter. An any-member invite link also contains the id, so the check works even if no member answered
+    // that question, or all of them refused to.
     const known = this.#directory.nameOf((group) => idOfGroup(group) === (invitedTo?.id ?? inviter.groupId));
     if (known === undefined) await this.#expectFreeName(as ?? invitedTo?.name, as !== undefined);
   }

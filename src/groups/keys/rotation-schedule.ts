@@ -58,8 +58,8 @@ export class RotationSchedule {
     const [secrets, sinceMs] = this.#since;
     this.#lackingMs = hasAll ? Infinity : Math.min(this.#lackingMs, nowMs);
     // A pseudo-random fraction between 0 and 1, derived from this device's id and the hashes of the current epoch
-    // secrets. It adds jitter to the deadlines below, so that the group's devices do not all rotate the group key at
-    // once.
+    // secrets. A device rotates the group key once a month, or when it has waited too long for an epoch secret that it
+    // lacks. This fraction adds jitter to both waits, so that the group's devices do not all rotate the key at once.
     const share = mix32(parseInt(this.#our.slice(0, 8), 16) ^ parseInt(`0${secrets.slice(0, 8)}`, 16)) / 2 ** 32;
     if (!hasAll) return nowMs >= this.#lackingMs + (1 + share) * LACKING_MS;
     return isCaughtUp && nowMs >= sinceMs + MONTH_MS + share * DAY_MS;

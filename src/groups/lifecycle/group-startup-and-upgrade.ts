@@ -323,8 +323,9 @@ export class RunningGroups {
 
   async #start(name: string, keep: Retention, mayCreate: boolean = true): Promise<AnyHandle> {
     const code = await load();
-    // The `await` above imports the code for groups on demand. The user may have left this group meanwhile, which
-    // removes it from the node's saved list of groups.
+    // The user may have left this group while the code for groups was being imported on demand, and leaving removes a
+    // group from the node's saved list of groups. If the caller asked only to open an existing group, throw rather than
+    // create a new one under the same name.
     if (!mayCreate && !this.#directory.groups.has(name)) throw noGroupError(name);
     const { our: creator, groupProtocol: rules } = this.#port;
     if (!this.#directory.groups.has(name))

@@ -67,8 +67,8 @@ export class PredecessorGroups {
     await old.commandEarlier((core) => core.wipe('', isUpgrade));
     await old.command((core) => core.wipe('', isUpgrade));
     await old.close();
-    // Look the group up again in the node's list of groups, because it may have been upgraded or merged into another
-    // group during the awaits above.
+    // Read the group's predecessors from the node's list of groups only now. The group may have been upgraded, or
+    // merged into another group, while this method was waiting for the predecessor `old` to be deleted and closed.
     const { before } = this.#directory.groups.get(this.#name) ?? {};
     if (before !== undefined) await this.#directory.change(this.#name, { before: without(old.name, before) });
   }

@@ -315,9 +315,9 @@ export class MembershipWriter {
         reason:
           'a removal was overtaken by another change of the members. The removed device gets nothing new, and is out again once a member with the right to remove it has been online',
       });
-    // The removal of a member has become invalid, as when the member who signed it was removed concurrently. The call
-    // below signs any membership statements that this device still owes. These include a new removal of that member, if
-    // this device has the authority to remove them.
+    // The removal of a member has become invalid, as when the member who signed it was removed concurrently. Remove
+    // that member again, if this device has the authority to. `introduce` does so: it signs the membership statements
+    // that a device makes without the user asking, which include a repeat of any removal that has become invalid.
     this.introduce();
     // A removal that this device had accepted no longer counts, for example because its author was removed
     // concurrently. Other members may never have accepted it, and so may not know to withhold keys from the removed

@@ -359,8 +359,9 @@ export class RemoveAndLeaveOperations {
     if (mayBeBehind && this.isUpgradeDue) onUpgradeDue();
     const unheard = removesOthers() ? behind : [];
     if (unheard.length > 0 && !isUrgent) throw unheardError(group.name, unheard);
-    // Check again that this device may remove the user's devices and name the next owner. The sync with other members
-    // above may have brought statements that change which devices the user has, or who has which role.
+    // Check again that this device may remove those of the user's devices that are leaving the group, and may name the
+    // group's next owner if the user chose one. Since the first check, this method may have synced with other members,
+    // and received statements that change which devices the user has, or who has which role.
     if (successor || removesOthers()) await group.command(expectAllowed);
     if (unheard.length > 0) this.warnUnheard(our, unheard);
     this.warnUnheardRoles(unheardOnRoles);

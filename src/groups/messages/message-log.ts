@@ -275,8 +275,9 @@ export class MessageLog {
     const line = this.#lines.get(author) ?? { floor: 0, high: 0, gaps: [], entries: [], bytes: 0 };
     if (!Number.isSafeInteger(number) || number < 1 || number > this.#countsUpTo(author)) return false;
     const isApp = isOfApp(entry);
-    // The floor is the sequence number up to which the author's ordinary messages were pruned. App entries are never
-    // pruned, so one is accepted even below the floor.
+    // Reject an entry that was received before. For a chat message, that includes every sequence number up to which
+    // this device has pruned its author's messages. App entries are never pruned, so if there is room to store one, it
+    // is a duplicate only if it is actually stored, however low its sequence number.
     if (isApp && hasRoom ? this.get(author, number) !== undefined : has(line, number)) return false;
     this.#lines.set(author, line);
     if (number <= line.high) line.gaps = line.gaps.flatMap((gap) => without(gap, number));

@@ -78,8 +78,8 @@ function isInTurn(number: number, { highest, last }: Share, nowMs: number): bool
   if (number < last - LATE_MS) return false;
   // An ephemeral message's number is a timestamp from its author's clock. `highest` is the highest number ever accepted
   // from this author, and `last` the highest since that clock was last set back. If they differ, messages from before
-  // the clock was set back have higher numbers than new ones, so an attacker could replay them as fresh. In that case a
-  // number is accepted only if it is close to this device's current time, or above `highest`.
+  // the clock was set back have higher numbers than new ones, so an attacker could replay them and they would look new.
+  // In that case a number is accepted only if it is close to this device's current time, or greater than `highest`.
   return last === highest || number > highest || isNow(number, nowMs);
 }
 

@@ -30,10 +30,10 @@ export class EphemeralSequenceNumbers {
    */
   constructor(saved: number = 0, nowMs: number = saved) {
     this.#saved = saved;
-    // Ephemeral messages use the current time as their sequence number, and members refuse a number lower than one that
-    // they have seen. If the clock is behind the last saved number, it was set back since the node last ran. A number
-    // is saved once every `SAVE_EVERY_MS`, so resuming that far above the saved one skips all numbers that were already
-    // used.
+    // Ephemeral messages use the current time in ms as their sequence number, and members refuse a number lower than
+    // one that they have seen. If the clock is behind the last number saved to disk, it was set back since the node
+    // last ran. A number is saved whenever it is a minute (`SAVE_EVERY_MS`) ahead of the previously saved one, so
+    // resuming a minute after the saved number skips all numbers that were already used.
     if (nowMs < saved) this.#last = saved + SAVE_EVERY_MS;
   }
 

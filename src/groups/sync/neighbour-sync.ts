@@ -36,8 +36,9 @@ export interface NeighboursPort {
   readonly members: MembershipLog;
   readonly log: MessageLog;
   readonly ring: Pick<Keyring, 'seal' | 'open'>;
-  // The group's state machine (`GroupCore`) creates the components below only after it has constructed `NeighbourSync`,
-  // so the constructor of `NeighbourSync` must not read these properties.
+  // The remaining properties of this port, from `keepers` to `author`, are components of the group's state machine that
+  // are created after `NeighbourSync`, the class that receives the port. They are still undefined while its constructor
+  // runs, so that constructor must not read them.
   readonly keepers: Pick<KeeperSelection, 'isReading' | 'reviewSoon' | 'reviewIfDue'>;
   readonly membership: Pick<MembershipWriter, 'isIn' | 'keyChanges'>;
   readonly forks: Pick<ForkRepair, 'tipsOf' | 'compare'>;

@@ -75,8 +75,10 @@ export class AwarenessSync {
     this.#name = name;
     this.#kind = kindOf(`see/${name}`);
     this.#awareness = awareness;
-    // Members ignore an awareness update whose clock is below the last one that they saw from this client. The client
-    // may have opened the document before, so its clock starts above any earlier value.
+    // Yjs's awareness protocol shares a user's transient state, such as the editing cursor. Each update carries a
+    // counter, called `clock`, and members ignore an update whose counter is lower than the last that they saw from the
+    // same Yjs client id. The document may have been open under this id before, so start the counter higher than any
+    // value that it had then.
     const mine = awareness.meta.get(awareness.clientID);
     const last = Math.max(mine?.clock ?? 0, lastClocks.get(awareness.doc) ?? 0);
     if (mine !== undefined) mine.clock = Math.max(last + 1, Date.now());

@@ -210,8 +210,9 @@ export class DocumentReplica implements Companion {
    *   reader, or that were made after it detached
    */
   async whenSaved(doc?: Y.Doc): Promise<void> {
-    // A newly attached `Y.Doc` is merged with the stored document only in the next microtask. Wait for that merge, so
-    // that its content is among the writes awaited below.
+    // When the app connects a `Y.Doc` to the group, its content is merged into the group's stored copy of the document
+    // only in the next microtask. Let that merge run before waiting for the pending disk writes, so that they include
+    // this content.
     await Promise.resolve();
     await this.#disk.whenSaved();
     if (doc === undefined) return;

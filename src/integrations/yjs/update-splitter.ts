@@ -109,8 +109,9 @@ class PartWriter {
    * its size limit. If a struct depends on another client's struct that the receiver lacks, that one is added first.
    */
   #fill(client: number): void {
-    // A stack of Yjs client ids. The next struct (Yjs's unit of content) of each client depends on a struct of the
-    // client above it, which must be written to the delta first.
+    // A stack of Yjs client ids, for a depth-first walk through dependencies. Each client, an editor of the document,
+    // has a sequence of structs (Yjs's units of content). If a client's next struct depends on a struct of another
+    // client, that other client is pushed, so that its struct is added to the outgoing Yjs update first.
     const waiting = [client];
     while (!this.#isFull) {
       const cursor = this.#cursors.get(waiting.at(-1)!)!;

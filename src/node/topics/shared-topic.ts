@@ -328,8 +328,8 @@ export class SharedTopic {
   async #close(): Promise<void> {
     const app = await this.#ready.catch(() => undefined);
     // Flush and close the agent that runs this topic only if it started. If its start failed, a different agent may be
-    // running on this node under the same name, and the calls below, which find an agent by name, would act on that
-    // one.
+    // running on this node under the same name. Flushing, which waits for peers to acknowledge the messages sent, and
+    // the other steps of closing look the agent up by name, so they would act on that other agent.
     if (app !== undefined) {
       await this.#flush();
       this.#isEnding = true;

@@ -706,8 +706,9 @@ export class Exchange<Rumor extends RelayTerms> {
   /** Handles a duplicate: the peer sent or offered a rumor that is already in the topic's log. */
   #onCopy(from: Peer, slot: number, hops: number): void {
     // With proxy passing, the node hides authors by periodically erasing from RAM which peers sent each rumor.
-    // `#forgotten` is the rumor number up to which that has been done. Lower it to below this rumor's number if
-    // necessary, so that the next erasure also covers the peer that sent this duplicate.
+    // `#forgotten` is the position in the topic's log up to which that has been done. If it has reached this rumor
+    // already, move it back to just before the rumor, so that the next erasure also covers the peer that sent this
+    // duplicate.
     this.#forgotten = Math.min(this.#forgotten, this.#rumors.numbers[slot]! - 1);
     this.#peers.countCopy(from, slot);
     this.#noteSender(from, slot, hops, true);

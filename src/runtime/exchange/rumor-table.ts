@@ -236,9 +236,10 @@ export class RumorTable<Rumor> {
    */
   retain(number: number): void {
     const retained = this.numbers[number & (this.capacity - 1)]!;
-    // The rumor in this slot of the ring buffer is spared from eviction, because a pal is still missing it. Add its
-    // number to `#retained`, the ascending list of the numbers of spared rumors. The same rumor can be spared again
-    // each time the ring buffer wraps around, so skip a number that is not above the list's last: it is listed already.
+    // The rumor in this slot of the ring buffer is spared from eviction, because a pal has not received it yet. Add its
+    // sequence number to `#retained`, the ascending list of the numbers of spared rumors. The same rumor can be spared
+    // again each time the ring buffer wraps around, so add a number only if it is greater than the list's last element.
+    // Otherwise it is listed already.
     if (retained > (this.#retained.at(-1) ?? 0)) this.#retained.push(retained);
     this.last = number;
   }

@@ -103,7 +103,8 @@ export class DataConnection implements Connection {
     nextTurn(() => this.#read());
   }
 
-  // The underlying data channel calls the methods below when it opens, receives a message or closes.
+  // The event handlers of the underlying WebRTC data channel call `opened` when that channel opens, `received` when a
+  // message arrives on it, and `lost` when it closes.
 
   opened(): void {
     this.#roomBytes = WINDOW_BYTES;

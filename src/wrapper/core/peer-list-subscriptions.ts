@@ -78,9 +78,10 @@ export class PalsAndOverlayWatches<Body> {
     this.joinOverlay();
   }
 
-  // The host saves timers across restarts, so a retry timer from before a restart may still fire. The two methods
-  // below, which retry a refused subscription to this node's list of pals or of overlay neighbours, therefore act only
-  // if a retry was scheduled since the agent last started.
+  // The agent subscribes to this node's lists of pals and of overlay neighbours. If such a subscription is refused, a
+  // timer calls `retryPals` or `retryOverlay` to try again. The host saves timers across restarts, so a timer from
+  // before a restart may still fire, although the agent has subscribed afresh on starting. Both methods therefore act
+  // only if a retry was scheduled since the agent last started.
 
   retryPals(list: PalsList): void {
     if (this.#palsRetries.delete(list)) this.#context.emit({ type: 'WatchPals', list });

@@ -84,9 +84,11 @@ export class Admission {
     const found = await this.#open(id);
     if (found === undefined) return refuse('unknown-link');
     const { saved, handle } = found;
-    // Besides reading a value, the call to `handle.command` below waits until the group's pending changes are on disk.
-    // The statement that admits the newcomer may still be unsaved, and the newcomer must not get the group's
-    // credentials while a crash could lose that statement.
+    // Wait until the group's pending changes are on disk, which `handle.command` does after running its callback. The
+    // statement that admits the newcomer may still be unsaved, and the newcomer must not get the group's credentials
+    // while a crash could lose that statement. The callback sets `after` only for a former member that wrote messages
+    // while it had the read-only role. The value is the sequence number of its last message, and its new grant must
+    // cover only later ones.
     let after: number | undefined;
     await handle.command((core) => void (after = core.membership.excludedUpTo(from)));
     const { members } = handle.shell!;

@@ -167,9 +167,10 @@ export class LinkRedeemer implements JoinRoute {
     const ranked = keys.flatMap((key, index) => {
       const grant = offered.find((one) => one.key === key.id);
       const lane = key.id === earlier ? 0 : (index + 1) % lanes === members.indexOf(at) % lanes ? 1 : 2;
-      // The link keys are sorted first by the priority computed above (0 is best), and then by this hash of the
-      // device's id and the key. The hash gives each newcomer a different order, so two newcomers who ask the same
-      // member for admission rarely pick the same key, which can admit only one of them.
+      // The link keys are sorted by preference: first the one that this device used in an earlier attempt to join, then
+      // those that the invite link assigns to the member who is being asked for admission, then the rest. This hash of
+      // the device's id and the key breaks ties. It gives each newcomer a different order, so two newcomers who ask the
+      // same member rarely pick the same key, which can admit only one of them.
       const spread = primitives().sha256Hex(new TextEncoder().encode(this.#port.node.our + key.id));
       return grant === undefined ? [] : [{ grant, key, rank: `${lane}${spread}` }];
     });

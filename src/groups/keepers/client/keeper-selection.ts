@@ -259,9 +259,9 @@ export class KeeperSelection {
    */
   answer(item: readonly Uint8Array[]): void {
     this.#mail.answer(item);
-    // The line above may have queued a reply, as a sealed box for the member's mailbox at a keeper. Send it now, since
-    // the user may close the app before the next tick. `this.run` calls the given function and then sends the queued
-    // boxes to the keepers, so an empty function will do.
+    // Handling the member's sealed box may have queued a reply, a sealed box with the current epoch secrets for that
+    // member's mailbox at a keeper. Send it now, since the user may close the app before the next tick. `this.run`
+    // calls the given function and then sends all queued boxes to the keepers, so an empty function will do.
     this.run(() => undefined);
   }
 

@@ -60,7 +60,8 @@ export const DETACHED_MESSAGES: MessageCodec = {
     if (entries.every(({ takeBack }) => takeBack === undefined)) return entries;
     // When a message's content is erased, the author's signed request to delete it (the take-back) is attached to the
     // message as proof. The message is accepted only if that request's signature is valid. Usually the request is also
-    // a separate entry in `list`, and so was verified above and needs no second check.
+    // an entry of its own in the list being decoded. The signatures of those entries have just been verified, so
+    // collect the hashes of the requests among them, to avoid verifying a request twice.
     const proven = new Set(entries.filter(isTakeBack).map(({ signed }) => hashOfMessage(signed)));
     return entries.filter(
       ({ takeBack }) =>

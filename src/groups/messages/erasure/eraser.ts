@@ -213,9 +213,10 @@ export class Eraser {
     const takeBacks = this.#due.splice(0);
     this.#apply(takeBacks);
     for (const takeBack of takeBacks) this.#erasePruned(takeBack);
-    // When a message is erased, its log entry is stored again with the take-back embedded in it, and storing such an
-    // entry queues its take-back to be applied. So the erasures above have queued the same take-backs again. Discard
-    // them.
+    // Erasing a message stores its log entry again, without the content, and with the author's request to delete it
+    // (the take-back) embedded as proof. Storing any entry that contains a take-back adds that take-back to `#due`, the
+    // queue of deletions to carry out. So the deletions that this method has just carried out are in the queue again.
+    // Discard them.
     this.#due.length = 0;
     return true;
   }

@@ -136,9 +136,10 @@ export class Rendezvous {
 
   readonly #seek = (): void => {
     if (!this.#port.isSeeking()) return;
-    // Clear the set of bootstrap nodes and pals that were already asked to introduce other peers, so that the loop
-    // below asks all of them again. Do this only now, and not when the new request is scheduled: an answer is accepted
-    // only from a peer in that set, so clearing it sooner would reject late answers to the previous request.
+    // If all bootstrap nodes and pals are to be asked again to introduce other peers, clear the set of those that were
+    // already asked, since a peer in that set gets no new request. Clear it only now, as the requests are sent, and not
+    // when they are scheduled: an answer is accepted only from a peer in the set, so clearing it sooner would reject
+    // late answers to the previous requests.
     if (this.#isAnew) this.#asked.clear();
     this.#isAnew = false;
     for (const host of this.#port.hosts()) {

@@ -384,8 +384,9 @@ export class AgentRunner {
         typeof emission === 'function' ? emission(this.#bowl(event.src, handler)) : emission,
         handler,
       );
-      // Publishing appends the rumors to the topic's log at once, and the `catch` below would not undo that. So it must
-      // be the last step of this event that can throw.
+      // Publishing appends the rumors to the topic's log at once. If this `try` block throws, the event fails and its
+      // other effects are dropped, but published rumors cannot be withdrawn. So publishing must be the last step of the
+      // event that can throw.
       if (result.publish.length > 0) this.#port.publish(result.publish);
     } catch (error) {
       return this.#finishFailed(event, error);

@@ -173,8 +173,8 @@ export class AgentRumors {
 
   stop(): void {
     this.#isReady = false;
-    // Stop the retry timer before the final write below. Otherwise, if that write failed, it would be retried for ever,
-    // and keep the process alive.
+    // Permanently disable the timer that retries failed writes to the journal, before writing a last checkpoint of the
+    // rumor table. Otherwise, if that write failed, the timer could retry it for ever, and keep the process alive.
     this.#alarm.stop();
     if (this.#checkpoint(CHECKPOINT_AT_REST)) this.write();
     for (const { done } of this.#barriers.splice(0)) done();
