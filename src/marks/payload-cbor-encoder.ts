@@ -9,7 +9,7 @@ import { giveBack, lend } from '../base/util/buffer-pool.ts';
 import { HARD_MAX_PAYLOAD_BYTES } from '../base/limits.ts';
 import { toHalf } from './half-precision-float.ts';
 import { MAJOR, MAX_DEPTH, SIMPLE } from './payload-cbor-constants.ts';
-import { MAX_SHARED_BYTES, Slab } from '../base/util/slab.ts';
+import { MAX_SHARED_BYTES, Slab } from '../base/util/slab-allocator.ts';
 
 /**
  * The size of the output buffer that the CBOR encoder reuses from one payload to the next. For a larger payload, it

@@ -8,7 +8,7 @@ import { readHex } from '../base/ids.ts';
 import type { PeerId } from '../base/ids.ts';
 import type { NodeLimits } from '../base/limits.ts';
 import type { Identity } from '../transport/identity.ts';
-import { RETRY_FOR_MS } from './core/gestures.ts';
+import { RETRY_FOR_MS } from './core/add-and-drop-messages.ts';
 import type { PalsEvent } from './core/types.ts';
 import { createInvite, INVITE_LIFE_MS, parseInvite } from './invite-link.ts';
 import { MAX_PEOPLE, tokenHash } from './invite-table.ts';

@@ -6,7 +6,7 @@ import * as z from 'zod/mini';
 import { isPeerId } from '../base/ids.ts';
 import { isBytes } from '../base/util/is-bytes.ts';
 import type { PeerId } from '../base/ids.ts';
-import type { Gesture, Hello, SentGesture } from './core/gestures.ts';
+import type { Gesture, Hello, SentGesture } from './core/add-and-drop-messages.ts';
 import type { SavedInvite, InviteFilter } from './invite-table.ts';
 
 /** The name under which the pals agent runs on every node. */

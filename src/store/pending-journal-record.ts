@@ -2,7 +2,7 @@
 import { concat } from '../base/util/concat.ts';
 import { HearsayError } from '../base/errors.ts';
 import type { PeerId } from '../base/ids.ts';
-import { Slab } from '../base/util/slab.ts';
+import { Slab } from '../base/util/slab-allocator.ts';
 import { agentOperations } from './agent-state-persistence.ts';
 import type { AgentChanges, AgentNumbers } from './agent-state-persistence.ts';
 import { put } from './database/abstract-level-operations.ts';

@@ -34,7 +34,7 @@ import type { LinkEvents, LinksOptions } from '../../transport/links/options.ts'
 import { rtcTransport } from '../../transport/rtc/rtc-transport.ts';
 import type { Listening, Transport } from '../../transport/transport.ts';
 import { AddressManager } from './addresses/record-signing-and-persistence.ts';
-import type { Reach } from './addresses/reachability.ts';
+import type { Reach } from './addresses/own-node-reachability.ts';
 import { DirectAddresses } from './addresses/own-direct-addresses.ts';
 import type { DirectAddressesConfig } from './addresses/own-direct-addresses.ts';
 import type { NodeEvents } from './node-events.ts';

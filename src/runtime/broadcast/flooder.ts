@@ -27,7 +27,7 @@ import { HALF_ID_BYTES, readHex } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import type { PeerMetrics } from '../../base/metrics-types.ts';
-import { Slab } from '../../base/util/slab.ts';
+import { Slab } from '../../base/util/slab-allocator.ts';
 import {
   DELIVERED,
   deliveredBody,

@@ -7,8 +7,8 @@ import { lazily } from '../../../base/util/lazy-import.ts';
 import type { Store } from '../../../store/store.ts';
 import { isDialable, parseAddress, privateNetworkOf } from '../../../transport/address/address.ts';
 import type { AnyLinks } from '../../../transport/links/links.ts';
-import { mayBeFirewalled, reachOf } from './reachability.ts';
-import type { Reach } from './reachability.ts';
+import { mayBeFirewalled, reachOf } from './own-node-reachability.ts';
+import type { Reach } from './own-node-reachability.ts';
 import type { PortMappings } from './port-mappings.ts';
 
 const load = /* @__PURE__ */ lazily(() => import('./listen-for-connections-chunk.ts'));

@@ -1,7 +1,7 @@
 /** NAT port mapping: asks the home router to forward the ports that this node listens on. I/O adapter. */
 import { openPort } from '#platform';
 import { parseAddress, privateNetworkOf } from '../../../transport/address/address.ts';
-import type { PortMappingStatus } from './reachability.ts';
+import type { PortMappingStatus } from './own-node-reachability.ts';
 
 export class PortMappings {
   answer: PortMappingStatus = 'not-asked';

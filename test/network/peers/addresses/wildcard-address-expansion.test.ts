@@ -1,6 +1,6 @@
 import os from 'node:os';
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
-import { mayBeFirewalled } from '../../../../src/network/peers/addresses/reachability.ts';
+import { mayBeFirewalled } from '../../../../src/network/peers/addresses/own-node-reachability.ts';
 import {
   localAddresses,
   withoutRedundantIpv4,
