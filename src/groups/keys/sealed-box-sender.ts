@@ -88,8 +88,8 @@ export class MailboxPoster {
 
   /**
    * Posts the queued sealed boxes to the keepers that lack them. It first queues a request for the epoch secrets if
-   * this device may have missed one: it has reached no keeper for about a month, or members have made its store at a
-   * keeper read-only, as they do after a key rotation.
+   * this device may have missed one: it has reached no keeper for about a month, or a keeper's store for the group
+   * key that this device holds is read-only, which members make it after a key rotation.
    */
   flush({ keeping, answering, isClosed }: ReachableKeepers): void {
     if (answering.length === 0) return;

@@ -23,8 +23,8 @@ export interface NearbyPerson {
 }
 
 /**
- * The result of pairing, once two people in a local network have each chosen the other. Both must compare `code` and
- * then accept.
+ * The result of pairing, once two people in a local network have each chosen the other. Both must compare the
+ * confirmation code `code` and then accept.
  */
 export interface Greeted {
   readonly peer: PeerId;

@@ -63,8 +63,8 @@ export class DeviceLinkPrompts {
   }
 
   /**
-   * Passes on the user's answer to whether the new device that shows `code` is theirs. After a yes, it resolves when
-   * that device is online.
+   * Passes on the user's answer to whether the new device that shows the confirmation code `code` is theirs. After a
+   * yes, it resolves when that device is online.
    */
   async answer({ code, isOurs }: LinkAnswer): Promise<void> {
     const answer = this.#asked.get(code);

@@ -34,7 +34,7 @@ export type ControlRequest =
   | { readonly do: 'link'; readonly answer?: LinkAnswer | undefined }
   /**
    * Begins to befriend somebody in the local network. `person` is an `id` from `nearby`. Returns `{ peer, code }` once
-   * that person has chosen to pair with this node, too.
+   * that person has chosen to pair with this node, too: their peer id, and a confirmation code that both users compare.
    */
   | { readonly do: 'greet'; readonly person: string }
   /**

@@ -226,7 +226,7 @@ export type PageCommand =
    * Invitation}.
    */
   | { readonly do: 'link' }
-  /** Confirms or rejects the new device that shows `code`. */
+  /** Confirms or rejects the new device whose screen shows the confirmation code `code`. */
   | { readonly do: 'confirm'; readonly code: string; readonly isOurs: boolean }
   /**
    * Removes a lost device from all groups. With `now`, it does so at once, even if that may lose messages of the device
