@@ -18,6 +18,7 @@ import type { Retention } from './messages/message-store.ts';
 import { expectName, groupOptionsOf, retentionOf } from './api/group-options.ts';
 import type { Group, GroupOptions } from './group-types.ts';
 import { isExpelledSince } from './invites/removed-device-readmission-check.ts';
+import { siblingsIn } from './invites/sibling-devices.ts';
 import { InviteRedemptionClient } from './invites/invite-redemption-client.ts';
 import type { InviterPort } from './invites/invite-redemption-client.ts';
 import type { AnyMemberLinks } from './invites/any-member/any-member-chunk.ts';
@@ -255,7 +256,7 @@ export class GroupManager {
     if (lacksCodeFor(options)) await loadForSchema();
     const inviter =
       invite.group === undefined
-        ? new InviteRedemptionClient(link, invite, this.#port, this.directory)
+        ? new InviteRedemptionClient(link, invite, this.#port, this.directory, this.running.own)
         : (await this.#loadLinks()).redeemerOf(link, invite);
     const { hash } = inviter;
     // If this device has already joined a group through this invite link, just open that group. The inviter is not
@@ -271,7 +272,13 @@ export class GroupManager {
     }
   }
 
-  async #admit(name: string, invite: SavedInvite, device: PeerId, called: string): Promise<GroupWelcome> {
+  async #admit(
+    name: string,
+    invite: SavedInvite,
+    device: PeerId,
+    called: string,
+    siblings?: string,
+  ): Promise<GroupWelcome> {
     const handle = await this.running.openForFriends(name);
     // If the group has only just been opened, catch up before admitting the newcomer. A closed group receives no
     // membership statements, so this device may have been removed, or lost the right to invite, without knowing it.
@@ -284,7 +291,10 @@ export class GroupManager {
       // only if it has redeemed the invite before, or if another person removed it after the invite was made. In both
       // cases, a removed device must not return by this invite.
       const isEarlierUser = again.includes(device) || isExpelledSince(invite, core.members, device);
-      core.letIn(device, isOwn, called, isEarlierUser ? by : by.filter((one) => one !== device));
+      const users = isEarlierUser ? by : by.filter((one) => one !== device);
+      // The same holds for the other devices of the newcomer's user, which the newcomer would readmit.
+      const expelled = siblingsIn(core.members, siblings).filter((one) => isExpelledSince(invite, core.members, one));
+      core.letIn(device, isOwn, called, [...users, ...expelled]);
     });
     const group = this.directory.groups.get(name)!;
     return { name, ...credentialsOf(group), person: isOwn ? (group.person ?? this.#port.our) : device };

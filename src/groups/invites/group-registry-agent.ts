@@ -201,8 +201,9 @@ export interface DirectoryPort {
   /**
    * Admits the device to the group. Rejects with the reason if the device cannot be admitted, as when the group is
    * full.
+   * @param siblings the path segment in which the device names its user's other devices
    */
-  admit(group: string, invite: SavedInvite, device: PeerId, name: string): Promise<GroupWelcome>;
+  admit(group: string, invite: SavedInvite, device: PeerId, name: string, siblings?: string): Promise<GroupWelcome>;
   /**
    * Loads, on demand, the handlers by which this device, as a member of a group, answers and admits a newcomer who has
    * an any-member invite link.
@@ -285,7 +286,7 @@ export function directoryAgent(port: DirectoryPort): Agent {
           .admission()
           .then((admission) => admission.answer(src, path))
           .catch(refusalFor);
-      const [, asked, token = '', encoded = '', rules = 1] = path.split('/');
+      const [, asked, token = '', encoded = '', rules = 1, siblings] = path.split('/');
       const name = decodeName(encoded) ?? src.slice(0, 8);
       const invite = port.invite(token);
       const refusal = refusalOf(invite, src, now);
@@ -301,7 +302,7 @@ export function directoryAgent(port: DirectoryPort): Agent {
       // Refuse a newcomer that does not speak the group's protocol version. That can happen if the invite link was made
       // before the group was upgraded.
       if (!isSpoken(group, Number(rules))) return refuse('update-hearsay');
-      return port.admit(to, invite, src, name).then((welcome) => fact([], 'welcome', welcome), refusalFor);
+      return port.admit(to, invite, src, name, siblings).then((welcome) => fact([], 'welcome', welcome), refusalFor);
     },
   };
 }

@@ -23,6 +23,8 @@ import { isSpoken } from '../keys/group-credentials.ts';
 import { groupPath, welcomePath } from './group-registry-agent.ts';
 import type { DirectoryAnswer, InvitedTo, SavedGroup, GroupWelcome } from './group-registry-agent.ts';
 import type { GroupRegistry } from './group-registry.ts';
+import { withSiblings } from './sibling-devices.ts';
+import type { OwnDevices } from '../lifecycle/group-startup-and-upgrade.ts';
 import { SECRET_BYTES } from '../keys/group-crypto.ts';
 
 export interface InviterPort {
@@ -80,9 +82,10 @@ export class InviteRedemptionClient implements JoinRoute {
   readonly #token: string;
   readonly #port: InviterPort;
   readonly #directory: GroupRegistry;
+  readonly #own: OwnDevices | undefined;
 
   /** @param invite the parsed link */
-  constructor(link: string, invite: Invite, port: InviterPort, directory: GroupRegistry) {
+  constructor(link: string, invite: Invite, port: InviterPort, directory: GroupRegistry, own?: OwnDevices) {
     this.#link = link;
     this.#invite = invite;
     const { token } = this.#invite;
@@ -90,6 +93,7 @@ export class InviteRedemptionClient implements JoinRoute {
     this.hash = memberHash(token);
     this.#port = port;
     this.#directory = directory;
+    this.#own = own;
   }
 
   get asHost(): JoinRoute['asHost'] {
@@ -122,7 +126,8 @@ export class InviteRedemptionClient implements JoinRoute {
   }
 
   async welcome(): Promise<GroupWelcome> {
-    const { refused, said } = await this.#ask(welcomePath(this.#token, this.#port.name));
+    const { our, name } = this.#port;
+    const { refused, said } = await this.#ask(withSiblings(welcomePath(this.#token, name), our, this.#own));
     if (refused !== undefined) throw refusalError(refused, REFUSALS);
     if (isWelcome(said)) return said;
     throw refusalError('update-hearsay', REFUSALS);

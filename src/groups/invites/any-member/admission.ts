@@ -15,6 +15,7 @@ import type { GroupCore } from '../../core/group-core.ts';
 import type { AnyHandle } from '../../lifecycle/group-handle-registry.ts';
 import { refusalOf } from '../../api/rejected-command-errors.ts';
 import { hasValidSignature } from '../../keys/group-crypto.ts';
+import { siblingsIn } from '../sibling-devices.ts';
 import { keysOf, offerOf } from './link-keys.ts';
 import type { Admitted, AnyMemberLinkPort, Offer, LinkRequest } from './invite-link-interfaces.ts';
 import { isCount, keyGrantIn, redemption } from './link-statements.ts';
@@ -77,10 +78,10 @@ export class Admission {
    * admitted, it gets the group's credentials. Otherwise it gets the grants of the link keys that it may still use, or
    * a refusal.
    * @param path `/link/<group id>/<hash of the invite token>/<how many uses the invite link allows>/<newest group
-   *   protocol version that the newcomer supports>`
+   *   protocol version that the newcomer supports>`, optionally followed by `/<the other devices of its user>`
    */
   async answer(from: PeerId, path: string): Promise<Effect> {
-    const [, , id = '', link = '', maxUses, version] = path.split('/');
+    const [, , id = '', link = '', maxUses, version, siblings] = path.split('/');
     const found = await this.#open(id);
     if (found === undefined) return refuse('unknown-link');
     const { saved, handle } = found;
@@ -103,7 +104,8 @@ export class Admission {
       const isUser = keys.some(({ users }) => users.includes(from));
       return fact([], 'link', { name, id, welcome, isUser } satisfies Admitted);
     }
-    const offer = offerOf(members, link, from, Number(maxUses), this.#port.node.clock.now());
+    const devices = [from, ...siblingsIn(members, siblings)];
+    const offer = offerOf(members, link, devices, Number(maxUses), this.#port.node.clock.now());
     if (typeof offer === 'string') return refuse(offer);
     const grants = offer.map(({ signed }) => signed);
     const context = contextFor(saved, offer[0]!);
@@ -146,7 +148,7 @@ export class Admission {
   ): void {
     const { members, nowMs } = core;
     const { name, signatures, after } = request;
-    const offer = offerOf(members, link, device, 1, nowMs);
+    const offer = offerOf(members, link, [device], 1, nowMs);
     const key = typeof offer === 'string' ? undefined : offer.find((one) => one.key === request.key);
     if (key === undefined || members.mayRead(device) || !members.mayRead(this.#port.node.our)) return;
     if (!isPersonName(name) || !Array.isArray(signatures)) return;

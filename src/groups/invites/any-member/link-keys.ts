@@ -109,19 +109,20 @@ function isRemovedByInviter(members: MembershipLog, { inviter, count }: LinkKey,
 /**
  * Decides whether this member can admit the newcomer through an invite link now. The link contains single-use signing
  * keys, each of which admits one device. Returns those that are still usable, or the reason to refuse the newcomer.
+ * @param devices the newcomer, and the other devices of its user
  * @param maxUses how many keys the link was made with. This member may know fewer, if the membership statements that
  *   authorise some of them have not arrived yet
  */
 export function offerOf(
   members: MembershipLog,
   link: string,
-  newcomer: PeerId,
+  devices: readonly PeerId[],
   maxUses: number,
   nowMs: number,
 ): readonly LinkKey[] | LinkRefusal {
   const [keys, free] = [keysOf(members, link), freeKeys(members, link)];
   const live = free.filter(({ expiresMs }) => expiresMs > nowMs);
-  if (live.some((key) => isRemovedByInviter(members, key, newcomer))) return 'invite-used';
+  if (live.some((key) => devices.some((device) => isRemovedByInviter(members, key, device)))) return 'invite-used';
   if (live.length > 0) return live;
   if (free.length > 0) return 'invite-expired';
   if (hasRemovedUser(members, link)) return 'invite-used';

@@ -17,6 +17,7 @@ import { LINK_PATH } from '../group-registry-agent.ts';
 import type { PeerContact, InvitedTo, SavedGroup, GroupWelcome } from '../group-registry-agent.ts';
 import { answerOf, isInvitedTo, isWelcome } from '../invite-redemption-client.ts';
 import type { JoinRoute } from '../invite-redemption-client.ts';
+import { withSiblings } from '../sibling-devices.ts';
 import { hasValidSignature } from '../../keys/group-crypto.ts';
 import { keysFrom, readGroupPart } from './link-format.ts';
 import type { GroupPart } from './link-format.ts';
@@ -200,8 +201,9 @@ export class LinkRedeemer implements JoinRoute {
   }
 
   async #ask({ id }: PeerContact, shown: Omit<LinkRequest, 'group' | 'link'>): Promise<MemberAnswer> {
-    const { directory, node } = this.#port;
-    const path = `${LINK_PATH}/${this.groupId}/${this.#link}/${this.#part.places}/${NEWEST_PROTOCOL}`;
+    const { directory, node, running } = this.#port;
+    const question = `${LINK_PATH}/${this.groupId}/${this.#link}/${this.#part.places}/${NEWEST_PROTOCOL}`;
+    const path = withSiblings(question, node.our, running.own);
     const asked = directory.ask(id, path, { group: this.groupId, link: this.#link, ...shown } satisfies LinkRequest);
     const { refused, said } = await answerOf(asked, node.clock, () => refusalError('unreachable'));
     if (refused === undefined && isInvitedTo(said) && said.id === this.groupId) return said;
