@@ -6,6 +6,8 @@ import { merge, takeWhile } from 'rxjs';
 import type { Clock } from '../../base/clock.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { GroupShell } from '../core/group-shell.ts';
+import type { GroupUpdate } from '../core/group-update-types.ts';
+import { isDetached } from '../keys/group-crypto.ts';
 import type { AnyHandle } from './group-handle-registry.ts';
 
 /**
@@ -42,14 +44,27 @@ export function reportMissedUpgrades(handle: AnyHandle, clock: Clock): void {
  */
 function findUnreachable(handle: AnyHandle, found: (person: PeerId) => void): void {
   const shell = handle.shell!;
-  // A former member who is admitted again still has its profile from before the upgrade, until its new one arrives.
-  const former = new Set<PeerId>();
-  const isMissing = (device: PeerId): boolean => !former.has(device) && isBehind(shell, device);
-  handle.people$.pipe(takeWhile(() => handle.shell === shell)).subscribe((people) => {
-    if (!people.some(({ me }) => me)) return;
-    for (const { device, isIn } of shell.members.members.values()) if (!isIn) former.add(device);
-    for (const { id, devices } of people) if (devices.some(isMissing)) found(id);
-  });
+  // A joining device receives the membership log before the messages, so it waits until it has both.
+  let isJoining = !shell.members.isIn(shell.our);
+  // A profile from before the upgrade proves nothing about these devices. A former member who is admitted again has yet
+  // to replace it, and the author of a v3 message may have gone offline before its new profile was delivered.
+  const exempt = new Set<PeerId>();
+  const check = (): void => {
+    if (handle.shell !== shell || !shell.members.isIn(shell.our)) return;
+    isJoining &&= !shell.isCaughtUp;
+    for (const { device, person, isIn } of shell.members.members.values())
+      if (!isIn) exempt.add(device);
+      else if (!isJoining && !exempt.has(device) && isBehind(shell, device)) found(person);
+  };
+  const next = (news: GroupUpdate): void => {
+    if (news.type === 'all' || news.type === 'messages')
+      for (const entry of news.entries)
+        if (isBehind(shell, entry.author) && isDetached(entry.signed)) exempt.add(entry.author);
+    // An event reports its messages after its other updates, so the check waits until all are emitted.
+    if (['all', 'people', 'sync'].includes(news.type)) void Promise.resolve().then(check);
+  };
+  // The group's handle reports errors of the update stream to the app.
+  shell.updates$.pipe(takeWhile(() => handle.shell === shell)).subscribe({ next, error: () => undefined });
 }
 
 /**

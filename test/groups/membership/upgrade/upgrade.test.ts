@@ -384,18 +384,17 @@ test('a newcomer is not told that a former member who joins again has missed the
   expect([cat.people, cat.events]).toEqual([['Ann: 1', 'Bob: 1', 'Cat: 1'], []]);
 });
 
-test('a newcomer who joins by a link from before the upgrade is not told of members who have followed', async () => {
+test('a newcomer is not told of a member whose message arrived after the upgrade, but whose profile did not', async () => {
   const world = new Timed(2);
-  const [ann, bob, cat] = await world.group('Ann', 'Bob', 'Cat');
-  const links = [await world.until(ann.trip.invite({ anyMember: true })), await world.until(bob.trip.invite())];
-  await done(world, ann.trip.remove(cat.id));
-  await done(world, bob.trip.upgrade());
-  await stopAll(ann);
-  const events: unknown[] = [];
-  for (const [i, link] of links.entries()) {
-    const group = await world.until((await world.device(`Guest${i}`)).node.accept(link));
-    group.events$.subscribe((event) => events.push(event));
-    await world.settle(6_000);
-  }
-  expect(events).toEqual([]);
+  const [ann, bob] = await world.group('Ann', 'Bob');
+  const upgraded = bob.trip.upgrade();
+  while (ann.trip.protocolVersion < 3) await world.settle(10);
+  await world.until(ann.trip.send('one'));
+  await world.until(ann.stop());
+  await done(world, upgraded);
+  expect(shellOf(bob).members.isBehind?.(ann.id)).toBe(true);
+  const cat = await (await world.device('Cat')).join(bob);
+  await stopAll(cat);
+  await startAll(world, cat);
+  expect([cat.texts, cat.events]).toEqual([['one'], []]);
 });
