@@ -4,7 +4,10 @@
  */
 import type { Reach } from '../network/peers/addresses/own-node-reachability.ts';
 
-/** Says who can reach a node, and what its friends receive while it is offline. */
+/**
+ * The value of `node.reach`: who can connect to this node, and whether the messages that the user has sent still get to
+ * friends after this node goes offline.
+ */
 export interface NodeReach extends Reach {
   /**
    * The names of the running apps whose messages no keeper stores, because the apps run outside a group. Sorted. Their
@@ -15,7 +18,8 @@ export interface NodeReach extends Reach {
 }
 
 /**
- * Adds to a node's reachability what its friends receive while it is offline.
+ * Extends a node's reachability report with whether the user's sent messages still get to friends after the node goes
+ * offline.
  * @param ofGroups a text for the user that says whether messages in the open groups reach friends while this node is
  *   offline
  */
