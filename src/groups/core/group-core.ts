@@ -25,7 +25,7 @@ import type { HeartbeatPlan } from '../presence/failure-detector.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
 import type { RoleEnforcement } from '../roles/role-enforcement.ts';
 import { APP_VALUES } from './storage-keys-and-loader.ts';
-import { SHARED } from '../sync/app-replicas.ts';
+import { SHARED } from '../sync/replica-names.ts';
 import type { Replica } from '../sync/anti-entropy.ts';
 
 /**

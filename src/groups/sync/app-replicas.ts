@@ -3,9 +3,7 @@ import type { EffectCollector } from '../core/effect-collector.ts';
 import type { KeeperSelection } from '../keepers/client/keeper-selection.ts';
 import type { MembershipWriter } from '../membership/membership-writer.ts';
 import type { Replica, AntiEntropy } from './anti-entropy.ts';
-
-/** The prefix that keeps the names of the app's replicas apart from those of the group's built-in ones. */
-export const SHARED = 'shared/';
+import { SHARED } from './replica-names.ts';
 
 export interface SharedDataPort {
   readonly event: Pick<EffectCollector, 'nowMs'>;

@@ -22,7 +22,7 @@ import { PacketBatcher } from './packet-batcher.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
 import { shortHash } from '../keys/group-crypto.ts';
 import type { Keyring } from '../keys/group-crypto.ts';
-import { SHARED } from './app-replicas.ts';
+import { SHARED } from './replica-names.ts';
 import { AntiEntropy } from './anti-entropy.ts';
 import type { SyncMessage, AntiEntropyPort } from './anti-entropy.ts';
 import { listOf, syncMessagesOf } from '../messages/wire-format-codecs.ts';

@@ -37,7 +37,9 @@ export class ChainCursors {
     return [cursor ?? START, this.#all.has(key) && cursor === undefined];
   }
 
-  remember({ sealed }: RemoteStore, chain: RemoteChain): void {
+  remember({ sealed, pins }: RemoteStore, chain: RemoteChain): void {
+    // The items of a pinned chain are merged only at its end, so a restart has to read them again.
+    if (pins) return;
     const key = keyOf(sealed.id, chain.sealed.id);
     const cursor = chain.againMs === Infinity ? chain.read : undefined;
     // A Map keeps insertion order, so this moves the key to the end.

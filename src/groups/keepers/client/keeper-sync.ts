@@ -14,8 +14,8 @@
  * keeper has evicted items, lost its disk, or lied.
  *
  * After a key rotation the group gets a new store. Members first read the old one to its end, and upload to the new one
- * only the data that the old one lacks. An upgrade of the group's protocol version also gives it a new store at each
- * keeper: see `stores-before-upgrade.ts`.
+ * only the data that the old one lacks. A document that is not open then is read later: see `pinned-chains.ts`. An
+ * upgrade of the group's protocol version also gives it a new store at each keeper: see `stores-before-upgrade.ts`.
  */
 import { concat } from '../../../base/util/concat.ts';
 import type { PeerId } from '../../../base/ids.ts';
@@ -24,6 +24,7 @@ import type { ChainState, KeeperStoreState } from '../server/wire.ts';
 import { readItem, writeItem } from './chain-format.ts';
 import { ChainCursors } from './chain-cursors.ts';
 import type { KeeperSyncPort } from './keeper-sync-port.ts';
+import { archivesAt, mayHold, pinsOf, unpinFinished, verifiedItems } from './pinned-chains.ts';
 import { unwrap } from '../redaction/replaceable-item.ts';
 import {
   backOff,
@@ -31,6 +32,7 @@ import {
   chainIn,
   chainOf,
   comesNext,
+  deltaEndingWith,
   hasBegun,
   hasSomething,
   isBehind,
@@ -51,7 +53,6 @@ import {
   WELL_MS,
 } from './remote-store-state.ts';
 import type { RemoteChain, ChainJob, ChainCursor, RemoteStore, Upload } from './remote-store-state.ts';
-import { SHARED } from '../../sync/app-replicas.ts';
 import type { Replica } from '../../sync/anti-entropy.ts';
 
 /**
@@ -158,7 +159,7 @@ export class KeeperSync {
    * those from before a key rotation, and those from before an upgrade of the group's protocol version.
    */
   get #current(): readonly RemoteStore[] {
-    return [...this.#stores.values()].filter(({ isOld, isBeforeUpgrade }) => !isOld && !isBeforeUpgrade);
+    return [...this.#stores.values()].filter(({ isOld, isArchive }) => !isOld && !isArchive);
   }
 
   /**
@@ -195,7 +196,7 @@ export class KeeperSync {
       const chain = store.chains.get(name);
       if (chain !== undefined) chain.isLeaving = false;
     }
-    this.#followBeforeUpgrade();
+    this.#followArchives();
   }
 
   /**
@@ -355,12 +356,11 @@ export class KeeperSync {
     job.untilMs = nowMs + TIMEOUT_MS;
     const isTooMuch = job.bytes > MAX_READ_BYTES;
     chain.isBroken ||= !isNext || isTooMuch;
-    if (item === undefined || item.content.length < 2 || isTooMuch) return;
-    const [part, of] = item.content;
-    if (part === 0) chain.parts = [];
-    if (part !== chain.parts.length) return;
-    chain.parts.push(item.content.subarray(2));
-    if (chain.parts.length === of) this.#merge(chain, concat(chain.parts.splice(0)));
+    if (item === undefined || isTooMuch) return;
+    for (const one of store.pins ? verifiedItems(store, chain, item, this.#port.hashOf(bytes)) : [item]) {
+      const delta = deltaEndingWith(chain, one);
+      if (delta !== undefined) this.#merge(chain, delta);
+    }
   }
 
   /**
@@ -446,10 +446,12 @@ export class KeeperSync {
     for (const keeper of this.#keepers) {
       const sealed = this.#port.storeAt(keeper);
       if (sealed === undefined) continue;
+      // The group can return to an earlier key, whose store is then no archive any more.
+      if (this.#stores.get(sealed.id)?.pins) this.#leave(this.#stores.get(sealed.id)!);
       now.set(sealed.id, this.#stores.get(sealed.id) ?? remoteStoreOf(keeper, sealed, this.#port.isInside(keeper)));
     }
     for (const [id, store] of [...this.#stores]) {
-      if (store.isBeforeUpgrade) continue;
+      if (store.isArchive) continue;
       if (now.has(id)) store.isOld = false;
       else if (!this.#keepers.includes(store.keeper) || store.isInside) this.#leave(store);
       else if (!store.isOld) this.#retire(store, nowMs);
@@ -460,7 +462,7 @@ export class KeeperSync {
       this.#stores.set(id, store);
       this.#port.follow(store.keeper, id);
     }
-    this.#followBeforeUpgrade();
+    this.#followArchives();
     for (const store of [...this.#stores.values()]) {
       this.#fill(store);
       this.#finish(store, nowMs);
@@ -468,22 +470,21 @@ export class KeeperSync {
   }
 
   /**
-   * An upgrade of the group's protocol version starts a new store at each keeper, but the earlier stores may hold the
-   * only reachable copy of shared data, such as a Yjs document. This subscribes to those earlier stores while the app
-   * has shared data open. It unsubscribes from them if the app has none open, or if this device no longer uses their
-   * keeper.
+   * An upgrade or a key rotation starts a new store at each keeper, but an earlier store (an archive) may hold the only
+   * reachable copy of shared data, such as a Yjs document. This subscribes to the archives that may have data for an
+   * open replica. It unsubscribes from the others, and from those at keepers that this device no longer uses.
    */
-  #followBeforeUpgrade(): void {
+  #followArchives(): void {
     const needed = new Set<string>();
     for (const keeper of this.#keepers)
-      for (const sealed of this.#port.storesBeforeUpgrade?.(keeper) ?? []) {
+      for (const [sealed, pins] of archivesAt(this.#port, keeper, [...this.#replicas.keys()])) {
         needed.add(sealed.id);
         if (this.#stores.has(sealed.id)) continue;
         const store = remoteStoreOf(keeper, sealed, this.#port.isInside(keeper));
-        this.#stores.set(sealed.id, { ...store, isBeforeUpgrade: true });
+        this.#stores.set(sealed.id, { ...store, isArchive: true, pins });
         this.#port.follow(keeper, sealed.id);
       }
-    for (const [id, store] of this.#stores) if (store.isBeforeUpgrade && !needed.has(id)) this.#leave(store);
+    for (const [id, store] of this.#stores) if (store.isArchive && !needed.has(id)) this.#leave(store);
   }
 
   /**
@@ -505,15 +506,16 @@ export class KeeperSync {
    * After a key rotation, the group has an old and a new store at each keeper. This unsubscribes from the old store
    * once this device has read all of it, or the keeper has been silent for too long. For each chain that was read to
    * its end, the summary of its content (such as a version vector) is remembered, so that this device uploads to the
-   * new store only the data that the old one lacks.
+   * new store only the data that the old one lacks. The chains of replicas that are not open are pinned.
    */
   #finish(store: RemoteStore, nowMs: number): void {
+    if (unpinFinished(this.#port, store)) this.#followArchives();
     if (!store.isOld) return;
     const chains = [...store.chains.values()];
     const isRead = store.states !== undefined && chains.every((chain) => isFinished(store, chain));
     if (!isRead && store.idle <= MAX_OLD_IDLE) return;
     const next = this.#successorOf(store);
-    this.#port.retired?.delete(store.sealed.id);
+    this.#port.retired?.pin(store.sealed.id, pinsOf(store));
     this.#leave(store);
     if (next === undefined) return;
     for (const chain of chains) if (isFinished(store, chain)) next.before.set(chain.name, chain.summary);
@@ -544,7 +546,7 @@ export class KeeperSync {
   #fill(store: RemoteStore, names: Iterable<string> = this.#replicas.keys()): void {
     if (store.states === undefined) return;
     for (const name of names) {
-      const isWanted = this.#port.wants(store.keeper, name) && (!store.isBeforeUpgrade || name.startsWith(SHARED));
+      const isWanted = this.#port.wants(store.keeper, name) && mayHold(store, name);
       if (isWanted === store.chains.has(name)) continue;
       if (!isWanted) store.chains.delete(name);
       else {
@@ -720,9 +722,8 @@ export class KeeperSync {
    * replica into that store only when the app closes the replica or the group: until then, members sync directly with
    * the open replica.
    */
-  #isForOthers({ isOld, isBeforeUpgrade, keeper }: RemoteStore, { isLeaving }: RemoteChain): boolean {
-    if (isBeforeUpgrade) return false;
-    return !isOld && !this.#port.isFormer?.(keeper) && (isLeaving || keeper !== this.#port.our);
+  #isForOthers({ isOld, isArchive, keeper }: RemoteStore, { isLeaving }: RemoteChain): boolean {
+    return !isOld && !isArchive && !this.#port.isFormer?.(keeper) && (isLeaving || keeper !== this.#port.our);
   }
 
   #putNext(store: RemoteStore, chain: RemoteChain, job: Extract<ChainJob, { type: 'put' }>, nowMs: number): void {
@@ -780,12 +781,12 @@ export class KeeperSync {
   /**
    * Warns the app that a keeper has lost or altered data that members uploaded to it, at most once an hour for each
    * store. There is no warning if the keeper has itself reported that it evicted the chain's oldest items, or if the
-   * keeper is a member of the group. Nor is there one for a store that the group used before a protocol upgrade, since
+   * keeper is a member of the group. Nor is there one for an archive (a store of an earlier version or key), since
    * keepers delete stores that have gone unused for a month.
    */
   #accuse(store: RemoteStore, chain: RemoteChain, what: 'lost' | 'changed', nowMs: number): void {
     const [, , , , isCut] = stateOf(store, chain);
-    if (store.isInside || store.isBeforeUpgrade || isCut || nowMs < store.accusedMs + WELL_MS) return;
+    if (store.isInside || store.isArchive || isCut || nowMs < store.accusedMs + WELL_MS) return;
     store.accusedMs = nowMs;
     this.#port.accuse(store.keeper, what);
   }

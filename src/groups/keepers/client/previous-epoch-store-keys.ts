@@ -7,7 +7,9 @@ import type { PeerId } from '../../../base/ids.ts';
 import { storeWith } from '../../keys/keeper-store-keys.ts';
 import type { KeeperStoreKeys } from './remote-store-state.ts';
 
-type Retired = readonly [keeper: PeerId, id: string, key: Uint8Array];
+/** The id of a chain whose replica was not open when this device read the store, and the hash of its last item. */
+export type Pin = readonly [chain: string, tip: string];
+type Retired = readonly [keeper: PeerId, id: string, key: Uint8Array, pins?: readonly Pin[]];
 
 export interface RetiredStoresPort {
   readonly saved: ReadonlyMap<string, unknown>;
@@ -18,9 +20,11 @@ const KEY = 'keeper-retired';
 /**
  * Each key rotation makes the group start a new store at every keeper. This device saves the encryption key of each
  * superseded store until it has downloaded everything in that store. It saves at most this many keys (our choice). That
- * is twice the 64 that it needs, with up to 16 keepers and up to 4 superseded stores at each.
+ * is enough for 16 keepers, each with 4 superseded stores that are being read and 4 that have pinned chains.
  */
 const MAX_RETIRED = 128;
+/** The most stores with pinned chains at one keeper (our choice). The oldest is forgotten first. */
+const MAX_PINNED = 4;
 
 export class RetiredStores {
   readonly #port: RetiredStoresPort;
@@ -36,7 +40,21 @@ export class RetiredStores {
    * at `keeper` that this device has not finished reading, oldest first.
    */
   at(keeper: PeerId): readonly KeeperStoreKeys[] {
-    return this.#all.filter(([at]) => at === keeper).map(([, , key]) => storeWith(key));
+    return this.#all.filter(([at, , , pins]) => at === keeper && !pins).map(([, , key]) => storeWith(key));
+  }
+
+  /** The earlier stores at `keeper` in which only pinned chains are left to read, oldest first. */
+  pinnedAt(keeper: PeerId): readonly (readonly [KeeperStoreKeys, Map<string, string>])[] {
+    return this.#all.flatMap(([at, , key, pins]) => (at === keeper && pins ? [[storeWith(key), new Map(pins)]] : []));
+  }
+
+  /** Records that only these chains are left to read in a store. If there are none, the store is forgotten. */
+  pin(id: string, pins: readonly Pin[]): void {
+    const store = this.#all.find(([, other]) => other === id);
+    if (store === undefined || pins.length === 0) return this.delete(id);
+    const [keeper, , key] = store;
+    this.#set(this.#all.map((one) => (one === store ? [keeper, id, key, pins] : one)));
+    for (const [old] of this.pinnedAt(keeper).slice(0, -MAX_PINNED)) this.delete(old.id);
   }
 
   add(keeper: PeerId, { id, key }: KeeperStoreKeys): void {

@@ -1,5 +1,6 @@
 /** A member's view of the group's encrypted stores at keepers, and of their chains, for `keeper-sync.ts`. Sans-I/O. */
 import { backoff } from '../../../base/util/backoff.ts';
+import { concat } from '../../../base/util/concat.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { PART_BYTES } from '../server/wire.ts';
 import type { ChainState } from '../server/wire.ts';
@@ -133,11 +134,13 @@ export interface RemoteStore {
    */
   isOld: boolean;
   /**
-   * True if the group used this store under an earlier protocol version, before an upgrade. This device only downloads
-   * shared data from it, such as Yjs documents. It does not ask the keeper to make the store read-only, as it would
-   * after a key rotation, because members who have not upgraded still exchange messages through it.
+   * True if the group used this store under an earlier protocol version, or under an earlier key if it has `pins`. This
+   * device only downloads shared data from it, such as Yjs documents. It does not ask the keeper to make the store of
+   * an earlier version read-only, because members who have not upgraded still exchange messages through it.
    */
-  readonly isBeforeUpgrade?: true;
+  readonly isArchive?: true;
+  /** For an archive of an earlier group key: by chain id, the hash of the last item that may be merged. */
+  readonly pins?: Map<string, string> | undefined;
   /** True if a member has made the store at the keeper read-only, as after a key rotation. */
   isClosed: boolean;
   /**
@@ -193,6 +196,8 @@ export interface RemoteChain {
    * are joined and merged into the replica once the last one arrives.
    */
   parts: Uint8Array[];
+  /** For a pinned chain: the hash-linked items that wait for the pinned one, the hash of the last, and their size. */
+  held?: { readonly items: ChainItem[]; tip: string; bytes: number };
   /**
    * True if this device has found an item missing, altered or malformed while downloading the chain from the keeper. It
    * is reset when the device starts to download the chain from the beginning again.
@@ -386,6 +391,16 @@ export function isPuttable({ bytes, summary }: Extract<ChainJob, { type: 'put' }
  */
 export function mayLack(replica: Replica | PartialReplica, summary: unknown): boolean {
   return 'everLacks' in replica ? replica.everLacks(summary) : replica.lacks(summary);
+}
+
+/** Collects the part of a delta that an item carries. @returns the delta, if that was its last part */
+export function deltaEndingWith(chain: RemoteChain, { content }: ChainItem): Uint8Array | undefined {
+  if (content.length < 2) return undefined;
+  const [part, of] = content;
+  if (part === 0) chain.parts = [];
+  if (part !== chain.parts.length) return undefined;
+  chain.parts.push(content.subarray(2));
+  return chain.parts.length === of ? concat(chain.parts.splice(0)) : undefined;
 }
 
 /** Records that this device has nothing left to upload to this chain at the keeper. */

@@ -1,4 +1,4 @@
-/** Documents that only a keeper or a member-hosted store holds when a group is upgraded. */
+/** Documents that only a keeper or a member-hosted store holds when a group is upgraded or rotates its key. */
 import { expect, test } from '@jest/globals';
 import { openDoc } from '../../../../src/integrations/yjs/index.ts';
 import { done, keeperOf, startAll, stopAll } from '../../roles/ranked.ts';
@@ -72,4 +72,24 @@ test('a member who is removed after the upgrade cannot change a document through
   await write(world, mal, 'poison');
   await startAll(world, ann);
   expect(await read(world, ann)).toEqual(['milk']);
+});
+
+test('a document at a keeper reaches the members after a removal by one who never opened it', async () => {
+  const world = new Timed(3);
+  const [bob, ann, cat, mal] = await world.group('Bob', 'Ann', 'Cat', 'Mal');
+  await keeperOf(world, ann, bob, cat, mal);
+  await stopAll(bob, cat, mal);
+  await write(world, ann, 'milk');
+  await stopAll(ann);
+  await startAll(world, bob);
+  await done(world, bob.trip.remove(mal.id));
+  await stopAll(bob);
+  await mal.start();
+  await write(world, mal, 'poison');
+  await stopAll(mal);
+  await startAll(world, cat);
+  expect(await read(world, cat)).toEqual(['milk']);
+  await stopAll(cat);
+  await startAll(world, bob);
+  expect(await read(world, bob)).toEqual(['milk']);
 });

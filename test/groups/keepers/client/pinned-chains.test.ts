@@ -1,0 +1,128 @@
+/** Documents in a keeper's store of an earlier group key, against a keeper that accepts every upload. */
+import { expect, test } from '@jest/globals';
+import { RetiredStores } from '../../../../src/groups/keepers/client/previous-epoch-store-keys.ts';
+import { KeeperSync } from '../../../../src/groups/keepers/client/keeper-sync.ts';
+import { hashOfItem } from '../../../../src/groups/keepers/server/item-hash.ts';
+import type { ChainState, Put } from '../../../../src/groups/keepers/server/wire.ts';
+import { storeKeysAt } from '../../../../src/groups/keys/keeper-store-keys.ts';
+import { dataIn, encodePayload } from '../../../../src/marks/payload-cbor-codec.ts';
+import { idOf } from '../../support/members.ts';
+
+const KEEPER = idOf(9);
+type Stores = Map<string, Put[]>;
+
+/** Runs a device that starts under the first of these keys, follows the rotations, and then opens the document. */
+function visit(stores: Stores, saved: Map<string, unknown>, keys: readonly number[], lines?: string[]): string[] {
+  const queue: (() => void)[] = [];
+  const followed: string[] = [];
+  let key = 0;
+  const puts = (id: string): Put[] => stores.get(id) ?? [];
+  const items = (id: string): Uint8Array[] => puts(id).flatMap(({ item }) => (item.length > 0 ? [item] : []));
+  const stateOf = (id: string, { chain, mark }: Put): [string, ChainState] => [
+    chain,
+    [items(id).length, hashOfItem(items(id).at(-1)!), mark, 0, false],
+  ];
+  const sync: KeeperSync = new KeeperSync(
+    {
+      our: idOf(1),
+      retired: new RetiredStores({ saved, save: (name, value) => void saved.set(name, value) }),
+      isInside: () => false,
+      mayBegin: () => true,
+      wants: () => true,
+      storeAt: () => storeKeysAt(KEEPER, new Uint8Array(32).fill(key)),
+      hashOf: hashOfItem,
+      encode: (value) => encodePayload(value),
+      decode: dataIn,
+      follow: (_keeper, id) =>
+        queue.push(() => {
+          followed.push(id);
+          sync.linked(id);
+          const chains = Object.fromEntries(puts(id).map((put) => stateOf(id, put)));
+          sync.receivedState(id, { isClosed: false, chains }, 0);
+        }),
+      ask: (_keeper, id, chain) => queue.push(() => sync.summarized(id, chain, puts(id).at(-1)!.summary, 0)),
+      read: (_keeper, id, chain, after) =>
+        queue.push(() => {
+          for (const item of items(id).slice(after)) sync.item(id, chain, item, 0);
+          sync.ended(id, chain, items(id).length, 0);
+        }),
+      put: (_keeper, put) => {
+        stores.set(put.shelf, [...puts(put.shelf), put]);
+        queue.push(() => sync.answered(put.shelf, put.chain, undefined, 0));
+      },
+      unfollow: () => undefined,
+      close: () => undefined,
+      remember: () => undefined,
+      forget: () => undefined,
+      merged: () => undefined,
+      accuse: () => undefined,
+    },
+    [],
+  );
+  const settle = (): void => {
+    for (let ticks = 0; ticks < 3; ticks += 1) {
+      sync.tick(0);
+      while (queue.length > 0) queue.shift()!();
+    }
+  };
+  for (key of keys) {
+    sync.use([KEEPER], 0);
+    settle();
+  }
+  if (lines === undefined) return followed;
+  const listIn = (theirs: unknown): string[] => (theirs ?? []) as string[];
+  sync.add('shared/list', {
+    summary: () => [...lines].sort(),
+    lacks: (theirs) => listIn(theirs).some((line) => !lines.includes(line)),
+    missing: (theirs) => {
+      const missing = lines.filter((line) => !listIn(theirs).includes(line));
+      return missing.length === 0 ? undefined : encodePayload(missing);
+    },
+    merge: (bytes) => lines.push(...listIn(dataIn(bytes)).filter((line) => !lines.includes(line))) > 0,
+  });
+  settle();
+  return followed;
+}
+
+/** The author has uploaded two changes under key 1. The device with `saved` has then rotated, with nothing open. */
+function rotated(): { stores: Stores; saved: Map<string, unknown> } {
+  const [stores, saved] = [new Map<string, Put[]>(), new Map<string, unknown>()];
+  for (const line of ['milk', 'tea']) visit(stores, new Map(), [1], [line]);
+  visit(stores, saved, [1, 2, 3]);
+  return { stores, saved };
+}
+
+function opened(stores: Stores, saved: Map<string, unknown>): string[] {
+  const lines: string[] = [];
+  visit(stores, saved, [3], lines);
+  return lines.sort();
+}
+
+test('a document that nobody had open during key rotations is read after a restart, and moves to the new store', () => {
+  const { stores, saved } = rotated();
+  expect(visit(stores, saved, [3])).toHaveLength(1);
+  expect(opened(stores, saved)).toEqual(['milk', 'tea']);
+  expect(saved.get('keeper-retired')).toBeUndefined();
+  expect(opened(stores, new Map())).toEqual(['milk', 'tea']);
+});
+
+test('items that a removed member appends to the earlier store are not merged', () => {
+  const { stores, saved } = rotated();
+  visit(stores, new Map(), [1], ['forged']);
+  expect(opened(stores, saved)).toEqual(['milk', 'tea']);
+});
+
+test('an earlier store that a removed member has written anew is not merged', () => {
+  const { stores, saved } = rotated();
+  stores.clear();
+  visit(stores, new Map(), [1], ['forged']);
+  expect(opened(stores, saved)).toEqual([]);
+});
+
+test('a device remembers four earlier stores with unopened documents at a keeper', () => {
+  const [stores, saved] = [new Map<string, Put[]>(), new Map<string, unknown>()];
+  const keys = [4, 5, 6, 7, 8];
+  for (const key of keys) visit(stores, new Map(), [key], [`line ${key}`]);
+  visit(stores, saved, [...keys, 3]);
+  expect(opened(stores, saved)).toEqual(['line 5', 'line 6', 'line 7', 'line 8']);
+});
