@@ -108,20 +108,20 @@ export interface Me {
    * console.log('Write these words down:', words);
    */
   backup(): Promise<Required<Backup>>;
-  /** The backups of all your devices that still work, newest first. */
+  /** The backups that any of your devices has made and that have not been revoked, newest first. */
   readonly backups: readonly SavedBackup[];
   /**
    * Revokes a backup in all your groups, which get new keys. The backup file can still be decrypted, but gives no
    * access to newer data. Devices that were restored from it stay yours if {@link devices} lists them.
    * @param id the backup's id, from {@link backups}. If an earlier call reported a group as `failed`, you can pass the
    *   same id again for as long as that group still fails
-   * @returns each group in which the backup still works. Only an empty list means success
+   * @returns each group in which the backup could not be revoked. Only an empty list means success
    * @throws HearsayError `HEARSAY_BAD_BACKUP` for any other id
    */
   revoke(id: string): Promise<readonly StillThere[]>;
   /**
-   * When this device last made a backup that still works, in ms since 1970. `undefined` if there is none: if this is
-   * your only device, all its data are then at risk.
+   * When this device last made a backup that has not been revoked, in ms since 1970. `undefined` if there is none: if
+   * this is your only device, all its data are then at risk.
    */
   readonly backedUpMs: number | undefined;
 }

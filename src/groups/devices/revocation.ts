@@ -106,7 +106,8 @@ export class Revocation {
   }
 
   /**
-   * The backups of all the user's devices that still work, each with the device that made it, for `node.me.backups`.
+   * The unrevoked backups that any of the user's devices has made, each with the device that made it, for
+   * `node.me.backups`.
    */
   get backups(): readonly (SavedBackup & { readonly by: PeerId })[] {
     const { handle, map, id: deviceGroupId, nameOf } = this.#port;
@@ -124,7 +125,7 @@ export class Revocation {
   }
 
   /**
-   * The device map's entries for this device's backups that still work. When this device is linked to other devices, it
+   * The device map's entries for this device's unrevoked backups. When this device is linked to other devices, it
    * carries these entries over to their map.
    */
   get backupEntries(): Readonly<Record<string, unknown>> {
@@ -157,7 +158,7 @@ export class Revocation {
   /**
    * Revokes a backup in all of the user's groups, for `node.me.revoke`. If that fails in some group, the method may be
    * called again with the same id.
-   * @returns the groups in which the backup still works
+   * @returns the groups in which the backup could not be revoked
    */
   async revoke(id: string): Promise<readonly StillThere[]> {
     const { handle, groups } = this.#port;

@@ -1,4 +1,7 @@
-/** Follows a group that this device has left, until a member or a keeper has its goodbye (its removal of itself). */
+/**
+ * After this device has left a group, waits until a member or a keeper has received the device's goodbye (its removal
+ * of itself).
+ */
 import { filter, map, NEVER, switchMap } from 'rxjs';
 import type { Observable, Subscription } from 'rxjs';
 import type { Clock } from '../../base/clock.ts';
