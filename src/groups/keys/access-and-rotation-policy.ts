@@ -9,8 +9,8 @@
  */
 import { readHex, writeHex } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { personAt } from '../membership/membership-state.ts';
-import type { MembershipState, EvaluatedGrant } from '../membership/membership-state.ts';
+import { personAt } from '../membership/log-evaluation-result.ts';
+import type { MembershipState, EvaluatedGrant } from '../membership/log-evaluation-result.ts';
 import { CREATION } from '../membership/statement-types.ts';
 import type { NewSecret, Removal, SignedStatement } from '../membership/statement-types.ts';
 

@@ -4,7 +4,7 @@
  * the person rejoins, only a device of the second kind is readmitted automatically. The person's own list of devices
  * cannot decide this, because it may be outdated and still name the lost device. Sans-I/O.
  */
-import type { EvaluatedGrant, MembershipState } from './membership-state.ts';
+import type { EvaluatedGrant, MembershipState } from './log-evaluation-result.ts';
 import type { Add, Removal, SignedStatement } from './statement-types.ts';
 
 /**

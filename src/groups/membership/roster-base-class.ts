@@ -7,8 +7,8 @@ import type { Grant } from './grants.ts';
 import { KeyAccess, lineOf } from '../keys/access-and-rotation-policy.ts';
 import type { KeyRules } from '../keys/access-and-rotation-policy.ts';
 import type { Expulsion, Member } from './membership-log.ts';
-import { lastOf, personAt } from './membership-state.ts';
-import type { MembershipState, EvaluatedGrant } from './membership-state.ts';
+import { lastOf, personAt } from './log-evaluation-result.ts';
+import type { MembershipState, EvaluatedGrant } from './log-evaluation-result.ts';
 import { isSingledOut } from './individually-removed-devices.ts';
 import { byAge } from './statement-types.ts';
 import type {

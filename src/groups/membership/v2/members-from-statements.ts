@@ -15,8 +15,8 @@
 import type { PeerId } from '../../../base/ids.ts';
 import { resolveConflicts } from '../conflict-resolution.ts';
 import type { Claim } from '../conflict-resolution.ts';
-import { personAt } from '../membership-state.ts';
-import type { MembershipState, EvaluatedGrant } from '../membership-state.ts';
+import { personAt } from '../log-evaluation-result.ts';
+import type { MembershipState, EvaluatedGrant } from '../log-evaluation-result.ts';
 import { StatementIndex } from './statement-index.ts';
 import { byAge, CREATION } from '../statement-types.ts';
 import type { SignedStatement } from '../statement-types.ts';

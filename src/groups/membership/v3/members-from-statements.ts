@@ -7,8 +7,8 @@
  * person who comes earlier in this order, so a later step never changes an earlier decision. Sans-I/O.
  */
 import type { MemberRole } from '../membership-log.ts';
-import { lastOf } from '../membership-state.ts';
-import type { MembershipState, EvaluatedGrant } from '../membership-state.ts';
+import { lastOf } from '../log-evaluation-result.ts';
+import type { MembershipState, EvaluatedGrant } from '../log-evaluation-result.ts';
 import { CREATION } from '../statement-types.ts';
 import type { Charter, Release, Removal, Restriction, SignedStatement, Succession } from '../statement-types.ts';
 import { SigningPermissions } from './signing-permissions.ts';

@@ -1,7 +1,7 @@
 /** The roles of a group under protocol v3 as one device sees them. `role-statements.ts` changes them. */
 import type { PeerId } from '../../../base/ids.ts';
 import type { SuccessionProposal, MemberRole, Roles } from '../membership-log.ts';
-import { lastOf as lastMessageIn } from '../membership-state.ts';
+import { lastOf as lastMessageIn } from '../log-evaluation-result.ts';
 import type { InvitePolicy, Positions, SignedStatement, Succession } from '../statement-types.ts';
 import type { RoleTerms } from './signing-permissions.ts';
 import type { V3State } from './members-from-statements.ts';
