@@ -1,5 +1,5 @@
 /** Merges many Yjs updates into one, in a tree of small batches. */
-import type { Yjs } from './library-instance-lookup.ts';
+import type { Yjs } from './apps-copy-of-yjs.ts';
 
 /**
  * The most Yjs updates that are merged in one call (our choice). Merged in batches of this size, 200,000 edits take

@@ -11,7 +11,7 @@ import { DocumentReplica } from './document-replica.ts';
 import { awarenessOf } from './awareness-factory.ts';
 import { DisconnectedEditSaver } from './save-edits-while-disconnected.ts';
 import { ProviderEmitter } from './provider-events.ts';
-import { yjsOf } from './library-instance-lookup.ts';
+import { yjsOf } from './apps-copy-of-yjs.ts';
 
 /**
  * The type of a group parameter that accepts any `Group`, whatever the type of its messages. It lists only the method

@@ -2,7 +2,7 @@
 import type * as Y from 'yjs';
 import type { DocumentGroup } from '../../groups/api/group-internals.ts';
 import type { Companion } from '../../groups/api/group-handle-ports.ts';
-import type { Yjs } from './library-instance-lookup.ts';
+import type { Yjs } from './apps-copy-of-yjs.ts';
 import { DocumentOnDisk } from './document-persistence.ts';
 import { mergeChanges } from './batched-update-merger.ts';
 import { ReadOnlyReplica } from './read-only-replica.ts';
