@@ -292,7 +292,8 @@ export class GroupManager {
       // cases, a removed device must not return by this invite.
       const isEarlierUser = again.includes(device) || isExpelledSince(invite, core.members, device);
       const users = isEarlierUser ? by : by.filter((one) => one !== device);
-      // The same holds for the other devices of the newcomer's user, which the newcomer would readmit.
+      // Also refuse the newcomer if another person has removed one of its user's other devices since the invite was
+      // made. Once admitted, the newcomer would add that device to the group again.
       const expelled = siblingsIn(core.members, siblings).filter((one) => isExpelledSince(invite, core.members, one));
       core.letIn(device, isOwn, called, [...users, ...expelled]);
     });

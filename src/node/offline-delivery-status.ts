@@ -18,10 +18,10 @@ export interface NodeReach extends Reach {
 }
 
 /**
- * Extends a node's reachability report with whether the user's sent messages still get to friends after the node goes
- * offline.
- * @param ofGroups a text for the user that says whether messages in the open groups reach friends while this node is
- *   offline
+ * Takes the report of who can connect to this node (`reach`), and adds whether the messages that the user has sent will
+ * still be delivered to friends after this node goes offline.
+ * @param ofGroups a text for the user that answers this question for the groups that are open on this node
+ * @param apps the names of the running apps that gossip outside any group, so that no keeper stores their messages
  */
 export function withOffline(reach: Reach, ofGroups: string | undefined, apps: readonly string[]): NodeReach {
   if (apps.length === 0) return ofGroups === undefined ? reach : { ...reach, offline: ofGroups };

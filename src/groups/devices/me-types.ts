@@ -112,11 +112,13 @@ export interface Me {
   readonly backups: readonly SavedBackup[];
   /**
    * Revokes a backup in all your groups, which get new keys. The backup file can still be decrypted, but gives no
-   * access to newer data. Devices that were restored from it stay yours if {@link devices} lists them.
-   * @param id the backup's id, from {@link backups}. If an earlier call reported a group as `failed`, you can pass the
-   *   same id again for as long as that group still fails
-   * @returns each group in which the backup could not be revoked. Only an empty list means success
-   * @throws HearsayError `HEARSAY_BAD_BACKUP` for any other id
+   * access to newer data. A device that was restored from the backup remains one of your devices if {@link devices}
+   * lists it.
+   * @param id the backup's id, from {@link backups}. If an earlier call returned a group with the reason `failed`, you
+   *   can retry with the same id for as long as the revocation keeps failing in that group
+   * @returns each group in which the backup could not be revoked, with the reason. Only an empty list means success
+   * @throws HearsayError `HEARSAY_BAD_BACKUP` if `id` names neither a backup in {@link backups} nor one whose
+   *   revocation can be retried
    */
   revoke(id: string): Promise<readonly StillThere[]>;
   /**

@@ -125,8 +125,8 @@ export class Revocation {
   }
 
   /**
-   * The device map's entries for this device's unrevoked backups. When this device is linked to other devices, it
-   * carries these entries over to their map.
+   * The device map's entries for this device's unrevoked backups. Linking this device to the user's other devices
+   * replaces its device map with the one that those devices share, so these entries are then copied into the new map.
    */
   get backupEntries(): Readonly<Record<string, unknown>> {
     const { our, map } = this.#port;

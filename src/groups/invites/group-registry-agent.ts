@@ -201,7 +201,8 @@ export interface DirectoryPort {
   /**
    * Admits the device to the group. Rejects with the reason if the device cannot be admitted, as when the group is
    * full.
-   * @param siblings the path segment in which the device names its user's other devices
+   * @param siblings the shortened peer ids of the other devices of the joining user, separated by commas, as the device
+   *   sent them in its request. They let this node refuse a removed user who returns with a new device
    */
   admit(group: string, invite: SavedInvite, device: PeerId, name: string, siblings?: string): Promise<GroupWelcome>;
   /**

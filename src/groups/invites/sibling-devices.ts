@@ -1,19 +1,24 @@
 /**
- * A newcomer names its user's other devices, its siblings, when it asks for admission (docs/protocol/joining.md,
- * "Siblings"). A device that was restored or linked after its person's removal is unknown to the group, and would
- * readmit its siblings once it is in. So an invite link that refuses a sibling must refuse the newcomer, too. Sans-I/O.
+ * A device that asks to join a group lists its user's other devices, called its siblings (docs/protocol/joining.md,
+ * "Siblings"). This stops a removed user from returning through an old invite link with a new device. The group has
+ * never seen that device, and once admitted, it would add the user's removed devices again. So if an invite link would
+ * refuse one of the siblings as removed, it must refuse the joining device, too. Sans-I/O.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { MAX_PATH_BYTES } from '../../marks/reserved-paths.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 
-/** The number of hex digits to which a sibling's peer id is shortened, so that several fit a path (our choice). */
+/**
+ * A device that asks to join a group lists the peer ids of its user's other devices in a subscription path. Each id is
+ * shortened to this many hex digits, so that several fit within the maximum length of a path (our choice).
+ */
 const ID_DIGITS = 8;
 
 /**
- * Appends a segment with the siblings' shortened ids to a subscription path, as far as the path has room. Current
- * devices come first. The path of a device without siblings stays as it is.
- * @param own the user's current devices (`inside`), and those together with the former ones (`all`)
+ * Appends the shortened peer ids of the user's other devices to the subscription path by which this device asks to join
+ * a group. The ids form one comma-separated segment, which is cut off at the maximum length of a path, so current
+ * devices come before former ones. If the user has never had another device, the path is returned unchanged.
+ * @param own the user's devices: `inside` lists the current ones, and `all` both the current and the former ones
  */
 export function withSiblings(
   path: string,
@@ -26,8 +31,11 @@ export function withSiblings(
 }
 
 /**
- * The current and former members that a segment from {@link withSiblings} names. Spare keys, which sign no profile, are
- * left out: another member removes them after their person has left, and that person may return by any link.
+ * Finds the user's other devices, as listed in a request to join, among the group's current and former members. The
+ * spare keys of backups are left out, and are recognised by having signed no profile. When a user leaves voluntarily,
+ * another member removes that user's spare keys. This would look as if the user had been expelled, although the user is
+ * free to return through any invite link.
+ * @param segment the last segment of the request's path: shortened peer ids, separated by commas
  */
 export function siblingsIn(log: MembershipLog, segment: string = ''): readonly PeerId[] {
   const ids = segment.split(',');

@@ -87,9 +87,11 @@ export class MailboxPoster {
   }
 
   /**
-   * Posts the queued sealed boxes to the keepers that lack them. It first queues a request for the epoch secrets if
-   * this device may have missed one: it has reached no keeper for about a month, or a keeper's store for the group
-   * key that this device holds is read-only, which members make it after a key rotation.
+   * Posts each queued sealed box to the mailboxes of the keepers that have not received it yet. Before that, it queues
+   * a request to the other members for the epoch secrets, if this device may have missed a key rotation. There are two
+   * signs of that. One is that this device has reached no keeper for about a month, which is how long a keeper retains
+   * a sealed box. The other is that a keeper's store for this device's current group key has become read-only, since
+   * members make a store read-only when they rotate its key.
    */
   flush({ keeping, answering, isClosed }: ReachableKeepers): void {
     if (answering.length === 0) return;

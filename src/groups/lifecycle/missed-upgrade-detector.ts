@@ -44,10 +44,14 @@ export function reportMissedUpgrades(handle: AnyHandle, clock: Clock): void {
  */
 function findUnreachable(handle: AnyHandle, found: (person: PeerId) => void): void {
   const shell = handle.shell!;
-  // A joining device receives the membership log before the messages, so it waits until it has both.
+  // True while this device is joining the group and has not finished its first sync. Nobody is reported as having
+  // missed the upgrade until then, because the membership log arrives before the messages, and a message may show that
+  // its author has upgraded.
   let isJoining = !shell.members.isIn(shell.our);
-  // A profile from before the upgrade proves nothing about these devices. A former member who is admitted again has yet
-  // to replace it, and the author of a v3 message may have gone offline before its new profile was delivered.
+  // A device normally counts as having missed the upgrade if its profile was signed under the old protocol version.
+  // This set has the devices for which that test is unreliable. One kind is a former member, which has not yet signed a
+  // new profile when it is readmitted. The other is the author of a message in the v3 format: it has upgraded, but may
+  // have gone offline before its new profile was delivered.
   const exempt = new Set<PeerId>();
   const check = (): void => {
     if (handle.shell !== shell || !shell.members.isIn(shell.our)) return;
@@ -60,10 +64,12 @@ function findUnreachable(handle: AnyHandle, found: (person: PeerId) => void): vo
     if (news.type === 'all' || news.type === 'messages')
       for (const entry of news.entries)
         if (isBehind(shell, entry.author) && isDetached(entry.signed)) exempt.add(entry.author);
-    // An event reports its messages after its other updates, so the check waits until all are emitted.
+    // When the group's core handles an event, it emits the new messages after its other updates, such as membership
+    // changes. A message may show that its author has upgraded, so defer the check to a microtask, by which time the
+    // messages have been emitted, too.
     if (['all', 'people', 'sync'].includes(news.type)) void Promise.resolve().then(check);
   };
-  // The group's handle reports errors of the update stream to the app.
+  // Errors of the group's update stream are ignored here, since the group's handle already reports them to the app.
   shell.updates$.pipe(takeWhile(() => handle.shell === shell)).subscribe({ next, error: () => undefined });
 }
 

@@ -37,8 +37,9 @@ const STILL_FITS = 0.8;
  */
 const MIN_RETAINED_BYTES: number = 64 * 1_024;
 /**
- * The most upgrade notices that are exempt from retention (our choice). Only members who upgrade concurrently send more
- * than one for each protocol version.
+ * A member who upgrades a group's protocol sends an upgrade notice: an automatic chat message that asks users of older
+ * releases to update hearsay. Up to this many notices do not count towards the retention limits (our choice). A group
+ * has more than one notice for a protocol version only if several members upgrade it concurrently.
  */
 const MAX_NOTICES = 8;
 
@@ -91,8 +92,9 @@ export class MessageStore {
    */
   readonly #replaced: Entry[] = [];
   /**
-   * The upgrade notices that are exempt from retention. `undefined` until the log first exceeds its limits, since
-   * finding them decodes every entry.
+   * Caches the log's upgrade notices (automatic chat messages that ask users of older releases to update hearsay),
+   * which do not count towards the retention limits. `undefined` until the log first exceeds those limits, since
+   * finding the notices requires decoding every entry.
    */
   #notices: Entry[] | undefined;
 
@@ -319,8 +321,9 @@ export class MessageStore {
   }
 
   /**
-   * Evicts messages until the log is within these limits. Upgrade notices do not count, since the app neither sent nor
-   * sees them. Limits of zero empty the log.
+   * Evicts messages until the log is within the given number of messages and of bytes. Upgrade notices (automatic chat
+   * messages that ask users of older releases to update hearsay) do not count towards these limits, since the app
+   * neither sent them nor sees them. Limits of zero empty the log, notices included.
    * @returns the evicted entries
    */
   #evict(messages: number, bytes: number): readonly Entry[] {
@@ -333,7 +336,9 @@ export class MessageStore {
     this.#notices = notices;
     const maxBytes = notices.reduce((sum, { signed }) => sum + signed.length, bytes);
     const evicted = log.prune(messages + notices.length, maxBytes, personOf);
-    // Evicting a notice frees no room for messages, so the log may still exceed its limits.
+    // The limits were raised above to leave room for upgrade notices (automatic messages that ask users to update
+    // hearsay). If a notice was itself evicted, ordinary messages may now fill its room and exceed the real limits, so
+    // evict again.
     return evicted.some((entry) => notices.includes(entry)) ? [...evicted, ...this.#evict(messages, bytes)] : evicted;
   }
 

@@ -33,8 +33,9 @@ export type ControlRequest =
    */
   | { readonly do: 'link'; readonly answer?: LinkAnswer | undefined }
   /**
-   * Begins to befriend somebody in the local network. `person` is an `id` from `nearby`. Returns `{ peer, code }` once
-   * that person has chosen to pair with this node, too: their peer id, and a confirmation code that both users compare.
+   * Starts pairing with somebody in the local network, so that the two users can become pals. `person` is the `id` of
+   * an entry in the list that the `nearby` request returns. Once that person has chosen to pair with this node, too,
+   * the response is `{ peer, code }`: their peer id, and a confirmation code that both users compare.
    */
   | { readonly do: 'greet'; readonly person: string }
   /**

@@ -226,7 +226,10 @@ export type PageCommand =
    * Invitation}.
    */
   | { readonly do: 'link' }
-  /** Confirms or rejects the new device whose screen shows the confirmation code `code`. */
+  /**
+   * While a new device is being linked to the user's devices, it shows a confirmation code. This gives the user's
+   * answer to whether the device that shows `code` is theirs, which accepts or rejects that device.
+   */
   | { readonly do: 'confirm'; readonly code: string; readonly isOurs: boolean }
   /**
    * Removes a lost device from all groups. With `now`, it does so at once, even if that may lose messages of the device

@@ -38,7 +38,9 @@ export class ChainCursors {
   }
 
   remember({ sealed, pins }: RemoteStore, chain: RemoteChain): void {
-    // The items of a pinned chain are merged only at its end, so a restart has to read them again.
+    // Save no read position for a store of an earlier group key whose chains are verified against saved hashes of their
+    // last items (`pins`). The downloaded items stay in memory, unmerged, until the last one arrives, so after a
+    // restart the download has to begin again.
     if (pins) return;
     const key = keyOf(sealed.id, chain.sealed.id);
     const cursor = chain.againMs === Infinity ? chain.read : undefined;

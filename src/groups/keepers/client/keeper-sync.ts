@@ -14,8 +14,9 @@
  * keeper has evicted items, lost its disk, or lied.
  *
  * After a key rotation the group gets a new store. Members first read the old one to its end, and upload to the new one
- * only the data that the old one lacks. A document that is not open then is read later: see `pinned-chains.ts`. An
- * upgrade of the group's protocol version also gives it a new store at each keeper: see `stores-before-upgrade.ts`.
+ * only the data that the old one lacks. If the app does not have a Yjs document open at that time, the document's chain
+ * is read from the old store later, when the app opens it: see `pinned-chains.ts`. An upgrade of the group's protocol
+ * version also gives the group a new store at each keeper: see `stores-before-upgrade.ts`.
  */
 import { concat } from '../../../base/util/concat.ts';
 import type { PeerId } from '../../../base/ids.ts';
@@ -446,7 +447,9 @@ export class KeeperSync {
     for (const keeper of this.#keepers) {
       const sealed = this.#port.storeAt(keeper);
       if (sealed === undefined) continue;
-      // The group can return to an earlier key, whose store is then no archive any more.
+      // The group can return to an earlier key, which makes that key's store the current one again. If this device is
+      // subscribed to that store only to download leftover documents, unsubscribe, so that it is set up afresh below
+      // for both reading and writing.
       if (this.#stores.get(sealed.id)?.pins) this.#leave(this.#stores.get(sealed.id)!);
       now.set(sealed.id, this.#stores.get(sealed.id) ?? remoteStoreOf(keeper, sealed, this.#port.isInside(keeper)));
     }
@@ -470,9 +473,10 @@ export class KeeperSync {
   }
 
   /**
-   * An upgrade or a key rotation starts a new store at each keeper, but an earlier store (an archive) may hold the only
-   * reachable copy of shared data, such as a Yjs document. This subscribes to the archives that may have data for an
-   * open replica. It unsubscribes from the others, and from those at keepers that this device no longer uses.
+   * A protocol upgrade or a key rotation starts a new store at each keeper. But an earlier store, here called an
+   * archive, may hold the only copy of a Yjs document, or of other shared data, that this device can get. This method
+   * subscribes to each archive that may have data for a replica that the app has open. It unsubscribes from all other
+   * archives, including those at keepers that this device no longer uses.
    */
   #followArchives(): void {
     const needed = new Set<string>();
@@ -504,9 +508,10 @@ export class KeeperSync {
 
   /**
    * After a key rotation, the group has an old and a new store at each keeper. This unsubscribes from the old store
-   * once this device has read all of it, or the keeper has been silent for too long. For each chain that was read to
-   * its end, the summary of its content (such as a version vector) is remembered, so that this device uploads to the
-   * new store only the data that the old one lacks. The chains of replicas that are not open are pinned.
+   * once this device has read the chains of all its open replicas there, or the keeper has been silent for too long.
+   * For each chain that was read to its end, the summary of its content (such as a version vector) is remembered, so
+   * that this device uploads to the new store only the data that the old one lacks. For each replica that the app does
+   * not have open, the hash of its chain's last item is saved, so that the chain can be downloaded and verified later.
    */
   #finish(store: RemoteStore, nowMs: number): void {
     if (unpinFinished(this.#port, store)) this.#followArchives();
@@ -781,8 +786,8 @@ export class KeeperSync {
   /**
    * Warns the app that a keeper has lost or altered data that members uploaded to it, at most once an hour for each
    * store. There is no warning if the keeper has itself reported that it evicted the chain's oldest items, or if the
-   * keeper is a member of the group. Nor is there one for an archive (a store of an earlier version or key), since
-   * keepers delete stores that have gone unused for a month.
+   * keeper is a member of the group. Nor is there one if the store belongs to an earlier protocol version or group key
+   * and is consulted only for leftover documents, since keepers delete stores that have gone unused for a month.
    */
   #accuse(store: RemoteStore, chain: RemoteChain, what: 'lost' | 'changed', nowMs: number): void {
     const [, , , , isCut] = stateOf(store, chain);

@@ -1,8 +1,10 @@
 /**
- * Lets a device read a document from a keeper's store of an earlier group key. Only a device that has a document open
- * can copy it to the new store. For every other chain, the device pins the hash of the last item when it leaves the old
- * store, and reads the chain once the app opens the document. A removed member knows the old store's keys, so only
- * items that are hash-linked to the pin are merged. Sans-I/O.
+ * Lets a device download a shared document, such as a Yjs document, that a key rotation left behind in a keeper's old
+ * store. Only a device whose app has the document open can copy it to the new store. So when a device unsubscribes from
+ * the old store, it saves a "pin" for the chain of each document that is not open: the hash of the chain's last item.
+ * It downloads the chain once the app opens the document. A removed member knows the old store's keys and could forge
+ * items, so the device merges only the item with the saved hash and the earlier items that are hash-linked to it.
+ * Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { SHARED } from '../../sync/replica-names.ts';
@@ -12,15 +14,28 @@ import type { Pin } from './previous-epoch-store-keys.ts';
 import { chainOf, isFinished } from './remote-store-state.ts';
 import type { KeeperStoreKeys, RemoteChain, RemoteStore } from './remote-store-state.ts';
 
-/** The most bytes of one chain that wait in memory for its pinned item: a keeper's whole quota. */
+/**
+ * Items downloaded from a keeper's store of an earlier group key are buffered in memory until they can be checked
+ * against the hash that this device saved of their chain's last item. This limits the buffer of one chain, in bytes. It
+ * equals a keeper's whole storage quota.
+ */
 const MAX_HELD_BYTES: number = 32 * 2 ** 20;
 
-/** The pins for a store's chains that have items, and whose replicas this device does not have open. */
+/**
+ * Lists the chains that this device must come back for when it unsubscribes from a keeper's store after a key rotation:
+ * those that are not empty, and whose replicas the app does not have open. Returns the id of each chain with the hash
+ * of its last item, against which the later download is verified.
+ */
 export function pinsOf(store: RemoteStore): readonly Pin[] {
   return [...(store.states ?? [])].flatMap(([id, [, tip]]) => (tip === '' || chainOf(store, id) ? [] : [[id, tip]]));
 }
 
-/** The stores at a keeper, of earlier versions or keys, that may have data for the replicas with these names. */
+/**
+ * Lists the stores that the group formerly used at a keeper, and that may still hold data of the named replicas. These
+ * are all stores of earlier protocol versions, and those stores of earlier group keys from which this device has yet to
+ * download one of the replicas. A store of the second kind comes with the saved hashes of its chains' last items, by
+ * chain id.
+ */
 export function archivesAt(
   port: KeeperSyncPort,
   keeper: PeerId,
@@ -34,15 +49,23 @@ export function archivesAt(
   ];
 }
 
-/** Whether the named replica may be read from a store. An archive serves only shared data, and only pinned ones. */
+/**
+ * Whether this device may download the named replica from a keeper's store. A store that the group no longer uses, and
+ * that this device consults only for leftover data (`isArchive`), is limited to shared data, such as Yjs documents. If
+ * that store belongs to an earlier group key, this device must also have saved the hash of the last item in the
+ * replica's chain (in `pins`), to verify the download against.
+ */
 export function mayHold({ isArchive, pins, sealed }: RemoteStore, name: string): boolean {
   return !isArchive || (name.startsWith(SHARED) && (pins?.has(sealed.chain(name).id) ?? true));
 }
 
 /**
- * Holds an item of a pinned chain back until the pinned item proves it.
- * @param tip the hash of the item as it was received, so that a replaced item breaks the chain
- * @returns the items that may be merged now
+ * Buffers an item downloaded from a keeper's store of an earlier group key, until the item is known to be authentic. A
+ * removed member knows that key and could forge items, so this device saved the hash of the chain's last item when it
+ * stopped using the store. Once the item with that hash arrives, it authenticates the buffered items that are
+ * hash-linked to it.
+ * @param tip the hash of `item`, computed from the bytes received, so that any substitution breaks the hash chain
+ * @returns the authenticated items, which may be merged into the replica. Empty if `item` does not have the saved hash
  */
 export function verifiedItems(store: RemoteStore, chain: RemoteChain, item: ChainItem, tip: string): ChainItem[] {
   if (chain.held === undefined || chain.held.tip !== item.before || chain.held.bytes > MAX_HELD_BYTES)
@@ -50,12 +73,18 @@ export function verifiedItems(store: RemoteStore, chain: RemoteChain, item: Chai
   const { held } = chain;
   held.items.push(item);
   held.tip = tip;
-  // The overhead of 256 bytes also bounds the number of empty items.
+  // Count 256 bytes of overhead for each buffered item, so that the buffer's size limit also bounds the number of items
+  // with empty content.
   held.bytes += item.content.length + 256;
   return tip === store.pins?.get(chain.sealed.id) ? held.items.splice(0) : [];
 }
 
-/** Deletes the pins of the chains that this device has read intact. @returns whether there were any */
+/**
+ * For a keeper's store of an earlier group key, this device saves a pin for each chain that it has yet to download: the
+ * hash of the chain's last item. This deletes the pins of the chains that have since been downloaded in full, with no
+ * item missing or altered, and stops tracking those chains.
+ * @returns whether any pin was deleted
+ */
 export function unpinFinished({ retired }: KeeperSyncPort, store: RemoteStore): boolean {
   const { pins, chains, states } = store;
   if (!pins || !states) return false;

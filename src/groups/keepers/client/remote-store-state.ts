@@ -134,12 +134,17 @@ export interface RemoteStore {
    */
   isOld: boolean;
   /**
-   * True if the group used this store under an earlier protocol version, or under an earlier key if it has `pins`. This
-   * device only downloads shared data from it, such as Yjs documents. It does not ask the keeper to make the store of
-   * an earlier version read-only, because members who have not upgraded still exchange messages through it.
+   * True if the group no longer uses this store, and this device subscribes to it only to download shared data, such as
+   * Yjs documents. The store belongs either to an earlier group key, in which case the field `pins` is set, or to an
+   * earlier protocol version. In the second case, this device does not ask the keeper to make the store read-only,
+   * because members who have not upgraded still exchange messages through it.
    */
   readonly isArchive?: true;
-  /** For an archive of an earlier group key: by chain id, the hash of the last item that may be merged. */
+  /**
+   * Set if this store belongs to an earlier group key, and is consulted only for documents that this device has yet to
+   * download. Maps the id of each such chain to the hash of its last item, as saved after the key rotation. Later items
+   * are not merged, since a removed member who knows the old key could have appended them.
+   */
   readonly pins?: Map<string, string> | undefined;
   /** True if a member has made the store at the keeper read-only, as after a key rotation. */
   isClosed: boolean;
@@ -196,7 +201,11 @@ export interface RemoteChain {
    * are joined and merged into the replica once the last one arrives.
    */
   parts: Uint8Array[];
-  /** For a pinned chain: the hash-linked items that wait for the pinned one, the hash of the last, and their size. */
+  /**
+   * Buffers the items downloaded from a store of an earlier group key, which a removed member could have forged. They
+   * are merged only once the chain's last item arrives and matches the hash that this device saved for it. `tip` is the
+   * hash of the newest buffered item, and `bytes` is the size of the buffer.
+   */
   held?: { readonly items: ChainItem[]; tip: string; bytes: number };
   /**
    * True if this device has found an item missing, altered or malformed while downloading the chain from the keeper. It
@@ -393,7 +402,11 @@ export function mayLack(replica: Replica | PartialReplica, summary: unknown): bo
   return 'everLacks' in replica ? replica.everLacks(summary) : replica.lacks(summary);
 }
 
-/** Collects the part of a delta that an item carries. @returns the delta, if that was its last part */
+/**
+ * A delta of a replica is stored at a keeper in one or more parts, one in each item of the chain. This adds the given
+ * item's part to the parts downloaded so far, and ignores a part that is out of order.
+ * @returns the reassembled delta if this item completes it, and otherwise `undefined`
+ */
 export function deltaEndingWith(chain: RemoteChain, { content }: ChainItem): Uint8Array | undefined {
   if (content.length < 2) return undefined;
   const [part, of] = content;

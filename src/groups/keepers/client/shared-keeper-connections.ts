@@ -68,9 +68,9 @@ export class SharedKeeperConnections extends KeeperStoreClient implements Keeper
   }
 
   befriendedBy(peer: PeerId): void {
-    // The peer has just added this user as a pal. A keeper sends its user's display name only to its own pals, in reply
-    // to a subscription. So if this node already uses the peer as a keeper and has not received that name, each of its
-    // groups subscribes again to the store that this keeper holds for it, to get the name.
+    // A keeper replies to a subscription with its owner's display name, but only if the subscriber is one of its pals.
+    // `peer` has just added this node as a pal. So if this node already uses `peer` as a keeper and still lacks that
+    // name, it renews each of its subscriptions there to get the name.
     const gate = this.#gates.get(peer);
     if (gate?.isOpen === true && gate.isIntroduced !== true) for (const start of [...gate.followers]) start();
   }
