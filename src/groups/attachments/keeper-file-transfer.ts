@@ -11,7 +11,7 @@ import { primitives } from '../../base/crypto/index.ts';
 import type { Attachment } from '../files/attachment.ts';
 import { readHex } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
-import type { SharedKeeperConnections } from '../keepers/client/shared-keeper-connections.ts';
+import type { SharedKeeperConnections } from '../keepers/client/keeper-connection-pool.ts';
 import { hashOfItem } from '../keepers/server/item-hash.ts';
 import { FILE_CHAIN, PART_BYTES } from '../keepers/server/wire.ts';
 import type { KeeperStoreState } from '../keepers/server/wire.ts';

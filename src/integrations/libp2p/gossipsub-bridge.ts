@@ -11,7 +11,7 @@ import type { RumorId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import { endOf, expectOptions, TopicBridge } from '../../node/topics/bridge.ts';
 import type { Bridge, BridgeEnd } from '../../node/topics/bridge.ts';
-import type { TopicBacklog } from '../../node/topics/shared-topic.ts';
+import type { TopicBacklog } from '../../node/topics/joined-topic.ts';
 import type { Published, Topic } from '../../node/topics/topic-types.ts';
 import { MAX_HOPS } from '../../wrapper/config.ts';
 import type { Libp2pWithGossipsub } from './libp2p-types.ts';

@@ -9,7 +9,7 @@ import { expectObject } from '../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import type { TopicMessage } from './topic-message-format.ts';
-import type { TopicBacklog } from './shared-topic.ts';
+import type { TopicBacklog } from './joined-topic.ts';
 import type { Published, Topic } from './topic-types.ts';
 import { TopicHandle } from './topic-handle.ts';
 

@@ -10,7 +10,7 @@ import type { TopicContent, TopicMessage } from './topic-message-format.ts';
 import type { CheckedJoin } from './options.ts';
 import { BufferedTopicSubscription } from './buffered-topic-subscription.ts';
 import type { TopicSubscription } from './buffered-topic-subscription.ts';
-import type { TopicBacklog, SharedEvent, SharedTopic } from './shared-topic.ts';
+import type { TopicBacklog, SharedEvent, SharedTopic } from './joined-topic.ts';
 import type { Published, Topic, TopicEvent } from './topic-types.ts';
 
 export class TopicHandle implements Topic {
