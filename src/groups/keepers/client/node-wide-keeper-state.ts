@@ -1,7 +1,7 @@
 /**
  * The state about keepers that all groups of a node share: the list of the user's friends, who may be asked to be
  * keepers, and the callbacks by which groups receive the sealed boxes from this device's mailboxes at keepers. The
- * connections to keepers are managed in `shared-keeper-connections.ts`, which is imported lazily.
+ * connections to keepers are managed in `keeper-connection-pool.ts`, which is imported lazily.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import type { RemoteAgents } from '../../../runtime/broadcast/remote-agent-interfaces.ts';
