@@ -396,7 +396,10 @@ export interface Publication {
  * The other fields give details.
  */
 export interface AgentEvent {
-  /** The kind of event, such as `failed`, `lagged`, `bad-rumor` or `watch-refused`. */
+  /**
+   * The kind of problem or incident that the node reports to the app on `app.events$`, such as `failed`, `lagged`,
+   * `bad-rumor` or `watch-refused`.
+   */
   readonly name: string;
   readonly peer?: PeerId;
   readonly reason?: string;

@@ -1,6 +1,6 @@
 /**
- * The nodes of the overlay simulation, and numbers for their inputs. All inputs are hashed, to show whether two runs
- * were identical. Sans-I/O.
+ * The types of the nodes in the HyParView simulation, and a numeric code for each kind of input that a node can get.
+ * The simulator hashes the codes of all inputs, to show whether two runs were identical. Sans-I/O.
  */
 import type { PeerId } from '../../base/ids.ts';
 import type { OverlayContact, OverlayInput, OverlayMessage } from '../../network/hyparview/messages.ts';
