@@ -16,8 +16,8 @@ import type { SavedInvite, InviteFilter } from './invite-table.ts';
 import type { InviteContent, InvitePurpose } from './invite-link.ts';
 import { TOKEN_BYTES } from './messages.ts';
 import type { PalsCommand, RedeemAnswer } from './messages.ts';
-import { commandPals } from './agent-command-sender.ts';
-import type { PalsCommandPort } from './agent-command-sender.ts';
+import { commandPals } from './send-poke-to-pals-agent.ts';
+import type { PalsCommandPort } from './send-poke-to-pals-agent.ts';
 
 /** The parts of the node that invites need. */
 export interface InvitePort {

@@ -8,7 +8,7 @@ import { MAX_NAME_BYTES } from '../marks/name-validation.ts';
 import { badList } from './core/labels.ts';
 import type { PalsEvent } from './core/types.ts';
 import type { InviteOptions, Invites } from './invites.ts';
-import type { PalsCommandPort } from './agent-command-sender.ts';
+import type { PalsCommandPort } from './send-poke-to-pals-agent.ts';
 
 /** A friend: one person, with all their devices. */
 export interface Friend {

@@ -5,7 +5,7 @@ import type { PeerId } from '../../src/base/ids.ts';
 import { DEFAULT_NODE_LIMITS } from '../../src/base/limits.ts';
 import { Invites } from '../../src/pals/invites.ts';
 import type { InvitePort } from '../../src/pals/invites.ts';
-import type { PalsCommandPort } from '../../src/pals/agent-command-sender.ts';
+import type { PalsCommandPort } from '../../src/pals/send-poke-to-pals-agent.ts';
 import type { PalsCommand } from '../../src/pals/messages.ts';
 import { PalsHandle } from '../../src/pals/pals-handle.ts';
 import { ANN, BOB, CAT, DAN, EVE } from './friends.ts';

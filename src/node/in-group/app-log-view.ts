@@ -11,7 +11,7 @@ import { refusalOf } from '../../groups/api/rejected-command-errors.ts';
 import type { VoidRanges } from '../../groups/roles/void-entry-ranges.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
 import { rumorId } from '../../marks/rumor-format.ts';
-import type { WrappedRun } from '../../wrapper/in-group-app-hook.ts';
+import type { WrappedRun } from '../../wrapper/event-handlers-for-group-apps.ts';
 import { ENTRY_OVERHEAD_BYTES, messageIn, entryContentOf } from './app-message-codec.ts';
 import type { AppMessage } from './app-message-codec.ts';
 import { ownerOf } from './device-to-person-lookup.ts';
