@@ -13,7 +13,7 @@ import type { GossipConfig } from '../../../wrapper/config.ts';
 import { isPort, listenOptions, LOCAL, MAX_PORT } from '../listen-options.ts';
 import { readName } from '../saved-user-display-name.ts';
 import { passwordOf, textOf } from '../input-text-decoding.ts';
-import { MAX_PERIOD_S } from './settings-agent.ts';
+import { MAX_PERIOD_S } from './live-command-options-agent.ts';
 
 export interface UpOptions {
   readonly port: number;

@@ -30,8 +30,8 @@ import { addressOf, configs, nodeOptions, passwordWarnings } from './options.ts'
 import type { UpOptions } from './options.ts';
 import { randomMessage } from './random-message-generator.ts';
 import { ConsoleOutput } from './console-output.ts';
-import { settingsAgent } from './settings-agent.ts';
-import type { PeerLists, UpSettings } from './settings-agent.ts';
+import { settingsAgent } from './live-command-options-agent.ts';
+import type { PeerLists, UpSettings } from './live-command-options-agent.ts';
 
 /** The default seconds between random messages, as in p2pgossip, the command that `hearsay up` replaces. */
 const DEFAULT_PERIOD_S = 5;
