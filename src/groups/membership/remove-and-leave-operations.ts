@@ -64,6 +64,9 @@ const GOODBYE_MS = 2_000;
  */
 const REDACTION_MS = 5_000;
 
+/** Returns a list of devices. It is a function because statements that arrive during a wait can change the list. */
+type Devices = () => readonly PeerId[];
+
 export class RemoveAndLeaveOperations {
   readonly #group: DeparturesHost;
   readonly #port: HandlePort;
@@ -147,22 +150,26 @@ export class RemoveAndLeaveOperations {
    * @param devices returns the devices that the statement will affect. The fetched statements may reveal more of them
    * @param isUrgent if true, this method waits for offline members only in the first moments after the group was
    *   opened, when they may simply not have connected yet
-   * @param asksAll whether to ask every neighbour for its latest data, and not only `devices`
    * @returns the names of the people who may hold messages or statements of these devices that this device lacks
    */
-  async unheard(devices: () => readonly PeerId[], isUrgent: boolean, asksAll?: boolean): Promise<readonly string[]> {
+  async unheard(devices: Devices, isUrgent: boolean): Promise<readonly string[]> {
+    const isInStep = await this.#catchUpAcrossUpgrades(devices, isUrgent);
+    return this.#witnessesOf(devices(), isInStep);
+  }
+
+  /** Runs `#catchUp`, with the same parameters and result, and repeats it on the new topic after an upgrade. */
+  async #catchUpAcrossUpgrades(devices: Devices, isUrgent: boolean, demoted?: Devices): Promise<boolean> {
     const group = this.#group;
     const { shell, protocol } = group;
-    const unheard = await this.#catchUp(devices, isUrgent, asksAll);
+    const isInStep = await this.#catchUp(devices, isUrgent, demoted);
     // If the other members have upgraded the group to a newer protocol version, upgrade it on this device, too. Skip
     // that while this device is leaving the group: an upgrade waits for a running `leave` call, which may be waiting
     // for this method, so the two would deadlock. If the group stays on its old version here, any member may hold
-    // messages that this device lacks. This method then returns the names of all people except the user and the owners
-    // of `devices`.
+    // messages that this device lacks, so this method returns false.
     if (group.shell === shell && this.isUpgradeDue && !group.isEnding)
       await this.#port.moves(protocol.successor).catch(() => undefined);
-    if (group.shell !== shell) return this.unheard(devices, isUrgent, asksAll);
-    return this.isUpgradeDue ? this.#othersThan(devices()).map(({ name }) => name) : unheard;
+    if (group.shell !== shell) return this.#catchUpAcrossUpgrades(devices, isUrgent, demoted);
+    return isInStep && !this.isUpgradeDue;
   }
 
   /**
@@ -190,16 +197,25 @@ export class RemoveAndLeaveOperations {
   }
 
   /**
+   * Returns the names of the people who may hold messages or statements that one of `devices` signed, and that this
+   * device has not received.
+   * @param isInStep false if this device failed to catch up with the online members, who then count, too
+   */
+  #witnessesOf(devices: readonly PeerId[], isInStep: boolean): readonly string[] {
+    if (isInStep && this.#areOnline(devices)) return [];
+    return this.#othersThan(devices).flatMap(({ online, name }) => (isInStep && online ? [] : name));
+  }
+
+  /**
    * Fetches missing messages and statements from the online members, for example before `devices` are removed. It uses
    * only the group's current topic, even if other members have moved to a newer protocol version and its topic.
-   * @returns the names of the people who may still hold messages or statements that one of `devices` signed, and that
-   *   this device has not received
+   * @param demoted given only before a change of roles, for which every neighbour is asked for its latest data. It
+   *   returns the devices, if any, that lose the right to write. Their messages are awaited like those of `devices`
+   * @returns false if this device is online, but anti-entropy with the members did not complete in time
    */
-  async #catchUp(devices: () => readonly PeerId[], isUrgent: boolean, asksAll?: boolean): Promise<readonly string[]> {
+  async #catchUp(devices: Devices, isUrgent: boolean, demoted?: Devices): Promise<boolean> {
     const group = this.#group;
-    const others = (): readonly Person[] => this.#othersThan(devices());
-    const absent = (): readonly string[] =>
-      this.#areOnline(devices()) ? [] : others().flatMap(({ online, name }) => (online ? [] : name));
+    const absent = (): readonly string[] => [devices(), demoted?.() ?? []].flatMap((of) => this.#witnessesOf(of, true));
     const isOpening = this.#openingMs > 0;
     if (isOpening) await this.#awaitLinks();
     // Also wait to be in sync with a keeper, which may have messages that this device lacks. That does not replace
@@ -207,14 +223,14 @@ export class RemoveAndLeaveOperations {
     const isReading = (): boolean => group.keepers.length > 0 && !group.keepers.some(({ hasAll }) => hasAll);
     const allHeard$ = merge(group.online$, group.keepers$).pipe(filter(() => absent().length === 0 && !isReading()));
     if (!isUrgent) await firstValueFrom(merge(allHeard$, group.after(CATCH_UP_MS)));
-    if (!this.#online.has(this.#port.our)) return absent();
+    if (!this.#online.has(this.#port.our)) return true;
     await group.caughtUp(CATCH_UP_MS);
-    const isInStep = (others().length === 0 && !isOpening) || (await this.#isInStep());
+    const isInStep = (this.#othersThan(devices()).length === 0 && !isOpening) || (await this.#isInStep());
     // Ask for the latest messages of the devices that are about to be removed or to change role. If this device has
     // only just opened the group, ask all its neighbours: so far it may have synchronised with only one of them, and
     // that one may be equally out of date.
-    await this.#poll(isOpening || asksAll ? [...devices(), ...group.shell!.topic.neighbours] : devices());
-    return isInStep ? absent() : others().map(({ name }) => name);
+    await this.#poll(isOpening || demoted ? [...devices(), ...group.shell!.topic.neighbours] : devices());
+    return isInStep;
   }
 
   #areOnline(devices: readonly PeerId[]): boolean {
@@ -241,10 +257,17 @@ export class RemoveAndLeaveOperations {
    * change to them that another of the user's devices has made, and that this device has not received.
    * @param isTakeover true if the user is taking the group over from a lost owner. Changes made by the owner's devices
    *   are then fetched, too, but the owner is never reported as offline
-   * @returns the names of the offline members who may have received a change that this device lacks
-   * @throws HearsayError `HEARSAY_UNREACHABLE` if there are such members, unless `isUrgent`
+   * @param demoted returns the devices of a person who is about to become a reader. Their latest messages are fetched
+   *   in the same round, so that a device that does not answer delays the change only once
+   * @returns the names of the members who may have received a change of roles (`onRoles`), or a message of `demoted`
+   *   (`onDemoted`), that this device lacks
+   * @throws HearsayError `HEARSAY_UNREACHABLE` if `onRoles` would name somebody, unless `isUrgent`
    */
-  async catchUpOnRoles(isUrgent: boolean, isTakeover: boolean = false): Promise<readonly string[]> {
+  async catchUpOnRoles(
+    isUrgent: boolean,
+    isTakeover: boolean = false,
+    demoted: Devices = () => [],
+  ): Promise<Record<'onRoles' | 'onDemoted', readonly string[]>> {
     const [group, { our }] = [this.#group, this.#port];
     const siblings = (): readonly PeerId[] => this.#peersAmong(this.devicesWith([our]));
     const owners = (): readonly PeerId[] =>
@@ -255,11 +278,13 @@ export class RemoveAndLeaveOperations {
     // Fetch the latest statements from every neighbour, because a change of roles can invalidate statements by any
     // member. For example, if the user allows only admins to invite, and an ordinary member has already admitted a
     // newcomer, that admission stays valid only if this device has received it first.
-    const unheard = await this.unheard(signers, isUrgent || signers().length === 0, true);
-    if (signers().length === 0) return [];
-    if (unheard.length === 0 || isUrgent) return unheard;
+    const skipsAbsent = isUrgent || signers().length + demoted().length === 0;
+    const isInStep = await this.#catchUpAcrossUpgrades(signers, skipsAbsent, demoted);
+    const witnesses = (of: Devices): readonly string[] => (of().length > 0 ? this.#witnessesOf(of(), isInStep) : []);
+    const onRoles = witnesses(signers);
+    if (onRoles.length === 0 || isUrgent) return { onRoles, onDemoted: witnesses(demoted) };
     const unseen = `Changes of roles by ${isTakeover ? 'the owner' : 'your other devices'}`;
-    throw unheardError(group.name, unheard, unseen, 'could be undone');
+    throw unheardError(group.name, onRoles, unseen, 'could be undone');
   }
 
   /**
@@ -350,7 +375,7 @@ export class RemoveAndLeaveOperations {
         isRedacting = core.keepers.unredacted.length > 0;
       });
     if (isRedacting) await this.#awaitRedactions();
-    const unheardOnRoles = successor ? await this.catchUpOnRoles(isUrgent) : [];
+    const unheardOnRoles = successor ? (await this.catchUpOnRoles(isUrgent)).onRoles : [];
     // Decide whether to fetch the members' latest statements before signing the goodbye. That matters even if no other
     // device leaves with this one. Another device may have joined through an any-member link or a backup that this
     // device made, and the goodbye would invalidate that admission unless this device has received it first.

@@ -13,8 +13,11 @@ import { RoleChangeSigner } from './role-change-signer.ts';
 /** The methods and fields of the app's `Group` object that changes of roles need. */
 export interface RoleCallsHost extends Pick<Group, 'name' | 'people'> {
   departures(): Promise<{
-    unheard(devices: () => readonly PeerId[], isUrgent: boolean): Promise<readonly string[]>;
-    catchUpOnRoles(isUrgent: boolean, isTakeover?: boolean): Promise<readonly string[]>;
+    catchUpOnRoles(
+      isUrgent: boolean,
+      isTakeover?: boolean,
+      demoted?: () => readonly PeerId[],
+    ): Promise<Record<'onRoles' | 'onDemoted', readonly string[]>>;
     warnUnheardRoles(people: readonly string[]): void;
   }>;
   command(run: (core: { readonly roles: RoleEnforcement | undefined }) => void): Promise<void>;
@@ -35,16 +38,17 @@ export class RoleCalls {
     const id = peerId(given);
     expect(ROLES.includes(role), 'role', 'to be admin, member or reader. To name an owner, call handOver()', role);
     const { now } = flagsOf(options, { now: true });
-    await this.#prepare(options);
+    const demoted = (): readonly PeerId[] => (role === 'reader' ? this.#writingDevicesOf(id) : []);
+    const { onDemoted } = await (await this.#group.departures()).catchUpOnRoles(now, false, demoted);
     await this.#command((roles) => roles.expectToSet(id, role));
-    if (role === 'reader') await this.#catchUpOn(id, now);
-    else if (role === 'member') await this.#catchUp(id);
+    if (onDemoted.length > 0) this.#reportUnheard(id, onDemoted, now);
     await this.#command((roles) => roles.setRole(id, role));
   }
 
   async setInviters(...[inviters, options]: Parameters<Group['setInviters']>): Promise<void> {
     expect(INVITERS.includes(inviters), 'inviters', 'to be members or admins', inviters);
-    await this.#prepare(options);
+    const { now } = flagsOf(options, { now: true });
+    await (await this.#group.departures()).catchUpOnRoles(now);
     await this.#command((roles) => roles.setInviters(inviters));
   }
 
@@ -74,41 +78,23 @@ export class RoleCalls {
   ): Promise<void> {
     const { now } = flagsOf(options, { now: true });
     const departures = await this.#group.departures();
-    const unheard = await departures.catchUpOnRoles(now, isTakeover);
+    const { onRoles } = await departures.catchUpOnRoles(now, isTakeover);
     await this.#command(sign);
-    departures.warnUnheardRoles(unheard);
+    departures.warnUnheardRoles(onRoles);
   }
 
-  async #prepare(options: { readonly now?: boolean } | undefined): Promise<void> {
-    const { now } = flagsOf(options, { now: true });
-    await (await this.#group.departures()).catchUpOnRoles(now);
-  }
-
-  /**
-   * Fetches the latest statements from online members before the role of the person `id` is changed. If that person
-   * loses the right to invite or to remove members, their earlier invites and removals stay valid only if this device
-   * has received them when it signs the change.
-   */
-  async #catchUp(id: PeerId): Promise<void> {
-    await (await this.#group.departures()).unheard(() => this.#devicesOf(id), true);
-  }
-
-  #devicesOf(id: PeerId): readonly PeerId[] {
-    return this.#group.people.find((one) => one.id === id)?.devices ?? [];
+  /** Returns the devices of the person `id`, or none if that person is a reader already. */
+  #writingDevicesOf(id: PeerId): readonly PeerId[] {
+    return this.#group.people.find((one) => one.id === id && one.role !== 'reader')?.devices ?? [];
   }
 
   /**
-   * Fetches a person's latest messages from the online members, before this device makes that person a reader. That
-   * change of role invalidates every message of the person that this device has not received.
-   * @param isUrgent decides what happens if offline members may have more of the person's messages. If true, the app
-   *   gets a warning and the change of role goes ahead. If false, this method throws
+   * Tells the app that the members named in `unheard` may have messages of the person `id` that this device lacks.
+   * Making that person a reader invalidates those messages.
+   * @param isUrgent if true, the app gets a warning and the change of role goes ahead. If false, this method throws
    */
-  async #catchUpOn(id: PeerId, isUrgent: boolean): Promise<void> {
+  #reportUnheard(id: PeerId, unheard: readonly string[], isUrgent: boolean): void {
     const group = this.#group;
-    const person = group.people.find((one) => one.id === id);
-    if (person === undefined || person.role === 'reader') return;
-    const unheard = await (await group.departures()).unheard(() => this.#devicesOf(id), isUrgent);
-    if (unheard.length === 0) return;
     const names = unheard.join(', ');
     const reason = `making this person a reader voids the messages and invites that only these members have seen: ${names}`;
     if (isUrgent) return group.warn({ name: 'unheard', person: id, reason });
