@@ -128,6 +128,7 @@ export class CoreComponents {
     const event = (this.event = new EffectCollector(nowMs));
     const outcome = (): EventOutcome => event.outcome;
     const members = (this.members = protocol.membership(our, credentials.creator));
+    members.roles?.followAdmitter(profile.reign);
     const log = (this.log = new MessageLog((author) => members.members.get(author)?.upTo ?? 0));
     const erased = (author: PeerId, number: number): void => this.keepers.erased(author, number);
     const stored = { ...limits, saved, contexts, tombstonesChanged: () => sync.changed([TOMBSTONES]), erased };

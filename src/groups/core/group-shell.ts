@@ -80,6 +80,7 @@ export async function runGroup(
     person: saved.person ?? port.our,
     isOwn,
     past: saved.past,
+    reign: saved.reign,
     // A getter, because the user may change the display name at any time.
     get name() {
       return port.name;

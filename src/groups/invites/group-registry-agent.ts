@@ -64,6 +64,11 @@ export interface SavedGroup extends GroupCredentials {
   /** The maker of the any-member invite link, if another member admitted this device on the maker's behalf. */
   readonly invitedBy?: PeerContact;
   /**
+   * The id of the succession that the member who admitted this device followed. Set only if the any-member invite link
+   * named an earlier or a rival owner.
+   */
+  readonly reign?: string;
+  /**
    * The group that this one replaces: the same group under the previous protocol version, or a private group of the
    * same name that had only the user. The field is deleted once nobody needs the replaced group.
    */

@@ -50,10 +50,10 @@ export interface JoinRoute {
   /**
    * The ids and addresses of members that the newcomer can dial even if it has no friend in the group. `guestOf` is the
    * member who admitted this device, if the invite did not make the two friends. `invitedBy` is the member who created
-   * the invite link, if a different member admitted this device. Read this property only after {@link welcome} has
-   * resolved.
+   * the invite link, if a different member admitted this device. `reign` names the owner whom the admitting member
+   * follows. Read this property only after {@link welcome} has resolved.
    */
-  readonly asHost: Pick<SavedGroup, 'guestOf' | 'invitedBy'>;
+  readonly asHost: Pick<SavedGroup, 'guestOf' | 'invitedBy' | 'reign'>;
   /**
    * Finds out which group the invite link is for, without using up the link. Resolves with `undefined` if the inviter
    * does not say, as when it runs an earlier release. The newcomer then learns which group it is only from the reply

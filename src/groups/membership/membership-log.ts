@@ -16,6 +16,8 @@ export interface OwnProfile {
   /** Whether a device belongs to this device's user, according to the user's device group (`node.me`). */
   readonly isOwn?: (device: PeerId) => boolean;
   readonly past?: PastMembership | undefined;
+  /** The succession that this device follows at first, if it joined by an any-member link from an earlier reign. */
+  readonly reign?: string | undefined;
 }
 
 /**
@@ -111,6 +113,16 @@ export interface Roles {
    * {@link MembershipLog.introduce} does.
    */
   follow(id: string): void;
+  /**
+   * The id of the succession that this device follows, for a newcomer whom it has admitted by an any-member link.
+   * `undefined` if the newcomer's grant already names that succession or a later one.
+   */
+  reignFor(newcomer: PeerId): string | undefined;
+  /**
+   * Makes this device, as such a newcomer, follow the succession that {@link reignFor} gave it, until its own profile
+   * records one. Call it before the first merge.
+   */
+  followAdmitter(reign: string | undefined): void;
 }
 
 export interface MembershipLog {

@@ -81,6 +81,51 @@ describe.each([2, 3])('a removed member who takes over a group that began in pro
   });
 });
 
+describe('a way into the group that predates a takeover', () => {
+  /** Bob prepares a way in. He then takes over from Ann, who is offline, and removes her. */
+  async function withRemovedOwner<T>(prepare: (bob: Device, world: Timed) => Promise<T>) {
+    const world = new Timed();
+    const [ann, bob] = await rankedGroup(world, 'Ann', 'Bob');
+    await ann.stop();
+    const way = await prepare(bob, world);
+    await done(world, bob.trip.takeOver());
+    await done(world, bob.trip.remove(ann.id));
+    await bob.say('secret');
+    return { world, ann, bob, way };
+  }
+
+  test('an any-member link leads to the new owner, and the removed one reads nothing', async () => {
+    const { world, ann, bob, way } = await withRemovedOwner((by, time) =>
+      time.until(by.trip.invite({ anyMember: true })),
+    );
+    const dan = await world.device('Dan');
+    await done(world, dan.node.accept(way, { as: 'trip' }));
+    await world.until(dan.open());
+    expect(rolesAt(dan)).toBe('Bob: owner, Dan: member');
+    await startAll(world, ann);
+    const eve = await (await world.device('Eve')).join(dan);
+    await done(world, dan.trip.remove(eve.id));
+    expect([ann.texts, dan.texts]).toEqual([[], ['secret']]);
+
+    await done(world, dan.trip.takeOver());
+    await stopAll(bob, dan);
+    await startAll(world, dan);
+    expect(rolesAt(dan)).toBe('Bob: member, Dan: owner');
+  });
+
+  test.each<[string, (bob: Device) => Promise<Parameters<Timed['device']>[1]>]>([
+    ['a backup', async ({ node }) => ({ backup: await node.me.backup() })],
+    ['a device link', async (bob) => ({ link: await bob.newLink() })],
+  ])('%s leads to the new owner', async (_way, prepare) => {
+    const { world, ann, way } = await withRemovedOwner(prepare);
+    const second = await world.device('Bob', way);
+    await startAll(world, ann);
+    await world.until(second.open());
+    await second.say('later');
+    expect([rolesAt(second), ann.texts]).toEqual(['Bob: owner', []]);
+  });
+});
+
 describe('a former owner cannot end a takeover', () => {
   async function withTakeover() {
     const world = new Timed();

@@ -102,7 +102,8 @@ export class Admission {
       await this.#changed(handle);
       const welcome = { name, ...credentialsOf(saved), person: from };
       const isUser = keys.some(({ users }) => users.includes(from));
-      return fact([], 'link', { name, id, welcome, isUser } satisfies Admitted);
+      const reign = members.roles?.reignFor(from);
+      return fact([], 'link', { name, id, welcome, isUser, ...(reign !== undefined && { reign }) } satisfies Admitted);
     }
     const devices = [from, ...siblingsIn(members, siblings)];
     const offer = offerOf(members, link, devices, Number(maxUses), this.#port.node.clock.now());

@@ -67,4 +67,6 @@ export interface Admitted extends InvitedTo {
    * already a member by some other means.
    */
   readonly isUser: boolean;
+  /** The id of the succession that the member follows, if the newcomer's grant names an earlier or a rival one. */
+  readonly reign?: string;
 }

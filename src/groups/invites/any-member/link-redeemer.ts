@@ -34,6 +34,9 @@ const MAX_ATTEMPTS = 16;
 /** A member's answer to this device's request to join. Only the group's `name` and `id` in it have been validated. */
 type MemberAnswer = InvitedTo & Partial<Record<keyof Offer | keyof Admitted, unknown>>;
 
+/** A member's answer that admits this device, with that member. `reign` has not been validated. */
+type Entered = Pick<Admitted, 'welcome' | 'isUser'> & { readonly member: PeerContact; readonly reign: unknown };
+
 const REFUSALS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
   withdrawn: ['HEARSAY_BAD_INVITE', 'This invite was taken back, or two people have used it. Ask for a new one.'],
   'inviter-gone': ['HEARSAY_NOT_A_MEMBER', 'The inviter is no longer in the group. Ask somebody else for an invite.'],
@@ -59,7 +62,7 @@ const FINAL: ReadonlySet<unknown> = new Set([
 export class LinkRedeemer implements JoinRoute {
   readonly hash: string;
   readonly groupId: string;
-  asHost: Pick<SavedGroup, 'guestOf' | 'invitedBy'> = {};
+  asHost: Pick<SavedGroup, 'guestOf' | 'invitedBy' | 'reign'> = {};
   readonly #text: string;
   readonly #invite: Invite;
   readonly #part: GroupPart;
@@ -98,16 +101,16 @@ export class LinkRedeemer implements JoinRoute {
 
   async welcome(): Promise<GroupWelcome> {
     const { inviter } = this.#invite;
-    const { welcome, isUser, member } = await this.#atAnyMember((one) => this.#enterAt(one));
+    const { welcome, isUser, member, reign } = await this.#atAnyMember((one) => this.#enterAt(one));
     const invitedBy = this.#part.members.find(({ id }) => id === inviter && id !== member.id);
-    this.asHost = { guestOf: member, ...(invitedBy !== undefined && { invitedBy }) };
+    this.asHost = { guestOf: member, ...(invitedBy !== undefined && { invitedBy }), ...(isReign(reign) && { reign }) };
     // Add the inviter as a pal. The inviter may be offline now, and adds this node as a pal in return once it learns
     // that this node has joined the group by its invite link.
     if (isUser && !this.#part.isGuest) await this.#port.node.pals.meet(inviter);
     return welcome;
   }
 
-  async #enterAt(member: PeerContact): Promise<{ welcome: GroupWelcome; isUser: boolean; member: PeerContact }> {
+  async #enterAt(member: PeerContact): Promise<Entered> {
     const keys = keysFrom(this.#invite.token, this.#part.places);
     const tried = new Set<string>();
     let answer = await this.#ask(member, { grant: this.#part.grant });
@@ -127,10 +130,10 @@ export class LinkRedeemer implements JoinRoute {
       redemption(context as Uint8Array, grant, { device: this.#port.node.our, ...fields }, sign);
       answer = await this.#ask(member, { key: grant.key, ...fields, signatures });
     }
-    const { welcome, isUser } = answer;
+    const { welcome, isUser, reign } = answer;
     const isOurs = isWelcome(welcome) && welcome.purpose === undefined && !isBelow(welcome, this.#part.rules);
     if (!isOurs || idOfGroup(welcome) !== this.groupId) throw refusalError('failed');
-    return { welcome: { ...welcome, person: this.#port.node.our }, isUser: isUser === true, member };
+    return { welcome: { ...welcome, person: this.#port.node.our }, isUser: isUser === true, member, reign };
   }
 
   /**
@@ -238,6 +241,10 @@ export class LinkRedeemer implements JoinRoute {
     }
     throw errors.find(({ code }) => code === 'HEARSAY_INVITE_EXPIRED') ?? nobodyError(errors);
   }
+}
+
+function isReign(value: unknown): value is string {
+  return typeof value === 'string' && /^[0-9a-f]{64}$/.test(value);
 }
 
 /** Whether the error is this node's own, such as a failed disk, so that asking another member would not help. */

@@ -12,8 +12,10 @@ import type { GrantNode, GrantTree } from './grant-tree.ts';
 /**
  * The id of the succession whose owner a device recognises. It is the `reign` field of the device's newest profile, or
  * else of the oldest `add` that admitted the device. `undefined` if no grant names the device.
+ * @param admitters the reign of the member who admitted the device by an any-member link. It replaces the reign in that
+ *   link's `add`, which dates from when the link was made
  */
-export function recordedReign(tree: GrantTree, device: PeerId): string | undefined {
+export function recordedReign(tree: GrantTree, device: PeerId, admitters?: string): string | undefined {
   const hasLeft = (grant: GrantNode): boolean =>
     grant.statements.filter(isRemoval).some(({ statement }) => tree.targetsOf(statement).includes(grant));
   // Ignore the grants that the device gave up by leaving, unless it has no others. So a device that has left and is
@@ -25,6 +27,7 @@ export function recordedReign(tree: GrantTree, device: PeerId): string | undefin
   );
   const adds = grants.flatMap(({ add }) => add ?? []);
   const { statement } = profile.sort(byAge).at(-1) ?? adds.sort(byAge)[0] ?? {};
+  if (admitters !== undefined && statement?.type === 'add' && tree.grants.get(statement.place)?.isKey) return admitters;
   if (statement !== undefined && 'reign' in statement) return statement.reign;
   return grants.length === 0 ? undefined : CREATION;
 }

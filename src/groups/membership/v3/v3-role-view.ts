@@ -2,7 +2,9 @@
 import type { PeerId } from '../../../base/ids.ts';
 import type { SuccessionProposal, MemberRole, Roles } from '../membership-log.ts';
 import { lastOf as lastMessageIn } from '../log-evaluation-result.ts';
+import { CREATION } from '../statement-types.ts';
 import type { InvitePolicy, Positions, SignedStatement, Succession } from '../statement-types.ts';
+import { recordedReign } from './owner-succession.ts';
 import type { RoleTerms } from './signing-permissions.ts';
 import type { V3State } from './members-from-statements.ts';
 import type { GrantNode } from './grant-tree.ts';
@@ -97,6 +99,19 @@ export class V3RoleView implements Roles {
 
   follow(id: string): void {
     this.roster.reign = id;
+  }
+
+  reignFor(newcomer: PeerId): string | undefined {
+    const { tree } = this.#state;
+    const { reign = CREATION } = this.roster;
+    const recorded = recordedReign(tree, newcomer) ?? CREATION;
+    const theirs = tree.statements.get(recorded)?.statement;
+    const isAhead = theirs?.type === 'succession' && theirs.keeps.includes(reign);
+    return reign === CREATION || reign === recorded || isAhead ? undefined : reign;
+  }
+
+  followAdmitter(reign: string | undefined): void {
+    this.roster.admittersReign = reign;
   }
 
   /** Maps each device that belongs to one of `people` to the sequence number of that device's last message. */

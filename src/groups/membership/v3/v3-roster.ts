@@ -53,6 +53,8 @@ export class V3Roster extends BaseRoster<V3State> {
    * arrived. `undefined` until this device has a grant.
    */
   reign: string | undefined;
+  /** The reign of the member who admitted this device by an any-member link, if that member named one. */
+  admittersReign: string | undefined;
 
   constructor(our: PeerId, creator: PeerId) {
     super(creator, new V3State(new GrantTree(creator, []), CREATION));
@@ -74,7 +76,8 @@ export class V3Roster extends BaseRoster<V3State> {
     // Decide whom this device recognises as the group's owner. If it already recognises a successor of the group's
     // creator, start from that successor. Otherwise start from the owner recorded in this device's profile or in the
     // statement that admitted it, and by default from the creator.
-    const wanted = this.reign === CREATION || this.reign === undefined ? recordedReign(tree, this.#our) : this.reign;
+    const isUndecided = this.reign === CREATION || this.reign === undefined;
+    const wanted = isUndecided ? recordedReign(tree, this.#our, this.admittersReign) : this.reign;
     const followed = evaluateFrom(tree, wanted ?? CREATION, this.#our);
     const state = stateBeforeOwnTakeover(followed, this.#our) ?? followed;
     const { reign } = state.authority.terms;
