@@ -88,8 +88,8 @@ interface Chain {
 interface KeeperStore {
   readonly id: string;
   /**
-   * The friend whose quota the store counts against. A store that this node hosts for its own group is charged to no
-   * friend, and has its own id here.
+   * The peer id of the friend whose quota the store counts against. If this node hosts the store for a group of which
+   * it is a member, no friend is charged, and this field holds the id of the store instead.
    */
   by: string;
   usedMs: number;
