@@ -3,7 +3,7 @@ import type { Clock } from '../base/clock.ts';
 import type { NodeLimits } from '../base/limits.ts';
 import { Invites } from '../pals/invites.ts';
 import type { PalsCommandPort } from '../pals/send-poke-to-pals-agent.ts';
-import type { NetworkLayer } from '../network/peers/network-layer.ts';
+import type { NetworkLayer } from '../network/peers/network-stack-assembly.ts';
 import type { Identity } from '../transport/identity.ts';
 
 /**

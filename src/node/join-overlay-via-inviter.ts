@@ -8,7 +8,7 @@ import { topicOf as topicOfGroup } from '../groups/keys/group-credentials.ts';
 import type { SavedGroup } from '../groups/invites/group-registry-agent.ts';
 import { topicOf } from '../runtime/host/broadcast-registry.ts';
 import type { NodeEvent } from '../network/peers/node-events.ts';
-import type { NetworkLayer } from '../network/peers/network-layer.ts';
+import type { NetworkLayer } from '../network/peers/network-stack-assembly.ts';
 import type { RunningApp } from './app-handle.ts';
 
 /**

@@ -1,7 +1,7 @@
 /** Collects the figures of `node.metrics`. */
 import type { NodeMetrics } from '../base/metrics-types.ts';
 import type { NodeEvent, NodeEvents } from '../network/peers/node-events.ts';
-import type { NetworkLayer } from '../network/peers/network-layer.ts';
+import type { NetworkLayer } from '../network/peers/network-stack-assembly.ts';
 import type { RunningApp } from './app-handle.ts';
 
 export function metricsOf(

@@ -5,7 +5,7 @@ import type { GroupManager } from '../../groups/group-manager.ts';
 import type { SavedGroup } from '../../groups/invites/group-registry-agent.ts';
 import type { KeeperUsage } from '../../groups/keepers/server/wire.ts';
 import type { PalLinkStatus } from '../../network/peers/connections/pal-link-status.ts';
-import type { NetworkLayer } from '../../network/peers/network-layer.ts';
+import type { NetworkLayer } from '../../network/peers/network-stack-assembly.ts';
 import type { Host } from '../../runtime/host/host.ts';
 import type { HearsayNode } from '../hearsay-node.ts';
 import type { RemotePort } from './remote-agent-config-client.ts';

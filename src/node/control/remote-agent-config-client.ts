@@ -4,7 +4,7 @@ import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { dataIn, encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { CONFIG_PATH, GOSSIP_CONFIG_MARK } from '../../marks/reserved-paths.ts';
-import type { NetworkLayer } from '../../network/peers/network-layer.ts';
+import type { NetworkLayer } from '../../network/peers/network-stack-assembly.ts';
 import { CONFIG_PATH as UNRESERVED_PATH } from '../topics/legacy-config-endpoint.ts';
 
 /**

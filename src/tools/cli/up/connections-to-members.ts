@@ -4,7 +4,7 @@
  * that way.
  */
 import type { PeerId } from '../../../base/ids.ts';
-import type { NetworkLayer } from '../../../network/peers/network-layer.ts';
+import type { NetworkLayer } from '../../../network/peers/network-stack-assembly.ts';
 
 /**
  * With the option `--update-all`, a node keeps links open to the peers that it learns of from other peers. This is the

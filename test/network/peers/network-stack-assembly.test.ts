@@ -3,7 +3,7 @@ import { Host } from '../../../src/runtime/host/host.ts';
 import { topicOf } from '../../../src/runtime/host/broadcast-registry.ts';
 import { checkOptions } from '../../../src/node/options.ts';
 import { NodeEvents } from '../../../src/network/peers/node-events.ts';
-import { NetworkLayer } from '../../../src/network/peers/network-layer.ts';
+import { NetworkLayer } from '../../../src/network/peers/network-stack-assembly.ts';
 import { seededRandom } from '../../../src/base/random.ts';
 import type { Store } from '../../../src/store/store.ts';
 import { createIdentity } from '../../../src/transport/identity.ts';
