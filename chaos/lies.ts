@@ -1,8 +1,11 @@
 /**
  * Ann and Bob share two groups, and visit a keeper one after the other. It lies at random. In the end they meet: each
  * must have every message that the other has, once, and nothing that nobody wrote.
+ *
+ * Members cannot tell most lies from a slow network, and some seeds draw no other kind. So two scripted visits follow the
+ * random ones: Ann uploads messages, and the keeper alters them when Bob reads them. Bob's app must be told of that.
  */
-import { filter, firstValueFrom, merge, timeout } from 'rxjs';
+import { BehaviorSubject, filter, firstValueFrom, merge, timeout } from 'rxjs';
 import type { Group } from '../src/groups/group-types.ts';
 import { KEEPER } from '../src/groups/keepers/server/wire.ts';
 import type { HearsayNode } from '../src/node/hearsay-node.ts';
@@ -12,10 +15,10 @@ import type { AnyLevel } from '../src/store/database/abstract-level-operations.t
 import { createIdentity } from '../src/transport/identity.ts';
 import { MemoryNetwork } from '../src/transport/memory-transport.ts';
 import { lyingKeeper } from './lying-keeper.ts';
-import type { Lie } from './lying-keeper.ts';
+import type { Conduct, Lie } from './lying-keeper.ts';
 
 export interface LiesOptions {
-  /** Number of visits. */
+  /** Number of visits during which the keeper lies at random. */
   readonly count: number;
   readonly seed: string;
   readonly progress?: (done: number) => void;
@@ -39,8 +42,8 @@ export interface LiesVerdict {
 const GROUPS = ['trip', 'home'];
 /** How long somebody stays to see whether anything comes. */
 const VISIT_MS = 1_000;
-/** How long they may need when they meet. A busy machine takes its time. */
-const MEETING_MS = 60_000;
+/** How long to wait for something that must happen. A busy machine takes its time. */
+const DEADLINE_MS = 60_000;
 
 class Person {
   readonly name: string;
@@ -49,7 +52,8 @@ class Person {
   groups: readonly Group<string>[] = [];
   /** Everything that came as news, also twice. */
   readonly heard: string[] = [];
-  noticed = 0;
+  /** The number of `keeper` events so far. */
+  readonly noticed$ = new BehaviorSubject(0);
 
   constructor(name: string, start: () => Promise<HearsayNode>) {
     this.name = name;
@@ -72,9 +76,44 @@ class Person {
         if (isNew && !me) this.heard.push(data);
       });
       group.events$.subscribe(({ name }) => {
-        if (name === 'keeper') this.noticed += 1;
+        if (name === 'keeper') this.noticed$.next(this.noticed$.value + 1);
       });
     }
+  }
+
+  /** Visits the keeper and sends a message to each group. Leaves when the keeper has all, or after `withinMs`. */
+  async write(visit: number, withinMs: number): Promise<readonly string[]> {
+    await this.come();
+    const texts: string[] = [];
+    for (const group of this.groups) {
+      const text = `${this.name} ${group.name} ${visit}`;
+      texts.push(text);
+      await group.send(text);
+    }
+    const hasAll = this.groups.map((group) =>
+      firstValueFrom(
+        group.keepers$.pipe(
+          filter((keepers) => keepers.some((each) => each.hasAll)),
+          timeout(withinMs),
+        ),
+      ),
+    );
+    await Promise.allSettled(hasAll);
+    await this.node.close();
+    return texts;
+  }
+
+  /** Visits the keeper, and returns whether a `keeper` event came before the deadline. */
+  async isWarnedOnVisit(): Promise<boolean> {
+    const before = this.noticed$.value;
+    await this.come();
+    const warned$ = this.noticed$.pipe(
+      filter((count) => count > before),
+      timeout(DEADLINE_MS),
+    );
+    const [{ status }] = await Promise.allSettled([firstValueFrom(warned$)]);
+    await this.node.close();
+    return status === 'fulfilled';
   }
 
   /** What stands in the groups now. */
@@ -93,9 +132,11 @@ export async function runLies({ count, seed, progress, makeLevel }: LiesOptions)
   };
   const lies: Partial<Record<Lie, number>> = {};
   const cat = await nodeOf('cat', false)();
+  let conduct: Conduct = 'random';
+  const lied = (lie: Lie): void => void (lies[lie] = (lies[lie] ?? 0) + 1);
   await cat.run(
     KEEPER,
-    lyingKeeper(random.fork('cat'), (lie) => (lies[lie] = (lies[lie] ?? 0) + 1)),
+    lyingKeeper(random.fork('cat'), lied, () => conduct),
   );
   const [ann, bob] = ['ann', 'bob'].map((name) => new Person(name, nodeOf(name, true))) as [Person, Person];
   await ann.come();
@@ -108,25 +149,16 @@ export async function runLies({ count, seed, progress, makeLevel }: LiesOptions)
   const said: string[] = [];
   for (let done = 1; done <= count; done += 1) {
     const person = random.below(2) === 0 ? ann : bob;
-    await person.come();
-    for (const group of person.groups) {
-      const text = `${person.name} ${group.name} ${done}`;
-      said.push(text);
-      await group.send(text);
-    }
-    const hasAll = person.groups.map((group) =>
-      firstValueFrom(
-        group.keepers$.pipe(
-          filter((keepers) => keepers.some((each) => each.hasAll)),
-          timeout(VISIT_MS),
-        ),
-      ),
-    );
-    await Promise.allSettled(hasAll);
-    await person.node.close();
+    said.push(...(await person.write(done, VISIT_MS)));
     progress?.(done);
   }
   const kept = ann.heard.length + bob.heard.length;
+
+  conduct = 'honest';
+  said.push(...(await ann.write(count + 1, DEADLINE_MS)));
+  conduct = 'forging';
+  const isWarned = await bob.isWarnedOnVisit();
+  conduct = 'random';
 
   await ann.come();
   await bob.come();
@@ -137,7 +169,7 @@ export async function runLies({ count, seed, progress, makeLevel }: LiesOptions)
     return firstValueFrom(
       changes$.pipe(
         filter(() => isWhole(person)),
-        timeout(MEETING_MS),
+        timeout(DEADLINE_MS),
       ),
     );
   });
@@ -148,8 +180,8 @@ export async function runLies({ count, seed, progress, makeLevel }: LiesOptions)
     ...heard.filter((text, i) => heard.indexOf(text) < i).map((text) => `${name} got "${text}" twice`),
   ]);
   await Promise.all([ann.node, bob.node, cat].map((node) => node.close()));
-  const noticed = ann.noticed + bob.noticed;
-  if (noticed === 0) faults.push('nobody was told that the keeper lies');
+  const noticed = ann.noticed$.value + bob.noticed$.value;
+  if (!isWarned) faults.push('nobody was told that the keeper lies');
   return {
     ok: faults.length === 0,
     seed,

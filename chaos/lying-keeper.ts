@@ -10,12 +10,18 @@ import { after } from './verdict.ts';
 export const LIES = ['dropped', 'delayed', 'invented', 'repeated', 'mixed up'] as const;
 export type Lie = (typeof LIES)[number];
 
+/** The keeper tells any of {@link LIES} at random, tells none, or alters every item that it serves and nothing else. */
+export type Conduct = 'random' | 'honest' | 'forging';
+
 const MAX_DELAY_MS = 50;
 /** Facts that it can repeat, of each kind. */
 const MAX_REMEMBERED = 64;
 
-/** @param lied called for each lie */
-export function lyingKeeper(random: Random, lied: (lie: Lie) => void): Agent {
+/**
+ * @param lied called for each lie
+ * @param conduct returns how the keeper behaves at the moment
+ */
+export function lyingKeeper(random: Random, lied: (lie: Lie) => void, conduct: () => Conduct): Agent {
   const honest = keeperAgent({ disk: inMemory(), isFriend: () => true });
   const remembered = new Map<string, FactEffect[]>();
   /** Where somebody asked, also for another group. */
@@ -23,12 +29,15 @@ export function lyingKeeper(random: Random, lied: (lie: Lie) => void): Agent {
 
   const oneOf = <T>(all: readonly T[]): T | undefined => (all.length === 0 ? undefined : all[random.below(all.length)]);
 
+  const liesOnceIn = (times: number): boolean => conduct() === 'random' && random.below(times) === 0;
+
   const twist = (effect: Effect): readonly Effect[] => {
     if (effect.type !== 'fact') return [effect];
     const same = remembered.get(effect.mark) ?? [];
     remembered.set(effect.mark, [...same, effect].slice(-MAX_REMEMBERED));
     const old = oneOf(same);
-    const lie = LIES[random.below(20)];
+    const forgery = conduct() === 'forging' && effect.mark === 'item' ? 'invented' : undefined;
+    const lie = conduct() === 'random' ? LIES[random.below(20)] : forgery;
     if (lie === undefined || lie === 'delayed' || lie === 'mixed up') return [effect];
     lied(lie);
     if (lie === 'dropped') return [];
@@ -36,7 +45,7 @@ export function lyingKeeper(random: Random, lied: (lie: Lie) => void): Agent {
     return [fact(effect.paths, effect.mark, altered(effect.data, random))];
   };
   const answer = async (effects: ReturnType<NonNullable<Agent['onWatch']>>): Promise<readonly Effect[]> => {
-    if (random.below(10) === 0) {
+    if (liesOnceIn(10)) {
       lied('delayed');
       await after(random.below(MAX_DELAY_MS));
     }
@@ -50,12 +59,12 @@ export function lyingKeeper(random: Random, lied: (lie: Lie) => void): Agent {
       const others = paths.filter((one) => one !== path && kind(one) === kind(path));
       paths.push(path);
       const other = oneOf(others);
-      if (other === undefined || random.below(20) > 0) return answer(honest.onWatch!(path, bowl));
+      if (other === undefined || !liesOnceIn(20)) return answer(honest.onWatch!(path, bowl));
       lied('mixed up');
       return answer(honest.onWatch!(other, bowl));
     },
     onPoke: (sign, bowl) => {
-      if (random.below(10) > 0) return answer(honest.onPoke!(sign, bowl));
+      if (!liesOnceIn(10)) return answer(honest.onPoke!(sign, bowl));
       lied('dropped');
       return random.below(2) === 0 ? [] : refuse('behind');
     },

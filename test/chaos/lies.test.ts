@@ -7,5 +7,5 @@ const SEED = process.env['SEED'] ?? String(Date.now());
 
 test(`a keeper that lies costs members no message, brings them nothing invented, and they hear of it (SEED=${SEED})`, async () => {
   const verdict = await runLies({ count: 12, seed: SEED, makeLevel: () => new MemoryLevel() });
-  expect(verdict).toMatchObject({ ok: true, faults: [], said: 24 });
+  expect(verdict).toMatchObject({ ok: true, faults: [], said: 26 });
 });
