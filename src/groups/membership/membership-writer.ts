@@ -295,7 +295,7 @@ export class MembershipWriter {
       this.#warn({
         name: 'revoked',
         person,
-        reason: `a removal deleted ${count} of this person's messages, because its author had not seen them`,
+        reason: `a removal deleted ${count} of this person's messages, edits or take-backs, because its author had not seen them`,
       });
     for (const { device, person, isIn } of before.values())
       if (isIn && !this.#members.members.has(device))

@@ -107,6 +107,10 @@ describe('a way into the group that predates a takeover', () => {
     await done(world, dan.trip.remove(eve.id));
     expect([ann.texts, dan.texts]).toEqual([[], ['secret']]);
 
+    expect(ann.events.map(({ name }) => name)).toEqual(['proposal']);
+    await done(world, ann.trip.follow(bob.id));
+    expect(eventsAt(ann, 'removed')).toHaveLength(1);
+
     await done(world, dan.trip.takeOver());
     await stopAll(bob, dan);
     await startAll(world, dan);
