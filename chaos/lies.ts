@@ -2,8 +2,9 @@
  * Ann and Bob share two groups, and visit a keeper one after the other. It lies at random. In the end they meet: each
  * must have every message that the other has, once, and nothing that nobody wrote.
  *
- * Members cannot tell most lies from a slow network, and some seeds draw no other kind. So two scripted visits follow the
- * random ones: Ann uploads messages, and the keeper alters them when Bob reads them. Bob's app must be told of that.
+ * Members cannot tell most lies from a slow network, and some seeds draw no other kind. So two scripted visits follow
+ * the random ones: Ann uploads messages, and the keeper alters them when Bob reads them. Bob's app must be told of
+ * that.
  */
 import { BehaviorSubject, filter, firstValueFrom, merge, timeout } from 'rxjs';
 import type { Group } from '../src/groups/group-types.ts';

@@ -16,7 +16,7 @@ import { isBytes } from '../../base/util/is-bytes.ts';
 import { encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { PalsHandle } from '../../pals/pals-handle.ts';
 import type { RemoteAgents } from '../../runtime/broadcast/remote-agent-interfaces.ts';
-import { noteCause } from './pal-change-reasons.ts';
+import { noteCause } from './manual-or-automatic-pal-changes.ts';
 import type { DeviceLoss } from './friend-device-revocation.ts';
 import { FRIEND, YOUR_DEVICES } from './device-linking-agent.ts';
 
