@@ -45,7 +45,7 @@ const FIRST_LISTENER_MS = 10_000;
  * The command `hearsay up`: runs a node until a signal arrives. With `--stdin`, it publishes each line of standard
  * input as a message, and ends when that input ends. If a node with a web page already runs in the directory, `--web`
  * opens that page and returns.
- * @returns `false` if a line of standard input could not be published, and otherwise `true`
+ * @returns `false` if a line of standard input could not be published or delivered, and otherwise `true`
  * @throws HearsayError as `createNode` does
  */
 export async function up(given: UpOptions, terminal: Terminal): Promise<boolean> {
@@ -136,9 +136,8 @@ class UpSession {
     } finally {
       await (await page)?.close();
     }
-    // Close the node before returning `false` if a line of standard input could not be published, and otherwise `true`.
-    // Closing waits for the acknowledgements of connected peers, and any undelivered message that it reports sets
-    // `#sentAll` to false.
+    // Close the node before returning whether every message was sent. Closing waits for the acknowledgements of
+    // connected peers, and any undelivered message that it reports sets `#sentAll` to false.
     await node.close();
     return this.#sentAll;
   }
