@@ -365,8 +365,8 @@ export class ConnectionManager {
     if (known.reservation?.address === undefined) this.#dropReservation(known);
     // The redial back-off is reset if the link lasted long enough to count as stable (`STABLE_MS`). It is also reset if
     // the link broke earlier without either side closing it, so that a flaky connection is redialled within seconds.
-    // The delay of that redial starts only `STABLE_MS` after the link opened, so a peer cannot cause faster redials by faking
-    // failures. A link that the peer closes early on purpose does not reset the back-off.
+    // The delay of that redial starts only `STABLE_MS` after the link opened, so a peer cannot cause faster redials by
+    // faking failures. A link that the peer closes early on purpose does not reset the back-off.
     const mayRestart = restartMs === this.#nowMs || isBroken;
     for (const entry of this.#dialled()) {
       if (entry.peer !== known.peer || this.#searches.has(entry.target)) continue;

@@ -14,7 +14,7 @@ import type { ShownApp } from '../gossip-app-observer.ts';
 import { friendPageOf } from './friend-page.ts';
 import { DisplayNames } from '../display-name-agent.ts';
 import { NodeBackend } from '../node-backend.ts';
-import { KEY, pageAgent } from './access-key-agent.ts';
+import { KEY, pageAgent } from './saved-page-auth-token.ts';
 import { serve } from './page-server.ts';
 import { DemoModeToggle } from '../demo-mode-toggle.ts';
 import { DEFAULT_CHAT } from '../default-gossip-app.ts';
