@@ -7,7 +7,7 @@ import type { Path } from '../../base/agent.ts';
 import { isPeerId, isRumorId } from '../../base/ids.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
 import { CONFIG_PATH } from '../../marks/reserved-paths.ts';
-import { PrefixedNames } from './prefixed-names.ts';
+import { PrefixedNames } from './saved-key-and-wire-namespacing.ts';
 
 /** The path at which a read-only query to the agent (a peek) returns the gossip config in effect. */
 export const CONFIG_PEEK: Path = `/x${CONFIG_PATH}`;

@@ -7,7 +7,7 @@ import { isPeerId, isRumorId } from '../../base/ids.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
 import { CONFIG_PATH, HELD_PATH, RUMORS_PATH } from '../../marks/reserved-paths.ts';
 import type { PalsList, Timer } from '../core/inputs-and-effects.ts';
-import { PrefixedNames } from './prefixed-names.ts';
+import { PrefixedNames } from './saved-key-and-wire-namespacing.ts';
 
 /**
  * The wires (local names) of the two subscriptions by which `withGossip` follows this node's friend lists: the peers
