@@ -17,6 +17,8 @@ export type RumorId = Branded<'RumorId'>;
 export const ID_BYTES = 32;
 /** Frames, rumor logs and the journal identify a rumor by the first half of its id. */
 export const HALF_ID_BYTES = 16;
+/** The largest value of `limits.maxSeen`: this many rumor ids in the seen-set fill a typed array of 2 GiB. */
+export const MAX_SEEN_IDS: number = 2 ** 27;
 const ID_DIGITS: number = 2 * ID_BYTES;
 const DIGITS = '0123456789abcdef';
 

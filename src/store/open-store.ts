@@ -3,6 +3,7 @@
  * empty one. Either is reported.
  */
 import { findTorn } from '#database';
+import { MAX_SEEN_IDS } from '../base/ids.ts';
 import { expect, HearsayError } from '../base/errors.ts';
 import { lazily } from '../base/util/lazy-import.ts';
 import type { NodeLimits } from '../base/limits.ts';
@@ -13,7 +14,6 @@ import { rescued } from './database/corruption-report.ts';
 import type { Rescue } from './database/corruption-report.ts';
 import { LevelStore } from './level-store.ts';
 import { readCompactionState } from './seen-log/compaction.ts';
-import { MAX_IDS } from './seen/id-ring-buffer.ts';
 import type { Store } from './store.ts';
 
 const loadRepair = /* @__PURE__ */ lazily(() => import('./database/corruption-recovery.ts'));
@@ -47,7 +47,7 @@ export async function openStore(
   now: () => number,
   options: StoreOptions = {},
 ): Promise<Store> {
-  expect(limits.maxSeen <= MAX_IDS, 'limits.maxSeen', `to be at most ${MAX_IDS}`, limits.maxSeen);
+  expect(limits.maxSeen <= MAX_SEEN_IDS, 'limits.maxSeen', `to be at most ${MAX_SEEN_IDS}`, limits.maxSeen);
   const load = (): Promise<Store> => loadStore(location, limits, now, options);
   try {
     return await load();

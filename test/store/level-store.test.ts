@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, jest, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
+import { MAX_SEEN_IDS } from '../../src/base/ids.ts';
 import type { HearsayError } from '../../src/base/errors.ts';
 import type { PeerId } from '../../src/base/ids.ts';
 import { nodeLimits } from '../../src/base/limits.ts';
@@ -14,7 +15,6 @@ import { BUCKET_MS, LOG_END, LOG_START, logKey } from '../../src/store/database/
 import type { StoreLocation } from '../../src/store/database/open-database.ts';
 import { CHECKSUM_BYTES } from '../../src/store/database/checksum.ts';
 import { openStore } from '../../src/store/open-store.ts';
-import { MAX_IDS } from '../../src/store/seen/id-ring-buffer.ts';
 import { ID_RECORD_BYTES } from '../../src/store/seen/id-record.ts';
 import type { EventChanges, Remembered, Store } from '../../src/store/store.ts';
 import { AGENT, commit, event, idOf, numberBytes, replayed, rumorsOf, stateAfter } from './fixtures/events.ts';
@@ -434,10 +434,10 @@ describe.each(['classic-level', 'memory-level'] as const)('the store on %s', (ki
 
   test('a limit that is too high for the arrays is refused by name', async () => {
     const location = await somewhere();
-    await expect(open(location, { maxSeen: MAX_IDS + 1 })).rejects.toMatchObject({
+    await expect(open(location, { maxSeen: MAX_SEEN_IDS + 1 })).rejects.toMatchObject({
       code: 'HEARSAY_BAD_CONFIG',
       field: 'limits.maxSeen',
-      value: MAX_IDS + 1,
+      value: MAX_SEEN_IDS + 1,
     });
   });
 });

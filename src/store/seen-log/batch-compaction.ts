@@ -6,13 +6,13 @@
  * A merged batch takes the database key of the last batch that went into it, so no id moves to an earlier position,
  * where a truncation would delete it too soon.
  */
-import { ID_BYTES } from '../../base/ids.ts';
+import { ID_BYTES, MAX_SEEN_IDS } from '../../base/ids.ts';
 import { batchesOf, checkedValue, putInPlace, VIEW } from '../database/abstract-level-operations.ts';
 import type { Database, Operation } from '../database/abstract-level-operations.ts';
 import { logKey, logPosition } from '../database/key-layout.ts';
 import type { LogPosition } from '../database/key-layout.ts';
 import { randomHashKey } from '../seen/random-hash-key.ts';
-import { IdRing, MAX_IDS } from '../seen/id-ring-buffer.ts';
+import { IdRing } from '../seen/id-ring-buffer.ts';
 import { ID_RECORD_BYTES, mergeStates } from '../seen/id-record.ts';
 import { GrowableBuffer } from './growable-buffer.ts';
 
@@ -67,7 +67,7 @@ export async function mergeIds(
       run ??= {
         bucket,
         keys: [],
-        records: new IdRing(MAX_IDS, randomHashKey(), (capacity) => ({ at: new Uint32Array(capacity) })),
+        records: new IdRing(MAX_SEEN_IDS, randomHashKey(), (capacity) => ({ at: new Uint32Array(capacity) })),
         merged: new GrowableBuffer(),
         read: 0,
       };

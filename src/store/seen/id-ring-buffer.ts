@@ -10,7 +10,7 @@
  * Just after the ring has grown, an id takes twice as much. Sans-I/O.
  */
 import { assert } from '../../base/errors.ts';
-import { hexDigit } from '../../base/ids.ts';
+import { hexDigit, MAX_SEEN_IDS } from '../../base/ids.ts';
 import type { RumorId } from '../../base/ids.ts';
 
 /** An array with one value for each id, indexed by the id's slot in the ring buffer. */
@@ -40,8 +40,6 @@ const WORDS = 4;
  * empty buffers would take most of an idle node's RAM.
  */
 const FIRST_CAPACITY = 64;
-/** The largest capacity: this many ids fill a typed array of 2 GiB. */
-export const MAX_IDS: number = 2 ** 27;
 
 /** A bounded set of ids. The slot of an id, its index in the ring buffer, is valid until the next `add`. */
 export class IdRing<C extends Columns> {
@@ -67,11 +65,11 @@ export class IdRing<C extends Columns> {
   #d = 0;
 
   /**
-   * @param maxIds from 1 to {@link MAX_IDS}. In a full ring, `add` drops the oldest.
+   * @param maxIds from 1 to {@link MAX_SEEN_IDS}. In a full ring, `add` drops the oldest.
    * @param expected the number of ids to preallocate for
    */
   constructor(maxIds: number, key: IdHashKey, makeColumns: (capacity: number) => C, expected = 0) {
-    assert(maxIds >= 1 && maxIds <= MAX_IDS, 'a ring has room for 1 to 2^27 ids');
+    assert(maxIds >= 1 && maxIds <= MAX_SEEN_IDS, 'a ring has room for 1 to 2^27 ids');
     this.#maxIds = maxIds;
     this.#key = key;
     this.#makeColumns = makeColumns;

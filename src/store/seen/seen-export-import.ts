@@ -4,13 +4,12 @@
  */
 import * as z from 'zod/mini';
 import { HearsayError } from '../../base/errors.ts';
-import { isRumorId } from '../../base/ids.ts';
+import { isRumorId, MAX_SEEN_IDS } from '../../base/ids.ts';
 import type { RumorId } from '../../base/ids.ts';
 import { nodeLimits } from '../../base/limits.ts';
 import { openStore } from '../open-store.ts';
 import type { StoreOptions } from '../open-store.ts';
 import type { SeenEntry, Store } from '../store.ts';
-import { MAX_IDS } from './id-ring-buffer.ts';
 
 /**
  * An import of a seen-set writes this many entries in each commit, with up to `MAX_COMMITS_IN_FLIGHT` commits at once
@@ -116,7 +115,7 @@ export async function importSeen(
  * higher ones, and that configuration is not saved on disk. The node enforces its own limits again at its next start.
  */
 function openWithoutEviction(dir: string, damaged: StoreOptions['damaged']): Promise<Store> {
-  const limits = nodeLimits({ maxSeen: MAX_IDS, seenRetentionMs: Number.MAX_SAFE_INTEGER });
+  const limits = nodeLimits({ maxSeen: MAX_SEEN_IDS, seenRetentionMs: Number.MAX_SAFE_INTEGER });
   return openStore({ dir }, limits, Date.now, { ...(damaged && { damaged }) });
 }
 

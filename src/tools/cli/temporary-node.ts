@@ -1,9 +1,9 @@
 /** Starts a temporary node for the duration of one CLI command, on the data directory of a node that is not running. */
 import { setImmediate } from 'node:timers/promises';
+import { MAX_SEEN_IDS } from '../../base/ids.ts';
 import type { Limits } from '../../base/limits.ts';
 import { createNode } from '../../node/create-node.ts';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
-import { MAX_IDS } from '../../store/seen/id-ring-buffer.ts';
 import { readName } from './saved-user-display-name.ts';
 import { note } from './terminal-output.ts';
 import type { Terminal } from './terminal-output.ts';
@@ -17,7 +17,7 @@ import type { Terminal } from './terminal-output.ts';
 export const WITHOUT_EVICTION: Partial<Limits> = {
   maxPals: Number.MAX_SAFE_INTEGER,
   maxSavedBytes: Number.MAX_SAFE_INTEGER,
-  maxSeen: MAX_IDS,
+  maxSeen: MAX_SEEN_IDS,
   seenRetentionMs: Number.MAX_SAFE_INTEGER,
   maxPayloadWindowBytes: Number.MAX_SAFE_INTEGER,
 };

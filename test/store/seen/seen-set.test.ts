@@ -1,10 +1,11 @@
 import { createHash } from 'node:crypto';
 import { describe, expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
+import { MAX_SEEN_IDS } from '../../../src/base/ids.ts';
 import type { Seen } from '../../../src/base/agent.ts';
 import type { RumorId } from '../../../src/base/ids.ts';
 import { randomHashKey } from '../../../src/store/seen/random-hash-key.ts';
-import { IdRing, MAX_IDS, hashIndex } from '../../../src/store/seen/id-ring-buffer.ts';
+import { IdRing, hashIndex } from '../../../src/store/seen/id-ring-buffer.ts';
 import type { IdHashKey } from '../../../src/store/seen/id-ring-buffer.ts';
 import { ID_RECORD_BYTES, packSeen, unpackSeen, writeIdRecord } from '../../../src/store/seen/id-record.ts';
 import { SeenSet } from '../../../src/store/seen/seen-set.ts';
@@ -158,7 +159,7 @@ describe('the seen-set', () => {
   test('a ring has room for 1 to 2^27 ids', () => {
     const make = (maxIds: number): unknown => new IdRing(maxIds, KEY, () => ({}));
     expect(() => make(0)).toThrow(expect.objectContaining({ code: 'HEARSAY_INVARIANT' }));
-    expect(() => make(MAX_IDS + 1)).toThrow(expect.objectContaining({ code: 'HEARSAY_INVARIANT' }));
+    expect(() => make(MAX_SEEN_IDS + 1)).toThrow(expect.objectContaining({ code: 'HEARSAY_INVARIANT' }));
     expect(make(1)).toBeDefined();
   });
 });
