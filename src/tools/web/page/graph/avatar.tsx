@@ -1,4 +1,4 @@
-/** One person's circle and label in the graph. */
+/** One person's circle and label in the drawing of the friend graph. */
 import type { VNode } from 'preact';
 import type { GraphLayout, Spot } from './layout.ts';
 import { othersIn } from '../conversations.ts';
