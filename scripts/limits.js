@@ -68,17 +68,17 @@ const ELSEWHERE = {
   },
   'Apps in a group': {
     'Share of `maxSavedBytes` up to which the apps of a device write':
-      'groups/messages/app-entry-manager.ts WRITE_SHARE',
+      'groups/messages/app-entry-quota-and-fetching.ts WRITE_SHARE',
     'Share of `maxSavedBytes` up to which it stores the app messages of others':
-      'groups/messages/app-entry-manager.ts STORE_SHARE',
+      'groups/messages/app-entry-quota-and-fetching.ts STORE_SHARE',
     'Share of the quota for writing at which apps get `nearly-full`':
       'node/in-group/app-log-completeness-and-quota.ts NEARLY_FULL_SHARE',
     "Overhead of an app's data, within the size of one message":
       'node/in-group/app-message-codec.ts ENTRY_OVERHEAD_BYTES',
     'Content of revoked messages that a device retains for agents':
-      'groups/messages/app-entry-manager.ts MAX_REVOKED_BYTES',
+      'groups/messages/app-entry-quota-and-fetching.ts MAX_REVOKED_BYTES',
     "Gaps in one author's app messages that a device tracks": 'groups/messages/app-entry-log.ts MAX_HOLES',
-    'Gaps in one request': 'groups/messages/app-entry-manager.ts MAX_ASKED',
+    'Gaps in one request': 'groups/messages/app-entry-quota-and-fetching.ts MAX_ASKED',
   },
   'Names and data': {
     'The name of a person, a group, a topic, an agent, a mark or a label': 'marks/name-validation.ts MAX_NAME_BYTES',

@@ -7,7 +7,7 @@
 import { concat } from '../../base/util/concat.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { NodeLimits } from '../../base/limits.ts';
-import { APP_HOLES } from '../messages/app-entry-manager.ts';
+import { APP_HOLES } from '../messages/app-entry-quota-and-fetching.ts';
 import { LocalAuthor } from './local-author.ts';
 import { BroadcastReceiver } from './broadcast-receiver.ts';
 import { contextsOf } from '../keys/group-credentials.ts';

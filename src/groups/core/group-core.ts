@@ -4,8 +4,8 @@
  * the app. It is synchronous, and can be rebuilt from the saved values, so a failed event loses only its own changes.
  */
 import type { PeerId } from '../../base/ids.ts';
-import { APP_HOLES } from '../messages/app-entry-manager.ts';
-import type { AppEntryManager } from '../messages/app-entry-manager.ts';
+import { APP_HOLES } from '../messages/app-entry-quota-and-fetching.ts';
+import type { AppEntryManager } from '../messages/app-entry-quota-and-fetching.ts';
 import type { BroadcastReceiver } from './broadcast-receiver.ts';
 import { CoreComponents } from './core-component-wiring.ts';
 import type { KeeperSelection } from '../keepers/client/keeper-selection.ts';

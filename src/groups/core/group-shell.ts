@@ -16,7 +16,7 @@ import { dataIn, encodePayload, viewBytes } from '../../marks/payload-cbor-codec
 import type { ValueChange } from '../../store/store.ts';
 import type { BroadcastMessage, Broadcast, BroadcastEvents } from '../../runtime/broadcast/broadcast.ts';
 import type { DurableValues, DurableValuesEvents } from '../../runtime/broadcast/durable-values.ts';
-import type { AppEntryManager } from '../messages/app-entry-manager.ts';
+import type { AppEntryManager } from '../messages/app-entry-quota-and-fetching.ts';
 import { CommandCommitBatcher } from './command-commit-batcher.ts';
 import type { CommandAnswer } from './command-commit-batcher.ts';
 import { isBelow, topicOf, versionOf } from '../keys/group-credentials.ts';

@@ -13,7 +13,7 @@ import type { ErrorCode } from '../../base/errors.ts';
 import { facadeOf } from '../../base/util/public-api-facade.ts';
 import type { SavedGroup } from '../invites/group-registry-agent.ts';
 import type { RunningAgent } from '../invites/running-agent-interface.ts';
-import type { GroupManagerPort } from '../group-manager.ts';
+import type { GroupManagerPort } from '../open-and-join-groups.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
 import type { BlockChange } from '../../pals/pals-handle.ts';

@@ -4,7 +4,7 @@
  */
 import { isPeerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { AppEntryManager } from './app-entry-manager.ts';
+import { AppEntryManager } from './app-entry-quota-and-fetching.ts';
 import { isOfApp } from './app-entry-log.ts';
 import { Blocks } from './on-disk-layout.ts';
 import type { Eraser } from './erasure/eraser.ts';

@@ -1,7 +1,7 @@
 /** The interface through which the control socket uses its node. */
 import type { App, RunningApp } from '../app-handle.ts';
 import type { Clock } from '../../base/clock.ts';
-import type { GroupManager } from '../../groups/group-manager.ts';
+import type { GroupManager } from '../../groups/open-and-join-groups.ts';
 import type { SavedGroup } from '../../groups/invites/group-registry-agent.ts';
 import type { KeeperUsage } from '../../groups/keepers/server/wire.ts';
 import type { PalLinkStatus } from '../../network/peers/connections/pal-link-status.ts';

@@ -171,8 +171,8 @@ function applyMessage(incoming: MessageView): void {
 }
 
 /**
- * Makes up the transmissions that the drawing of the friend graph animates for a group message: from the user to each member who sent a
- * receipt, or from its author to the user.
+ * Makes up the transmissions that the drawing of the friend graph animates for a group message: from the user to each
+ * member who sent a receipt, or from its author to the user.
  */
 function hopsOf({ id: message, mine, from = '', group, fates }: MessageView): readonly HopView[] {
   if (group === undefined) return [];

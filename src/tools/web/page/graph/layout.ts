@@ -12,8 +12,8 @@ export interface Spot {
 export interface GraphLayout {
   readonly spots: ReadonlyMap<string, Spot>;
   /**
-   * For each ring of the drawing of the friend graph (the people at one distance from the user): the SVG path of its outline, and the
-   * position of its label.
+   * For each ring of the drawing of the friend graph (the people at one distance from the user): the SVG path of its
+   * outline, and the position of its label.
    */
   readonly waves: readonly { readonly path: string; readonly x: number; readonly y: number }[];
   /** The space for one person along a ring (the arc of people at one distance from the user), in px. */

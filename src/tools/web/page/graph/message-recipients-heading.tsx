@@ -1,4 +1,7 @@
-/** The heading above the drawing of the friend graph, which says who receives the user's messages in the open conversation. */
+/**
+ * The heading above the drawing of the friend graph, which says who receives the user's messages in the open
+ * conversation.
+ */
 import type { VNode } from 'preact';
 import { othersIn, titleOf } from '../conversations.ts';
 import { GossipSettings } from '../panels/gossip-settings.tsx';

@@ -46,7 +46,10 @@ const MIN_PEOPLE = 5;
 /** The distance between the columns in which the user's friends are drawn, if they are too many for one column. */
 const COLUMN_PX = 150;
 const NO_TIES: readonly (readonly [string, string])[] = [];
-/** The assumed width and height of the drawing of the friend graph's container in px, until the container has been measured. */
+/**
+ * The assumed width and height of the drawing of the friend graph's container in px, until the container has been
+ * measured.
+ */
 const FIRST_SIZE = [860, 440] as const;
 
 type GraphPerson = Pick<PersonView, 'id' | 'relation'> & {

@@ -1,4 +1,7 @@
-/** Chooses the message that the drawing of the friend graph shows, and replays its transmissions from peer to peer (hops) in slow motion. */
+/**
+ * Chooses the message that the drawing of the friend graph shows, and replays its transmissions from peer to peer
+ * (hops) in slow motion.
+ */
 import { batch, signal } from '@preact/signals';
 import type { Signal } from '@preact/signals';
 import type { HopView } from '../../page-protocol.ts';
@@ -40,7 +43,9 @@ let isPractice = false;
 /** Whether the message that the friend graph is animating is one that the user has just sent. */
 let isOurs = false;
 
-/** Shows a message in the drawing of the friend graph, and animates its transmissions from peer to peer from the start. */
+/**
+ * Shows a message in the drawing of the friend graph, and animates its transmissions from peer to peer from the start.
+ */
 export function show(id: string, hold = false, ours = false): void {
   for (const timer of [...timers, next]) clearTimeout(timer);
   isOurs = ours;
@@ -77,8 +82,9 @@ export function hopped(hop: HopView, isOpen: boolean): void {
   if (hop.message === shown.value) return animate(hop);
   if (!isNew || !isOpen || isHeld.value) return;
   clearTimeout(next);
-  // In the demo, if the drawing of the friend graph is showing a message that the user has just sent, the next new message is a scripted
-  // friend's reply to it. Pin that reply, so that later messages do not replace it in the drawing of the friend graph.
+  // In the demo, if the drawing of the friend graph is showing a message that the user has just sent, the next new
+  // message is a scripted friend's reply to it. Pin that reply, so that later messages do not replace it in the drawing
+  // of the friend graph.
   const isAnswer = isPractice && isOurs;
   next = setTimeout(() => !isHeld.value && show(hop.message, isAnswer), Math.max(0, shownUntil - Date.now()));
 }

@@ -1,4 +1,7 @@
-/** A collapsed table that accompanies the page's drawing of the friend graph. It lists each peer's metrics, and this node's recent events, such as links that opened or closed. */
+/**
+ * A collapsed table that accompanies the page's drawing of the friend graph. It lists each peer's metrics, and this
+ * node's recent events, such as links that opened or closed.
+ */
 import type { VNode } from 'preact';
 import type { ActivityEntry, PersonView } from '../../page-protocol.ts';
 import { all, activity, selectPerson, nameOf, people, person, roundTrips } from '../ui-state.ts';
