@@ -16,7 +16,8 @@ let known: readonly OwnAddress[] = [];
 
 /**
  * All addresses except loopback, in the system's order. The system call fails without a free file descriptor, always on
- * Android, and in a systemd service that may not open netlink sockets. The last successful result is then returned, or an empty list.
+ * Android, and in a systemd service that may not open netlink sockets. The last successful result is then returned, or
+ * an empty list.
  */
 export function ownAddresses(): readonly OwnAddress[] {
   try {

@@ -1,7 +1,7 @@
 /** The web page's root component, and its keyboard shortcuts. */
 import type { VNode } from 'preact';
 import { Newcomer } from './panels/devices.tsx';
-import { Details } from './panels/selection-details-panel.tsx';
+import { Details } from './panels/person-or-message-details.tsx';
 import { Invite, inviting } from './panels/invite-dialog.tsx';
 import { Heading } from './graph/message-recipients-heading.tsx';
 import { PeopleGraph } from './graph/people-graph.tsx';
