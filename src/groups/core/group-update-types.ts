@@ -13,7 +13,7 @@ export interface KnownPerson {
   /** `undefined` in a group without roles, and for a former member. */
   readonly role?: MemberRole | undefined;
   readonly devices: readonly PeerId[];
-  /** The person's devices that are members now. */
+  /** Those devices of this current or former member that are still in the group. */
   readonly inside: readonly PeerId[];
   /**
    * The devices of this person that once belonged to another person: they were removed from the group, and then
