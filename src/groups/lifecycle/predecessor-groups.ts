@@ -2,7 +2,7 @@
  * Runs the predecessors of a group (the groups or earlier topics that it replaces) until the group has all their
  * content, and then deletes them.
  */
-import { copyGroup } from './group-data-migration.ts';
+import { copyGroup } from './data-copy-for-upgrade-or-merge.ts';
 import { topicOf } from '../keys/group-credentials.ts';
 import type { Predecessor } from '../invites/group-registry-agent.ts';
 import type { GroupRegistry } from '../invites/group-registry.ts';

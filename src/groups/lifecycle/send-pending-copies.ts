@@ -1,6 +1,6 @@
 /**
- * When a group replaces one in which the user wrote alone, `group-data-migration.ts` copies the old messages over.
- * This file signs and sends them in the new group, since a signature is valid in only one group.
+ * When a group replaces one in which the user wrote alone, `data-copy-for-upgrade-or-merge.ts` copies the old messages
+ * over. This file signs and sends them in the new group, since a signature is valid in only one group.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { copyData, encodePayload } from '../../marks/payload-cbor-codec.ts';
