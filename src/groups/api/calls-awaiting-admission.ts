@@ -9,7 +9,7 @@ import { pendingCopiesIn } from '../lifecycle/pending-copies.ts';
 import { rareCalls, loadRareCalls } from './membership-and-edit-calls-loader.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import type { PresenceDriver } from '../presence/heartbeat-sender-and-receiver.ts';
-import type { HistoryView } from '../history/history-view.ts';
+import type { HistoryView } from '../history/history-observables.ts';
 import { refusalOf } from './rejected-command-errors.ts';
 import type { MemberAndSyncState } from './member-and-sync-state.ts';
 

@@ -31,7 +31,7 @@ import type { GroupShell } from '../core/group-shell.ts';
 import type { Group, GroupEvent, GroupOptions, Inviters, Keeper, Message, Person, Proposal } from '../group-types.ts';
 import type { Companion, HandlePort } from './group-handle-ports.ts';
 import { PresenceDriver } from '../presence/heartbeat-sender-and-receiver.ts';
-import { HistoryView } from '../history/history-view.ts';
+import { HistoryView } from '../history/history-observables.ts';
 import { History } from '../history/history.ts';
 import { CallsAwaitingAdmission } from './calls-awaiting-admission.ts';
 import type { MembershipCalls } from './membership-calls.ts';

@@ -8,7 +8,7 @@ import type { GroupCore } from '../core/group-core.ts';
 import type { AttachmentLifecycle } from '../attachments/attachment-lifecycle.ts';
 import type { SendOptions } from '../group-types.ts';
 import type { HandlePort } from './group-handle-ports.ts';
-import type { HistoryView } from '../history/history-view.ts';
+import type { HistoryView } from '../history/history-observables.ts';
 import type { MessageChange, MessageFields } from '../messages/message-log.ts';
 import { notOursError } from './rejected-command-errors.ts';
 

@@ -14,7 +14,7 @@ import type { Companion } from './group-handle-ports.ts';
 import { updatesForFiles } from '../attachments/app-entry-message-adapter.ts';
 import { PRESENCE_KINDS } from '../presence/heartbeat-sender-and-receiver.ts';
 import type { PresenceDriver } from '../presence/heartbeat-sender-and-receiver.ts';
-import type { HistoryView } from '../history/history-view.ts';
+import type { HistoryView } from '../history/history-observables.ts';
 import type { CallsAwaitingAdmission } from './calls-awaiting-admission.ts';
 import type { GroupUpdate } from '../core/group-update-types.ts';
 import type { PersonalStore } from '../history/read-marks-and-mutes.ts';

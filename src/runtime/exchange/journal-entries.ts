@@ -235,7 +235,10 @@ export function checkpointIn(part: Uint8Array): Uint8Array {
   return part.subarray(HEAD_BYTES, HEAD_BYTES + length);
 }
 
-/** The visitor of {@link readEntries}, called once for each item that a topic has written to the journal, such as a rumor or a pal's cursor. */
+/**
+ * The visitor of {@link readEntries}, called once for each item that a topic has written to the journal, such as a
+ * rumor or a pal's cursor.
+ */
 export interface EntryReader {
   /**
    * Receives the journal entry of a new rumor.
