@@ -444,7 +444,10 @@ export type Effects = Emission | Promise<Emission> | Observable<Emission>;
  * app.peek('/'); // 1
  */
 export interface Agent {
-  /** Called at the very first start under this name in this directory. */
+  /**
+   * Called at the agent's very first start, when the node's database has no record yet of an agent with the name that
+   * was given to `node.run`.
+   */
   readonly onInit?: (bowl: Bowl) => Effects;
   /**
    * Called at every start of the agent but the very first, which calls `onInit`. Saved values and timers survive a

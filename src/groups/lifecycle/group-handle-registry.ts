@@ -66,7 +66,7 @@ export class OpenGroupRegistry {
   }
 
   /**
-   * Registers the group that all callers get under this name from now on.
+   * Registers the group that all callers get from now on when they open the local name `name`.
    * @param handle the handle that `opened` will yield, if it is known already
    */
   set(name: string, opened: Promise<AnyHandle>, handle?: AnyHandle): Promise<AnyHandle> {

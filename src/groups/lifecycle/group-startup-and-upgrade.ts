@@ -236,8 +236,8 @@ export class RunningGroups {
   }
 
   /**
-   * Saves a joined group under this name, and opens it. If a group in which the user wrote alone has the name, its
-   * content is copied over: the app may have created that group before it had the invite link.
+   * Saves a joined group under the given local name, and opens it. If a group in which the user wrote alone has the
+   * name, its content is copied over: the app may have created that group before it had the invite link.
    */
   async replace(name: string, group: SavedGroup, keep: Retention): Promise<AnyHandle> {
     await (this.#directory.groups.has(name) ? loadEnding() : load());
@@ -283,8 +283,8 @@ export class RunningGroups {
         return await this.#follow(handle, keep);
       } catch (error) {
         handle.release();
-        // The replacement group failed to start. Restore the record that was saved under this name before, so that
-        // nothing has changed, and the user can try the invite link again.
+        // The replacement group failed to start. Restore the record that was saved under the same local name before, so
+        // that nothing has changed, and the user can try the invite link again.
         await this.#directory.save(name, old).catch(() => undefined);
         if (early !== undefined) void this.#open.set(name, Promise.resolve(early), early);
         throw error;
