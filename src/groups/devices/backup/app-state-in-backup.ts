@@ -7,7 +7,7 @@ import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';
 import { packSeen, unpackSeen } from '../../../store/seen/id-record.ts';
 import type { EventChanges, Remembered, ValueChange, SavedAgent, Store } from '../../../store/store.ts';
 import { mayBeApp } from '../internal-agent-name-check.ts';
-import { isMarked } from '../user-app-database-markers.ts';
+import { isMarked } from '../saved-list-of-user-apps.ts';
 
 export interface BackedUpApp {
   readonly name: string;

@@ -20,7 +20,7 @@ import type { PeerId } from '../../../base/ids.ts';
 import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';
 import { identityFromSeed } from '../../../transport/identity.ts';
 import type { Identity } from '../../../transport/identity.ts';
-import { markApp } from '../user-app-database-markers.ts';
+import { markApp } from '../saved-list-of-user-apps.ts';
 import { changesOf, readApps } from './app-state-in-backup.ts';
 import type { PauseApp } from './app-state-in-backup.ts';
 import {
