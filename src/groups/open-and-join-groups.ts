@@ -143,8 +143,8 @@ export class GroupManager {
         : undefined;
     port.invites.isBarred = (group) =>
       this.running.handles.some(({ name, shell }) => name === group && shell?.members.roles?.mayInvite === false);
-    // Start tracking the use of a group's any-member invite links. If their code cannot be loaded, it is tried again
-    // when the group's members next change.
+    // Start tracking the use of a group's any-member invite links. The module for this is imported on demand. If that
+    // import fails, it is tried again when the group's members next change.
     const follow = (handle: AnyHandle): unknown =>
       this.#loadLinks().then(
         ({ own }) => own.follow(handle),

@@ -114,8 +114,8 @@ export function readRefusal(message: Uint8Array, nowMs: number): ChannelFault | 
   if (message.length === 1 && message[0] === WRONG_NETWORK) return { reason: 'wrong-network' };
   if (message.length === 1 && message[0] === WRONG_KEY) return { reason: 'wrong-key' };
   const [code = 0] = message;
-  // A message too short to be encrypted is a refusal. If its code is unknown, the peer must speak a newer version of
-  // the link protocol, so report a version mismatch.
+  // A message too short to be encrypted is a refusal. If its reason code is unknown, the peer must speak a newer
+  // version of the link protocol, so report a version mismatch.
   if (code > CLOCK_SKEW && message.length < TAG_BYTES) return { reason: 'wrong-version' };
   if (message.length !== 1 + CLOCK_BYTES || code !== CLOCK_SKEW) return undefined;
   const theirsMs = Number(new DataView(message.buffer, message.byteOffset).getBigUint64(1));
