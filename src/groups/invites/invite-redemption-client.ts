@@ -48,10 +48,11 @@ export interface JoinRoute {
   /** The id of the group to join, if the invite link contains that id. */
   readonly groupId?: string;
   /**
-   * The ids and addresses of members that the newcomer can dial even if it has no friend in the group. `guestOf` is the
+   * The facts from the admission that the newcomer saves with the group. The first two give the id and addresses of a
+   * member, whom the newcomer can dial even if it has no friend in the group. `guestOf` is the
    * member who admitted this device, if the invite did not make the two friends. `invitedBy` is the member who created
-   * the invite link, if a different member admitted this device. `reign` names the owner whom the admitting member
-   * follows. Read this property only after {@link welcome} has resolved.
+   * the invite link, if a different member admitted this device. `reign` says whom the admitting member accepts as the
+   * owner, on which members can disagree after a takeover. Read this property only after {@link welcome} has resolved.
    */
   readonly asHost: Pick<SavedGroup, 'guestOf' | 'invitedBy' | 'reign'>;
   /**

@@ -31,7 +31,10 @@ export interface NodeStatus {
   readonly name?: string;
   readonly dir: string;
   readonly addresses: readonly string[];
-  /** Text that says who can reach the node, and what would help. */
+  /**
+   * Text that says which peers can connect to the node over the network, and how the user could make it reachable for
+   * more.
+   */
   readonly reach: string;
   /** Text that says whether friends get the user's messages while the node is offline. Absent without groups. */
   readonly offline?: string;
