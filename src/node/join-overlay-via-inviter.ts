@@ -7,7 +7,7 @@ import type { Observable } from 'rxjs';
 import { topicOf as topicOfGroup } from '../groups/keys/group-credentials.ts';
 import type { SavedGroup } from '../groups/invites/group-registry-agent.ts';
 import { topicOf } from '../runtime/host/broadcast-registry.ts';
-import type { NodeEvent } from '../network/peers/node-events.ts';
+import type { NodeEvent } from '../network/peers/diagnostic-events-for-apps.ts';
 import type { NetworkLayer } from '../network/peers/network-stack-assembly.ts';
 import type { RunningApp } from './app-handle.ts';
 

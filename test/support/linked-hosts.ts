@@ -8,7 +8,7 @@ import { Host } from '../../src/runtime/host/host.ts';
 import type { PeerId } from '../../src/base/ids.ts';
 import { nodeLimits } from '../../src/base/limits.ts';
 import { PalsAgent } from '../../src/pals/pals-agent.ts';
-import { LinkChangeSource } from '../../src/network/peers/overlays/link-change-publisher.ts';
+import { LinkChangeSource } from '../../src/network/peers/overlays/link-status-for-local-agents.ts';
 import { decodeMessage } from '../../src/network/peers/wire/messages.ts';
 import type { NodeMessage } from '../../src/network/peers/wire/messages.ts';
 import { MessageRouter } from '../../src/network/peers/wire/router.ts';

@@ -17,7 +17,7 @@ import type { GroupManagerPort } from '../open-and-join-groups.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
 import type { BlockChange } from '../../pals/pals-handle.ts';
-import type { NodeEvent } from '../../network/peers/node-events.ts';
+import type { NodeEvent } from '../../network/peers/diagnostic-events-for-apps.ts';
 import type { Backup } from './backup/backup.ts';
 import type { DevicePort, DeviceLinking, LinkingPort } from './device-linking.ts';
 import { FRIEND, ME, meAgent, OUR_GROUP } from './device-linking-agent.ts';

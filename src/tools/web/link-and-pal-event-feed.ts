@@ -1,7 +1,7 @@
 /** Writes a node's link and pal events to the web page's activity log, in everyday words. */
 import type { Subscription } from 'rxjs';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
-import type { NodeEvent } from '../../network/peers/node-events.ts';
+import type { NodeEvent } from '../../network/peers/diagnostic-events-for-apps.ts';
 import type { ViewModel } from './view-model.ts';
 
 export function observeNode(node: HearsayNode, model: ViewModel): Subscription {

@@ -2,7 +2,7 @@ import { afterEach, expect, jest, test } from '@jest/globals';
 import { Host } from '../../../src/runtime/host/host.ts';
 import { topicOf } from '../../../src/runtime/host/broadcast-registry.ts';
 import { checkOptions } from '../../../src/node/options.ts';
-import { NodeEvents } from '../../../src/network/peers/node-events.ts';
+import { NodeEvents } from '../../../src/network/peers/diagnostic-events-for-apps.ts';
 import { NetworkLayer } from '../../../src/network/peers/network-stack-assembly.ts';
 import { seededRandom } from '../../../src/base/random.ts';
 import type { Store } from '../../../src/store/store.ts';

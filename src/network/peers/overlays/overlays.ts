@@ -18,7 +18,7 @@ import type { Random } from '../../../base/random.ts';
 import { FIRST_VERSION } from '../../../transport/channel/version-negotiation.ts';
 import type { AnyLinks } from '../../../transport/links/links.ts';
 import type { AddressManager } from '../addresses/record-signing-and-persistence.ts';
-import type { NodeEvents } from '../node-events.ts';
+import type { NodeEvents } from '../diagnostic-events-for-apps.ts';
 import { connectPeer } from '../links/happy-eyeballs-dialer.ts';
 import { encodeMessage, MAX_OVERLAY_BYTES, UNKNOWN_TYPE } from '../wire/messages.ts';
 import type { TopicNames } from '../wire/blinded-topic-names.ts';

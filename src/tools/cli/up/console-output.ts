@@ -1,6 +1,6 @@
 /** Prints the output of `hearsay up`: lines for people, or one JSON object per event. */
 import type { HearsayNode } from '../../../node/hearsay-node.ts';
-import type { NodeEvent } from '../../../network/peers/node-events.ts';
+import type { NodeEvent } from '../../../network/peers/diagnostic-events-for-apps.ts';
 import { note, print, printable, styled } from '../terminal-output.ts';
 import type { Terminal } from '../terminal-output.ts';
 
