@@ -14,7 +14,7 @@ import type { Companion } from '../../groups/api/group-handle-ports.ts';
 import type { EphemeralMessage } from '../../groups/messages/wire-format-codecs.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
-import { kindOf } from './ephemeral-message-kind.ts';
+import { kindOf } from './document-ephemeral-message-tag.ts';
 
 /** The minimum interval between two broadcasts of this device's awareness state, such as its cursor, in ms. */
 const THROTTLE_MS = 50;

@@ -16,7 +16,7 @@ import { isBytes } from '../../base/util/is-bytes.ts';
 import { importedYjs, yjsOf } from './apps-copy-of-yjs.ts';
 import type { Yjs } from './apps-copy-of-yjs.ts';
 import { DocumentOnDisk } from './document-persistence.ts';
-import { MAX_KIND_CHARACTERS } from './ephemeral-message-kind.ts';
+import { MAX_KIND_CHARACTERS } from './document-ephemeral-message-tag.ts';
 import { mergeChanges } from './batched-update-merger.ts';
 import { nextPart } from './update-splitter.ts';
 import { draftKey } from './save-edits-while-disconnected.ts';
