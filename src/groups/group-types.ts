@@ -300,7 +300,7 @@ export interface Group<T = unknown> extends AsyncDisposable {
    * first person to use it gets in, and can read the history.
    * @param options.people how many people can use it, 1 to 32: a link for the whole family. A person who opens it
    *   twice still counts as one use
-   * @param options.device adds a device of your own, under your name
+   * @param options.device adds a device of your own. Start its node with your `name`, which it publishes for you
    * @param options.befriend By default, everybody who uses the link also becomes your friend, whom your apps under
    *   `withGossip` hear and tell. With `false` they only join the group
    * @param options.anyMember The link also works while this node is offline. It names up to four other devices in the
