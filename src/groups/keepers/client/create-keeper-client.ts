@@ -6,6 +6,7 @@ import { MailboxPoster } from '../../keys/sealed-box-sender.ts';
 import { Uploads } from '../redaction/uploaded-message-index.ts';
 import { hashOfItem } from '../server/item-hash.ts';
 import { FormerKeepers } from './former-keepers.ts';
+import { isLastMember } from './last-member.ts';
 import { KeeperFollowUp } from './tasks-after-keeper-sync.ts';
 import type { GroupKeepersPort, KeeperRequest } from './keeper-ports.ts';
 import type { KeeperSyncPort } from './keeper-sync-port.ts';
@@ -94,6 +95,7 @@ export function createKeeperClient(port: GroupKeepersPort, selection: SelectionP
     mayBegin: (keeper) => isInside(keeper) || isFriend(keeper),
     isFormer: (keeper) =>
       !isInside(keeper) && ((former.has(keeper) && !isFriend(keeper)) || uploads?.isOnlyRedacting(keeper) === true),
+    isAloneWithStaleKey: () => port.members.isKeyStale && isLastMember(port),
     exhausted: (keeper) => {
       if (!former.has(keeper)) return;
       former.forget(keeper);

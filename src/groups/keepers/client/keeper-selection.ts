@@ -10,6 +10,7 @@ import type * as KeeperCode from './keeper-chunk.ts';
 import type { KeeperFollowUp } from './tasks-after-keeper-sync.ts';
 import type { GroupKeepersPort } from './keeper-ports.ts';
 import type { KeeperSync } from './keeper-sync.ts';
+import { isLastMember } from './last-member.ts';
 import { MailboxKeyDistribution } from '../../keys/distribution-through-mailboxes.ts';
 import type { MailboxPoster } from '../../keys/sealed-box-sender.ts';
 import type { Redacted, Redaction, Uploads } from '../redaction/uploaded-message-index.ts';
@@ -178,6 +179,8 @@ export class KeeperSelection {
     if (name === 'log') this.#log = replica;
     this.#replicas.set(name, replica);
     this.#sync?.add(name, replica);
+    // The last device in a group may have stopped using keepers, and needs them again when the app opens a document.
+    if (this.#port.shared.has(name) && isLastMember(this.#port)) this.reviewSoon('neighbours');
   }
 
   remove(name: string): void {
@@ -316,7 +319,8 @@ export class KeeperSelection {
     // A device that has left the group voluntarily, unlike one that somebody else removed, still needs keepers: they
     // deliver its goodbye to the members.
     const isOurs = members.members.has(our) && !members.isRemoved(our);
-    const isNeeded = isOurs && (inside.some(({ device }) => device !== our) || this.#lacksFinalMessages());
+    const hasOthers = inside.some(({ device }) => device !== our);
+    const isNeeded = isOurs && (hasOthers || this.#lacksFinalMessages() || this.#mayLackDocuments());
     const others = isNeeded ? this.#friends.filter((peer) => !members.isIn(peer)) : [];
     // To choose which friends to ask to be keepers, sort them by a cheap integer hash of their peer id, with a seed
     // that all members share. Sorting by the id that the group's store would have at each friend would cost several
@@ -345,6 +349,15 @@ export class KeeperSelection {
   #lacksFinalMessages(): boolean {
     const gone = [...this.#port.members.members.values()].filter(({ isIn }) => !isIn);
     return this.#log?.lacks(Object.fromEntries(gone.map(({ device, upTo }) => [device, [0, upTo]]))) === true;
+  }
+
+  /**
+   * Whether keepers may hold changes to shared data, such as Yjs documents, that a former member uploaded and this
+   * device lacks. The membership log records a leaver's last message, but not its last change to a document. So the
+   * last device in a group uses keepers while its app has shared data open, or a keeper may hold unopened data.
+   */
+  #mayLackDocuments(): boolean {
+    return isLastMember(this.#port) && (this.#port.shared.size > 0 || this.#sync?.mayHaveUnopened === true);
   }
 
   /**

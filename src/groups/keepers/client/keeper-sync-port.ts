@@ -24,6 +24,8 @@ export interface KeeperSyncPort {
    * earlier. This device still downloads the group's data from such a keeper, but uploads no new data to it.
    */
   isFormer?(keeper: PeerId): boolean;
+  /** Whether this device is the last one in the group, and has not rotated the group key since the others left. */
+  isAloneWithStaleKey?(): boolean;
   /**
    * Called for a keeper whose address was published only by a member who is no longer in the group, once this device
    * has finished reading all of the group's stores at that keeper.

@@ -26,6 +26,7 @@ import { readItem, writeItem } from './chain-format.ts';
 import { ChainCursors } from './chain-cursors.ts';
 import type { KeeperSyncPort } from './keeper-sync-port.ts';
 import { archivesAt, mayHold, pinsOf, unpinFinished, verifiedItems } from './pinned-chains.ts';
+import { mayHoldUnopened, reportExhausted, saveKeyIfAtRisk } from './unread-documents.ts';
 import { unwrap } from '../redaction/replaceable-item.ts';
 import {
   backOff,
@@ -37,7 +38,6 @@ import {
   hasBegun,
   hasSomething,
   isBehind,
-  isExhausted,
   isFinished,
   isPuttable,
   MAX_DELTA_BYTES,
@@ -185,6 +185,11 @@ export class KeeperSync {
     });
   }
 
+  /** Whether a keeper outside the group may hold a shared document that the app does not have open. */
+  get mayHaveUnopened(): boolean {
+    return [...this.#stores.values()].some(mayHoldUnopened);
+  }
+
   /** Whether an upload of the named replica to the keeper is in progress. */
   isPutting(keeper: PeerId, name: string): boolean {
     return [...this.#stores.values()].some((one) => one.keeper === keeper && one.chains.get(name)?.job?.type === 'put');
@@ -266,10 +271,7 @@ export class KeeperSync {
       if (isWaitedFor) store.idle += 1;
       this.#finish(store, nowMs);
     }
-    for (const keeper of this.#keepers.filter((one) => this.#port.isFormer?.(one))) {
-      const stores = [...this.#stores.values()].filter((store) => store.keeper === keeper);
-      if (stores.length > 0 && stores.every(isExhausted)) this.#port.exhausted?.(keeper);
-    }
+    reportExhausted(this.#port, this.#keepers, [...this.#stores.values()]);
   }
 
   // The following methods handle the answers and notifications that keepers send.
@@ -460,7 +462,7 @@ export class KeeperSync {
       else if (!store.isOld) this.#retire(store, nowMs);
     }
     for (const [id, store] of now) {
-      this.#port.retired?.delete(id);
+      saveKeyIfAtRisk(this.#port, store);
       if (this.#stores.has(id)) continue;
       this.#stores.set(id, store);
       this.#port.follow(store.keeper, id);
