@@ -238,14 +238,22 @@ export class MessageStore {
     this.#eraser?.stored(entry);
     if (isOfApp(entry)) this.apps.added(entry);
     else if (entry.isUnreadable !== true) this.#fresh.push(entry);
-    if (this.#protocol.isSuperseded && entry.data === UPGRADE_TEXT) this.#outcome().updates.push({ type: 'moved' });
-    if (isUpgradeNotice(entry)) this.#notices?.push(entry);
+    this.#noteIfUpgradeNotice(entry);
     const before = this.#log.get(author, number - 1);
     if (follows === undefined || follows !== before?.signed) this.#compare(before, entry);
     this.#compare(entry, this.#log.get(author, number + 1));
     this.#prune();
     this.blocks.join();
     return true;
+  }
+
+  /**
+   * Handles the chat message that announces a group's upgrade to a newer protocol version: reports that the group has
+   * moved, and lists the message among those that do not count against the retention limit.
+   */
+  #noteIfUpgradeNotice(entry: Entry): void {
+    if (this.#protocol.isSuperseded && entry.data === UPGRADE_TEXT) this.#outcome().updates.push({ type: 'moved' });
+    if (isUpgradeNotice(entry)) this.#notices?.push(entry);
   }
 
   /** Drops the messages that no longer count after a change of the members. @returns the dropped messages */

@@ -43,6 +43,7 @@ import {
   MAX_DELTA_BYTES,
   markDone,
   markIncomplete,
+  markOf,
   mayLack,
   nextBackoffMs,
   partsIn,
@@ -421,7 +422,7 @@ export class KeeperSync {
     // the chain. In that case, this device's record of the chain's last item must not be set back to the item just
     // uploaded.
     const isNewest = last <= job.cursor[0];
-    const mark = isLast && job.isSure ? this.#markOf(chain, job.summary) : '';
+    const mark = isLast && job.isSure ? markOf(this.#port, chain, job.summary) : '';
     if (isNewest) store.states.set(id, [...job.cursor, mark, bytes, isCut]);
     if (!isLast) return this.#putNext(store, chain, job, nowMs);
     Object.assign(chain, { job: undefined, claimed: job.summary });
@@ -599,7 +600,7 @@ export class KeeperSync {
     const [last, tip, mark] = stateOf(store, chain);
     const ours = replica.summary() ?? null;
     if (nowMs >= chain.againMs) Object.assign(chain, { read: START, againMs: 0, isBroken: false });
-    const isSame = mark !== '' && mark === this.#markOf(chain, ours);
+    const isSame = mark !== '' && mark === markOf(this.#port, chain, ours);
     const isRead = !isBehind(store, chain) || (isSame && chain.againMs !== 0);
     // Data that the keeper has just received are often on their way from a neighbour to this device, too. So reading
     // them from the keeper waits for the next timer tick.
@@ -759,7 +760,7 @@ export class KeeperSync {
       after,
       item,
       summary: sealed,
-      mark: hasSummary ? this.#markOf(chain, summary) : '',
+      mark: hasSummary ? markOf(this.#port, chain, summary) : '',
       whole: isLast && isWhole ? of : 0,
     });
   }
@@ -796,13 +797,6 @@ export class KeeperSync {
     if (store.isInside || store.isArchive || isCut || nowMs < store.accusedMs + WELL_MS) return;
     store.accusedMs = nowMs;
     this.#port.accuse(store.keeper, what);
-  }
-
-  #markOf(chain: RemoteChain, summary: unknown): string {
-    // Cache the keyed hash of the replica's anti-entropy summary, and recompute it only for a different summary object.
-    if (chain.marked?.summary !== summary)
-      chain.marked = { summary, mark: chain.sealed.mark(this.#port.encode(summary)) };
-    return chain.marked!.mark;
   }
 
   #merge(chain: RemoteChain, bytes: Uint8Array): void {

@@ -470,3 +470,12 @@ export function snapshotFor(store: RemoteStore, chain: RemoteChain, replica: Rep
   const isSmall = whole !== undefined && whole.length < MAX_DELTA_BYTES / 2 && whole.length * MUCH_SMALLER < bytes;
   return isSmall ? whole : undefined;
 }
+
+/**
+ * The keyed hash of a replica's anti-entropy summary, which a keeper stores with the replica's chain. It is cached, and
+ * computed again only for a different summary object.
+ */
+export function markOf(codec: { encode(value: unknown): Uint8Array }, chain: RemoteChain, summary: unknown): string {
+  if (chain.marked?.summary !== summary) chain.marked = { summary, mark: chain.sealed.mark(codec.encode(summary)) };
+  return chain.marked!.mark;
+}
