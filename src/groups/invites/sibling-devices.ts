@@ -34,11 +34,16 @@ export function withSiblings(
  * Finds the user's other devices, as listed in a request to join, among the group's current and former members. The
  * spare keys of backups are left out, and are recognised by having signed no profile. When a user leaves voluntarily,
  * another member removes that user's spare keys. This would look as if the user had been expelled, although the user is
- * free to return through any invite link.
+ * free to return through any invite link. For the same reason, a device is left out if a member only ever claimed it as
+ * their own, and it has signed no profile, as when it was offline throughout. The membership log counts such a device
+ * as a separate person, so it looks expelled once its user has left the group with all devices.
  * @param segment the last segment of the request's path: shortened peer ids, separated by commas
  */
 export function siblingsIn(log: MembershipLog, segment: string = ''): readonly PeerId[] {
   const ids = segment.split(',');
   const named = [...log.members.values()].filter(({ device }) => ids.includes(device.slice(0, ID_DIGITS)));
-  return named.flatMap(({ device, person }) => (device === person || log.hasProfile(device) ? device : []));
+  const wasInvited = (device: PeerId): boolean => log.grants.some((grant) => grant.device === device && !grant.isOwn);
+  return named.flatMap(({ device, person }) =>
+    (device === person && wasInvited(device)) || log.hasProfile(device) ? device : [],
+  );
 }

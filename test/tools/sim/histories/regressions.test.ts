@@ -432,6 +432,19 @@ test('a device that keeps fewer messages than there are people does not drop the
     ['takeTurns', { n: 2900 }],
   ]));
 
+test('a user who left with a device that never opened the group is not taken for a removed person', () =>
+  expectToHold(101958, [
+    ['add', { device: 'Bob', keeps: true }],
+    ['link', { by: 'Bob', device: 'Bob2' }],
+    ['open', { by: 'Bob2', group: 'home' }],
+    ['link', { by: 'Bob', device: 'Bob3' }],
+    ['keepApart', {}],
+    ['open', { by: 'Bob', group: 'trip' }],
+    ['join', { by: 'Bob2', group: 'home', who: 'Bob' }],
+    ['leave', { by: 'Bob', group: 'trip', everywhere: true }],
+    ['join', { by: 'Bob2', group: 'trip', who: 'Bob' }],
+  ]));
+
 test('a device that joins a sibling’s group by itself does not undo that the sibling left it', () =>
   expectToHold(5002, [
     ['add', { device: 'Ann' }],
