@@ -161,10 +161,10 @@ const ELSEWHERE = {
     'Friends whom a group asks to be keepers': 'groups/keepers/client/keeper-selection.ts MAX_ASKED',
     'Keepers that a device uses for one group': 'groups/keepers/client/keeper-sync.ts MAX_KEEPERS',
     'Stores from before key rotations that a device still has to read':
-      'groups/keepers/client/previous-epoch-store-keys.ts MAX_RETIRED',
+      'groups/keepers/client/earlier-stores/previous-epoch-store-keys.ts MAX_RETIRED',
     'Stores of earlier keys at one keeper from which a device can still read unopened documents':
-      'groups/keepers/client/previous-epoch-store-keys.ts MAX_PINNED',
-    'Size of a document that is read from such a store': 'groups/keepers/client/pinned-chains.ts MAX_HELD_BYTES',
+      'groups/keepers/client/earlier-stores/previous-epoch-store-keys.ts MAX_PINNED',
+    'Size of a document that is read from such a store': 'groups/keepers/client/earlier-stores/pinned-chains.ts MAX_HELD_BYTES',
     'Keepers that are friends of other members only': 'groups/keepers/client/keeper-selection.ts MAX_ANNOUNCED',
     'Keepers of departed members that a device still has to read':
       'groups/keepers/client/former-keepers.ts MAX_ANNOUNCED',

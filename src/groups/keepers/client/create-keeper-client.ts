@@ -12,8 +12,8 @@ import type { GroupKeepersPort, KeeperRequest } from './keeper-ports.ts';
 import type { KeeperSyncPort } from './keeper-sync-port.ts';
 import { KeeperSync } from './keeper-sync.ts';
 import type { ChainCursor, KeeperStoreKeys } from './remote-store-state.ts';
-import { RetiredStores } from './previous-epoch-store-keys.ts';
-import { storesBeforeUpgrade } from './stores-before-upgrade.ts';
+import { RetiredStores } from './earlier-stores/previous-epoch-store-keys.ts';
+import { storesBeforeUpgrade } from './earlier-stores/stores-before-upgrade.ts';
 
 /**
  * The keeper client's access to the part of a group's core that chooses its keepers and collects the requests to them.

@@ -25,7 +25,7 @@ import type { ChainState, KeeperStoreState } from '../server/wire.ts';
 import { readItem, writeItem } from './chain-format.ts';
 import { ChainCursors } from './chain-cursors.ts';
 import type { KeeperSyncPort } from './keeper-sync-port.ts';
-import { archivesAt, mayHold, pinsOf, unpinFinished, verifiedItems } from './pinned-chains.ts';
+import { archivesAt, mayHold, pinsOf, unpinFinished, verifiedItems } from './earlier-stores/pinned-chains.ts';
 import { mayHoldUnopened, reportExhausted, saveKeyIfAtRisk } from './unread-documents.ts';
 import { unwrap } from '../redaction/replaceable-item.ts';
 import {

@@ -5,7 +5,7 @@
  */
 import type { PeerId } from '../../../base/ids.ts';
 import type { KeeperSyncPort } from './keeper-sync-port.ts';
-import { pinsOf } from './pinned-chains.ts';
+import { pinsOf } from './earlier-stores/pinned-chains.ts';
 import { isExhausted } from './remote-store-state.ts';
 import type { RemoteStore } from './remote-store-state.ts';
 

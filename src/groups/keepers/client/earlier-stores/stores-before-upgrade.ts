@@ -4,11 +4,11 @@
  * data, such as a Yjs document, reach a new store only when a device opens them and uploads them again. Until then,
  * which may take any length of time, an earlier store may hold the only reachable copy.
  */
-import type { PeerId } from '../../../base/ids.ts';
-import { versionOf } from '../../keys/group-credentials.ts';
-import { Keyring } from '../../keys/group-crypto.ts';
-import type { GroupKeepersPort } from './keeper-ports.ts';
-import type { KeeperStoreKeys } from './remote-store-state.ts';
+import type { PeerId } from '../../../../base/ids.ts';
+import { versionOf } from '../../../keys/group-credentials.ts';
+import { Keyring } from '../../../keys/group-crypto.ts';
+import type { GroupKeepersPort } from '../keeper-ports.ts';
+import type { KeeperStoreKeys } from '../remote-store-state.ts';
 
 /**
  * Derives the ids and encryption keys of the group's stores at a keeper, one for each protocol version that the group

@@ -1,12 +1,12 @@
 /** Documents in a keeper's store of an earlier group key, against a keeper that accepts every upload. */
 import { expect, test } from '@jest/globals';
-import { RetiredStores } from '../../../../src/groups/keepers/client/previous-epoch-store-keys.ts';
-import { KeeperSync } from '../../../../src/groups/keepers/client/keeper-sync.ts';
-import { hashOfItem } from '../../../../src/groups/keepers/server/item-hash.ts';
-import type { ChainState, Put } from '../../../../src/groups/keepers/server/wire.ts';
-import { storeKeysAt } from '../../../../src/groups/keys/keeper-store-keys.ts';
-import { dataIn, encodePayload } from '../../../../src/marks/payload-cbor-codec.ts';
-import { idOf } from '../../support/members.ts';
+import { RetiredStores } from '../../../../../src/groups/keepers/client/earlier-stores/previous-epoch-store-keys.ts';
+import { KeeperSync } from '../../../../../src/groups/keepers/client/keeper-sync.ts';
+import { hashOfItem } from '../../../../../src/groups/keepers/server/item-hash.ts';
+import type { ChainState, Put } from '../../../../../src/groups/keepers/server/wire.ts';
+import { storeKeysAt } from '../../../../../src/groups/keys/keeper-store-keys.ts';
+import { dataIn, encodePayload } from '../../../../../src/marks/payload-cbor-codec.ts';
+import { idOf } from '../../../support/members.ts';
 
 const KEEPER = idOf(9);
 type Stores = Map<string, Put[]>;

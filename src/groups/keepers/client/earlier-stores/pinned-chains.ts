@@ -6,13 +6,13 @@
  * items, so the device merges only the item with the saved hash and the earlier items that are hash-linked to it.
  * Sans-I/O.
  */
-import type { PeerId } from '../../../base/ids.ts';
-import { SHARED } from '../../sync/replica-names.ts';
-import type { ChainItem } from './chain-format.ts';
-import type { KeeperSyncPort } from './keeper-sync-port.ts';
+import type { PeerId } from '../../../../base/ids.ts';
+import { SHARED } from '../../../sync/replica-names.ts';
+import type { ChainItem } from '../chain-format.ts';
+import type { KeeperSyncPort } from '../keeper-sync-port.ts';
 import type { Pin } from './previous-epoch-store-keys.ts';
-import { chainOf, isFinished } from './remote-store-state.ts';
-import type { KeeperStoreKeys, RemoteChain, RemoteStore } from './remote-store-state.ts';
+import { chainOf, isFinished } from '../remote-store-state.ts';
+import type { KeeperStoreKeys, RemoteChain, RemoteStore } from '../remote-store-state.ts';
 
 /**
  * Items downloaded from a keeper's store of an earlier group key are buffered in memory until they can be checked

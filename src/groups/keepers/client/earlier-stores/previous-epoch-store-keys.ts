@@ -3,9 +3,9 @@
  * that this device has not finished reading. Only the current store's id and key are derived from the group key, so a
  * restart would otherwise lose access to the older stores and their unread messages.
  */
-import type { PeerId } from '../../../base/ids.ts';
-import { storeWith } from '../../keys/keeper-store-keys.ts';
-import type { KeeperStoreKeys } from './remote-store-state.ts';
+import type { PeerId } from '../../../../base/ids.ts';
+import { storeWith } from '../../../keys/keeper-store-keys.ts';
+import type { KeeperStoreKeys } from '../remote-store-state.ts';
 
 /**
  * Marks a chain that this device has yet to download from a keeper's store of an earlier group key, because the app did
