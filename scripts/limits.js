@@ -164,7 +164,8 @@ const ELSEWHERE = {
       'groups/keepers/client/earlier-stores/previous-epoch-store-keys.ts MAX_RETIRED',
     'Stores of earlier keys at one keeper from which a device can still read unopened documents':
       'groups/keepers/client/earlier-stores/previous-epoch-store-keys.ts MAX_PINNED',
-    'Size of a document that is read from such a store': 'groups/keepers/client/earlier-stores/pinned-chains.ts MAX_HELD_BYTES',
+    'Size of a document that is read from such a store':
+      'groups/keepers/client/earlier-stores/pinned-chains.ts MAX_HELD_BYTES',
     'Keepers that are friends of other members only': 'groups/keepers/client/keeper-selection.ts MAX_ANNOUNCED',
     'Keepers of departed members that a device still has to read':
       'groups/keepers/client/former-keepers.ts MAX_ANNOUNCED',
