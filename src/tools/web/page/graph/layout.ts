@@ -12,7 +12,7 @@ export interface Spot {
 export interface GraphLayout {
   readonly spots: ReadonlyMap<string, Spot>;
   /**
-   * For each ring of the drawing of the friend graph (the people at one distance from the user): the SVG path of its
+   * For each ring in the drawn friend graph (the people at one distance from the user): the SVG path of its
    * outline, and the position of its label.
    */
   readonly waves: readonly { readonly path: string; readonly x: number; readonly y: number }[];

@@ -47,7 +47,7 @@ const MIN_PEOPLE = 5;
 const COLUMN_PX = 150;
 const NO_TIES: readonly (readonly [string, string])[] = [];
 /**
- * The assumed width and height of the drawing of the friend graph's container in px, until the container has been
+ * The assumed width and height in px of the element in which the friend graph is drawn, until it has been
  * measured.
  */
 const FIRST_SIZE = [860, 440] as const;
