@@ -11,11 +11,12 @@ const ELSEWHERE = {
   Groups: {
     'Messages that a device stores by default': 'groups/api/group-options.ts DEFAULT_RETENTION.messages',
     'Bytes of those messages, by default': 'groups/api/group-options.ts DEFAULT_RETENTION.bytes',
-    'One message': 'base/limits.ts HARD_MAX_PAYLOAD_BYTES',
+    'The data of one message, in CBOR': 'base/limits.ts HARD_MAX_PAYLOAD_BYTES',
     'One ephemeral message, with its signature and encryption, by default (`maxPayloadBytes`)':
       'base/limits.ts DEFAULT_LIMITS.maxPayloadBytes',
     'Overhead of a status of `show`, within that size': 'groups/presence/own-presence-state.ts HEARTBEAT_BYTES',
-    'Ephemeral messages in a burst': 'groups/presence/ephemeral-message-rate-limiter.ts BURST',
+    'Ephemeral messages of one device in a burst, including heartbeats and live changes of documents':
+      'groups/presence/ephemeral-message-rate-limiter.ts BURST',
     'Ephemeral messages a second, after that': 'groups/presence/ephemeral-message-rate-limiter.ts PER_SECOND',
     'Take-backs that members remember after the history has evicted them':
       'groups/messages/tombstones.ts MAX_TOMBSTONES',
@@ -110,7 +111,7 @@ const ELSEWHERE = {
     'Size of a file name': 'groups/files/attachment.ts MAX_NAME_BYTES',
     'Members from which a file loads at once': 'groups/files/download-scheduler.ts MAX_SOURCES',
     'Your files in one backup': 'groups/attachments/file-backup-and-restore.ts MAX_BACKUP_BYTES',
-    'Taken-back attachments of a group that `send` still refuses':
+    'The latest taken-back attachments of a group that `send` still refuses':
       'groups/attachments/file-garbage-collector.ts MAX_SPENT',
   },
   Gossip: {
