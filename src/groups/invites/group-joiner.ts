@@ -41,6 +41,19 @@ export class GroupJoiner {
    * @param as the local name for the group. It defaults to the name that the inviter uses for the group
    */
   async join(inviter: JoinRoute, as: string | undefined, keep: Retention): Promise<AnyHandle> {
+    try {
+      return await this.#join(inviter, as, keep);
+    } catch (error) {
+      // The group may already be saved with the hash of this invite. Delete the hash, or a retry with the same link
+      // would skip asking the inviter, open the group that the failed join left on disk, and appear to succeed. If that
+      // write fails too, the caller still gets the reason why the join failed.
+      const name = this.#directory.nameOf(({ invite }) => invite === inviter.hash);
+      if (name !== undefined) await this.#directory.change(name, { invite: undefined }).catch(() => undefined);
+      throw error;
+    }
+  }
+
+  async #join(inviter: JoinRoute, as: string | undefined, keep: Retention): Promise<AnyHandle> {
     const wasHere = as !== undefined && this.#directory.groups.has(as);
     await this.#expectFreeNameFor(inviter, as);
     await inviter.redeem();
@@ -89,12 +102,7 @@ export class GroupJoiner {
     await (await handle.departures()).isGoodbyeDelivered(GOODBYE_WAIT_MS);
     await inviter.welcome();
     await handle.joined(HISTORY_MS, isRead);
-    if (!handle.shell!.members.hasLeft) return;
-    // This device has failed to rejoin the group, so clear the saved record that it has used this invite link.
-    // Otherwise a retry with the same link would only open the group's local copy, without asking the inviter to admit
-    // the device.
-    await this.#directory.change(handle.name, { invite: undefined });
-    throw goodbyePendingError();
+    if (handle.shell!.members.hasLeft) throw goodbyePendingError();
   }
 
   /**
@@ -108,12 +116,7 @@ export class GroupJoiner {
     try {
       await Promise.race([inviter.welcome(), firstValueFrom(handle.after(RECHECK_MS))]);
     } catch (error) {
-      if ((error as HearsayError).code !== 'HEARSAY_NOT_A_MEMBER') return;
-      // The join has failed, so delete the note in the group's saved record that this invite was used. Otherwise a
-      // retry with the same invite link would skip asking the inviter, open the group that the failed join left on
-      // disk, and appear to succeed.
-      await this.#directory.change(handle.name, { invite: undefined });
-      throw error;
+      if ((error as HearsayError).code === 'HEARSAY_NOT_A_MEMBER') throw error;
     }
   }
 
