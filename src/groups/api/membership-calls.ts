@@ -80,7 +80,11 @@ export class MembershipCalls {
     const [group, { our, invites }] = [this.#group, this.#port];
     const { now, unfriend } = flagsOf(options, { now: true, unfriend: false });
     const isOurs = group.people.some(({ me, devices }) => me && devices.includes(id));
-    const person = group.people.find((one) => one.id === id);
+    // When two people turn out to be devices of one user, `people` keeps only one of their ids. Both name that user.
+    const wasPerson = group.shell!.members.grants.some(({ device, isOwn }) => device === id && !isOwn);
+    const person =
+      group.people.find((one) => one.id === id) ??
+      group.people.find(({ devices }) => wasPerson && devices.includes(id));
     expect(typeof unfriend === 'boolean', 'unfriend', 'to be true or false', unfriend);
     expect(!unfriend || !(isOurs || person?.me === true), 'unfriend', 'to be left out for yourself', unfriend);
     if (id === our) return group.leave();

@@ -42,3 +42,12 @@ export function claimantOf(grant: Grant): string {
   while (first.isOwn && first.under !== undefined) first = first.under;
   return first.id;
 }
+
+/**
+ * The people to whom the selected devices belong, as the sorted ids of their first grants. Grants that have ended, and
+ * claims that the device has not confirmed, are ignored.
+ */
+export function peopleWith(grants: readonly Grant[], isSelected: (device: PeerId) => boolean): readonly string[] {
+  const held = grants.filter((grant) => grant.isOpen && !isUnanswered(grant) && isSelected(grant.device));
+  return [...new Set(held.map(({ person }) => person))].sort();
+}

@@ -8,7 +8,7 @@ import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import type { Grant } from './grants.ts';
 import type { Expulsion, Member, OwnProfile } from './membership-log.ts';
 import type { BaseRoster } from './roster-base-class.ts';
-import type { Statement } from './statement-types.ts';
+import type { ProfileStatement, Statement } from './statement-types.ts';
 
 /**
  * A membership log may discard a received statement that the membership rules reject. It remembers the statement's id,
@@ -158,11 +158,13 @@ export abstract class BaseMembershipLog<All extends RosterWithRights> {
    * sealed-box key.
    * @param isOutdated forces a new profile, because this device's last one is outdated in a field other than name and
    *   key
+   * @param extra further fields for a new profile
    */
   protected *ownStatements(
     profile: OwnProfile,
     key: () => Uint8Array,
     isOutdated: boolean = false,
+    extra?: Pick<ProfileStatement, 'aliases'>,
   ): Iterable<Statement> {
     const { our, roster } = this;
     const { person, name, isOwn } = profile;
@@ -172,6 +174,6 @@ export abstract class BaseMembershipLog<All extends RosterWithRights> {
     const { name: signedName, key: known } = roster.profileBy(our) ?? {};
     const hasKey = known !== undefined && primitives().isSame(known, boxKey);
     const isRenamed = this.nameOf(person) !== name && signedName !== name;
-    if (!hasKey || isRenamed || isOutdated) yield roster.profile(our, name, boxKey);
+    if (!hasKey || isRenamed || isOutdated) yield { ...roster.profile(our, name, boxKey), ...extra };
   }
 }

@@ -163,6 +163,11 @@ export interface MembershipLog {
   isRevoked(grant: string): boolean;
   /** Whether the device has ever signed its profile. */
   hasProfile(device: PeerId): boolean;
+  /**
+   * The people as whom the devices of this device's user were admitted, by the ids of their first grants, according to
+   * the device's newest profile. Empty if that is a single person. Only group protocol v3 has this method.
+   */
+  aliasesOf?(device: PeerId): readonly string[];
   /** Whether the device is no longer a member because another device removed it, and not because it left. */
   isRemoved(device: PeerId): boolean;
   /**

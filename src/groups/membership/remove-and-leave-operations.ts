@@ -7,7 +7,7 @@ import { filter, firstValueFrom, map, merge } from 'rxjs';
 import type { Observable } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { claimantOf, isUnanswered } from './grants.ts';
+import { claimantOf, isUnanswered, peopleWith } from './grants.ts';
 import type { Grant } from './grants.ts';
 import type { GroupCore } from '../core/group-core.ts';
 import type { GroupShell } from '../core/group-shell.ts';
@@ -125,6 +125,22 @@ export class RemoveAndLeaveOperations {
   }
 
   /**
+   * Returns the result of {@link devicesWith}, and the devices of each other person whose profile says that it has the
+   * same user. Any member can say that of anybody. So a person whom this device may not remove is left out, or a member
+   * could make every removal fail.
+   */
+  #withAliases(shown: readonly PeerId[]): readonly PeerId[] {
+    const { members } = this.#group.shell!;
+    const devices = this.devicesWith(shown);
+    const people = peopleWith(members.grants, (device) => devices.includes(device));
+    const others = [...members.members.keys()]
+      .filter((device) => members.isIn(device) && members.aliasesOf?.(device).some((one) => people.includes(one)))
+      .map((device) => this.devicesWith([device]))
+      .filter((all) => all.every((device) => device !== this.#port.our && members.mayRemove(device)));
+    return [...new Set([...devices, ...others.flat()])];
+  }
+
+  /**
    * Removes devices from the group. It first fetches missing messages and statements from the members who are online,
    * since a removal invalidates those of a removed device that this device has not seen.
    * @param isPerson whether to also remove the other devices of the same people, and the spare keys in their backups
@@ -132,7 +148,7 @@ export class RemoveAndLeaveOperations {
    */
   async remove(shown: readonly PeerId[], isPerson: boolean, isUrgent: boolean): Promise<void> {
     const group = this.#group;
-    const devicesNow = (): readonly PeerId[] => (isPerson ? this.devicesWith(shown) : shown);
+    const devicesNow = (): readonly PeerId[] => (isPerson ? this.#withAliases(shown) : shown);
     await group.command((core) => core.membership.expectRemovable(devicesNow()));
     const unheard = await this.unheard(() => this.#peersAmong(devicesNow()), isUrgent);
     if (unheard.length > 0 && !isUrgent) throw unheardError(group.name, unheard);

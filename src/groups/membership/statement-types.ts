@@ -108,6 +108,12 @@ export interface ProfileStatement extends Origin {
    * that named that owner. If the owner is the group's creator, this is the constant `CREATION`.
    */
   readonly reign?: string;
+  /**
+   * In group protocol v3, if the devices of this device's user were admitted as several people: the ids of these
+   * people's first grants. The membership rules ignore the field. A member who removes one of these people also removes
+   * this device.
+   */
+  readonly aliases?: readonly string[] | undefined;
 }
 
 /**

@@ -5,6 +5,7 @@ import { ID_BYTES, readHex, writeHex } from '../../../base/ids.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import { isPersonName } from '../../../marks/name-validation.ts';
+import { orElse } from '../../../base/util/zod-default-on-error.ts';
 import { tupleOf } from '../../../base/util/zod-tuple.ts';
 import { authorOf, bodyOf } from '../../keys/group-crypto.ts';
 import { CREATION } from '../statement-types.ts';
@@ -47,6 +48,8 @@ const numbered = <Key>(key: z.ZodMiniType<Key, unknown>): z.ZodMiniType<Readonly
     z.transform((pairs) => new Map(pairs as [Key, number][])),
   );
 const last = numbered(device);
+// The membership rules ignore a profile's `aliases`, so a malformed value must not invalidate the profile.
+const aliases = orElse(z.optional(z.array(grant)), undefined);
 const origin = { place: grant, count: number };
 const removal = { ...origin, grant, keeps: ids, knew: z.optional(number) };
 const terms = {
@@ -73,7 +76,7 @@ const known = z.discriminatedUnion('type', [
     link: z.optional(bytes32),
   }),
   z.object({ type: z.literal('agree'), ...origin }),
-  z.object({ type: z.literal('profile'), ...origin, name, key: bytes32, reign: grant }),
+  z.object({ type: z.literal('profile'), ...origin, name, key: bytes32, reign: grant, aliases }),
   z.object({ type: z.literal('remove'), ...removal, last: number, isRevocation: z.optional(z.boolean()) }),
   z.object({ type: z.literal('expel'), ...removal, last }),
   z.object({ type: z.literal('restrict'), ...origin, grant, keeps: ids, last }),
@@ -124,7 +127,9 @@ function statementIn(body: unknown, length: number): Statement | undefined {
  * The names of the statement fields whose values are ids (of statements, grants or devices) or hashes, alone or in
  * lists. These values are hex strings in memory, and are converted to bytes when a statement is encoded.
  */
-const HEX_FIELDS = 'place device grant reign owner admins hash keeps voids replaces ends last forgot'.split(' ');
+const HEX_FIELDS = 'place device grant reign owner admins hash keeps voids replaces ends last forgot aliases'.split(
+  ' ',
+);
 
 /** The payload of a statement. The reverse of {@link decodeV3Statement}. */
 export function bodyFor(statement: Statement): object {

@@ -1,6 +1,7 @@
 /** The membership log of group protocol v3, as this device sees it and adds to it. */
 import { primitives } from '../../../base/crypto/index.ts';
 import type { PeerId } from '../../../base/ids.ts';
+import { peopleWith } from '../grants.ts';
 import type { MembershipLog, OwnProfile, Roles } from '../membership-log.ts';
 import { BaseMembershipLog } from '../membership-log-base-class.ts';
 import { CREATION } from '../statement-types.ts';
@@ -33,6 +34,10 @@ export class V3MembershipLog extends BaseMembershipLog<V3Roster> implements Memb
 
   hasProfile(device: PeerId): boolean {
     return this.roster.profileBy(device) !== undefined;
+  }
+
+  aliasesOf(device: PeerId): readonly string[] {
+    return this.roster.profileBy(device)?.aliases ?? [];
   }
 
   isSpare(device: PeerId): boolean {
@@ -104,8 +109,14 @@ export class V3MembershipLog extends BaseMembershipLog<V3Roster> implements Memb
   *introduce(profile: OwnProfile, _nowMs: number, boxKey: () => Uint8Array): Iterable<object> {
     const { our, roster } = this;
     if (!this.isIn(our) || this.suspended.includes(our)) return;
-    const isOutdated = roster.profileBy(our)?.reign !== (roster.reign ?? CREATION);
-    for (const statement of this.ownStatements(profile, boxKey, isOutdated)) yield bodyFor(statement);
+    // A device that joins by an invite is a person of its own, until another device of its user has claimed it, which
+    // may be offline. So the profile names all of the user's people, and a removal of one finds the others.
+    const people = peopleWith(this.grants, (device) => device === our || profile.isOwn?.(device) === true);
+    const extra = people.length > 1 ? { aliases: people } : undefined;
+    const isOutdated =
+      roster.profileBy(our)?.reign !== (roster.reign ?? CREATION) ||
+      this.aliasesOf(our).join() !== (extra?.aliases ?? []).join();
+    for (const statement of this.ownStatements(profile, boxKey, isOutdated, extra)) yield bodyFor(statement);
     yield* this.#each(() => roster.nextConfirmation(our));
     const orphans = roster.orphans(our).filter((device) => this.mayRemove(device));
     const last = new Map(orphans.map((device) => [device, 0]));

@@ -20,7 +20,7 @@ const NO_NOTE_OF_LEAVE = change(
   'if (group === undefined || this.inside.length <= 1) return;',
 );
 const REMOVES_ONLY_WHAT_SHOWS = [
-  change('groups/membership/remove-and-leave-operations.ts', '(isPerson ? this.devicesWith(shown) : shown)', 'shown'),
+  change('groups/membership/remove-and-leave-operations.ts', '(isPerson ? this.#withAliases(shown) : shown)', 'shown'),
   change(
     'groups/membership/roster-base-class.ts',
     'return open.filter(isOrphan).map(({ device }) => device);',
