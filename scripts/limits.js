@@ -30,6 +30,10 @@ const ELSEWHERE = {
       'groups/invites/group-registry-agent.ts MAX_PENDING_LEAVES',
     'Groups that were left, and whose goodbye a device remembers': 'groups/invites/group-registry-agent.ts MAX_PASTS',
     'Unused backups of one device that `me.revoke` can end in every group': 'groups/devices/revocation.ts MAX_DETAILED',
+    'Wait of `leave` for copies of files and documents': 'groups/lifecycle/handoff-before-leaving.ts HANDOFF_MS',
+    'The same wait, while no transfer is under way': 'groups/lifecycle/handoff-before-leaving.ts IDLE_MS',
+    'Your latest files for which `leave` waits': 'groups/lifecycle/handoff-before-leaving.ts MAX_FILES',
+    'Devices that `leave` asks for those files': 'groups/lifecycle/handoff-before-leaving.ts MAX_PROBED',
     'One value in a document. A larger one stays on its device.':
       'integrations/yjs/document-replica.ts MAX_VALUE_BYTES',
     'One difference of a `Replica`': 'groups/sync/built-in-replicas.ts MAX_PACKED_BYTES',

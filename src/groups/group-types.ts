@@ -162,6 +162,8 @@ export interface GroupEvent {
    *   two cases. If that device missed the upgrade, and yours joined afterwards and so cannot reach it, a new invite
    *   link makes it upgrade. If that device is online and does not upgrade, it needs an update of hearsay, and must
    *   remove nobody until it has that update. See {@link Group.upgrade}.
+   * - `undelivered`: this device is leaving, and no member or keeper has confirmed a copy of the files or documents
+   *   that `reason` names. They are lost, unless a device that could not be asked has them.
    * - `keeper`: a friend who stores messages for the group has lost data, or returned data that members did not store
    *   there.
    * - `too-large`: shared data, or your presence state in a document, are too large to send to other members.
@@ -184,6 +186,7 @@ export interface GroupEvent {
     | 'lost-device'
     | 'not-linked'
     | 'not-upgraded'
+    | 'undelivered'
     | 'keeper'
     | 'too-large'
     | 'not-saved'
@@ -430,6 +433,9 @@ export interface Group<T = unknown> extends AsyncDisposable {
    * Leaves the group for good with this device, which deletes its copy. In contrast, {@link close} only stops the group
    * until the next start. If nobody is online, the node delivers the goodbye and your last messages later. When your
    * last device leaves, your backups lose access to the group, too.
+   *
+   * The call first waits up to 30 s until a keeper or a member who is online has your latest files and the open
+   * documents. It then leaves in any case, and the event `undelivered` names those without a confirmed copy.
    * @param options.everywhere also removes all your other devices and backups, even those that are switched off
    * @param options.now as for {@link remove}. It matters if other devices are removed, or you name a `successor`
    * @param options.successor for the owner: the id of the next owner. Without one, the group has no owner once the

@@ -301,6 +301,11 @@ export class GroupHandle<T = unknown> implements Group<T> {
     return merge(after(this.#port.clock, delayMs), this.#joining.stage$.pipe(ignoreElements(), endWith(undefined)));
   }
 
+  /** The replicas that the app has added with `group.share`, by name. @internal */
+  get replicas(): AppReplicaRegistry['all'] {
+    return this.#sharing.all;
+  }
+
   /** Resolves once the group's core has every replica that the app has added with `group.share`. @internal */
   whenShared(): Promise<void> {
     return this.#sharing.whenShared();

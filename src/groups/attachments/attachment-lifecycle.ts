@@ -11,6 +11,7 @@ import type { FilesContext } from '../files/file-api-interfaces.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import { FileIndex } from './file-index.ts';
+import type { FileUse } from './file-index.ts';
 import { CrossGroupFileCopier } from './cross-group-file-copier.ts';
 import type { GroupCore } from '../core/group-core.ts';
 import type { Companion, HandlePort } from '../api/group-handle-ports.ts';
@@ -66,8 +67,8 @@ export class AttachmentLifecycle extends LazyGroupFiles {
     ({ author, number }) => this.#group.shell?.members.roles?.isVoid(author, number) === true,
   );
   /**
-   * Uploads this group's files to keepers, and fetches them from there. It is created when the core first reports its
-   * keepers, by which time the keeper client's code has loaded.
+   * Uploads this group's files to keepers, and fetches them from there. It is created when first needed, once the
+   * keeper client's code has loaded.
    */
   #keeperFiles: KeeperFiles | undefined;
   readonly #keeperFilesPort: Omit<KeeperFilesPort, 'links'>;
@@ -117,7 +118,7 @@ export class AttachmentLifecycle extends LazyGroupFiles {
         const person = device && personOf(device);
         group.warn({ name, reason, ...(person !== undefined && { person }) });
       },
-      kept: async (file) => this.#keeperFiles?.find(this.#index.usesOf(file).map(({ attachment }) => attachment)),
+      kept: (file) => this.#findAtKeepers(file),
       copy: (file) => this.#forwarded.tryCopy(file),
       arrived: (file) => this.#keeperFiles?.arrived(file),
       erasures: () => this.#takenBack.erasures(),
@@ -147,7 +148,7 @@ export class AttachmentLifecycle extends LazyGroupFiles {
       clock,
       storeIdAt: (keeper) => group.shell?.storeIdAt(keeper),
       sent: () =>
-        (dir === undefined ? [] : this.#index.sentBy(our)).map(({ attachment, entry }) => ({
+        (dir === undefined ? [] : this.ownFiles).map(({ attachment, entry }) => ({
           attachment,
           atMs: entry.at,
           isSentHere: entry.author === our,
@@ -157,6 +158,34 @@ export class AttachmentLifecycle extends LazyGroupFiles {
       list: listKeepers,
     };
     this.#follow(group);
+  }
+
+  /** The attachments in the user's messages, oldest first. */
+  get ownFiles(): readonly FileUse[] {
+    return this.#index.sentBy(this.#our);
+  }
+
+  get keeperFiles(): Pick<KeeperFiles, 'isKept' | 'isBusy'> | undefined {
+    return this.#keeperFiles;
+  }
+
+  async #findAtKeepers(file: string): Promise<Uint8Array | undefined> {
+    const uses = this.#index.usesOf(file);
+    const hasLeft = uses.some(({ entry }) => this.#group.shell?.members.isIn(entry.author) === false);
+    const friends = hasLeft ? this.#keepers.friends : [];
+    // The last member of a group uses no keepers, so the core may never have reported any.
+    const keeperFiles = friends.length > 0 && keeperCode$.value ? this.#startKeeperFiles() : this.#keeperFiles;
+    const attachments = uses.map(({ attachment }) => attachment);
+    return keeperFiles?.find(attachments, friends);
+  }
+
+  /** Call it only once the keeper client's code has loaded. */
+  #startKeeperFiles(): KeeperFiles {
+    const code = keeperCode$.value!;
+    return (this.#keeperFiles ??= new code.KeeperFiles({
+      ...this.#keeperFilesPort,
+      links: code.connectionsOf(this.#keepers),
+    }));
   }
 
   #saveNotes(values: Readonly<Record<string, unknown>>, isErasure: boolean = false): void {
@@ -199,12 +228,7 @@ export class AttachmentLifecycle extends LazyGroupFiles {
   onUpdate(update: GroupUpdate, isNew: boolean = true): void {
     if (update.type === 'keepers') {
       if (this.#group.protocol.eraser !== undefined) this.#takenBack.keptAt(update.keepers.map(({ id }) => id));
-      const code = keeperCode$.value!;
-      this.#keeperFiles ??= new code.KeeperFiles({
-        ...this.#keeperFilesPort,
-        links: code.connectionsOf(this.#keepers),
-      });
-      return this.#keeperFiles.use(update.keepers);
+      return this.#startKeeperFiles().use(update.keepers);
     }
     if (!this.#updateIndex(update)) return;
     this.#takenBack.changed();

@@ -34,6 +34,8 @@ const MAX_KEPT = 32;
  */
 const MAX_RECENT = 64;
 const RECENT_MS: number = 24 * 60 * 60 * 1000;
+/** The most friends that are asked for a file whose sender has left the group (our choice). */
+const MAX_FRIENDS = 16;
 /** The backoff after an interrupted upload, in ms. It doubles each time, up to `MAX_RETRY_MS`. */
 const RETRY_MS = 1_000;
 const MAX_RETRY_MS: number = 10 * 60 * 1000;
@@ -174,6 +176,17 @@ export class KeeperFiles {
     this.#advance();
   }
 
+  /** Whether a reachable keeper has confirmed that it stores this file of the user. */
+  isKept(file: string): boolean {
+    const names = this.#files.flatMap(({ attachment, name }) => (attachment.file === file ? name : []));
+    return [...this.#verdicts.values()].some((verdicts) => names.some((name) => verdicts.get(name) === 'kept'));
+  }
+
+  /** Whether a file is being uploaded, checked or deleted at a keeper. */
+  get isBusy(): boolean {
+    return this.#isRunning;
+  }
+
   end(): void {
     this.use([]);
     this.#cancelAgain?.();
@@ -183,15 +196,29 @@ export class KeeperFiles {
    * Fetches a file from any keeper.
    * @param attachments every attachment that names the file. Each has its own encryption key, and a keeper has a
    *   separate store for each key, so all are tried
+   * @param friends peers to ask if no keeper in use has the file. Pass them if the file's sender has left, since the
+   *   group may then have stopped using the keeper that holds it
    */
-  async find(attachments: readonly Attachment[]): Promise<Uint8Array | undefined> {
+  async find(attachments: readonly Attachment[], friends: readonly PeerId[] = []): Promise<Uint8Array | undefined> {
     const small = new Map(attachments.filter(({ size }) => size <= KEPT_BYTES).map((one) => [one.key, one]));
     for (const attachment of [...small.values()].slice(-MAX_KEPT).reverse())
       for (const { id } of this.#keepers) {
         const content = await this.#get(id, attachment);
         if (content !== undefined) return content;
       }
-    return undefined;
+    const latest = [...small.values()].at(-1);
+    const others = friends.filter((peer) => !this.#verdicts.has(peer)).slice(0, MAX_FRIENDS);
+    return latest && this.#getFromAny(others, latest);
+  }
+
+  /** Asks all peers at once, since most of them may be offline or no keepers, and returns the first complete copy. */
+  #getFromAny(peers: readonly PeerId[], attachment: Attachment): Promise<Uint8Array | undefined> {
+    const copies = peers.map(async (peer) => {
+      const state = await this.#stateOf(peer, fileCipherFor(peer, attachment).storeId);
+      const content = state?.chains[FILE_CHAIN] && (await this.#get(peer, attachment));
+      return content ?? Promise.reject(new Error('This peer has no copy of the file.'));
+    });
+    return Promise.any(copies).catch(() => undefined);
   }
 
   /**

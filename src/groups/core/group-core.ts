@@ -250,6 +250,10 @@ export class GroupCore {
     this.#parts.shared.share(replicas);
   }
 
+  summaryAt(peer: PeerId, name: string): unknown {
+    return this.#parts.sync.summaryAt(peer, name);
+  }
+
   unshare(name: string): void {
     this.#parts.shared.unshare(name);
   }

@@ -11,9 +11,11 @@ import { claimantOf, isUnanswered, peopleWith } from './grants.ts';
 import type { Grant } from './grants.ts';
 import type { GroupCore } from '../core/group-core.ts';
 import type { GroupShell } from '../core/group-shell.ts';
-import type { GroupEvent, Keeper, Person } from '../group-types.ts';
+import type { Person } from '../group-types.ts';
 import type { HandlePort } from '../api/group-handle-ports.ts';
 import { goodbyeDelivered$, stayOut } from '../lifecycle/goodbye-delivery.ts';
+import { Handoff } from '../lifecycle/handoff-before-leaving.ts';
+import type { HandoffHost } from '../lifecycle/handoff-before-leaving.ts';
 import type { GroupUpdate } from '../core/group-update-types.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
 import type { PastMembership } from './membership-log.ts';
@@ -21,9 +23,8 @@ import { refusalOf } from '../api/rejected-command-errors.ts';
 import { RoleChangeSigner } from '../roles/role-change-signer.ts';
 
 /** The methods and fields of the app's `Group` object that are needed to remove people and to leave. */
-export interface DeparturesHost {
+export interface DeparturesHost extends HandoffHost {
   readonly name: string;
-  readonly shell: GroupShell | undefined;
   readonly protocol: GroupProtocol;
   /** When the group was opened or last upgraded on this device. */
   readonly openedMs: number;
@@ -31,15 +32,10 @@ export interface DeparturesHost {
   readonly isEnding: boolean;
   readonly updates$: Observable<GroupUpdate>;
   readonly people: readonly Person[];
-  readonly keepers: readonly Keeper[];
   readonly keepers$: Observable<unknown>;
   /** Emits the devices that are online: now, and after each change. */
   readonly online$: Observable<ReadonlySet<PeerId>>;
-  command(run: (core: GroupCore) => void): Promise<void>;
   caughtUp(withinMs: number): Promise<void>;
-  warn(event: GroupEvent): void;
-  /** Emits after `delayMs`, or when the group closes. */
-  after(delayMs: number): Observable<void>;
 }
 
 /**
@@ -390,6 +386,7 @@ export class RemoveAndLeaveOperations {
         expectAllowed(core);
         isRedacting = core.keepers.unredacted.length > 0;
       });
+    if (isIn()) await this.#handOff(devicesNow());
     if (isRedacting) await this.#awaitRedactions();
     const unheardOnRoles = successor ? (await this.catchUpOnRoles(isUrgent)).onRoles : [];
     // Decide whether to fetch the members' latest statements before signing the goodbye. That matters even if no other
@@ -412,6 +409,19 @@ export class RemoveAndLeaveOperations {
       if (core.membership.isIn) core.remove(devicesNow());
     });
     return this.#deliverGoodbye();
+  }
+
+  /** Waits until the user's files and the open documents have a copy elsewhere, if anybody stays to need them. */
+  async #handOff(leaving: readonly PeerId[]): Promise<void> {
+    const group = this.#group;
+    if (group.people.every(({ devices }) => devices.every((device) => leaving.includes(device)))) return;
+    await new Handoff(group, {
+      files: this.#port.files,
+      leaving,
+      isEverywhere: this.#peersAmong(leaving).length > 0,
+      online: () => this.#online,
+      awaitLinks: () => this.#awaitLinks(),
+    }).run();
   }
 
   /**

@@ -322,6 +322,11 @@ export class AntiEntropy {
     return neighbour?.isKnown === true && neighbour.version > 1 && !neighbour.has.has(name);
   }
 
+  /** The summary of a replica that a neighbour last announced. `undefined` if it does not have the replica open. */
+  summaryAt(peer: PeerId, name: string): unknown {
+    return this.#neighbours.get(peer)?.has.get(name)?.summary;
+  }
+
   get neighbours(): readonly PeerId[] {
     return [...this.#neighbours.keys()];
   }

@@ -452,6 +452,7 @@ export class DocumentReplica implements Companion {
     // Restart that timer, so that the peer can fetch the remaining parts of the delta.
     if (!this.#isOpen) void this.#endSoon();
     const { doc, yjs } = this.#primary!;
+    if (doc.store.clients.size === 0) return undefined;
     const part = nextPart(yjs, doc, isBytes(vector) ? vector : undefined, {
       maxBytes,
       maxValueBytes: MAX_VALUE_BYTES,

@@ -27,6 +27,8 @@ export function eventText({ name, person }: GroupEvent, people: readonly Person[
       return `The member who removed ${who} had been removed, or had lost their role. If that person stays on the list, somebody has to remove them again.`;
     case 'lost-device':
       return `A device that ${person === undefined || found?.me === true ? 'you have' : `${who} has`} lost can still read along. Ask the member who let it in to remove it.`;
+    case 'undelivered':
+      return 'You are leaving, and some of your files or documents may have reached nobody else.';
     case 'not-linked':
       return 'Another device of yours could not be let in, so it does not get these messages. Its hearsay may need an update.';
     case 'not-upgraded':

@@ -191,6 +191,11 @@ export class KeeperSync {
     return [...this.#stores.values()].some(mayHoldUnopened);
   }
 
+  /** The group's current stores, at keepers and members, that are reachable now. */
+  get connected(): readonly RemoteStore[] {
+    return this.#current.filter(({ states }) => states !== undefined);
+  }
+
   /** Whether an upload of the named replica to the keeper is in progress. */
   isPutting(keeper: PeerId, name: string): boolean {
     return [...this.#stores.values()].some((one) => one.keeper === keeper && one.chains.get(name)?.job?.type === 'put');

@@ -1,0 +1,132 @@
+/** The files and documents of a device that leaves, on whole nodes. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, afterEach, describe, expect, test } from '@jest/globals';
+import { filter, firstValueFrom, toArray } from 'rxjs';
+import { createNode, MemoryNetwork } from '../../../src/index.ts';
+import type { Group, GroupOptions, HearsayNode } from '../../../src/index.ts';
+import { openDoc } from '../../../src/integrations/yjs/index.ts';
+import { Timed } from '../support/timed.ts';
+import type { Device } from '../support/timed.ts';
+
+describe('files, in real folders', () => {
+  const root = mkdtempSync(join(tmpdir(), 'hearsay-handoff-'));
+  const network = new MemoryNetwork();
+  const nodes: HearsayNode[] = [];
+  let made = 0;
+  afterEach(async () => void (await Promise.all(nodes.splice(0).map((node) => node.close()))));
+  afterAll(() => rmSync(root, { recursive: true, force: true }));
+
+  async function start(storeForFriends = false): Promise<HearsayNode> {
+    const host = `host-${(made += 1)}`;
+    const where = { transports: [network.transport(host)], listen: `memory://${host}` };
+    nodes.push(await createNode({ dir: join(root, host), storeForFriends, ...where }));
+    return nodes.at(-1)!;
+  }
+
+  async function pair(options: GroupOptions = {}) {
+    const [annNode, bobNode] = [await start(), await start()];
+    const ann = await annNode.group('trip');
+    const bob = await bobNode.accept(await ann.invite(), options);
+    await firstValueFrom(
+      ann.people$.pipe(filter((people) => people.length === 2 && people.every((one) => one.online))),
+    );
+    return { ann, bob, annNode, bobNode };
+  }
+
+  /** Sends a file and leaves at once. @returns the attachment, and the reasons of the `undelivered` events */
+  async function sendAndLeave(group: Group, bytes: number, options?: Parameters<Group['leave']>[0]) {
+    const events = firstValueFrom(group.events$.pipe(toArray()));
+    const photo = await group.attach(new Uint8Array(bytes).fill(7), { name: 'view.jpg' });
+    await group.send({ photo });
+    await group.leave(options);
+    return { photo, warnings: (await events).filter(({ name }) => name === 'undelivered').map(({ reason }) => reason) };
+  }
+
+  test.each([
+    ['plainly', 20_000],
+    ['everywhere', 20_000],
+    ['with a successor', 6_000_000],
+  ])(
+    'a member has a file whose sender left %s right after sending it',
+    async (how, bytes) => {
+      const { ann, bob, bobNode } = await pair();
+      const options = { everywhere: how === 'everywhere', successor: how === 'with a successor' ? bobNode.id : null };
+      const { photo, warnings } = await sendAndLeave(ann, bytes, options);
+      expect(warnings).toEqual([]);
+      expect((await bob.file(photo).blob({ signal: AbortSignal.timeout(5_000) })).size).toBe(bytes);
+    },
+    30_000,
+  );
+
+  test('a keeper has a file that no member downloaded before its sender left', async () => {
+    const { ann, bob, annNode, bobNode } = await pair({ files: { load: 0 } });
+    const keeper = await start(true);
+    for (const node of [annNode, bobNode]) await node.pals.redeem(await keeper.pals.invite());
+    await firstValueFrom(ann.keepers$.pipe(filter((keepers) => keepers.length > 0)));
+    const { photo, warnings } = await sendAndLeave(ann, 1_000_000);
+    expect(warnings).toEqual([]);
+    expect((await bob.file(photo).blob({ signal: AbortSignal.timeout(15_000) })).size).toBe(1_000_000);
+  }, 40_000);
+
+  test('leaving succeeds if nobody downloads a file, and an event names the file', async () => {
+    const { ann, annNode } = await pair({ files: { load: 0 } });
+    expect((await sendAndLeave(ann, 20_000)).warnings).toEqual([expect.stringMatching(/files: view\.jpg$/)]);
+    expect(annNode.groups).toEqual([]);
+  }, 30_000);
+});
+
+describe('documents, on a virtual clock', () => {
+  const textAt = ({ trip }: Device) => openDoc(trip).getText('text');
+  /** Too large for a broadcast, so that only anti-entropy or an upload carries it. */
+  const LONG = 'milk'.repeat(100_000);
+
+  test.each(['a member who has it open', 'a member who stores it', 'a keeper'])(
+    'a change that was made right before leaving survives at %s',
+    async (holder) => {
+      const world = new Timed(3);
+      const [ann] = await world.group('Ann');
+      const bob = await (await world.device('Bob', { keep: holder === 'a member who stores it' })).join(ann);
+      if (holder === 'a keeper') {
+        const keeper = await world.device('Keeper', { keep: true });
+        for (const friend of [ann, bob]) await friend.befriend(keeper);
+      }
+      if (holder === 'a member who has it open') textAt(bob);
+      const text = textAt(ann);
+      await world.settle();
+      text.insert(0, LONG);
+      await world.until(ann.trip.leave());
+      await ann.stop();
+      const copy = textAt(bob);
+      await world.settle();
+      expect(copy.length).toBe(LONG.length);
+      expect(ann.eventNames).not.toContain('undelivered');
+    },
+  );
+
+  test.each(['online', 'offline'])('an event names a document that an %s member does not take', async (state) => {
+    const world = new Timed(3);
+    const [ann, bob] = await world.group('Ann', 'Bob');
+    if (state === 'offline') await bob.stop();
+    openDoc(ann.trip, 'empty');
+    openDoc(ann.trip, 'list').getText('text').insert(0, 'milk');
+    await world.settle();
+    await world.until(ann.trip.leave());
+    const warnings = ann.events.filter(({ name }) => name === 'undelivered');
+    expect(warnings).toMatchObject([{ reason: expect.stringMatching(/documents: [^,]*list$/) }]);
+  });
+
+  test("the copy on the user's other device does not count if that device leaves, too", async () => {
+    const world = new Timed(3);
+    const [ann] = await world.group('Ann', 'Bob');
+    const laptop = await ann.link();
+    await world.settle();
+    await laptop.open();
+    textAt(laptop);
+    textAt(ann).insert(0, 'milk');
+    await world.settle();
+    await world.until(ann.trip.leave({ everywhere: true }));
+    expect(ann.eventNames).toContain('undelivered');
+  });
+});
