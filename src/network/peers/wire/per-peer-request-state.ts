@@ -60,6 +60,11 @@ export class PeerOpenRequests {
    * remembered so that this node can still accept them later, without the peer asking again.
    */
   readonly refused: Map<number, WatchMessage> = new Map();
+  /**
+   * The peer's subscription requests that await an agent's answer. The value is true if the node has been asked to
+   * reconsider its refusals in the meantime.
+   */
+  readonly undecided: Map<WatchMessage, boolean> = new Map();
   /** Facts that wait for a congested link to the peer. Created with the peer's first subscription. */
   backlog: FactBacklog | undefined;
   /**

@@ -207,14 +207,17 @@ export class MessageRouter {
   /**
    * Re-evaluates the subscription requests for a topic that this node has refused earlier: those of the peer `only`, or
    * by default those of all peers. A peer is told if its request is now accepted, and hears nothing if it is refused
-   * again.
+   * again. A request that still awaits its agent's answer is re-evaluated if that answer is a refusal, since the agent
+   * may have decided before this call.
    */
   reconsider(topic: string, paths?: readonly string[], only?: PeerId): void {
     for (const peer of only === undefined ? [...this.#sessions.keys()] : [only]) {
       const session = this.#sessions.get(peer);
-      for (const watch of [...(session?.refused.values() ?? [])]) {
-        if (this.#port.names.read(peer, watch.topic) === topic && paths?.includes(watch.path) !== false)
-          this.#serve(peer, session!, watch);
+      if (session === undefined) continue;
+      for (const watch of [...session.undecided.keys(), ...session.refused.values()]) {
+        if (this.#port.names.read(peer, watch.topic) !== topic || paths?.includes(watch.path) === false) continue;
+        if (session.undecided.has(watch)) session.undecided.set(watch, true);
+        else this.#serve(peer, session, watch);
       }
     }
   }
@@ -326,12 +329,16 @@ export class MessageRouter {
       over();
     });
     const read = (): string | undefined => this.#port.names.read(peer, topic);
+    session.undecided.set(watch, false);
     this.#port.watched(read, subscriber, (refused) => {
+      const isReconsidered = session.undecided.get(watch);
+      session.undecided.delete(watch);
       if (!subscriber.ended) {
         if (refused === undefined || !wasRefused) this.#send(peer, { type: 'WatchAck', sub, refused: refused ?? '' });
         if (refused !== undefined) session.refused.set(sub, watch);
         if (refused === undefined) subscriber.open();
         else subscriber.refuse();
+        if (isReconsidered === true && session.refused.has(sub)) this.#serve(peer, session, watch);
       }
       over();
     });

@@ -66,6 +66,23 @@ describe('a watch across a link', () => {
     expect(pair.log.at(-1)).toBe('w acked ok');
   });
 
+  test('a refusal that was decided before `reconsider`, and is answered after it, is reconsidered once', () => {
+    const answers: ((refused?: string) => void)[] = [];
+    pair.answerWatch = (answer) => void answers.push(answer);
+    pair.connect();
+    pair.ann.watch(BOB, TOPIC, '/p', pair.watcher('w'));
+    for (const refused of ['forbidden', undefined]) {
+      pair.bob.reconsider(TOPIC);
+      answers.shift()?.(refused);
+    }
+    expect(pair.log.at(-1)).toBe('w acked ok');
+    pair.ann.watch(BOB, TOPIC, '/q', pair.watcher('v'));
+    pair.bob.reconsider(TOPIC);
+    answers.shift()!('forbidden');
+    answers.shift()!('forbidden');
+    expect(answers).toEqual([]);
+  });
+
   test('a refused watch that was left is not accepted later', () => {
     pair.answerWatch = (answer) => answer('forbidden');
     pair.connect();
