@@ -209,6 +209,8 @@ interface Neighbour {
    * The version of anti-entropy that the neighbour speaks. It is taken to be 1 until the neighbour announces another.
    */
   version: number;
+  /** The replicas that are not open here, of which the neighbour is to be told once it announces version 2. */
+  readonly untold: string[];
   /**
    * The hash that the neighbour sent in its `hello`, computed over the summaries of its replicas. Cleared once this
    * device has those summaries, or has asked every neighbour directly for its summaries.
@@ -262,6 +264,8 @@ const MAX_EARLY = 16;
  * send it only at its own next tick, up to 5 s later.
  */
 const HELLO_TICKS = 3;
+/** The bound on the names in a neighbour's `untold`, in characters (our choice: a few hundred Yjs documents). */
+const MAX_UNTOLD_CHARACTERS = 16_384;
 const ASK_FOR_ALL: SyncMessage = { type: 'want', name: '', summary: { version: SYNC_VERSION } };
 
 export class AntiEntropy {
@@ -310,7 +314,7 @@ export class AntiEntropy {
     this.#changed.delete(name);
     this.#announced.delete(name);
     this.#asked.delete(name);
-    for (const peer of this.#neighbours.keys()) this.#sendGone(peer, name);
+    for (const neighbour of this.#neighbours.values()) this.#sendGone(neighbour, name);
   }
 
   /**
@@ -408,13 +412,24 @@ export class AntiEntropy {
   speaks(peer: PeerId, version: number): void {
     const neighbour = this.#neighbours.get(peer);
     if (neighbour === undefined || neighbour.version === version) return;
-    neighbour.version = version;
+    this.#setVersion(neighbour, version);
     // Until it announced its version, the neighbour was assumed to run release 8aa7245 (group protocol v1), so the
     // replica summaries sent to it left out the data that this old release cannot read. Send it the full summaries of
     // the replicas that have such data.
     const hidden = [...this.#replicas].filter(([, replica]) => forLegacy(replica) !== undefined);
     if (hidden.length > 0)
       this.#sendHave(peer, Object.fromEntries(hidden.map(([name, { summary }]) => [name, summary()])));
+  }
+
+  /**
+   * Records a neighbour's version, which may arrive after its summaries and its first requests. Only from version 2 on
+   * do two neighbours tell each other which replicas they have not opened, so this catches up on that.
+   */
+  #setVersion(neighbour: Neighbour, version: number): void {
+    if (neighbour.version === version) return;
+    neighbour.version = version;
+    if (neighbour.isKnown) this.#port.reviewed();
+    for (const name of neighbour.untold.splice(0)) if (!this.#replicas.has(name)) this.#sendGone(neighbour, name);
   }
 
   left(peer: PeerId, nowMs: number): void {
@@ -526,6 +541,7 @@ export class AntiEntropy {
       hellos: 0,
       helloTicks: HELLO_TICKS,
       version: 1,
+      untold: [],
       hash: undefined,
       has: new Map(),
       isKnown: false,
@@ -573,14 +589,14 @@ export class AntiEntropy {
 
   #onWant(from: PeerId, neighbour: Neighbour, { name, summary }: MessageOf<'want'>): void {
     if (name === '') {
-      neighbour.version = versionIn(summary);
+      this.#setVersion(neighbour, versionIn(summary));
       if (!neighbour.isServed) this.#sendHave(from, this.#summaries);
       neighbour.isServed = true;
       return;
     }
     // A `want` for a replica that is not open here gets an empty answer, or the neighbour would wait for its timeout.
     if (!this.#replicas.has(name)) {
-      this.#sendGone(from, name);
+      this.#sendGone(neighbour, name);
       return this.#port.send(from, nothingOf(name));
     }
     neighbour.wants.set(name, summary);
@@ -734,8 +750,9 @@ export class AntiEntropy {
    * Tells a neighbour that a replica is not open on this device, by sending `null` in place of its summary. A neighbour
    * with version 1 of anti-entropy is not told, since it would mistake `null` for a real summary.
    */
-  #sendGone(to: PeerId, name: string): void {
-    if (this.versionOf(to) > 1) this.#port.send(to, { type: 'have', summaries: { [name]: null } });
+  #sendGone({ peer, version, untold }: Neighbour, name: string): void {
+    if (version > 1) this.#port.send(peer, { type: 'have', summaries: { [name]: null } });
+    else if (untold.join().length < MAX_UNTOLD_CHARACTERS) untold.push(name);
   }
 
   /**

@@ -33,23 +33,25 @@ function member(
   first: readonly string[] = [],
   mayHave: (peer: PeerId, name: string) => boolean = () => true,
   mayGive: (peer: PeerId, name: string) => boolean = () => true,
-): { sync: AntiEntropy; out: [PeerId, SyncMessage][]; tooLarge: string[] } {
+): { sync: AntiEntropy; out: [PeerId, SyncMessage][]; tooLarge: string[]; lacking: boolean[] } {
   const out: [PeerId, SyncMessage][] = [];
   const tooLarge: string[] = [];
-  const sync = new AntiEntropy(
+  /** At each call of `reviewed`, whether Ann was known not to sync the replica `doc`. */
+  const lacking: boolean[] = [];
+  const sync: AntiEntropy = new AntiEntropy(
     {
       send: (to, message) => out.push([to, message]),
       hashOf: JSON.stringify,
       statusFor: () => null,
       mayHave,
       mayGive,
-      reviewed: () => undefined,
+      reviewed: () => void lacking.push(sync.lacks(ANN, 'doc')),
       tooLarge: (name) => tooLarge.push(name),
     },
     first,
   );
   for (const [name, replica] of Object.entries(replicas)) sync.add(name, replica);
-  return { sync, out, tooLarge };
+  return { sync, out, tooLarge, lacking };
 }
 
 const hello = (summaries: Readonly<Record<string, unknown>>): SyncMessage => ({
@@ -314,5 +316,29 @@ describe('giving', () => {
     sync.met(ANN);
     sync.received(ANN, want('log', 0), 0);
     expect([out.at(-1), tooLarge]).toEqual([[ANN, nothing('log')], ['log']]);
+  });
+});
+
+describe.each<[string, (sync: AntiEntropy) => void]>([
+  ['a heartbeat', (sync) => sync.speaks(ANN, SYNC_VERSION)],
+  ['a request for all summaries', (sync) => sync.received(ANN, ASK, 0)],
+])('a neighbour that announces its version late, in %s,', (_how, announce) => {
+  test('is then reported to lack a replica that its summaries left out', () => {
+    const { sync, lacking } = member({ log: new Highest(3), doc: new Highest(1) });
+    sync.met(ANN);
+    sync.received(ANN, have({ log: 3 }), 0);
+    announce(sync);
+    expect(lacking.at(-1)).toBe(true);
+  });
+
+  test('is then told which of the replicas that it asked for are still not open', () => {
+    const { sync, out } = member({ log: new Highest(3) });
+    sync.met(ANN);
+    for (const name of ['doc', 'opened']) sync.received(ANN, want(name, 1), 0);
+    sync.add('opened', new Highest(1));
+    expect(out).not.toContainEqual([ANN, have({ doc: null })]);
+    announce(sync);
+    expect(out).toContainEqual([ANN, have({ doc: null })]);
+    expect(out).not.toContainEqual([ANN, have({ opened: null })]);
   });
 });
