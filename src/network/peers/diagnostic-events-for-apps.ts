@@ -58,7 +58,8 @@ export type NodeEvent =
   | { readonly type: 'stopped'; readonly agent: string; readonly error: HearsayError }
   /**
    * Data on disk was unreadable, and the node continues without it. Or the database refuses writes for now, and new
-   * data waits in the journal: then the error is `HEARSAY_STORE_FAILED`.
+   * data waits in the journal, or a group's stored documents could not be deleted: then the error is
+   * `HEARSAY_STORE_FAILED`.
    */
   | { readonly type: 'damaged'; readonly error: HearsayError };
 

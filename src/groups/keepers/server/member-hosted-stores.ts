@@ -2,6 +2,7 @@
  * The access checks of member-hosted stores: members of a group act as keepers for each other, and so hold encrypted
  * shared data, such as a Yjs document, even if their own app has not opened it. I/O adapter.
  */
+import { HearsayError } from '../../../base/errors.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import type { RemoteAgents, Watcher } from '../../../runtime/broadcast/remote-agent-interfaces.ts';
 import { DROP, MEMBERS } from './wire.ts';
@@ -36,8 +37,11 @@ export class MemberHostedStores {
    * use the old store only if it may use the new one.
    */
   readonly #successors = new Map<string, string>();
+  readonly #failed: (error: HearsayError) => void;
 
-  constructor(our: PeerId, own: OwnAgents, peers: RemoteAgents, topic: string) {
+  /** @param failed called if a store could not be deleted */
+  constructor(our: PeerId, own: OwnAgents, peers: RemoteAgents, topic: string, failed: (error: HearsayError) => void) {
+    this.#failed = failed;
     this.our = our;
     this.own = own;
     this.peers = peers;
@@ -69,9 +73,17 @@ export class MemberHostedStores {
     return peer === this.our || this.#lent.get(storeId)?.(peer) === true;
   }
 
-  /** Deletes an encrypted store that this device hosts for members, as when it leaves the group. */
+  /**
+   * Deletes an encrypted store that this device hosts for members, as when it leaves the group. If that fails, the
+   * store stays on disk until it expires as unused.
+   */
   drop(storeId: string): void {
     this.#successors.delete(storeId);
-    this.own.poke(MEMBERS, DROP, storeId).catch(() => undefined);
+    this.own.poke(MEMBERS, DROP, storeId).catch((cause: HearsayError) => {
+      // The agent does not run on a node that stores nothing for others, or that is closing.
+      if (cause.code === 'HEARSAY_CLOSED') return;
+      const message = `Deleting a group's documents failed. ${cause.message}`;
+      this.#failed(new HearsayError('HEARSAY_STORE_FAILED', { field: 'store', message, cause }));
+    });
   }
 }

@@ -1,15 +1,20 @@
 /** Shared data at members whose app does not open them, on real nodes. */
-import { expect, test } from '@jest/globals';
+import { afterEach, expect, jest, test } from '@jest/globals';
 import * as Y from 'yjs';
 import { implementationOf } from '../../../../src/base/util/public-api-facade.ts';
 import type { GroupHandle } from '../../../../src/groups/api/group-handle.ts';
+import { KeeperStores } from '../../../../src/groups/keepers/server/keeper-stores.ts';
+import { MemberHostedStores } from '../../../../src/groups/keepers/server/member-hosted-stores.ts';
 import type { Replica } from '../../../../src/groups/sync/anti-entropy.ts';
 import type { Group } from '../../../../src/index.ts';
 import { decodePayload, encodePayload } from '../../../../src/marks/payload-cbor-codec.ts';
 import { HearsayProvider } from '../../../../src/integrations/yjs/index.ts';
+import { next } from '../../../support/nodes.ts';
 import type { TestOptions } from '../../../support/nodes.ts';
 import { Friends } from '../../support/friends.ts';
 import type { Friend } from '../../support/friends.ts';
+
+afterEach(() => void jest.restoreAllMocks());
 
 /** A list to which everybody can only add. */
 class Lines implements Replica {
@@ -146,4 +151,67 @@ test('a node with `keep: false` keeps nothing for members, and its own app has d
   await ann.close();
   await bobs.add('bread');
   expect(bobs.all).toEqual(new Set(['milk', 'bread']));
+});
+
+/** Resolves when the next upload arrives at any node's store. */
+function nextUpload(): Promise<void> {
+  return new Promise((resolve) => {
+    const put = jest.spyOn(KeeperStores.prototype, 'put').mockImplementation(function (this: KeeperStores, ...given) {
+      put.mockRestore();
+      resolve();
+      return this.put(...given);
+    });
+  });
+}
+
+/**
+ * Reproduces a race at a newcomer: its agent refuses a member's subscription to its store, and the group grants access
+ * before that refusal has been sent.
+ */
+function refuseJustBeforeAccess(): void {
+  const { mayUse } = MemberHostedStores.prototype;
+  const spy = jest.spyOn(MemberHostedStores.prototype, 'mayUse');
+  spy.mockImplementation(function (this: MemberHostedStores, peer, storeId) {
+    const isAllowed = mayUse.call(this, peer, storeId);
+    if (!isAllowed || peer === this.our) return isAllowed;
+    spy.mockRestore();
+    this.peers.reconsider(this.topic);
+    return false;
+  });
+}
+
+test.each([2, 3] as const)(
+  'under group protocol v%i, the only other member stores shared data that were open before its invite',
+  async (version) => {
+    const friends = new Friends(version);
+    const [[ann, atAnn]] = await friends.group('Ann');
+    await new Lines(atAnn).add('milk');
+    refuseJustBeforeAccess();
+    const uploaded = nextUpload();
+    const atBob = await (await friends.node('Bob')).accept<string>(await atAnn.invite());
+    await uploaded;
+    await ann.close();
+    await new Lines(atBob).has('milk');
+  },
+);
+
+test('a node that leaves a group reports that it could not delete the shared data that it stored there', async () => {
+  const home = await Household.make();
+  jest.spyOn(KeeperStores.prototype, 'drop').mockImplementation(() => {
+    throw new Error('no space left');
+  });
+  const damaged = next(home.server.events$, ({ type }) => type === 'damaged');
+  await home.group.leave();
+  expect(await damaged).toMatchObject({
+    error: { code: 'HEARSAY_STORE_FAILED', message: expect.stringContaining('no space left') },
+  });
+});
+
+test('a node that stores nothing for members reports no failed deletion when it leaves a group', async () => {
+  const home = await Household.make({ storeForFriends: false });
+  const types: string[] = [];
+  home.server.events$.subscribe(({ type }) => types.push(type));
+  await home.group.leave();
+  await home.server.close();
+  expect(types).not.toContain('damaged');
 });
