@@ -10,9 +10,18 @@ import { linesOf } from '../../groups/support/friends.ts';
 import { commit, event, idOf } from '../../store/fixtures/events.ts';
 import { spawnModule } from '../../support/child.ts';
 import { run } from './command.ts';
+import type { Ran } from './command.ts';
 import { directory, newDir } from './processes.ts';
 
 const start = (dir: string, name: string) => createNode({ dir, name, listen: false });
+
+async function restoreNewBackup(dir: string): Promise<Ran> {
+  await using ann = await start(newDir(), 'Ann');
+  const { data, words } = await ann.me.backup();
+  const file = join(directory, `${ann.id}.backup`);
+  writeFileSync(file, data);
+  return await run(['restore', file, '-d', dir], words);
+}
 
 test.each(['runs', 'does not run'])('a node that %s is saved in a file, and is back on a new computer', async (how) => {
   const [dir, next, file] = [newDir(), newDir(), join(directory, `ann ${how}.backup`)];
@@ -135,7 +144,10 @@ test.each(['a file', '--list'])('`backup` with %s reports that it has repaired a
   expect(errors[0]).toContain('The database was damaged');
 });
 
-test('`backup --list` retains message ids that are older than the default limit allows', async () => {
+test.each<[string, (dir: string) => Promise<Ran>]>([
+  ['backup --list', (dir) => run(['backup', '--list', '-d', dir])],
+  ['restore', restoreNewBackup],
+])('`%s` retains message ids that are older than the default limit allows', async (_name, command) => {
   const dir = newDir();
   const [limits, nowMs] = [nodeLimits({ seenRetentionMs: 400 * BUCKET_MS }), Date.now()];
   let store = await openStore({ dir }, limits, () => nowMs - 100 * BUCKET_MS);
@@ -144,7 +156,7 @@ test('`backup --list` retains message ids that are older than the default limit 
   // The expiry clock advances by one bucket at each start. Sixty buckets are more than the default of 14 days.
   for (let starts = 0; starts < 60; starts += 1) await (await openStore({ dir }, limits, () => nowMs)).close();
   await (await createNode({ dir, listen: false, limits: { seenRetentionMs: limits.seenRetentionMs } })).close();
-  expect(await run(['backup', '--list', '-d', dir])).toMatchObject({ code: 0 });
+  expect(await command(dir)).toMatchObject({ code: 0 });
   store = await openStore({ dir }, limits, () => nowMs);
   const seen = store.seen(idOf(1));
   await store.close();

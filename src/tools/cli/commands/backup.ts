@@ -20,7 +20,7 @@ import { changeName, currentName, saveName } from '../saved-user-display-name.ts
 import { writeNewFile } from '../create-private-file.ts';
 import { line, note, print, printable } from '../terminal-output.ts';
 import type { Terminal } from '../terminal-output.ts';
-import { startTemporaryNode } from '../temporary-node.ts';
+import { startTemporaryNode, WITHOUT_EVICTION } from '../temporary-node.ts';
 import { textStream } from '../input-text-decoding.ts';
 import { idOf } from './node-status-queries.ts';
 
@@ -66,7 +66,7 @@ export function addMe(program: Command, terminal: Terminal, failed: () => void):
       const data = await readBackup(file);
       note(terminal, 'Type the six words of this backup.');
       const backup = { data, words: await typedWords(terminal) };
-      await using node = await createNode({ dir, listen: false, backup });
+      await using node = await createNode({ dir, listen: false, backup, limits: WITHOUT_EVICTION });
       await saveName(dir, node.name);
       note(terminal, newDeviceText(node, dir));
     });
