@@ -36,11 +36,11 @@ const ELSEWHERE = {
     'Devices that `leave` asks for those files': 'groups/lifecycle/handoff-before-leaving.ts MAX_PROBED',
     'One value in a document. A larger one stays on its device.':
       'integrations/yjs/document-replica.ts MAX_VALUE_BYTES',
-    'One difference of a `Replica`': 'groups/sync/built-in-replicas.ts MAX_PACKED_BYTES',
+    'One difference of a `Replica`': 'groups/sync/anti-entropy.ts MAX_DELTA_BYTES',
   },
   'Groups with roles': {
     'Devices and unused link keys': 'groups/membership/v3/v3-roster.ts MAX_OPEN',
-    'Admissions on record, including ended ones, up to which a node invites':
+    'Admissions on record, including ended ones, up to which a node admits more':
       'groups/membership/v3/members-from-statements.ts MAX_GRANTS / 2',
     'Admissions on record that members count': 'groups/membership/v3/members-from-statements.ts MAX_GRANTS',
     'Admissions of other people that one device has on record':
@@ -59,9 +59,9 @@ const ELSEWHERE = {
       'groups/membership/v3/per-person-statement-validity.ts QUOTAS.release',
     'Void messages of all readers': 'groups/roles/void-entry-quota.ts MAX_VOID_MESSAGES',
     'Bytes of void messages, and of void app entries, each': 'groups/roles/void-entry-quota.ts MAX_VOID_BYTES',
-    'Former members of one inviter whose messages stay':
+    'Former members of one inviter whose messages stay, at least':
       'groups/membership/v3/garbage-collection.ts MAX_FORMER_AUTHORS',
-    'Former members of one inviter whose messages stay, from 1,024 admissions on':
+    'Former members of one inviter whose messages stay, at least, from 1,024 admissions on':
       'groups/membership/v3/garbage-collection.ts MIN_FORMER_AUTHORS',
   },
   'Groups without roles': {
@@ -164,7 +164,8 @@ const ELSEWHERE = {
     'Sealed boxes of one writer': 'groups/keepers/server/keeper-agent.ts MAILBOX_LIMITS.maxWritten',
     'One sealed box. Larger content is split.': 'groups/keepers/server/wire.ts MAX_MAILBOX_ITEM_BYTES',
     'Friends whom a group asks to be keepers': 'groups/keepers/client/keeper-selection.ts MAX_ASKED',
-    'Keepers that a device uses for one group': 'groups/keepers/client/keeper-sync.ts MAX_KEEPERS',
+    'Keepers for one group. A device uploads to no further one that lacks data of the group.':
+      'groups/keepers/client/keeper-sync.ts MAX_KEEPERS',
     'Stores from before key rotations that a device still has to read':
       'groups/keepers/client/earlier-stores/previous-epoch-store-keys.ts MAX_RETIRED',
     'Stores of earlier keys at one keeper from which a device can still read unopened documents':
@@ -189,7 +190,8 @@ const ELSEWHERE = {
     'Wait of `leave` for redactions': 'groups/membership/remove-and-leave-operations.ts REDACTION_MS',
   },
   'Node, command and page': {
-    'Difference between the clocks of two nodes': 'transport/channel/static-key-certificate.ts CLOCK_TOLERANCE_MS',
+    'Difference between the clocks of two nodes that a handshake always accepts':
+      'transport/channel/static-key-certificate.ts CLOCK_TOLERANCE_MS',
     'Sockets at one listening address, by default': 'transport/ws/ws.ts DEFAULT_MAX_SOCKETS',
     'Time slice of one peer when many keep the node busy. Strangers share one.':
       'transport/links/read-scheduler.ts TURN_MS',
@@ -212,6 +214,24 @@ const ELSEWHERE = {
     'Browsers that show the page at once': 'tools/web/server/page-server.ts MAX_PAGES',
     'Data that one of those browsers may leave unread': 'tools/web/server/page-server.ts MAX_UNREAD_BYTES',
   },
+};
+
+/** Descriptions that replace the docstring of a field in src/base/limits.ts, because it leaves out a condition. */
+const MEANINGS = {
+  maxPayloadBytes:
+    'Largest message outside of groups, and largest ephemeral message in a group, 1 MiB at most. A larger message from a peer is dropped.',
+  maxLinks:
+    'Open links. At the limit, a new link is refused, or evicts a link of the IP address range that has the most, an idle one if there is any. A friend is refused only if all links are to friends or to peers that this node was told to connect to.',
+  maxHeld:
+    'Messages that one agent holds for proxy passing. Past the limit, it publishes the oldest, those of others first. It holds an eighth of this at most for one peer.',
+  maxHalfOpen: 'Incoming handshakes that may be in progress at once. A further one ends an old one.',
+  maxHalfOpenPerPrefix:
+    'Incoming handshakes in progress with one IPv4 address or one IPv6 /64, and half as many through a relay.',
+  maxStalledBytes:
+    'A link is closed if it buffers more unsent bytes than this for `stalledMs`, and at once at four times as many. The limit is at least four times `maxBufferedBytes`, the level at which backpressure begins.',
+  maxCalls:
+    'Links that this node relays at once. At the limit, it refuses a new one, unless another address range has at least two more than that of the caller. Then it closes one of that range.',
+  redialMaxMs: 'Longest wait between two dials of one peer, with up to `maxMissingPals` disconnected pals.',
 };
 
 const PAGE = new URL('../docs/reference/limits.md', import.meta.url);
@@ -284,7 +304,7 @@ const fieldsOf = (constant) =>
   Object.entries(valueOf('base/limits.ts', constant)).map(([name, value]) => [
     `\`${name}\``,
     shown(name, value),
-    docOf(name),
+    MEANINGS[name] ?? docOf(name),
   ]);
 /** @param place the file and the constant, perhaps with a field and a divisor: `file.ts QUOTAS.claim / 2` */
 function shownAt(place) {
