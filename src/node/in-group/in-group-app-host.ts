@@ -61,13 +61,14 @@ export class InGroupAppHost {
   /**
    * Adapts an agent from `withGossip` so that the agent host can run it in the group. The resulting agent floods no
    * rumors, and peers can neither poke nor watch it.
+   * @param signAsApp signs under the app's name, which all members know. The agent's name differs on each device
    */
-  around(agent: Agent): Agent {
+  around(agent: Agent, signAsApp: Bowl['sign']): Agent {
     const channel = this.#channel;
     const group = { me: () => channel.me };
-    // Add the app's name and its group to the handler's context (the bowl) in place. That is safe, since the host
+    // Add the app's name, signer and group to the handler's context (the bowl) in place. That is safe, since the host
     // creates a new bowl for each event. Copying the bowl would take as long as running a small handler.
-    const there = (bowl: Bowl): Bowl => Object.assign(bowl, { agent: channel.app, group });
+    const there = (bowl: Bowl): Bowl => Object.assign(bowl, { agent: channel.app, sign: signAsApp, group });
     const start = (arm: 'onInit' | 'onLoad', bowl: Bowl): Effects => {
       audiences.set(bowl.run, (wrapped) => this.#begin(wrapped, there(bowl)));
       return agent[arm]?.(there(bowl));

@@ -2,6 +2,7 @@
 import { concat, defer, filter, from, Subject } from 'rxjs';
 import { nextTurn } from '#platform';
 import type { Agent, AgentEvent } from '../../base/agent.ts';
+import { signAs } from '../../base/agent-ed25519-signatures.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
 import { implementationOf } from '../../base/util/public-api-facade.ts';
 import { GroupHandle } from '../../groups/api/group-handle.ts';
@@ -9,9 +10,9 @@ import { APP_AGENTS } from '../../groups/core/group-shell.ts';
 import { closedError, refusalOf } from '../../groups/api/rejected-command-errors.ts';
 import { notRunning } from '../../runtime/host/agent/errors.ts';
 import type { Host } from '../../runtime/host/host.ts';
-import type { PeerId } from '../../base/ids.ts';
 import { isName } from '../../marks/name-validation.ts';
 import type { Random } from '../../base/random.ts';
+import type { Identity } from '../../transport/identity.ts';
 import { MAX_START_EVENTS } from '../app-handle.ts';
 import type { App, RunningApp } from '../app-handle.ts';
 import type { InGroup } from '../run-agent-options.ts';
@@ -22,7 +23,7 @@ import { AppLogStatus } from './app-log-completeness-and-quota.ts';
 import { newSession } from './app-message-codec.ts';
 
 export interface InGroupPort {
-  readonly our: PeerId;
+  readonly identity: Pick<Identity, 'id' | 'sign'>;
   readonly host: Pick<Host, 'after' | 'deliver'>;
   readonly random: Random;
   run(name: string, agent: Agent): Promise<RunningApp>;
@@ -75,12 +76,14 @@ async function start(
   group: GroupHandle,
   closed: () => void,
 ): Promise<App & InGroup> {
-  expect(group.shell!.our === port.our, 'in', 'to be a group of this node', 'one of another node');
+  const { identity } = port;
+  expect(group.shell!.our === identity.id, 'in', 'to be a group of this node', 'one of another node');
   const here = await agentName(port, name, group);
-  const host = new InGroupAppHost(port.host, group, port.our, name, here);
+  const host = new InGroupAppHost(port.host, group, identity.id, name, here);
   const news$ = group.updates$.pipe(filter(({ type }) => type === 'all' || type === 'people' || type === 'apps'));
   const news = news$.subscribe((one) => host.onUpdate(one));
-  const running = await port.run(here, host.around(agent)).catch((error: unknown) => {
+  const hosted = host.around(agent, (message) => signAs(identity, name, message));
+  const running = await port.run(here, hosted).catch((error: unknown) => {
     news.unsubscribe();
     throw error;
   });
