@@ -1,7 +1,8 @@
 import { expect, test } from '@jest/globals';
-import { withGossip } from '../../../src/index.ts';
-import type { Group, HearsayNode } from '../../../src/index.ts';
+import { defineMarks, verifyAgent, withGossip } from '../../../src/index.ts';
+import type { Agent, Group, HearsayNode } from '../../../src/index.ts';
 import { simulateApp } from '../../../src/tools/sim/index.ts';
+import { Friends } from '../support/friends.ts';
 
 /** Three members with a shared list, in a group that keeps five chat messages. */
 async function members() {
@@ -59,5 +60,22 @@ test('a method without an argument is shared in a group', async () => {
   await simulation.apps[0]!.call.mark(undefined);
   await simulation.pass(60_000);
   expect(lists).toEqual([['!'], ['!'], ['!']]);
+  await simulation.close();
+});
+
+test("an app in a group signs under the app's name", async () => {
+  const [[ann, trip]] = await new Friends().group('Ann');
+  const text = Uint8Array.of(1, 2, 3);
+  const signer: Agent = { onPeek: (_path, { agent, sign }) => ({ agent, signature: sign(text) }) };
+  const app = await ann.run('notes', withGossip(signer, { marks: defineMarks({ note: String }) }), { in: trip });
+  const { agent, signature } = app.peek('/') as { agent: string; signature: Uint8Array };
+  expect([agent, 'other'].map((name) => verifyAgent(ann.id, name, text, signature))).toEqual([true, false]);
+});
+
+test('the simulator counts no hops for the deliveries of an app in a group', async () => {
+  const { town: simulation } = await members();
+  await simulation.apps[0]!.call.add('milk');
+  await simulation.pass(60_000);
+  expect(simulation.heard('milk').map(({ hops }) => hops)).toStrictEqual([undefined, undefined]);
   await simulation.close();
 });

@@ -55,8 +55,10 @@ export class DeliveryLog {
         from.me ? this.#sent(id, data) : this.#received(person, id, data),
       );
     } else {
-      source.published$.subscribe(({ id, data, hops }) => this.#sent(id, data, hops));
-      source.received$.subscribe(({ id, data, hops }) => this.#received(person, id, data, hops));
+      // Only an app in a group has `isComplete`. Its messages have no hop limit, and always report 0 hops left.
+      const left = (hops: number): number | undefined => ('isComplete' in source ? undefined : hops);
+      source.published$.subscribe(({ id, data, hops }) => this.#sent(id, data, left(hops)));
+      source.received$.subscribe(({ id, data, hops }) => this.#received(person, id, data, left(hops)));
     }
   }
 
