@@ -10,7 +10,6 @@ import { after } from '../api/node-clock-rxjs-timer.ts';
 import { credentialsOf, idOfGroup, isBelow, isAboveV2, isSpoken, versionOf } from '../keys/group-credentials.ts';
 import type { SavedGroup } from '../invites/group-registry-agent.ts';
 import type { GroupRegistry } from '../invites/group-registry.ts';
-import { DEFAULT_RETENTION } from '../api/group-options.ts';
 import { lostKey } from './friend-device-revocation.ts';
 import { INVITED } from '../sync/shared-map-wiring.ts';
 import type { GroupShell } from '../core/group-shell.ts';
@@ -357,7 +356,7 @@ export class GroupListSync {
       // name.
       if (this.#here.has(id)) return true;
       if (verdict === 'yes') {
-        (await running.replace(name, group, DEFAULT_RETENTION)).release();
+        (await running.replace(name, group)).release();
         await this.#map.write(withoutGroup(idOfGroup(same!)));
         return true;
       }

@@ -238,8 +238,9 @@ export class RunningGroups {
   /**
    * Saves a joined group under the given local name, and opens it. If a group in which the user wrote alone has the
    * name, its content is copied over: the app may have created that group before it had the invite link.
+   * @param keep by default the retention of the replaced group, so that the copy loses no message that the app wants
    */
-  async replace(name: string, group: SavedGroup, keep: Retention): Promise<AnyHandle> {
+  async replace(name: string, group: SavedGroup, keep?: Retention): Promise<AnyHandle> {
     await (this.#directory.groups.has(name) ? loadEnding() : load());
     if (this.#directory.groups.has(name)) await this.own?.merges(name);
     return this.#replace(name, group, keep);
@@ -265,11 +266,11 @@ export class RunningGroups {
       // Do not upgrade a group that this device is leaving: an upgrade moves to a new topic, and the goodbye has to be
       // delivered in the current one. A group that is merely closing upgrades at its next start.
       if (group === undefined || handle.isEnding) return;
-      (await this.#replace(name, { ...group, ...successorOf(group) }, handle.shell!.retention)).release();
+      (await this.#replace(name, { ...group, ...successorOf(group) })).release();
     }
   }
 
-  async #replace(name: string, group: SavedGroup, keep: Retention): Promise<AnyHandle> {
+  async #replace(name: string, group: SavedGroup, keep?: Retention): Promise<AnyHandle> {
     const code = await load();
     const old = this.#directory.groups.get(name);
     const early = old && (await this.openForFriends(name));
@@ -280,7 +281,7 @@ export class RunningGroups {
     const follow = async (): Promise<AnyHandle> => {
       try {
         await saved;
-        return await this.#follow(handle, keep);
+        return await this.#follow(handle, keep ?? early?.shell!.retention ?? this.#fullRetention);
       } catch (error) {
         handle.release();
         // The replacement group failed to start. Restore the record that was saved under the same local name before, so

@@ -113,3 +113,24 @@ test('a device that was off does not let in again one that was linked and remove
   await bob.say('not for the phone');
   expect([bob.people, phone.texts]).toEqual([['Ann: 2', 'Bob: 1'], []]);
 });
+
+test('a merge of private groups prunes no message that the retention of the app allows', async () => {
+  const world = new Timed();
+  const laptop = await world.device('Ann');
+  const phone = await laptop.link();
+  const options = { retention: { bytes: 30 * 2 ** 20 } };
+  await phone.stop();
+  // Each device writes 9 MB, so together they exceed the default retention of 16 MiB.
+  const write = async ({ node }: typeof phone): Promise<void> => {
+    const notes = await node.group('notes', options);
+    for (let i = 0; i < 9; i += 1) await notes.send(`${node.id} ${i} ${'x'.repeat(1_000_000)}`);
+  };
+  await write(laptop);
+  await laptop.stop();
+  await phone.start();
+  await write(phone);
+  await laptop.start();
+  await laptop.node.group('notes', options);
+  await world.settle();
+  for (const { node } of [laptop, phone]) expect((await node.group('notes')).history.length).toBe(18);
+});
