@@ -71,6 +71,7 @@ export interface DocumentGroup
  */
 export interface ShownGroup extends Pick<Group, 'people'>, Commands<'mayRemove'> {
   readonly protocol: GroupProtocol;
+  readonly shell: Pick<GroupShell, 'members'> | undefined;
 }
 
 /**

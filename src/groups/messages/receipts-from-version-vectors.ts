@@ -6,7 +6,7 @@
 import type { PeerId } from '../../base/ids.ts';
 import type { MessageLog } from './message-log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
-import { MAX_RECEIPT_DEVICES, numbersIn } from './receipts.ts';
+import { isTooLargeForReceipts, MAX_RECEIPT_DEVICES, numbersIn } from './receipts.ts';
 import type { ReceiptNumbers } from './receipts.ts';
 import type { AntiEntropy, SyncMessage } from '../sync/anti-entropy.ts';
 
@@ -49,7 +49,7 @@ export function directReceipt({ our, members, log, sync }: DirectPort, author: P
 
 /** Tells these authors, if they are online, which of their messages this device has. */
 export function sendReceipts(port: ReceiptsPort, authors: readonly PeerId[]): void {
-  if ([...port.members.members.values()].filter(({ isIn }) => isIn).length > MAX_RECEIPT_DEVICES) return;
+  if (isTooLargeForReceipts(port.members)) return;
   const far: PeerId[] = [];
   for (const author of authors) {
     const line = directReceipt(port, author);

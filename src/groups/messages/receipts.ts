@@ -4,6 +4,7 @@
  */
 import { isPeerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
+import type { MembershipLog } from '../membership/membership-log.ts';
 import { isRecord } from '../sync/summaries.ts';
 
 /** The content of a receipt: for each author, the sequence number up to which a member has that author's messages. */
@@ -11,6 +12,11 @@ export type ReceiptNumbers = Readonly<Record<PeerId, number>>;
 
 /** The most devices in a group with receipts (our choice). In a larger group, receipts would multiply the traffic. */
 export const MAX_RECEIPT_DEVICES = 16;
+
+/** Whether the members of a group send no receipts because of its size. The spare keys of backups count as devices. */
+export function isTooLargeForReceipts({ members }: Pick<MembershipLog, 'members'>): boolean {
+  return [...members.values()].filter(({ isIn }) => isIn).length > MAX_RECEIPT_DEVICES;
+}
 
 /** Parses a member's receipt. Malformed fields are skipped. */
 export function numbersOf(data: unknown): ReceiptNumbers {

@@ -7,7 +7,7 @@ import type { Observable } from 'rxjs';
 import type { Attachment } from '../../groups/files/attachment.ts';
 import { shownGroupOf } from '../../groups/api/group-internals.ts';
 import type { Group, GroupEvent, Message, Person } from '../../groups/group-types.ts';
-import { MAX_RECEIPT_DEVICES } from '../../groups/messages/receipts.ts';
+import { isTooLargeForReceipts } from '../../groups/messages/receipts.ts';
 import { peerId } from '../../base/ids.ts';
 import type { HearsayNode } from '../hearsay-node.ts';
 import { isMeantAsLink } from './socket-path.ts';
@@ -148,8 +148,8 @@ export async function changeGroup(group: Group, change: ChatChange): Promise<rea
  */
 function lackingIn(group: Group, due: Map<string, string>): readonly string[] {
   const { history, people } = group;
-  const hasReceipts =
-    shownGroupOf(group).protocol.hasReceipts && people.flatMap(({ devices }) => devices).length <= MAX_RECEIPT_DEVICES;
+  const { protocol, shell } = shownGroupOf(group);
+  const hasReceipts = protocol.hasReceipts && !isTooLargeForReceipts(shell!.members);
   const last = history.findLast(({ from }) => from.me);
   if (!hasReceipts || last === undefined) return [];
   if (last.isNew) for (const { id, online } of people) if (online) due.set(id, last.id);

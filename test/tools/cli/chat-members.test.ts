@@ -1,5 +1,6 @@
 /** `/mute`, `/remove` and `/leave` in a chat, on real groups. */
 import { expect, test } from '@jest/globals';
+import { firstValueFrom } from 'rxjs';
 import { MemberCommands } from '../../../src/tools/cli/chat/member-commands.ts';
 import type { Group, HearsayNode } from '../../../src/index.ts';
 import { enter } from '../../../src/node/control/cli-chat-backend.ts';
@@ -46,4 +47,20 @@ test('/unfriend asks for itself, and ends the friendship with the membership', a
   expect(await type('unfriend Bob')).toMatch(/Your friendship ends, too\.$/);
   expect(await type('unfriend Bob')).toBe('Bob is out.');
   expect(ann.pals.targets()).toEqual([]);
+});
+
+test('the chat expects no receipts if the spare key of a backup is the 17th device of the group', async () => {
+  const friends = new Friends();
+  const [[ann, trip]] = await friends.group('Ann', ...Array.from({ length: 14 }, (_, i) => `Friend${i}`));
+  const { lacking$ } = await enter(ann, 'trip');
+  /** Sends a message, and returns the names of those whose receipts the chat awaits right then. */
+  const awaited = async (): Promise<readonly string[]> => {
+    await trip.send('Hello');
+    return firstValueFrom(lacking$!);
+  };
+  expect(await awaited()).not.toEqual([]);
+  const restored = await friends.node('Ann', { backup: await ann.me.backup() });
+  await restored.group('trip');
+  await people(trip, (all) => all.flatMap(({ devices }) => devices).length === 16);
+  expect(await awaited()).toEqual([]);
 });
