@@ -47,7 +47,7 @@ export function withRelayClient(inner: Transport, clock: Clock = systemClock): T
       if (inUse.has(dialAddress))
         throw new HearsayError('HEARSAY_PORT_IN_USE', {
           field: 'listen address',
-          message: 'This node waits at that door already.',
+          message: 'This node already listens through that relay.',
           value: dialAddress,
         });
       inUse.add(dialAddress);

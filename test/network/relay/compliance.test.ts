@@ -1,5 +1,5 @@
 /** A friend's relay passes the tests for transports, over WebSockets and in memory. */
-import { describe, test } from '@jest/globals';
+import { describe, expect, test } from '@jest/globals';
 import { reservationIdOf } from '../../../src/network/relay/relay-protocol.ts';
 import { RelayServer } from '../../../src/network/relay/relay-server.ts';
 import { relayListenAddress, withRelayClient } from '../../../src/network/relay/relay-client.ts';
@@ -52,4 +52,15 @@ describe.each([
   ],
 ])('a relay over %s', (_name, make) => {
   test.each(transportCompliance)('$name', async ({ run }) => run(make));
+});
+
+test('listening twice through one relay fails with an error that names the relay', async () => {
+  const network = new MemoryNetwork();
+  const relayed = await behindARelay(network.transport('ann'), network.transport('bob'), 'memory://ann');
+  const address = relayed.listenAddress();
+  const listen = () => relayed.transport.listen(address, (connection) => connection.terminate());
+  const listening = await listen();
+  await expect(listen()).rejects.toThrow('already listens through that relay');
+  await listening.close();
+  await relayed.dispose?.();
 });
