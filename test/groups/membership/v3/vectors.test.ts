@@ -71,6 +71,13 @@ test('the vectors have a statement that counts for each type in the specificatio
     expect(evaluate(group.creator, statements.map(bytesOf), '').counted).toEqual(statements.map(({ id }) => id).sort());
 });
 
+test('the vectors have an `add` with `after`, and a scenario in which that field excludes messages', () => {
+  const hasAfter = ({ payload }: Entry): boolean => 'after' in payload;
+  expect(statements.some(hasAfter)).toBe(true);
+  const scenario = scenarios.find((each) => each.statements.some(hasAfter));
+  expect(scenario?.result.messages[devices['Ben']!.key]).toEqual([1, 2, 6, 7, 8]);
+});
+
 test.each(scenarios)('$name', ({ name, statements: given, reign, members, result }) => {
   expect(members).toEqual(SCENARIOS.find((each) => each.name === name)?.members);
   expect(referenceOutcome(group.creator, given.map(bytesOf), reign)).toEqual(result);

@@ -214,6 +214,16 @@ export const SCENARIOS: readonly Scenario[] = [
     },
     members: { Ann: 'owner', Ben: 'member' },
   },
+  {
+    name: 'A new grant with `after` revives none of the messages that a reader wrote',
+    write(s) {
+      const ben = s.invite(s.ann, 'Ben');
+      s.say(s.ann, 'restrict', { grant: ben.id, keeps: [], last: [[ben.device, 2]] });
+      s.remove(s.ann, ben, [], 5);
+      s.invite(s.ann, 'Ben', { after: 5 });
+    },
+    members: { Ann: 'owner', Ben: 'member' },
+  },
 ];
 
 /** One statement of each type with all its fields, and one of an unknown type. All of them count. */
@@ -233,6 +243,7 @@ function specimens(): Scribe {
   s.say(s.ann, 'secret', { hash: sha256('first'), replaces: [], out: cat.id.subarray(0, 8), forgot });
   s.succession(s.ann, ben, { admins: [NONE], keeps: [ben.id] });
   s.say(ben, 'poll', { question: 'Lunch?' });
+  s.invite(s.ann, 'Cat', { after: 6 });
   return s;
 }
 
