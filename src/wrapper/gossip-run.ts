@@ -21,7 +21,7 @@ import { FORBIDDEN } from './core/hear-tell-enforcement.ts';
 import { GossipCore } from './core/core.ts';
 import type { Input, NeighborChange, PalChange, PalsList } from './core/inputs-and-effects.ts';
 import { REJECTED } from './core/rumor-routing-decisions.ts';
-import { COUNTED, hostEffect } from './effects/core-to-host-effects.ts';
+import { ALREADY_LOGGED, COUNTED, hostEffect } from './effects/core-to-host-effects.ts';
 import { innerBowl } from './effects/wrapped-agent-context.ts';
 import { mapEffects } from './effects/transform-handler-effects.ts';
 import type { Transform } from './effects/transform-handler-effects.ts';
@@ -379,7 +379,9 @@ export class GossipRun {
     // Avoid object spreads in the common case: they take longer than most handlers, even if they add nothing.
     const plain: Fact = { type: 'fact', mark, data, id };
     const fact = replayed || proof !== undefined ? { ...plain, ...(replayed && { replayed }), ...proof } : plain;
-    return this.#forward(this.#inner.onAgent?.(RUMORS_PATH, fact, innerBowl(bowl)), bowl, (now) => {
+    const result = this.#inner.onAgent?.(RUMORS_PATH, fact, innerBowl(bowl));
+    if (result === ALREADY_LOGGED) return own(bowl);
+    return this.#forward(result, bowl, (now) => {
       const effects = own(now);
       return effects.length === 0 ? [received] : [...effects, received];
     });

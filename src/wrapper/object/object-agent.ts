@@ -10,6 +10,7 @@ import type { MarkCodec } from '../../marks/define-marks.ts';
 import { RUMORS_PATH, SOURCE_PATH } from '../../marks/reserved-paths.ts';
 import { rumorId } from '../../marks/rumor-format.ts';
 import { expectNoPass } from '../config.ts';
+import { ALREADY_LOGGED } from '../effects/core-to-host-effects.ts';
 import { readConfig } from '../gossip-config-accessors.ts';
 import { CallCodec } from './call-codec.ts';
 import type { Call, CallMessage } from './call-codec.ts';
@@ -128,7 +129,7 @@ class ObjectRun {
     // rumor is still on the random walk of proxy passing, so it has all its hops left and may be sent.
     const mayTravel = bowl.seen(id)?.hops !== 0 && sign.replayed !== true;
     const call: Call = { count, id, method, payload, ...(by !== undefined && { by }), mayTravel };
-    if (this.#log.has(call)) return [];
+    if (this.#log.has(call)) return ALREADY_LOGGED;
     const effects = [...this.#append(call, bowl)];
     const applied = attempt(
       () => this.#apply(call),

@@ -233,8 +233,11 @@ describe('a new subscriber', () => {
     await has(cat, 'of bob');
     const again = next(bob.app.received$);
     await befriend(ann.node, bob.node);
-    await again;
-    expect([cat.list.items, bob.list.items]).toEqual([['of bob'], ['of ann', 'of bob']]);
+    // Ann offers her earlier call again, ahead of this one.
+    await ann.app.call.add('later');
+    expect((await again).data).toBe('later');
+    const earlier = bob.list.items.filter((item) => item !== 'later');
+    expect([cat.list.items, earlier]).toEqual([['of bob'], ['of ann', 'of bob']]);
   });
 });
 
