@@ -42,6 +42,8 @@ export interface PalOutlook extends PalLinkStatus {
  */
 export interface NodeParts {
   readonly node: HearsayNode;
+  /** The option `name` of `createNode`. After a rename it differs from `node.name`. */
+  readonly name: string | undefined;
   /** A live view of the running apps, topics and groups, by name. */
   readonly apps: ReadonlyMap<string, RunningApp>;
   readonly host: Pick<Host, 'peek'>;

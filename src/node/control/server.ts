@@ -10,6 +10,7 @@ import type { Observable } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
 import { controlPath, MAX_REQUEST_BYTES } from './socket-path.ts';
+import { recordNameOption } from './last-name-option.ts';
 import { controlPortOf } from './node-interface-factory.ts';
 import type { ControlServer, NodeParts } from './control-socket-node-interface.ts';
 import type { ControlReply } from './protocol.ts';
@@ -41,11 +42,12 @@ const MAX_WAITING = 1_000;
 /**
  * Opens the Unix socket on which the node that runs in `dir` takes requests from the `hearsay` command. The caller must
  * hold the directory's lock, because any existing socket file is assumed to be left over from a killed process, and is
- * replaced. The listening socket does not keep the process running.
+ * replaced. The listening socket does not keep the process running. Also records the node's name for the command.
  * @returns `undefined` on Windows, which has no such sockets
  * @throws HearsayError `HEARSAY_BAD_CONFIG` for a path that is too long, `HEARSAY_LISTEN_FAILED`
  */
 export async function openControl(dir: string, parts: NodeParts): Promise<ControlServer | undefined> {
+  await recordNameOption(dir, parts.name);
   // Use the global `process`, since importing `node:process` opens the standard streams, which adds 8 ms to each start.
   if (process.platform === 'win32') return undefined;
   const path = controlPath(dir);

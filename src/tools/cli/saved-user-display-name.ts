@@ -1,12 +1,14 @@
 /**
  * Saves the user's display name in a node's data directory. It is the last `--name` given to the `hearsay` command for
- * that directory, or else the operating system's user name. The command starts the node with that name, but a name that
- * the user chooses later, as on the web page, overrides it.
+ * that directory, or else the name with which a program last started the node, or else the operating system's user
+ * name. The command starts the node with that name, but a name that the user chooses later, as on the web page,
+ * overrides it.
  */
 import { existsSync } from 'node:fs';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
+import { readNameOption } from '../../node/control/last-name-option.ts';
 import type { NodeStatus } from '../../node/control/request-handler.ts';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
 import { ask, isRunning } from './control-client.ts';
@@ -20,8 +22,18 @@ import { ask, isRunning } from './control-client.ts';
 const PENDING = 'name-pending';
 
 export async function readName(dir: string): Promise<string> {
+  return (await nameOptionFor(dir)).name ?? userName();
+}
+
+/**
+ * The option `name` for a node that runs only for one command. It is left out if the last start had none, because such
+ * a command must not rename the user.
+ */
+export async function nameOptionFor(dir: string): Promise<{ readonly name?: string }> {
   // Trim the name, because an editor may have saved the file with a byte order mark and a final newline.
-  return readFile(join(dir, 'name'), 'utf8').then((text) => text.trim() || userName(), userName);
+  const saved = (await readFile(join(dir, 'name'), 'utf8').catch(() => '')).trim();
+  const name = saved || ((await readNameOption(dir)) ?? userName());
+  return name === '' ? {} : { name };
 }
 
 /** Saves the display name. Call this after the node has started, so that the node has validated the name. */

@@ -4,7 +4,7 @@ import { MAX_SEEN_IDS } from '../../base/ids.ts';
 import type { Limits } from '../../base/limits.ts';
 import { createNode } from '../../node/create-node.ts';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
-import { readName } from './saved-user-display-name.ts';
+import { nameOptionFor } from './saved-user-display-name.ts';
 import { note } from './terminal-output.ts';
 import type { Terminal } from './terminal-output.ts';
 
@@ -27,7 +27,7 @@ export const WITHOUT_EVICTION: Partial<Limits> = {
  * connections. If its database turns out to be damaged, a warning is printed to standard error.
  */
 export async function startTemporaryNode(dir: string, terminal: Terminal): Promise<HearsayNode> {
-  const node = await createNode({ dir, listen: false, name: await readName(dir), limits: WITHOUT_EVICTION });
+  const node = await createNode({ dir, listen: false, ...(await nameOptionFor(dir)), limits: WITHOUT_EVICTION });
   await reportDamage(node, terminal);
   return node;
 }

@@ -24,10 +24,7 @@ test.each(['runs', 'does not run'])('a node that %s takes in another device, onc
   const [dir, next] = [newDir(), newDir()];
   const ann = await start(dir);
   await (await ann.group('notes')).send('Buy stamps');
-  if (how !== 'runs') {
-    await ann.close();
-    await run(['name', 'Ann', '-d', dir]);
-  }
+  if (how !== 'runs') await ann.close();
   const laptop = hearsay('link', '-d', dir, '-a', 'localhost');
   const link = await laptop.line();
   const refused = run(['link', link, '-d', next]);

@@ -13,7 +13,7 @@ import { hostOption, homeDirOption, jsonOption, portOption } from '../shared-com
 import type { CommonOptions } from '../shared-command-options.ts';
 import { ask, follow, isRunning } from '../control-client.ts';
 import { inBrowser, listenOptions, pageForFriends } from '../listen-options.ts';
-import { saveName, readName } from '../saved-user-display-name.ts';
+import { nameOptionFor, saveName } from '../saved-user-display-name.ts';
 import { showCode } from '../qr-code.ts';
 import { Shutdown } from '../shutdown.ts';
 import { reportDamage, WITHOUT_EVICTION } from '../temporary-node.ts';
@@ -79,8 +79,8 @@ async function admitDevice({ dir, port, hostAlias, json }: LinkOptions, terminal
       return;
     }
     const listens = await listenOptions(hostAlias, 'ws', port);
-    const name = await readName(dir);
-    await using node = await createNode({ dir, name, limits: WITHOUT_EVICTION, ...listens, ...pageForFriends() });
+    const named = await nameOptionFor(dir);
+    await using node = await createNode({ dir, ...named, limits: WITHOUT_EVICTION, ...listens, ...pageForFriends() });
     await reportDamage(node, terminal);
     const linking = new DeviceLinkPrompts(node.me);
     const { addresses } = node;
