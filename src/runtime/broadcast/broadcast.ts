@@ -10,7 +10,7 @@ import type { Report } from '../../base/agent.ts';
 import { Alarm } from '../../base/util/earliest-deadline-timer.ts';
 import type { Clock } from '../../base/clock.ts';
 import { primitives } from '../../base/crypto/index.ts';
-import { RumorFrameReader, HEAD_BYTES, RUMOR } from '../exchange/rumor-frame-format.ts';
+import { ACK, RumorFrameReader, HEAD_BYTES, RUMOR } from '../exchange/rumor-frame-format.ts';
 import { HALF_ID_BYTES, writeHex } from '../../base/ids.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
 import type { NodeLimits } from '../../base/limits.ts';
@@ -20,6 +20,7 @@ import type { PeerMetrics } from '../../base/metrics-types.ts';
 import type { RemoteSubscriber, RemoteAgents, RemoteWatch } from './remote-agent-interfaces.ts';
 import { Flooder } from './flooder.ts';
 import type { ReceivedRecord } from './flooder.ts';
+import { DELIVERED, readBody } from './receipt-records.ts';
 import { SignaturePreverifyQueue } from './async-verification-queue.ts';
 
 export interface BroadcastPort {
@@ -327,7 +328,8 @@ export class Broadcast {
   #rumorsIn(frame: Uint8Array): readonly BroadcastMessage[] {
     const rumors: BroadcastMessage[] = [];
     const reader = new RumorFrameReader();
-    for (reader.open(frame); reader.next();) {
+    for (reader.open(frame); reader.next(DELIVERED);) {
+      if (reader.kind > ACK) readBody(frame.subarray(reader.end - reader.length, reader.end));
       if (reader.kind !== RUMOR) continue;
       const read = parseRumor(frame.subarray(reader.bodyAt, reader.end), this.#port.limits.maxPayloadBytes);
       if (typeof read !== 'string') rumors.push(read);

@@ -1,9 +1,12 @@
 /** Groups read the messages of a frame as a batch, and send receipts without signatures. Whole nodes, in memory. */
 import { setImmediate as turn } from 'node:timers/promises';
-import { afterEach, expect, test } from '@jest/globals';
+import { afterEach, expect, jest, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
 import { primitives } from '../../../src/base/crypto/index.ts';
 import type { Group, HearsayNode } from '../../../src/index.ts';
+import { RUMORS_PATH } from '../../../src/marks/reserved-paths.ts';
+import { MessageRouter } from '../../../src/network/peers/wire/router.ts';
+import { RECEIPT } from '../../../src/runtime/broadcast/receipt-records.ts';
 import { Friends, history, people } from '../../groups/support/friends.ts';
 import { ManualClock } from '../../support/clock.ts';
 import { SECOND, versionOf } from '../../support/version.ts';
@@ -13,6 +16,7 @@ const { startNode } = await versionOf(SECOND, 'node/node');
 const oldNodes: HearsayNode[] = [];
 afterEach(async () => {
   delete primitives().ed25519Preverify;
+  jest.restoreAllMocks();
   await Promise.all(oldNodes.splice(0).map((node) => node.close()));
 });
 
@@ -109,4 +113,16 @@ test('a message waits for its pre-verification, and not behind a later poke of i
   ann.share('list', { summary: () => 1, lacks: () => false, missing: () => undefined, merge: () => false });
   await trip.quiet();
   expect(textsOf(bob)).toEqual(['one', 'two']);
+});
+
+test('a truncated receipt is refused on arrival, also behind a frame that awaits its pre-verification', async () => {
+  const watch = jest.spyOn(MessageRouter.prototype, 'watch');
+  const trip = new Trip();
+  const [ann] = [await trip.add('current'), await trip.add('current')];
+  primitives().ed25519Preverify = () => new Promise(() => undefined);
+  await ann.send('one');
+  await trip.quiet();
+  const annId = ann.people.find(({ me }) => me)!.id;
+  const [, , , watcher] = watch.mock.calls.findLast(([peer, , path]) => peer === annId && path === RUMORS_PATH)!;
+  expect(() => watcher.rumors(Uint8Array.of(RECEIPT, 0, 0, 0, 1, 0, 0, 0, 0))).toThrow('malformed receipt');
 });
