@@ -31,6 +31,15 @@ test.each(['bytes', 'an ArrayBuffer'])('createNode copies a backup that comes as
   expect(next.name).toBe('Ann');
 });
 
+test('a node restores more friends than its `limits.maxPals`', async () => {
+  const [[ann]] = await new Friends().group('Ann');
+  const pals = Array.from({ length: 5 }, () => createIdentity().id).sort();
+  for (const pal of pals) await ann.pals.meet(pal);
+  const backup = await ann.me.backup();
+  await using next = await createNode({ dir: newDir(), transports: [], backup, limits: { maxPals: 2 } });
+  expect(next.pals.targets().toSorted()).toEqual(pals);
+});
+
 test('a new device has everything with nobody online, and then nothing is lost or repeated', async () => {
   const friends = new Friends();
   const [[ann, trip], [bobNode, bob]] = await friends.group('Ann', 'Bob');
