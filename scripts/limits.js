@@ -216,24 +216,6 @@ const ELSEWHERE = {
   },
 };
 
-/** Descriptions that replace the docstring of a field in src/base/limits.ts, because it leaves out a condition. */
-const MEANINGS = {
-  maxPayloadBytes:
-    'Largest message outside of groups, and largest ephemeral message in a group, 1 MiB at most. A larger message from a peer is dropped.',
-  maxLinks:
-    'Open links. At the limit, a new link is refused, or evicts a link of the IP address range that has the most, an idle one if there is any. A friend is refused only if all links are to friends or to peers that this node was told to connect to.',
-  maxHeld:
-    'Messages that one agent holds for proxy passing. Past the limit, it publishes the oldest, those of others first. It holds an eighth of this at most for one peer.',
-  maxHalfOpen: 'Incoming handshakes that may be in progress at once. A further one ends an old one.',
-  maxHalfOpenPerPrefix:
-    'Incoming handshakes in progress with one IPv4 address or one IPv6 /64, and half as many through a relay.',
-  maxStalledBytes:
-    'A link is closed if it buffers more unsent bytes than this for `stalledMs`, and at once at four times as many. The limit is at least four times `maxBufferedBytes`, the level at which backpressure begins.',
-  maxCalls:
-    'Links that this node relays at once. At the limit, it refuses a new one, unless another address range has at least two more than that of the caller. Then it closes one of that range.',
-  redialMaxMs: 'Longest wait between two dials of one peer, with up to `maxMissingPals` disconnected pals.',
-};
-
 const PAGE = new URL('../docs/reference/limits.md', import.meta.url);
 const parsed = new Map();
 
@@ -304,7 +286,7 @@ const fieldsOf = (constant) =>
   Object.entries(valueOf('base/limits.ts', constant)).map(([name, value]) => [
     `\`${name}\``,
     shown(name, value),
-    MEANINGS[name] ?? docOf(name),
+    docOf(name),
   ]);
 /** @param place the file and the constant, perhaps with a field and a divisor: `file.ts QUOTAS.claim / 2` */
 function shownAt(place) {

@@ -14,13 +14,15 @@ const DAY_MS = 24 * HOUR_MS;
 /** The limits that `createNode({ limits })` accepts. The defaults are our choices, unless a field names a source. */
 export interface Limits {
   /**
-   * Largest message outside of groups, 1 MiB at most. A larger message from a peer is dropped.
+   * Largest message outside of groups, and largest ephemeral message in a group, 1 MiB at most. A larger message from a
+   * peer is dropped.
    * @defaultValue 64 KiB
    */
   readonly maxPayloadBytes: number;
   /**
-   * Open links. At the limit, a new link is refused, or evicts an idle link of the IP address range that has the most
-   * links. Friends are always admitted.
+   * Open links. At the limit, a new link is refused, or evicts a link of the IP address range that has the most, an
+   * idle one if there is any. A friend is refused only if all links are to friends or to peers that this node was told
+   * to connect to.
    * @defaultValue 256
    */
   readonly maxLinks: number;
@@ -115,7 +117,10 @@ const FIXED_LIMITS = {
   maxQuarantined: 1_000,
   /** Total size of the messages of unknown types that one agent saves until an upgrade of the app can read them. */
   maxQuarantinedBytes: 4_194_304,
-  /** Messages that one agent holds for proxy passing. Past the limit, it publishes the oldest. */
+  /**
+   * Messages that one agent holds for proxy passing. Past the limit, it publishes the oldest, those of others first. It
+   * holds an eighth of this at most for one peer.
+   */
   maxHeld: 1_000,
   /** Total size of the messages that one agent holds for proxy passing. */
   maxHeldBytes: 16_777_216,
@@ -157,15 +162,15 @@ const FIXED_LIMITS = {
    * 500 in all).
    */
   maxOverlayMessages: 500,
-  /** Connection handshakes that may be in progress at once. */
+  /** Incoming handshakes that may be in progress at once. A further one ends an old one. */
   maxHalfOpen: 64,
-  /** Handshakes in progress with one IPv4 address or one IPv6 /64. */
+  /** Incoming handshakes in progress with one IPv4 address or one IPv6 /64, and half as many through a relay. */
   maxHalfOpenPerPrefix: 8,
   /** How long a handshake may take. */
   handshakeTimeoutMs: 5_000,
   /**
-   * A link is closed if it buffers more unsent bytes than this for `stalledMs`. It is at least four times
-   * `maxBufferedBytes`, the level at which backpressure begins.
+   * A link is closed if it buffers more unsent bytes than this for `stalledMs`, and at once at four times as many. The
+   * limit is at least four times `maxBufferedBytes`, the level at which backpressure begins.
    */
   maxStalledBytes: 4_194_304,
   /** How long a link may buffer too many unsent bytes (more than `maxStalledBytes`) before it is closed. */
@@ -187,7 +192,10 @@ const FIXED_LIMITS = {
    * priority.
    */
   maxCarriedStrangers: 256,
-  /** Links that this node relays at once. At the limit, it closes one link of the address range with the most links. */
+  /**
+   * Links that this node relays at once. At the limit, it refuses a new one, unless another address range has at least
+   * two more than that of the caller. Then it closes one of that range.
+   */
   maxCalls: 64,
   /** Links that this node relays to one reservation holder at once. */
   maxCallsPerCallee: 8,
@@ -197,7 +205,7 @@ const FIXED_LIMITS = {
   maxCarriedBufferedBytes: 262_144,
   /** Longest wait before the first redial of a lost link. */
   redialFirstMs: 200,
-  /** Longest wait between two dials of one peer. */
+  /** Longest wait between two dials of one peer, with up to `maxMissingPals` disconnected pals. */
   redialMaxMs: 600_000,
 };
 

@@ -275,7 +275,13 @@ function palsOf(
 ): EncodedValues {
   const random = seededRandom(store.incarnation);
   // A node keeps the friends that it has when `maxPals` is lowered, so a restore drops none either.
-  const core = new PalsCore({ self: identity.id, incarnation: store.incarnation, random, ...limits, maxPals: Infinity });
+  const core = new PalsCore({
+    self: identity.id,
+    incarnation: store.incarnation,
+    random,
+    ...limits,
+    maxPals: Infinity,
+  });
   const effects = pals.flatMap(({ id, lists }) => core.step({ type: 'Meet', peer: id, lists }, nowMs)).map(toEffect);
   return Object.fromEntries(
     [...effects, ...block(new Map(), blocked)].flatMap((effect) =>
