@@ -7,6 +7,7 @@ import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
 import { Level } from 'level';
 import { MemoryLevel } from 'memory-level';
 import { nodeLimits } from '../../src/base/limits.ts';
+import { eraseAgent } from '../../src/store/agent-state-deletion.ts';
 import type { StoreLocation } from '../../src/store/database/open-database.ts';
 import { openStore } from '../../src/store/open-store.ts';
 import { PURGE_DELAY_MS, PURGE_INTERVAL_MS } from '../../src/store/purge/deleted-data-eraser.ts';
@@ -67,6 +68,19 @@ test('a deleted value stays in the files unless the commit is an erasure', async
   await commit(store, { agent: AGENT, saves: [{ key: 'secret', value: undefined }] });
   await store.close();
   expect(filesWith(dir, SECRET)).toHaveLength(2);
+});
+
+test.each([
+  { has: 'the value', isDeleted: false },
+  { has: 'no value left', isDeleted: true },
+])('erasing an agent that has $has purges all that it ever saved', async ({ isDeleted }) => {
+  let store = await open();
+  await commit(store, { agent: AGENT, saves: [{ key: 'secret', value: SECRET }] });
+  store = await store.close().then(() => open());
+  if (isDeleted) await commit(store, { agent: AGENT, saves: [{ key: 'secret', value: undefined }] });
+  await eraseAgent(store, AGENT);
+  await store.close();
+  expect([filesWith(dir, SECRET), damages]).toEqual([[], []]);
 });
 
 test.each([

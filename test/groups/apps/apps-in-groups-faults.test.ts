@@ -40,10 +40,10 @@ function diaryAt(world: Timed, { node, trip }: Device) {
   return world.until(node.run('diary', withGossip(diary, { marks }), { in: trip }));
 }
 
-/** The keys of the rows that contain a text. The journal (`j`) keeps past writes until its space is reused. */
+/** The keys of the rows that contain a text, including those of the journal (`j`). */
 async function rowsWith({ store }: Device, text: string): Promise<string[]> {
   const rows = await store.iterator<Buffer, Buffer>({ keyEncoding: 'buffer', valueEncoding: 'buffer' }).all();
-  return rows.flatMap(([key, value]) => (value.includes(text) && !String(key).startsWith('j') ? String(key) : []));
+  return rows.flatMap(([key, value]) => (value.includes(text) ? String(key) : []));
 }
 
 /** Ann removes Cat without having seen what Cat wrote last, and then meets Bob, who has. */
@@ -201,7 +201,7 @@ test.each(['runs', 'is closed', 'has not run since the start'])(
     await world.until(app.poke('add', 'a shared note'));
     await world.settle();
     await bob.stop();
-    expect(await rowsWith(bob, 'a private remark')).toHaveLength(1);
+    expect((await rowsWith(bob, 'a private remark')).filter((key) => !key.startsWith('j'))).toHaveLength(1);
     await bob.start();
     const again = state === 'has not run since the start' ? undefined : await diaryAt(world, bob);
     if (state === 'is closed') await world.until(again!.close());
