@@ -45,6 +45,11 @@ export interface PeopleLookup {
    * @param block the devices that were just blocked or unblocked
    */
   trustChanged?(block?: BlockChange): void;
+  /**
+   * Called after a new label or an unblock. Resolves once each app has queued the subscription requests that it refused
+   * earlier, so that a peer whom `tell` now allows gets every message that is published afterwards.
+   */
+  readmit?(): Promise<void>;
 }
 
 const NO_LOOKUP: PeopleLookup = { devicesOf: (peer) => [peer], isOurs: () => false, nameOf: () => undefined };
@@ -102,16 +107,18 @@ export class PalsHandle {
     if (lists.length === 0) return;
     this.#known.trustChanged?.();
     this.#labelled.next();
+    await this.#known.readmit?.();
   }
 
   /**
    * Drops a friend with all devices, or, if `lists` is not empty, only removes those labels. Resolves once that is
-   * saved.
+   * saved. A device of your own is no friend, and stays a mutual: to end its access, remove it with `node.me`.
    * @param peer any of the devices, or the id of the person
    * @throws HearsayError `HEARSAY_BAD_PEER_ID`
    */
   async part(peer: PeerId, lists: readonly string[] = []): Promise<void> {
-    await Promise.all(this.#devicesOf(peer).map((device) => PalsHandle.drop(this, device, lists)));
+    const devices = this.#devicesOf(peer).filter((device) => lists.length > 0 || !this.#known.isOurs(device));
+    await Promise.all(devices.map((device) => PalsHandle.drop(this, device, lists)));
     if (lists.length > 0) this.#labelled.next();
   }
 
@@ -147,6 +154,7 @@ export class PalsHandle {
    */
   async unblock(peer: PeerId): Promise<void> {
     await this.#change({ type: 'unblock', devices: this.#devicesOf(peer) });
+    await this.#known.readmit?.();
   }
 
   async #change(block: BlockChange): Promise<void> {

@@ -13,6 +13,8 @@ export async function eraseAgent(store: Store, agent: string): Promise<void> {
   const saves = [...state.saved.keys()].map((key) => ({ key, value: undefined }));
   const timers = [...state.timers.keys()].map((wire) => ({ wire, atMs: undefined }));
   await new Promise<void>((resolve, reject) =>
-    store.append({ agent, saves, timers, isErasure: true }, (error) => (error === undefined ? resolve() : reject(error))),
+    store.append({ agent, saves, timers, isErasure: true }, (error) =>
+      error === undefined ? resolve() : reject(error),
+    ),
   );
 }

@@ -1,8 +1,9 @@
 /** Trust that names people: blocks, labels and `pals`. */
 import { describe, expect, test } from '@jest/globals';
+import { from, ignoreElements } from 'rxjs';
 import * as z from 'zod';
 import { defineMarks, withGossip } from '../../src/index.ts';
-import type { GossipApp, HearsayNode, PeerId, SharingOptions } from '../../src/index.ts';
+import type { Agent, GossipApp, HearsayNode, PeerId, SharingOptions } from '../../src/index.ts';
 import { block, MAX_BLOCKED } from '../../src/pals/block-list.ts';
 import { trustOf } from '../../src/pals/block-and-label-lookup.ts';
 import { ManualClock } from '../support/clock.ts';
@@ -57,6 +58,9 @@ async function reaches(from: Person, to: Person): Promise<void> {
   }
 }
 
+/** Resolves when a friend next refuses this person's subscription. */
+const refusalAt = ({ app }: Person): Promise<unknown> => next(app.events$, ({ name }) => name === 'watch-refused');
+
 const wordsOf = ({ heard }: Person): unknown[] => heard.filter((line) => Number.isNaN(Number(line)));
 
 /** Publishes a line. @returns the reason why `peer` does not get it, or its state */
@@ -79,6 +83,16 @@ describe('a blocked person', () => {
     await ann.node.pals.unblock(mal.id);
     await reaches(mal, ann);
     await reaches(ann, mal);
+  });
+
+  test('gets a message that is published right after `unblock`', async () => {
+    const [ann, mal] = await three();
+    await Promise.all([refusalAt(mal), ann.node.pals.block(mal.id)]);
+    await ann.app.publish('line', 'before');
+    await ann.node.pals.unblock(mal.id);
+    await ann.app.publish('line', 'after');
+    await reaches(ann, mal);
+    expect(wordsOf(mal)).toEqual(['after']);
   });
 
   test('stays blocked after a restart, from the first moment', async () => {
@@ -173,6 +187,23 @@ describe('a label', () => {
     await ann.app.configure({ tell: 'mutuals' });
     await reaches(ann, bob);
     expect([wordsOf(bob), wordsOf(cat)]).toEqual([['first'], []]);
+  });
+
+  test('in `tell` lets a friend get a message that is published right after `meet`', async () => {
+    const [ann, bob] = await three();
+    await Promise.all([refusalAt(bob), ann.app.configure({ tell: { label: 'family' } })]);
+    await ann.app.publish('line', 'before');
+    await ann.node.pals.meet(bob.id, ['family']);
+    await ann.app.publish('line', 'after');
+    await reaches(ann, bob);
+    expect(wordsOf(bob)).toEqual(['after']);
+  });
+
+  test('can be given by a handler that waits for `meet`', async () => {
+    const [{ node }, bob] = await three();
+    const agent: Agent = { onPoke: () => from(node.pals.meet(bob.id, ['family'])).pipe(ignoreElements()) };
+    await (await node.run('labeller', withGossip(agent, { marks }))).poke('label', null);
+    expect(node.pals.targets('family')).toEqual([bob.id]);
   });
 
   test('in `hear` follows its changes', async () => {

@@ -36,6 +36,12 @@ test('a friend with two devices is one person on the lists of both, and we are n
   expect(pals.people('work')).toEqual([bob]);
 });
 
+test('`part` removes labels from a device of our own, but does not drop it', async () => {
+  await pals.part(EVE);
+  await pals.part(EVE, ['work']);
+  expect(asked).toEqual([{ type: 'part', peer: EVE, lists: ['work'] }]);
+});
+
 test('a friend whom we drop is gone with all devices, and a lost device goes alone', async () => {
   const dropped = (): PeerId[] => asked.flatMap((one) => (one.type === 'part' ? one.peer : []));
   await pals.part(BOB);

@@ -319,6 +319,16 @@ export class Host {
   }
 
   /**
+   * Submits the refused subscriptions to rumors to their agents again, and resolves once they are in the agents' event
+   * queues. It waits only for the pals agent, as each peer's watch does. Waiting for an app's agent would deadlock if
+   * one of its handlers is the caller.
+   */
+  readmit(): Promise<void> {
+    for (const { topic } of this.#running.values()) this.#peers.reconsider(topic, [RUMORS_PATH]);
+    return new Promise((resolve) => this.after('pals', resolve));
+  }
+
+  /**
    * Calls back once all events and rumors that are queued now, in any agent, are committed and their effects are sent.
    */
   barrier(done: () => void): void {

@@ -63,6 +63,16 @@ test('groups and friends that come or go later follow by themselves, in both dir
   await until(() => !phone.pals.targets().includes(cat.id));
 });
 
+test('a device that drops all its targets stays a mutual of the other devices of its user', async () => {
+  const friends = new Friends();
+  const [laptop, bob] = [await friends.node('Ann'), await friends.node('Bob')];
+  await bob.pals.redeem(await laptop.pals.invite());
+  const phone = await phoneOf(friends, laptop);
+  await until(() => laptop.pals.mutuals().includes(phone.id));
+  await Promise.all(laptop.pals.targets().map((peer) => laptop.pals.part(peer)));
+  expect(laptop.pals.mutuals()).toEqual([phone.id]);
+});
+
 test('what the user calls a friend is the same on all devices, also on one that was off', async () => {
   const friends = new Friends();
   const [laptop, bob] = [await friends.node('Ann'), await friends.node('Bob')];
