@@ -102,7 +102,8 @@ export class DocumentOnDisk {
     const keys = [...pieces.map(([key]) => key), ...[...items.keys()].map((hash) => this.#prefix + hash)];
     if (keys.length === this.#keys.size && keys.every((key) => this.#keys.has(key))) return [];
     const chain = readChain(items);
-    this.#needsSnapshot = this.#keys.size > 0 || pieces.length > 0 || chain.ends.length > 1 || chain.missing.length > 0;
+    this.#needsSnapshot ||=
+      this.#keys.size > 0 || pieces.length > 0 || chain.ends.length > 1 || chain.missing.length > 0;
     this.#keys.clear();
     for (const key of keys) this.#keys.add(key);
     this.#head = chain.ends[0];

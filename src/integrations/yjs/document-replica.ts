@@ -19,7 +19,7 @@ import { DocumentOnDisk } from './document-persistence.ts';
 import { MAX_KIND_CHARACTERS } from './document-ephemeral-message-tag.ts';
 import { mergeChanges } from './batched-update-merger.ts';
 import { nextPart } from './update-splitter.ts';
-import { draftKey } from './save-edits-while-disconnected.ts';
+import { draftKey, draftsOf } from './save-edits-while-disconnected.ts';
 import type { DisconnectedEditSaver } from './save-edits-while-disconnected.ts';
 import { ReadOnlyReplica } from './read-only-replica.ts';
 
@@ -180,6 +180,11 @@ export class DocumentReplica implements Companion {
     return Promise.resolve().then(async () => {
       if (attached.origins.has(origin)) {
         this.#join(attached);
+        const drafts = draftsOf(this.#group, this.#name);
+        if (drafts.length > 0) {
+          await Promise.all(drafts.map((draft) => draft.finish()));
+          if (attached.origins.has(origin)) this.#mergeDrafts(attached);
+        }
         if (!doc.isLoaded) doc.emit('load', [doc]);
       }
       await this.#group.whenShared();
@@ -220,7 +225,8 @@ export class DocumentReplica implements Companion {
     if (attached?.copy?.isBehind === true && summaryOf({ ...attached, doc })[1] !== summaryOf(attached)[1])
       throw this.#group.refusal('reader');
     if (attached !== undefined) return;
-    const draft = this.#group.companions.get(draftKey(doc, this.#name)) as DisconnectedEditSaver | undefined;
+    const saver = this.#group.companions.get(draftKey(doc, this.#name)) as DisconnectedEditSaver | undefined;
+    const draft = saver?.isStopped === false ? saver : undefined;
     if (draft?.isBehind === false) return draft.whenSaved();
     if (summaryOf({ doc, yjs: yjsOf(doc, this.copiesOfYjs) })[1] === this.#left.get(doc)) return;
     if (draft !== undefined) throw this.#group.refusal('reader');
@@ -285,6 +291,17 @@ export class DocumentReplica implements Companion {
     // have of it. Register the document's replica with the group again, which restarts anti-entropy for it.
     if (before !== undefined && !wasOpen) this.#group.share(this.#name, this.#replica);
     this.#listen(attached);
+    if (before !== undefined) this.#mergeDrafts(attached);
+  }
+
+  /**
+   * Merges the edits that disconnected providers have saved since this replica read the disk, and lets anti-entropy
+   * deliver them. Such providers write to the disk directly, so the document in memory lacks their edits.
+   */
+  #mergeDrafts(attached: Attached): void {
+    const [updates, before] = [this.#disk.read(), this.#revision];
+    if (updates.length > 0) applyAll(attached, updates);
+    if (this.#revision !== before) this.#shared?.changed();
   }
 
   #listen(attached: Attached): void {

@@ -80,9 +80,7 @@ export class HearsayProvider extends ProviderEmitter {
     this.roomName = name;
     this.#name = `doc/${name}`;
     this.#document = DocumentReplica.in(this.#group, this.#name);
-    this.whenSynced = this.#joined = this.#document.attach(doc, this);
-    // An app that does not await `whenSynced` must not end with an unhandled rejection.
-    this.whenSynced.catch(() => undefined);
+    this.whenSynced = this.#joined = this.#attach();
     void this.#emitState();
     doc.once('destroy', () => this.destroy());
     this.#closed = this.#group.ephemeral$.subscribe({ complete: () => this.destroy() });
@@ -155,12 +153,21 @@ export class HearsayProvider extends ProviderEmitter {
     this.disconnect();
   }
 
+  /** Attaches the document to its replica. Sets `synced` before it resolves, unless the provider has disconnected. */
+  #attach(): Promise<void> {
+    const joined = this.#document.attach(this.doc, this).then(() => {
+      if (this.#joined === joined) this.#isSynced = this.#isConnected;
+    });
+    // An app that does not await `whenSynced` must not end with an unhandled rejection.
+    joined.catch(() => undefined);
+    return joined;
+  }
+
   #join(draft: DisconnectedEditSaver): void {
     draft.stop();
     this.#draft = undefined;
     this.#document = DocumentReplica.in(this.#group, this.#name);
-    this.#joined = this.#document.attach(this.doc, this);
-    this.#joined.catch(() => undefined);
+    this.#joined = this.#attach();
     if (this.#awareness !== undefined) this.#cursors = new AwarenessSync(this.#group, this.#name, this.#awareness);
   }
 

@@ -18,7 +18,7 @@ const opened = new WeakMap<AnyGroup, Map<string, Y.Doc>>();
 
 /**
  * Opens a Yjs document of the group. Each call returns the same `Y.Doc` until you destroy it. Its content loads a
- * moment later, so observers that you add at once see everything.
+ * moment later, so observers that you add at once see everything. `doc.whenSynced` rejects if the group is closed.
  * @param name for more than one document in a group
  * @example const list = openDoc(trip).getArray<string>('shopping');
  */
@@ -33,7 +33,12 @@ export function openDoc(group: AnyGroup, name: string = 'doc'): Y.Doc {
   opened.set(group, docs);
   const known = docs.get(name);
   if (known?.isDestroyed === false) return known;
-  const { doc } = new HearsayProvider(group, new Y.Doc(), name, false);
+  const { doc, whenSynced } = new HearsayProvider(group, new Y.Doc(), name, false);
+  // Yjs only ever resolves `doc.whenSynced`, so it would stay pending on a closed group.
+  const synced = doc.whenSynced;
+  doc.whenSynced = Promise.race([synced, whenSynced.then(() => synced)]);
+  // An app that does not await it must not end with an unhandled rejection.
+  doc.whenSynced.catch(() => undefined);
   docs.set(name, doc);
   doc.once('destroy', () => docs.get(name) === doc && docs.delete(name));
   return doc;

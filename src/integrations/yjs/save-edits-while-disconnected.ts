@@ -16,14 +16,23 @@ export function draftKey({ guid }: Y.Doc, name: string): string {
   return `draft/${guid}/${name}`;
 }
 
+/** Lists the {@link DisconnectedEditSaver}s of a document name that are running, or still writing their last edits. */
+export function draftsOf(group: DocumentGroup, name: string): readonly DisconnectedEditSaver[] {
+  const companions = [...group.companions.values()] as DisconnectedEditSaver[];
+  return companions.filter(({ draftOf }) => draftOf === name);
+}
+
 /**
  * Saves a document's edits while its provider is disconnected. The members get them once the provider reconnects, or
  * the document is opened again. Edits that the user makes in the reader role must not reach the group, so this class
  * saves a copy of the document without them.
  */
 export class DisconnectedEditSaver implements Companion {
+  /** The name of the document in the group. */
+  readonly draftOf: string;
+  /** True once {@link stop} was called. Later edits are not saved. */
+  isStopped = false;
   readonly #group: DocumentGroup;
-  readonly #name: string;
   readonly #key: string;
   readonly #yjs: Yjs;
   readonly #replica: ReadOnlyReplica;
@@ -31,7 +40,7 @@ export class DisconnectedEditSaver implements Companion {
 
   constructor(group: DocumentGroup, name: string, doc: Y.Doc, yjs: Yjs) {
     this.#group = group;
-    this.#name = name;
+    this.draftOf = name;
     this.#key = draftKey(doc, name);
     this.#yjs = yjs;
     // This class saves a copy of the app's Yjs document, not the document itself. The copy starts empty, because the
@@ -52,9 +61,13 @@ export class DisconnectedEditSaver implements Companion {
     return this.#replica.isBehind;
   }
 
+  /** Stops saving edits. Stays registered until the earlier ones are on disk, so that a new provider waits for them. */
   stop(): void {
+    this.isStopped = true;
     this.#replica.stop();
-    if (this.#group.companions.get(this.#key) === this) this.#group.companions.delete(this.#key);
+    void this.finish().then(() => {
+      if (this.#group.companions.get(this.#key) === this) this.#group.companions.delete(this.#key);
+    });
   }
 
   whenSaved(): Promise<void> {
@@ -81,7 +94,7 @@ export class DisconnectedEditSaver implements Companion {
   readonly #changed = (update?: Uint8Array): void => {
     if (this.#disk !== undefined) return this.#disk.save(update);
     const yjs = this.#yjs;
-    this.#disk = new DocumentOnDisk(this.#group, this.#name, {
+    this.#disk = new DocumentOnDisk(this.#group, this.draftOf, {
       snapshot: () => yjs.encodeStateAsUpdate(this.#replica.doc),
       merged: (changes) => mergeChanges(yjs, changes),
       found: () => undefined,

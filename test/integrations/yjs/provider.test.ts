@@ -95,6 +95,67 @@ describe('the provider, as editors use it', () => {
     expect(again.doc.getText('notes').toString()).toBe('tea, milk');
   });
 
+  test.each([
+    { when: 'after they are saved', isSaved: true, hasOther: false },
+    { when: 'while they are being saved', isSaved: false, hasOther: false },
+    { when: 'while another provider is connected', isSaved: true, hasOther: true },
+  ])('a document reopened $when has the offline edits, and shares them', async ({ isSaved, hasOther }) => {
+    const [[, ann], [, bob]] = await new Friends().group('Ann', 'Bob');
+    const offline = new HearsayProvider(ann, new Y.Doc());
+    const others = (hasOther ? [bob, ann] : [bob]).map((group) => new HearsayProvider(group, new Y.Doc()));
+    await Promise.all([offline, ...others].map(({ whenSynced }) => whenSynced));
+    offline.disconnect();
+    await next(offline, 'status');
+    offline.doc.getText('notes').insert(0, 'tea');
+    await offline.whenSaved;
+    offline.doc.getText('notes').insert(3, ', milk');
+    if (isSaved) await offline.whenSaved;
+    offline.destroy();
+    if (isSaved) await ann.send('The provider is gone.');
+    const again = new HearsayProvider(ann, new Y.Doc());
+    await again.whenSynced;
+    expect(again.doc.getText('notes').toString()).toBe('tea, milk');
+    await Promise.all(others.map((other) => reads(other, (text) => text === 'tea, milk')));
+  });
+
+  test('a disconnected provider goes on saving after another provider has loaded its edits', async () => {
+    const friends = new Friends();
+    const ann = await friends.node('Ann');
+    const trip = await ann.group('trip');
+    const offline = new HearsayProvider(trip, new Y.Doc());
+    await offline.whenSynced;
+    offline.disconnect();
+    await next(offline, 'status');
+    offline.doc.getText('notes').insert(0, 'tea');
+    const other = new HearsayProvider(trip, new Y.Doc());
+    await other.whenSynced;
+    await other.whenSaved;
+    expect(other.doc.getText('notes').toString()).toBe('tea');
+    offline.doc.getText('notes').insert(3, ', milk');
+    await ann.close();
+    const doc = openDoc(await (await friends.again(ann, 'Ann')).group('trip'));
+    await doc.whenSynced;
+    expect(doc.getText('notes').toString()).toBe('tea, milk');
+  });
+
+  test('`synced` is true when `whenSynced` resolves, unless the provider has disconnected', async () => {
+    const trip = await (await new Friends().node('Ann')).group('trip');
+    const provider = new HearsayProvider(trip, new Y.Doc());
+    await provider.whenSynced;
+    expect(provider.synced).toBe(true);
+    const offline = new HearsayProvider(trip, new Y.Doc());
+    offline.disconnect();
+    await offline.whenSynced;
+    expect(offline.synced).toBe(false);
+  });
+
+  test('`doc.whenSynced` rejects on a closed group, and need not be awaited', async () => {
+    const trip = await (await new Friends().node('Ann')).group('trip');
+    await trip.close();
+    openDoc(trip, 'never awaited');
+    await expect(openDoc(trip).whenSynced).rejects.toMatchObject({ code: 'HEARSAY_CLOSED' });
+  });
+
   test('a cursor stays ours when Yjs gives the document another client', async () => {
     const group = await (await new Friends().node('Ann')).group('trip');
     const open = (): HearsayProvider => {
