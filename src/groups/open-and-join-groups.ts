@@ -301,8 +301,10 @@ export class GroupManager {
     return { name, ...credentialsOf(group), person: isOwn ? (group.person ?? this.#port.our) : device };
   }
 
-  #retentionOf<T>(options: GroupOptions<T>): Retention {
-    return retentionOf(options, Math.floor(this.#port.limits.maxSavedBytes / 2));
+  /** Validates the options, and returns the retention that they set, or `undefined` if they leave it to the app. */
+  #retentionOf<T>(options: GroupOptions<T>): Retention | undefined {
+    const retention = retentionOf(options, Math.floor(this.#port.limits.maxSavedBytes / 2));
+    return options.claim === false ? undefined : retention;
   }
 }
 

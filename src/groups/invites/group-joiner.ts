@@ -39,8 +39,9 @@ export class GroupJoiner {
   /**
    * Joins the group to which this node was invited, and waits for the group's earlier messages to arrive.
    * @param as the local name for the group. It defaults to the name that the inviter uses for the group
+   * @param keep the app's retention, or `undefined` if the page or the command joins the group
    */
-  async join(inviter: JoinRoute, as: string | undefined, keep: Retention): Promise<AnyHandle> {
+  async join(inviter: JoinRoute, as: string | undefined, keep: Retention | undefined): Promise<AnyHandle> {
     try {
       return await this.#join(inviter, as, keep);
     } catch (error) {
@@ -53,7 +54,7 @@ export class GroupJoiner {
     }
   }
 
-  async #join(inviter: JoinRoute, as: string | undefined, keep: Retention): Promise<AnyHandle> {
+  async #join(inviter: JoinRoute, as: string | undefined, keep: Retention | undefined): Promise<AnyHandle> {
     const wasHere = as !== undefined && this.#directory.groups.has(as);
     await this.#expectFreeNameFor(inviter, as);
     await inviter.redeem();
@@ -138,7 +139,7 @@ export class GroupJoiner {
     welcome: GroupWelcome,
     { hash: invite, asHost }: JoinRoute,
     as: string | undefined,
-    keep: Retention,
+    keep: Retention | undefined,
     wasHere: boolean,
   ): Promise<AnyHandle> {
     const { person } = welcome;

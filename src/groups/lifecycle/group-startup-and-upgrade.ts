@@ -23,6 +23,7 @@ import type { Retention } from '../messages/message-store.ts';
 import type { GroupShell, GroupShellPort } from '../core/group-shell.ts';
 import { OpenGroupRegistry } from './group-handle-registry.ts';
 import type { AnyHandle } from './group-handle-registry.ts';
+import { DEFAULT_RETENTION } from '../api/group-options.ts';
 import { noGroupError } from '../api/rejected-command-errors.ts';
 
 /** Loads the code of groups. Call it before changing anything, since in a browser the download can fail. */
@@ -72,9 +73,8 @@ export class RunningGroups {
   readonly #makeLink: MakeLink;
   readonly #open = new OpenGroupRegistry();
   /**
-   * Groups that the node opened for its own work, such as admitting a newcomer, and that the app has not opened yet.
-   * Until the app does, and so sets a retention, each prunes only the messages that exceed half of
-   * `limits.maxSavedBytes`.
+   * Groups that the app has not opened yet, but the page, the command, or the node for its own work, such as admitting
+   * a newcomer. Until the app does, and so sets a retention, each runs with `#fullRetention`.
    */
   readonly #unclaimed = new WeakSet<AnyHandle>();
   #isClosed = false;
@@ -184,10 +184,11 @@ export class RunningGroups {
 
   /**
    * The retention for a group that the app has not opened, and so has set no limits for. It allows any number of
-   * messages, up to half of the node's byte limit for saved values, so that none that the app may want is pruned.
+   * messages, and as many bytes as an app can choose or gets by default, so that none that the app may want is pruned.
    */
   get #fullRetention(): Retention {
-    return { messages: Number.MAX_SAFE_INTEGER, bytes: Math.floor(this.#port.limits.maxSavedBytes / 2) };
+    const bytes = Math.max(Math.floor(this.#port.limits.maxSavedBytes / 2), DEFAULT_RETENTION.bytes);
+    return { messages: Number.MAX_SAFE_INTEGER, bytes };
   }
 
   /** Whether this device has a group of that name. */
@@ -203,14 +204,16 @@ export class RunningGroups {
   /**
    * Opens a group for the app, or creates it. Another caller may close it meanwhile, so the returned handle may be
    * closing already. {@link isEnding} detects that.
+   * @param keep `undefined` if the page or the command opens the group, which leaves the retention to the app
    * @param isKeepGiven whether the app chose the retention itself
    */
-  async open(name: string, keep: Retention, isKeepGiven: boolean): Promise<AnyHandle> {
+  async open(name: string, keep: Retention | undefined, isKeepGiven: boolean): Promise<AnyHandle> {
     if (this.#isClosed) throw new HearsayError('HEARSAY_CLOSED', { field: 'node', message: 'The node is closed.' });
     const handle = await this.#open.get(name, () => this.#start(name, keep));
     if (this.isEnding(handle)) return handle;
     if (this.#directory.groups.get(name)?.isHidden === true) await this.#directory.change(name, { isHidden: false });
-    if (this.#unclaimed.delete(handle) || isKeepGiven) await handle.command((core) => core.setRetention(keep));
+    if (keep !== undefined && (this.#unclaimed.delete(handle) || isKeepGiven))
+      await handle.command((core) => core.setRetention(keep));
     return handle;
   }
 
@@ -226,13 +229,7 @@ export class RunningGroups {
     const closed = this.#open.closed(name);
     if (closed !== undefined) await closed;
     if (!this.#directory.groups.has(name)) throw noGroupError(name);
-    let isOurs = false;
-    const handle = await this.#open.get(name, () => {
-      isOurs = true;
-      return this.#start(name, this.#fullRetention, false);
-    });
-    if (isOurs) this.#unclaimed.add(handle);
-    return handle;
+    return await this.#open.get(name, () => this.#start(name, undefined, false));
   }
 
   /**
@@ -281,7 +278,9 @@ export class RunningGroups {
     const follow = async (): Promise<AnyHandle> => {
       try {
         await saved;
-        return await this.#follow(handle, keep ?? early?.shell!.retention ?? this.#fullRetention);
+        await this.#follow(handle, keep ?? early?.shell!.retention ?? this.#fullRetention);
+        if (keep !== undefined) this.#unclaimed.delete(handle);
+        return handle;
       } catch (error) {
         handle.release();
         // The replacement group failed to start. Restore the record that was saved under the same local name before, so
@@ -322,7 +321,7 @@ export class RunningGroups {
     await Promise.all(this.#open.handles.map((handle) => handle.end()));
   }
 
-  async #start(name: string, keep: Retention, mayCreate: boolean = true): Promise<AnyHandle> {
+  async #start(name: string, keep: Retention | undefined, mayCreate: boolean = true): Promise<AnyHandle> {
     const code = await load();
     // The user may have left this group while the code for groups was being imported on demand, and leaving removes a
     // group from the node's saved list of groups. If the caller asked only to open an existing group, throw rather than
@@ -331,7 +330,9 @@ export class RunningGroups {
     const { our: creator, groupProtocol: rules } = this.#port;
     if (!this.#directory.groups.has(name))
       await this.#directory.save(name, { creator, secret: this.#port.newSecret(), rules });
-    return this.#follow(this.#handle(name, code), keep);
+    const handle = this.#handle(name, code);
+    if (keep === undefined) this.#unclaimed.add(handle);
+    return this.#follow(handle, keep ?? this.#fullRetention);
   }
 
   #handle(name: string, { GroupHandle }: Code): AnyHandle {

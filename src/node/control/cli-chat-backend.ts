@@ -108,7 +108,9 @@ export type ChatUpdate =
 export async function enter(node: HearsayNode, nameOrLink: string, as?: string): Promise<ChatGroup> {
   const isLink = isMeantAsLink(nameOrLink);
   const entered = isLink ? 'invited' : node.groups.includes(nameOrLink) ? 'again' : 'new';
-  const group = isLink ? await node.accept(nameOrLink, as === undefined ? {} : { as }) : await node.group(nameOrLink);
+  const group = isLink
+    ? await node.accept(nameOrLink, { ...(as !== undefined && { as }), claim: false })
+    : await node.group(nameOrLink, { claim: false });
   return {
     name: group.name,
     me: node.name,

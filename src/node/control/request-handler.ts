@@ -184,7 +184,7 @@ export class RequestHandler {
 
   async #inGroup(request: Extract<ControlRequest, { readonly group: string }>): Promise<unknown> {
     // A chat that is still open must not recreate a group that the user has left.
-    const group = await this.#node.group(request.group, { create: false });
+    const group = await this.#node.group(request.group, { create: false, claim: false });
     switch (request.do) {
       case 'listen':
         return updatesOf(group);

@@ -59,7 +59,7 @@ export class GroupListObserver {
   }
 
   async #open(name: string): Promise<void> {
-    const group = await this.#node.group(name, { create: false });
+    const group = await this.#node.group(name, { create: false, claim: false });
     if (this.#isClosed) return;
     if (isAbandoned(group)) await group.leave();
     else this.#follow(group, this.#subscriptions.get(name)!);

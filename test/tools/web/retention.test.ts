@@ -1,0 +1,81 @@
+/** The page and the chat open groups without knowing the app's retention, and must not prune the app's history. */
+import { expect, test } from '@jest/globals';
+import { implementationOf } from '../../../src/base/util/public-api-facade.ts';
+import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
+import { DEFAULT_RETENTION } from '../../../src/groups/api/group-options.ts';
+import type { Retention } from '../../../src/groups/messages/message-store.ts';
+import type { HearsayNode } from '../../../src/index.ts';
+import { enter } from '../../../src/node/control/cli-chat-backend.ts';
+import { GroupListObserver } from '../../../src/tools/web/group-list-observer.ts';
+import { ViewModel } from '../../../src/tools/web/view-model.ts';
+import { Friends } from '../../groups/support/friends.ts';
+
+/** The retention in force for the group `trip`. Reading it changes nothing. */
+async function retentionAt(node: HearsayNode): Promise<Retention> {
+  return (implementationOf(await node.group('trip', { claim: false })) as GroupHandle<unknown>).shell!.retention;
+}
+
+async function showInPage(node: HearsayNode): Promise<void> {
+  const model = new ViewModel({ me: { id: node.id, name: 'Ann', devices: [] }, app: 'gossip', canPractise: false });
+  const observer = new GroupListObserver(node, model);
+  await observer.refresh();
+  observer.close();
+}
+
+const TOOLS = [
+  { tool: 'the page', open: showInPage },
+  { tool: 'the chat', open: (node: HearsayNode) => enter(node, 'trip') },
+];
+
+test.each(TOOLS)(
+  '$tool prunes nothing of a history that exceeds the default retention',
+  async ({ open }) => {
+    const ann = await new Friends().node('Ann');
+    const retention = { bytes: 2 * DEFAULT_RETENTION.bytes };
+    const text = 'x'.repeat(60_000);
+    const count = Math.ceil(DEFAULT_RETENTION.bytes / text.length) + 10;
+    const trip = await ann.group('trip', { retention });
+    for (let sent = 0; sent < count; sent += 1) await trip.send(text);
+    await trip.close();
+    await open(ann);
+    await (await enter(ann, 'trip')).send('one more');
+    expect((await ann.group('trip', { retention })).history.length).toBe(count + 1);
+  },
+  60_000,
+);
+
+test.each(TOOLS)('the retention of an app applies once it opens a group that $tool has opened', async ({ open }) => {
+  const ann = await new Friends().node('Ann');
+  await (await ann.group('trip')).close();
+  await open(ann);
+  expect((await retentionAt(ann)).messages).toBe(Number.MAX_SAFE_INTEGER);
+  await ann.group('trip');
+  await open(ann);
+  expect(await retentionAt(ann)).toEqual(DEFAULT_RETENTION);
+});
+
+test('the chat sets no retention when it opens a group by the link that the app has used', async () => {
+  const friends = new Friends();
+  const [ann, bob] = [await friends.node('Ann'), await friends.node('Bob')];
+  const link = await (await ann.group('trip')).invite();
+  await (await bob.accept(link)).close();
+  await enter(bob, link);
+  expect((await retentionAt(bob)).messages).toBe(Number.MAX_SAFE_INTEGER);
+});
+
+test('a group that only the page has opened stores the default bytes under a low `maxSavedBytes`, too', async () => {
+  const ann = await new Friends().node('Ann', { limits: { maxSavedBytes: 2 ** 20 } });
+  await (await ann.group('trip')).close();
+  await showInPage(ann);
+  expect((await retentionAt(ann)).bytes).toBe(DEFAULT_RETENTION.bytes);
+});
+
+test('the retention given to `accept` stays in force if the joined group replaces one that the page opened', async () => {
+  const friends = new Friends();
+  const [ann, bob] = [await friends.node('Ann'), await friends.node('Bob')];
+  await (await bob.group('trip')).close();
+  await showInPage(bob);
+  await bob.accept(await (await ann.group('trip')).invite(), { as: 'trip', retention: { messages: 20_000 } });
+  await bob.group('trip');
+  expect((await retentionAt(bob)).messages).toBe(20_000);
+});
