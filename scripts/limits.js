@@ -29,6 +29,8 @@ const ELSEWHERE = {
     'Groups that were left offline, and whose goodbye waits':
       'groups/invites/group-registry-agent.ts MAX_PENDING_LEAVES',
     'Groups that were left, and whose goodbye a device remembers': 'groups/invites/group-registry-agent.ts MAX_PASTS',
+    'Requests for the last messages of a device that has left, in one run of the group':
+      'groups/membership/non-member-sync-gate.ts MAX_LATE_REQUESTS',
     'Unused backups of one device that `me.revoke` can end in every group': 'groups/devices/revocation.ts MAX_DETAILED',
     'Wait of `leave` for copies of files and documents': 'groups/lifecycle/handoff-before-leaving.ts HANDOFF_MS',
     'The same wait, while no transfer is under way': 'groups/lifecycle/handoff-before-leaving.ts IDLE_MS',

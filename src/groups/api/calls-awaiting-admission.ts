@@ -94,7 +94,9 @@ export class CallsAwaitingAdmission<T> {
     await this.reached('ready');
     if (reported.isKnown) return;
     await firstValueFrom(merge(group.people$.pipe(filter(() => reported.isKnown)), group.after(ADMISSION_MS)));
-    if (!reported.isKnown) throw refusalOf('not-yet', group.name);
+    if (reported.isKnown) return;
+    const { members, our } = group.shell!;
+    throw refusalOf(members.uncounted.includes(our) ? 'not-a-member' : 'not-yet', group.name);
   }
 
   /**

@@ -8,6 +8,7 @@ import type { PeerId } from '../../base/ids.ts';
 import { backoff } from '../../base/util/backoff.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import { encodePayload } from '../../marks/payload-cbor-codec.ts';
+import type { MessageLog } from '../messages/message-log.ts';
 import type { MembershipLog } from './membership-log.ts';
 import { idsOf } from '../sync/built-in-replicas.ts';
 import { partsOf } from '../sync/anti-entropy.ts';
@@ -20,6 +21,11 @@ export const MEMBERSHIP_REPLICA = 'roll';
  * are 5 s apart and the first may come at once, so it lasts 5 to 10 s.
  */
 const LEAVE_GRACE_TICKS = 2;
+/**
+ * The most requests for messages that a device that has left is sent outside its grace period, in one run of the group
+ * (our choice: about 8 MiB of deltas). Each reveals this device's version vector, and may go unanswered.
+ */
+const MAX_LATE_REQUESTS = 32;
 /**
  * The most non-members whose anti-entropy messages are queued, and the most messages in each queue (our choice). Both
  * numbers are higher than normal use needs.
@@ -35,9 +41,12 @@ const MAX_PAUSE_TICKS = 64;
 
 export interface NonMembersPort {
   readonly members: MembershipLog;
+  readonly log: Pick<MessageLog, 'lacks'>;
   send(to: PeerId, message: SyncMessage): void;
   /** Drops the anti-entropy state of a neighbour. */
   forget(peer: PeerId): void;
+  /** Asks a neighbour for messages until it has no more. */
+  poll(peer: PeerId): void;
 }
 
 export class NonMemberSyncGate {
@@ -49,6 +58,12 @@ export class NonMemberSyncGate {
    * its last messages by anti-entropy. The value is the rest of that period, in ticks of the group's periodic timer.
    */
   readonly #leaving = new Map<PeerId, number>();
+  /**
+   * Devices that have left, and whose last messages this device fetches outside a grace period, with the number of
+   * requests sent to each. There is no grace period if the goodbye arrived together with the device's grant, before the
+   * link, or through somebody else.
+   */
+  readonly #lateRequests = new Map<PeerId, number>();
 
   /**
    * Neighbours who were removed from the group, and whose anti-entropy summaries do not yet show that they have the
@@ -71,17 +86,25 @@ export class NonMemberSyncGate {
     return type !== 'have' || !this.#members.isOutside(peer);
   }
 
+  /** Call it for each anti-entropy message to a neighbour. It counts requests against {@link MAX_LATE_REQUESTS}. */
+  sent(peer: PeerId, { type }: SyncMessage): void {
+    const count = this.#lateRequests.get(peer);
+    if (type === 'want' && count !== undefined && this.#members.isOutside(peer))
+      this.#lateRequests.set(peer, count + 1);
+  }
+
   /**
    * Whether this device accepts data for the replica `name` from the neighbour `peer`. From a non-member it accepts
    * only the membership log. The exception is a neighbour that has just left the group by itself, which has a few
-   * seconds to deliver its last messages.
+   * seconds to deliver its last data. Outside that period it may deliver only messages, if some of its own are missing.
    * @param inside the neighbours who were members before the latest change of membership, if {@link membersChanged} has
    *   not been called for that change yet. With this list, the exception applies as soon as a neighbour's goodbye
    *   arrives. Its last messages must be requested right then, because it disconnects once its goodbye is confirmed.
    */
   mayGive(peer: PeerId, name: string, inside: readonly PeerId[] = []): boolean {
     if (name === MEMBERSHIP_REPLICA || !this.#members.isOutside(peer)) return true;
-    return this.#leaving.has(peer) || (inside.includes(peer) && this.#hasLeft(peer));
+    const isLate = name === 'log' && (this.#lateRequests.get(peer) ?? Infinity) < MAX_LATE_REQUESTS;
+    return this.#leaving.has(peer) || ((isLate || inside.includes(peer)) && this.#hasLeft(peer));
   }
 
   /**
@@ -176,8 +199,20 @@ export class NonMemberSyncGate {
     return this.#members.members.has(peer) && !this.#members.isRemoved(peer);
   }
 
+  /** Whether a non-member has left, and the removals of its person's devices cover messages that are missing here. */
+  #owesMessages(peer: PeerId): boolean {
+    const { members } = this.#members;
+    return (
+      this.#hasLeft(peer) &&
+      [...members.values()].some(
+        ({ device, person, isIn, upTo }) =>
+          !isIn && person === members.get(peer)!.person && this.#port.log.lacks({ [device]: [0, upTo] }),
+      )
+    );
+  }
+
   #turnAway(peer: PeerId): void {
-    this.#port.forget(peer);
+    if (!this.#owesMessages(peer)) this.#port.forget(peer);
     this.#offerProof(peer);
   }
 
@@ -186,6 +221,11 @@ export class NonMemberSyncGate {
    * that it is not a member, or else those that prove that this device is one.
    */
   #offerProof(peer: PeerId): void {
+    // The proof confirms a goodbye, and the device that has left then deletes its messages. So request them first.
+    if (!this.#leaving.has(peer) && this.#owesMessages(peer)) {
+      this.#lateRequests.set(peer, this.#lateRequests.get(peer) ?? 0);
+      this.#port.poll(peer);
+    }
     if (this.#members.isRemoved(peer) && !this.#unaware.has(peer))
       this.#unaware.set(peer, { retries: 0, ticks: FIRST_PAUSE_TICKS });
     keepNewest(this.#unaware, MAX_WAITING);

@@ -64,13 +64,15 @@ export class NeighbourSync {
   #wereIn: readonly PeerId[] | undefined;
 
   constructor(port: NeighboursPort) {
-    const { our, protocol, event, members, ring } = port;
+    const { our, protocol, event, members, log, ring } = port;
     this.#port = port;
     this.#goodbye = new GoodbyeTracker(our, members);
     this.#outsiders = new NonMemberSyncGate({
       members,
+      log,
       send: (to, message) => this.packets.add(to, message, false),
       forget: (peer) => this.sync.left(peer, event.nowMs),
+      poll: (peer) => this.sync.missed(['log'], event.nowMs, [peer]),
     });
     this.packets = new PacketBatcher({
       isLegacy: (peer) => this.sync.versionOf(peer) === 1,
@@ -243,6 +245,7 @@ export class NeighbourSync {
     const { protocol, event, members } = port;
     return {
       send: (to, message) => {
+        this.#outsiders.sent(to, message);
         if (this.#outsiders.mayGet(to, message)) this.packets.add(to, message);
       },
       hashOf: (summaries) => shortHash(encodePayload(summaries, Infinity)),

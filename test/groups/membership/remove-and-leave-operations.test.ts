@@ -208,6 +208,122 @@ test('a goodbye and the last messages wait for a member, across a restart, and a
   expect(await savedGroupsOf(ann)).toBe(0);
 });
 
+describe('the last messages of a device that has left reach a member', () => {
+  /** Ann writes a message and makes a backup. She restores it while her first device and Bob are offline. */
+  async function restoredAlone(world: Timed): Promise<readonly [restored: Device, bob: Device]> {
+    const [ann, bob] = await world.group('Ann', 'Bob');
+    await ann.say('first');
+    const backup = await ann.node.me.backup();
+    for (const one of [ann, bob]) await one.stop();
+    return [await world.device('Ann', { backup }), bob];
+  }
+
+  test.each([
+    [3, false],
+    [3, true],
+    [2, true],
+  ] as const)('who gets its grant together with its goodbye (v%i, everywhere: %s)', async (protocol, everywhere) => {
+    const world = new Timed(protocol);
+    const [restored, bob] = await restoredAlone(world);
+    await world.until(restored.trip.takeBack(restored.trip.history[0]!.id));
+    await restored.say('last');
+    await world.until(restored.trip.leave({ everywhere }));
+    await bob.start();
+    await world.settle();
+    expect(bob.texts).toEqual(['last']);
+    expect(await savedGroupsOf(restored)).toBe(0);
+  });
+
+  test('who has upgraded the group meanwhile', async () => {
+    const world = new Timed(2);
+    const [restored, bob] = await restoredAlone(world);
+    await restored.say('last');
+    await world.until(restored.trip.leave());
+    await restored.stop();
+    await bob.start();
+    await world.until(bob.trip.upgrade());
+    await world.settle();
+    await restored.start();
+    await world.settle(120_000);
+    expect(bob.texts).toEqual(['first', 'last']);
+  });
+
+  test('who has rotated the group key meanwhile', async () => {
+    const world = new Timed();
+    const [ann, bob, cat] = await world.group('Ann', 'Bob', 'Cat');
+    const backup = await bob.node.me.backup();
+    for (const one of [bob, cat]) await one.stop();
+    await world.until(ann.trip.remove(cat.id));
+    await ann.stop();
+    const restored = await world.device('Bob', { backup });
+    await restored.say('last');
+    await world.until(restored.trip.leave({ everywhere: true }));
+    await ann.start();
+    await world.settle();
+    expect([ann.people, ann.texts]).toEqual([['Ann: 1'], ['last']]);
+  });
+
+  test('who got the goodbye on an earlier link', async () => {
+    const world = new Timed();
+    const [ann, bob] = await world.group('Ann', 'Bob');
+    await ann.stop();
+    await bob.say('last');
+    await world.until(bob.trip.leave());
+    await ann.start();
+    await world.until(firstValueFrom(ann.trip.people$.pipe(filter(({ length }) => length === 1))));
+    await bob.stop();
+    await ann.stop();
+    await ann.start();
+    expect(ann.texts).toEqual([]);
+    await bob.start();
+    await world.settle();
+    expect(ann.texts).toEqual(['last']);
+  });
+
+  test('who missed that it was invited again', async () => {
+    const world = new Timed();
+    const [ann, bob, cat] = await world.group('Ann', 'Bob', 'Cat');
+    await world.until(ann.trip.remove(bob.id));
+    await world.settle();
+    await cat.stop();
+    await bob.join(ann);
+    await ann.stop();
+    await bob.say('last');
+    await world.until(bob.trip.leave());
+    await cat.start();
+    await world.settle(120_000);
+    expect(cat.texts).toEqual(['last']);
+  });
+
+  test('who missed that it joined by an any-member link', async () => {
+    const world = new Timed();
+    const [ann, cat] = await world.group('Ann', 'Cat');
+    await cat.stop();
+    const bob = await (await world.device('Bob')).join(ann, { anyMember: true });
+    await ann.stop();
+    await bob.say('last');
+    await world.until(bob.trip.leave());
+    await cat.start();
+    await world.settle(120_000);
+    expect(cat.texts).toEqual(['last']);
+  });
+});
+
+test('a device that was restored after its person was removed is told that it is not a member', async () => {
+  const world = new Timed(2);
+  const [ann, bob] = await world.group('Ann', 'Bob');
+  const backup = await bob.node.me.backup();
+  await bob.stop();
+  await world.until(ann.trip.upgrade());
+  await world.until(ann.trip.remove(bob.id));
+  const restored = await world.device('Bob', { backup });
+  await world.settle();
+  await expect(world.until(restored.trip.send('late'))).rejects.toMatchObject({
+    code: 'HEARSAY_NOT_A_MEMBER',
+    value: 'not-a-member',
+  });
+});
+
 test('somebody whose goodbye has not arrived can accept a new invite, and stays in', async () => {
   const world = new Timed();
   const [ann, bob] = await world.group('Ann', 'Bob');
