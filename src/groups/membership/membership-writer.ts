@@ -57,6 +57,11 @@ export class MembershipWriter {
   #boxSecretKey: Uint8Array | undefined;
   #boxPublicKey: Uint8Array | undefined;
   /**
+   * The devices that a running call of {@link remove} is removing. A device with several grants takes several
+   * statements, and between two of them it can look as if its removal had been undone.
+   */
+  #removing: readonly PeerId[] = [];
+  /**
    * Whether this device was a member after the last merge of statements. It is also false if the device is a member
    * only because its removal has lost its effect, as when the remover was removed concurrently.
    */
@@ -165,7 +170,12 @@ export class MembershipWriter {
     // Remove this device last, since it can sign nothing after its own removal.
     const inOrder = [...devices].sort((a, b) => Number(a === our) - Number(b === our));
     const last = new Map(inOrder.map((device) => [device, lastMessageOf(device)] as const));
-    this.#publishWithSecret((makeSecret) => this.#members.remove(last, makeSecret, unseen));
+    this.#removing = devices;
+    try {
+      this.#publishWithSecret((makeSecret) => this.#members.remove(last, makeSecret, unseen));
+    } finally {
+      this.#removing = [];
+    }
     assert(!devices.some((device) => this.#members.isIn(device)), 'a removal that was allowed ends its devices');
     if (this.isIn) return;
     keepers.writeGoodbye();
@@ -308,7 +318,8 @@ export class MembershipWriter {
 
   #reportUndone(devices: readonly PeerId[]): void {
     if (devices.length === 0 || !this.isIn) return;
-    for (const person of new Set(devices.map((device) => this.#members.members.get(device)!.person)))
+    const undone = devices.filter((device) => !this.#removing.includes(device));
+    for (const person of new Set(undone.map((device) => this.#members.members.get(device)!.person)))
       this.#warn({
         name: 'removal-undone',
         person,

@@ -55,6 +55,23 @@ test('the id under which people listed a device removes its person after the mer
   expect(ann.people).toEqual(['Ann: 1']);
 });
 
+test('removing a person whose device has rejoined and been claimed raises no removal-undone', async () => {
+  const world = new Timed(3);
+  const [ann, bob] = await world.group('Ann', 'Bob');
+  const phone = await bob.link();
+  await phone.open();
+  await done(world, bob.trip.leave());
+  await phone.stop();
+  await accept(world, bob, ann, true);
+  // A removal ends the grant with the highest role first, and so ends the phone's claim only with its second statement.
+  await done(world, ann.trip.setRole(bob.id, 'admin'));
+  await phone.start();
+  await world.settle();
+  expect(ann.people).toEqual(['Ann: 1', 'Bob: 2']);
+  await done(world, ann.trip.remove(bob.id));
+  expect([ann.people, ann.eventNames]).toEqual([['Ann: 1'], []]);
+});
+
 test('a false alias neither removes the person that it names, nor blocks their removal', async () => {
   const world = new Timed(3);
   const [ann, bob, mal] = await world.group('Ann', 'Bob', 'Mal');
