@@ -18,7 +18,7 @@ import type { Retention } from './messages/message-store.ts';
 import { expectName, groupOptionsOf, retentionOf } from './api/group-options.ts';
 import type { Group, GroupOptions } from './group-types.ts';
 import { isExpelledSince } from './invites/removed-device-readmission-check.ts';
-import { siblingsIn } from './invites/sibling-devices.ts';
+import { hasReaderSibling, siblingsIn } from './invites/sibling-devices.ts';
 import { InviteRedemptionClient } from './invites/invite-redemption-client.ts';
 import type { InviterPort } from './invites/invite-redemption-client.ts';
 import type { AnyMemberLinks } from './invites/any-member/any-member-chunk.ts';
@@ -285,6 +285,9 @@ export class GroupManager {
     const openMs = Math.abs(this.#port.clock.now() - handle.openedMs);
     if (openMs < CATCH_UP_MS) await handle.caughtUp(CATCH_UP_MS - openMs);
     const { isOwn = false, by, again = [] } = invite;
+    const { members } = handle.shell!;
+    // A link for the inviter's own devices gives the inviter's role, so a reader's device can return by one.
+    if (!isOwn && hasReaderSibling(members, device, siblingsIn(members, siblings))) throw handle.refusal('reader');
     await handle.command((core) => {
       // An invite admits nobody once a device that joined by it has been removed. So `letIn` gets the devices that
       // redeemed the invite (`by`), and refuses if any of them was removed. The requesting device stays in that list

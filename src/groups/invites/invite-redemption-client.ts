@@ -227,4 +227,8 @@ const REFUSALS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
     'The group is full, or the inviter has let in as many as one person may. Ask somebody else for an invite.',
   ],
   'may-not-invite': ['HEARSAY_REFUSED', 'The inviter may no longer invite people. Ask an admin for an invite.'],
+  reader: [
+    'HEARSAY_REFUSED',
+    'You are a reader in this group on another device. Ask an admin to make you a member, or call invite({ device: true }) there.',
+  ],
 };

@@ -2,7 +2,8 @@
  * A device that asks to join a group lists its user's other devices, called its siblings (docs/protocol/joining.md,
  * "Siblings"). This stops a removed user from returning through an old invite link with a new device. The group has
  * never seen that device, and once admitted, it would add the user's removed devices again. So if an invite link would
- * refuse one of the siblings as removed, it must refuse the joining device, too. Sans-I/O.
+ * refuse one of the siblings as removed, it must refuse the joining device, too. The list also stops a user with the
+ * read-only role from gaining the right to write through an invite link. Sans-I/O.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { MAX_PATH_BYTES } from '../../marks/reserved-paths.ts';
@@ -46,4 +47,13 @@ export function siblingsIn(log: MembershipLog, segment: string = ''): readonly P
   return named.flatMap(({ device, person }) =>
     (device === person && wasInvited(device)) || log.hasProfile(device) ? device : [],
   );
+}
+
+/**
+ * Whether a device that asks to join has a sibling that is in the group as a reader. An invite link must refuse such a
+ * device: it would join as a new person with the role `member`, and merging the two people would lift the user's role.
+ * @param siblings the result of {@link siblingsIn}
+ */
+export function hasReaderSibling(log: MembershipLog, device: PeerId, siblings: readonly PeerId[]): boolean {
+  return !log.mayRead(device) && siblings.some((one) => log.roles?.roleOf(one) === 'reader');
 }

@@ -15,7 +15,7 @@ import type { GroupCore } from '../../core/group-core.ts';
 import type { AnyHandle } from '../../lifecycle/group-handle-registry.ts';
 import { refusalOf } from '../../api/rejected-command-errors.ts';
 import { hasValidSignature } from '../../keys/group-crypto.ts';
-import { siblingsIn } from '../sibling-devices.ts';
+import { hasReaderSibling, siblingsIn } from '../sibling-devices.ts';
 import { keysOf, offerOf } from './link-keys.ts';
 import type { Admitted, AnyMemberLinkPort, Offer, LinkRequest } from './invite-link-interfaces.ts';
 import { isCount, keyGrantIn, redemption } from './link-statements.ts';
@@ -105,8 +105,9 @@ export class Admission {
       const reign = members.roles?.reignFor(from);
       return fact([], 'link', { name, id, welcome, isUser, ...(reign !== undefined && { reign }) } satisfies Admitted);
     }
-    const devices = [from, ...siblingsIn(members, siblings)];
-    const offer = offerOf(members, link, devices, Number(maxUses), this.#port.node.clock.now());
+    const others = siblingsIn(members, siblings);
+    if (hasReaderSibling(members, from, others)) return refuse('reader');
+    const offer = offerOf(members, link, [from, ...others], Number(maxUses), this.#port.node.clock.now());
     if (typeof offer === 'string') return refuse(offer);
     const grants = offer.map(({ signed }) => signed);
     const context = contextFor(saved, offer[0]!);

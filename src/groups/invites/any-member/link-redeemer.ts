@@ -41,6 +41,10 @@ const REFUSALS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
   withdrawn: ['HEARSAY_BAD_INVITE', 'This invite was taken back, or two people have used it. Ask for a new one.'],
   'inviter-gone': ['HEARSAY_NOT_A_MEMBER', 'The inviter is no longer in the group. Ask somebody else for an invite.'],
   'may-not-invite': ['HEARSAY_REFUSED', 'The inviter may no longer invite people. Ask an admin for an invite.'],
+  reader: [
+    'HEARSAY_REFUSED',
+    'You are a reader in this group on another device. Ask an admin to make you a member, or call invite({ device: true }) there.',
+  ],
   'invite-expired': ['HEARSAY_INVITE_EXPIRED', 'This invite has expired by the clock of a member. Ask for a new one.'],
   'update-hearsay': [
     'HEARSAY_BAD_INVITE',
@@ -56,6 +60,7 @@ const FINAL: ReadonlySet<unknown> = new Set([
   'withdrawn',
   'inviter-gone',
   'may-not-invite',
+  'reader',
   'update-hearsay',
 ]);
 
