@@ -44,6 +44,8 @@ export class Closing {
   #leaving: Promise<void> | undefined;
   /** Whether the latest `leave` was for all devices of our user. */
   #isEverywhere = false;
+  /** The next owner that the latest `leave` named. */
+  #successor: PeerId | undefined;
 
   constructor(group: ClosingHost, port: Port) {
     this.#group = group;
@@ -77,7 +79,7 @@ export class Closing {
     const { everywhere, now } = flagsOf(options, { everywhere: false, now: true });
     const given = options?.successor;
     const successor = given === undefined || given === null ? undefined : peerId(given);
-    this.#expectToLeave(everywhere);
+    this.#expectToLeave(everywhere, successor);
     if (this.#leaving === undefined) {
       this.#leaving = this.#leave(everywhere, now, successor);
       this.#port.closes(this.#leaving);
@@ -93,13 +95,15 @@ export class Closing {
   }
 
   /**
-   * Checks that a request to leave the group with all of the user's devices can succeed. A device that has already
-   * left, or is leaving alone, can no longer remove the user's other devices.
-   * @throws HearsayError `HEARSAY_NOT_A_MEMBER` if such a request would leave another device of the user in the group
+   * Checks that a call of `leave` can do all that it asks for. A device that has already left, or is leaving, can no
+   * longer name a successor or remove the user's other devices.
+   * @throws HearsayError `HEARSAY_NOT_A_MEMBER` if the call would not hand over to `successor`, or would leave another
+   *   device of the user in the group although `isEverywhere` is true
    */
-  #expectToLeave(isEverywhere: boolean): void {
+  #expectToLeave(isEverywhere: boolean, successor: PeerId | undefined): void {
     const { isLeaving } = this;
-    if (!isLeaving) this.#isEverywhere = isEverywhere;
+    if (!isLeaving) [this.#isEverywhere, this.#successor] = [isEverywhere, successor];
+    if (successor && successor !== this.#successor) throw refusalOf('not-a-member', this.#group.name);
     const { members } = this.#group.shell!.members;
     const our = members.get(this.#port.our);
     if (!isEverywhere || (isLeaving ? this.#isEverywhere : this.#group.people.some(({ me }) => me))) return;

@@ -450,6 +450,25 @@ test('leaving everywhere is refused on a device that has left or was removed, wh
   expect([ann.people, tablet.node.me.hidden]).toEqual([['Ann: 1', 'Bob: 1'], ['trip']]);
 });
 
+test('leaving with a successor is refused during and after a leave that named none', async () => {
+  const world = new Timed();
+  const [ann, bob] = await world.group('Ann', 'Bob');
+  const leaving = ann.trip.leave();
+  const refused = { code: 'HEARSAY_NOT_A_MEMBER' };
+  await expect(world.until(ann.trip.leave({ successor: bob.id }))).rejects.toMatchObject(refused);
+  await world.until(leaving);
+  await expect(world.until(ann.trip.leave({ successor: bob.id }))).rejects.toMatchObject(refused);
+});
+
+test('leaving with a successor can be repeated with the same one or with none, but not with another', async () => {
+  const world = new Timed();
+  const [ann, bob, cat] = await world.group('Ann', 'Bob', 'Cat');
+  const calls = [bob.id, bob.id, null, cat.id].map((successor) => ann.trip.leave({ successor }));
+  const results = await world.until(Promise.allSettled(calls));
+  expect(results.map(({ status }) => status)).toEqual(['fulfilled', 'fulfilled', 'fulfilled', 'rejected']);
+  expect(cat.trip.people.find(({ role }) => role === 'owner')?.id).toBe(bob.id);
+});
+
 test('a group that the app makes right after leaving does not fail with the one that was left', async () => {
   const world = new Timed();
   const [, laptop] = await world.group('Ann', 'Bob');
