@@ -326,8 +326,9 @@ export interface Group<T = unknown> extends AsyncDisposable {
     readonly anyMember?: boolean | undefined;
   }): Promise<string>;
   /**
-   * How many people can still use an invite link that this device made. 0 if it expired or was taken back, and while
-   * your role does not allow inviting. With `anyMember`, it counts the uses that this device has heard of.
+   * How many people can still use an invite link that this device made. 0 if it expired, was taken back or ended with
+   * this device's removal, and while your role does not allow inviting. With `anyMember`, it counts the uses that this
+   * device has heard of.
    * @throws HearsayError `HEARSAY_BAD_INVITE` for other links
    */
   placesLeft(link: string): number;
@@ -447,7 +448,8 @@ export interface Group<T = unknown> extends AsyncDisposable {
    * @param options.successor for the owner: the id of the next owner. Without one, the group has no owner once the
    *   owner's last device has left, until somebody calls {@link takeOver}
    * @throws HearsayError `HEARSAY_NOT_A_MEMBER` with `everywhere`, if this device is no longer a member and others of
-   *   yours still are. With a `successor`, it also throws as {@link handOver} does
+   *   yours still are. With a `successor`, it throws that during or after a `leave` that did not name this successor,
+   *   and otherwise as {@link handOver} does
    */
   leave(options?: {
     readonly everywhere?: boolean;

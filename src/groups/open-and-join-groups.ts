@@ -17,8 +17,8 @@ import type { DirectoryHost } from './invites/group-registry.ts';
 import type { Retention } from './messages/message-store.ts';
 import { expectName, groupOptionsOf, retentionOf } from './api/group-options.ts';
 import type { Group, GroupOptions } from './group-types.ts';
-import { isExpelledSince } from './invites/removed-device-readmission-check.ts';
-import { hasReaderSibling, siblingsIn } from './invites/sibling-devices.ts';
+import { loadRareCalls, rareCalls } from './api/membership-and-edit-calls-loader.ts';
+import { isOfEndedMembership } from './invites/invite-of-ended-membership.ts';
 import { InviteRedemptionClient } from './invites/invite-redemption-client.ts';
 import type { InviterPort } from './invites/invite-redemption-client.ts';
 import type { AnyMemberLinks } from './invites/any-member/any-member-chunk.ts';
@@ -61,11 +61,6 @@ export interface AcceptOptions<T = unknown> extends GroupOptions<T> {
  * choice), so that it does not loop forever on a group that closes right after every opening.
  */
 const MAX_REOPENINGS = 100;
-/**
- * If an invited newcomer arrives while the group is closed, the inviter opens the group and catches up with a member
- * before admitting the newcomer. This is the longest wait for that, in ms (our choice).
- */
-const CATCH_UP_MS = 2_000;
 
 /** The properties and methods of a group's handle that apps can reach through the public `Group` object. */
 const PUBLIC_MEMBERS: Readonly<Record<keyof Group, true>> = {
@@ -141,8 +136,11 @@ export class GroupManager {
       isNoted() || this.running.handles.some(hasLinks)
         ? this.#loadLinks().then(({ own }) => own.takeBack(which))
         : undefined;
-    port.invites.isBarred = (group) =>
-      this.running.handles.some(({ name, shell }) => name === group && shell?.members.roles?.mayInvite === false);
+    port.invites.isBarred = (invite) => {
+      const members = this.running.handles.find(({ name }) => name === invite.group)?.shell?.members;
+      if (members === undefined) return false;
+      return isOfEndedMembership(invite, members) || (invite.isOwn !== true && members.roles?.mayInvite === false);
+    };
     // Start tracking the use of a group's any-member invite links. The module for this is imported on demand. If that
     // import fails, it is tried again when the group's members next change.
     const follow = (handle: AnyHandle): unknown =>
@@ -279,29 +277,11 @@ export class GroupManager {
     called: string,
     siblings?: string,
   ): Promise<GroupWelcome> {
+    const { admitByInvite } = rareCalls ?? (await loadRareCalls());
     const handle = await this.running.openForFriends(name);
-    // If the group has only just been opened, catch up before admitting the newcomer. A closed group receives no
-    // membership statements, so this device may have been removed, or lost the right to invite, without knowing it.
-    const openMs = Math.abs(this.#port.clock.now() - handle.openedMs);
-    if (openMs < CATCH_UP_MS) await handle.caughtUp(CATCH_UP_MS - openMs);
-    const { isOwn = false, by, again = [] } = invite;
-    const { members } = handle.shell!;
-    // A link for the inviter's own devices gives the inviter's role, so a reader's device can return by one.
-    if (!isOwn && hasReaderSibling(members, device, siblingsIn(members, siblings))) throw handle.refusal('reader');
-    await handle.command((core) => {
-      // An invite admits nobody once a device that joined by it has been removed. So `letIn` gets the devices that
-      // redeemed the invite (`by`), and refuses if any of them was removed. The requesting device stays in that list
-      // only if it has redeemed the invite before, or if another person removed it after the invite was made. In both
-      // cases, a removed device must not return by this invite.
-      const isEarlierUser = again.includes(device) || isExpelledSince(invite, core.members, device);
-      const users = isEarlierUser ? by : by.filter((one) => one !== device);
-      // Also refuse the newcomer if another person has removed one of its user's other devices since the invite was
-      // made. Once admitted, the newcomer would add that device to the group again.
-      const expelled = siblingsIn(core.members, siblings).filter((one) => isExpelledSince(invite, core.members, one));
-      core.letIn(device, isOwn, called, [...users, ...expelled]);
-    });
+    await admitByInvite(handle, invite, this.#port.clock.now(), device, called, siblings);
     const group = this.directory.groups.get(name)!;
-    return { name, ...credentialsOf(group), person: isOwn ? (group.person ?? this.#port.our) : device };
+    return { name, ...credentialsOf(group), person: invite.isOwn === true ? (group.person ?? this.#port.our) : device };
   }
 
   /** Validates the options, and returns the retention that they set, or `undefined` if they leave it to the app. */

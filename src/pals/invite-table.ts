@@ -38,6 +38,11 @@ export interface SavedInvite {
    * readmit it. Absent in invites of earlier releases and of group protocol v1.
    */
   readonly expelled?: readonly string[] | undefined;
+  /**
+   * For an invite to a group: the grants by which this device was a member when it made the invite, each as a prefix of
+   * its id. The invite ends with the last of them. Absent in invites of earlier releases and of group protocol v1.
+   */
+  readonly grants?: readonly string[] | undefined;
 }
 
 /** Selects the invites that match all given fields. */

@@ -71,8 +71,8 @@ export class Invites {
    * hook must first revoke it in that group.
    */
   beforeRevoke: ((which: InviteFilter) => Promise<void> | undefined) | undefined;
-  /** A hook for groups: whether the user has lost the right to invite people to a group. */
-  isBarred: ((group: string) => boolean) | undefined;
+  /** A hook for groups: whether this device has lost the right to admit anybody by this invite. */
+  isBarred: ((invite: SavedInvite) => boolean) | undefined;
 
   constructor(app: PalsCommandPort, port: InvitePort, limits: NodeLimits) {
     this.#app = app;
@@ -93,9 +93,9 @@ export class Invites {
   /** Creates and saves an invite for a friend, a group or another of the user's devices, and returns its link. */
   async make(
     options: InviteOptions &
-      Pick<SavedInvite, 'group' | 'isOwn' | 'expelled'> & { readonly for?: InvitePurpose | undefined },
+      Pick<SavedInvite, 'group' | 'isOwn' | 'expelled' | 'grants'> & { readonly for?: InvitePurpose | undefined },
   ): Promise<string> {
-    const { ttlMs = INVITE_LIFE_MS, people = 1, group, isOwn = false, expelled } = options;
+    const { ttlMs = INVITE_LIFE_MS, people = 1, group, isOwn = false, expelled, grants } = options;
     expectCount('ttlMs', ttlMs, MAX_INVITE_LIFE_MS);
     expectCount('people', people, isOwn ? 1 : MAX_PEOPLE);
     const token = primitives().randomBytes(TOKEN_BYTES);
@@ -103,7 +103,7 @@ export class Invites {
     const link = await this.write({ token, expiresMs, for: options.for });
     const guest = options.for === 'guest' && { isGuest: true };
     await this.add({
-      [tokenHash(token)]: { expiresMs, people, by: [], group, isOwn, ...guest, ...(expelled && { expelled }) },
+      [tokenHash(token)]: { expiresMs, people, by: [], group, isOwn, ...guest, ...(expelled && { expelled, grants }) },
     });
     return link;
   }
@@ -125,8 +125,9 @@ export class Invites {
   /** How many more times an invite link can be used. */
   placesLeft(link: string): number {
     const token = this.#ownToken(link);
-    const { people, by, expiresMs, group, isOwn }: SavedInvite = this.of(readHex(token, 0, TOKEN_BYTES)) ?? NONE;
-    if (typeof group === 'string' && isOwn !== true && this.isBarred?.(group) === true) return 0;
+    const invite = this.of(readHex(token, 0, TOKEN_BYTES)) ?? NONE;
+    if (this.isBarred?.(invite) === true) return 0;
+    const { people, by, expiresMs } = invite;
     return expiresMs > this.port.now() ? Math.max(0, people - by.length) : 0;
   }
 

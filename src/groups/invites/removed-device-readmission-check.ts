@@ -30,6 +30,11 @@ export function isExpelledSince({ expelled }: SavedInvite, { expulsions }: Membe
   return expulsions?.some((one) => one.device === device && expelled?.includes(shortIdOf(one)) === false) === true;
 }
 
+/** The shortened ids of a device's open grants. A new invite saves those of its maker in {@link SavedInvite.grants}. */
+export function openGrantsOf(maker: PeerId, { grants }: MembershipLog): readonly string[] {
+  return grants.filter(({ device, isOpen }) => isOpen && device === maker).map(({ id }) => id.slice(0, ID_DIGITS));
+}
+
 function shortIdOf({ grant }: Expulsion): string {
   return grant.slice(0, ID_DIGITS);
 }

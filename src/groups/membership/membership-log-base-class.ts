@@ -74,6 +74,10 @@ export abstract class BaseMembershipLog<All extends RosterWithRights> {
     return this.roster.access.suspended;
   }
 
+  isUndone(grant: string): boolean {
+    return [...this.roster.access.undone.keys()].some(({ add }) => add === grant);
+  }
+
   isRevoked(grant: string): boolean {
     return this.roster.isRevoked(grant);
   }

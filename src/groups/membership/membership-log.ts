@@ -154,6 +154,8 @@ export interface MembershipLog {
    * with the right to remove them is expected to sign a new removal.
    */
   readonly suspended: readonly PeerId[];
+  /** Whether a grant is open only because its removal no longer counts. Group protocol v1 lacks this method. */
+  isUndone?(grant: string): boolean;
   /**
    * Devices for which an `add` statement exists, but which the membership rules never accepted as members. This
    * happens, for example, if the member who signed the `add` was concurrently removed from the group.
