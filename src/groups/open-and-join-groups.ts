@@ -24,7 +24,7 @@ import type { InviterPort } from './invites/invite-redemption-client.ts';
 import type { AnyMemberLinks } from './invites/any-member/any-member-chunk.ts';
 import { GroupJoiner } from './invites/group-joiner.ts';
 import type { AnyHandle } from './lifecycle/group-handle-registry.ts';
-import { offlineText } from './keepers/client/keeper-status-text.ts';
+import { keeperCode$ } from './keepers/client/keeper-client-lazy-import.ts';
 import { noGroupError } from './api/rejected-command-errors.ts';
 import { RunningGroups } from './lifecycle/group-startup-and-upgrade.ts';
 import type { RunningPort } from './lifecycle/group-startup-and-upgrade.ts';
@@ -178,10 +178,10 @@ export class GroupManager {
   /**
    * A sentence for the user that says whether friends can still get this node's group messages while it is offline,
    * which depends on the groups' keepers. It is part of the node's report on how peers can reach it. `undefined` if no
-   * open group has another person in it.
+   * open group has another person in it, or a web page has yet to load the keeper client.
    */
   get offlineText(): string | undefined {
-    return offlineText(...this.running.handles);
+    return keeperCode$.value?.offlineText(...this.running.handles);
   }
 
   /** The name of the person who has this device, in the first open group that lists it. */
