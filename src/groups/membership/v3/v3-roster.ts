@@ -10,7 +10,15 @@ import { BaseRoster } from '../roster-base-class.ts';
 import { lastOf } from '../log-evaluation-result.ts';
 import type { EvaluatedGrant } from '../log-evaluation-result.ts';
 import { CREATION, MAX_REPLACED } from '../statement-types.ts';
-import type { Add, Forget, NewSecret, ProfileStatement, Removal, SignedStatement } from '../statement-types.ts';
+import type {
+  Add,
+  Forget,
+  NewSecret,
+  ProfileStatement,
+  Removal,
+  SignedStatement,
+  Statement,
+} from '../statement-types.ts';
 import { MAX_CLAIMS, MAX_GRANTS, V3State } from './members-from-statements.ts';
 import { keepsToForget } from './garbage-collection.ts';
 import { GrantTree } from './grant-tree.ts';
@@ -321,9 +329,34 @@ export class V3Roster extends BaseRoster<V3State> {
       if (!isOurs || this.#left(by, 'remove') <= RESERVED_REMOVALS) continue;
       const isWhole = ends.some(({ statement }) => statement.last !== undefined);
       const removal = this.#removal(our, isWhole ? grant.claimant : grant, isWhole, new Map(), []);
-      if (authority.mayEnd(our.person, tree.grants.get(removal.ends[0]!)!)) return removal;
+      if (authority.mayEnd(our.person, tree.grants.get(removal.ends[0]!)!)) return this.#keepingMembers(by, removal);
     }
     return undefined;
+  }
+
+  /**
+   * Makes a confirmation leave the members as they are. If one person's devices remove each other in a cycle, a removal
+   * that does not count can still decide which of the others do. A confirmation that invalidated it would break the
+   * cycle elsewhere, and let a removed device back in. In that case, the confirmation also keeps the statements of its
+   * targets that do not count. They still do not count afterwards, since the cycle is resolved as before.
+   */
+  #keepingMembers(by: PeerId, confirmation: Removal): Removal {
+    const { tree, counted } = this.state;
+    const uncounted = tree
+      .targetsOf(confirmation)
+      .flatMap(({ statements }) => statements.map(({ id }) => id))
+      .filter((id) => !counted.has(id));
+    const openIn = ({ grants }: V3Roster): string => grants.flatMap(({ id, isOpen }) => (isOpen ? id : [])).join();
+    if (uncounted.length === 0 || openIn(this.#after(by, confirmation)) === openIn(this)) return confirmation;
+    return { ...confirmation, keeps: [...confirmation.keeps, ...uncounted].slice(0, MAX_KEPT) };
+  }
+
+  /** The roster that would result if the device `by` signed `statement`. */
+  #after(by: PeerId, statement: Statement): V3Roster {
+    const trial = new V3Roster(by, this.creator);
+    trial.reign = this.reign;
+    trial.merge([...this.statements, { id: 'trial', by, statement, signed: new Uint8Array(0) }]);
+    return trial;
   }
 
   /**
@@ -355,10 +388,7 @@ export class V3Roster extends BaseRoster<V3State> {
     const keeps = grant && keepsToForget(this.state, grant);
     if (keeps === undefined || this.access.isStale) return undefined;
     const statement: Forget = { type: 'forget', ...this.origin(by), keeps };
-    const trial = new V3Roster(by, this.creator);
-    trial.reign = this.reign;
-    trial.merge([...this.statements, { id: 'trial', by, statement, signed: new Uint8Array(0) }]);
-    return trial.secrets.join() === this.secrets.join() ? statement : undefined;
+    return this.#after(by, statement).secrets.join() === this.secrets.join() ? statement : undefined;
   }
 
   /**
