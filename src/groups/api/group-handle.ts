@@ -228,7 +228,6 @@ export class GroupHandle<T = unknown> implements Group<T> {
 
   async #roles(run: (calls: RoleCalls) => Promise<void>): Promise<void> {
     await this.admitted();
-    if (this.protocol.roles === undefined) throw this.refusal('no-roles');
     return run(new (await loadRareCalls()).RoleCalls(this));
   }
 

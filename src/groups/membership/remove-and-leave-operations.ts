@@ -273,7 +273,8 @@ export class RemoveAndLeaveOperations {
    *   in the same round, so that a device that does not answer delays the change only once
    * @returns the names of the members who may have received a change of roles (`onRoles`), or a message of `demoted`
    *   (`onDemoted`), that this device lacks
-   * @throws HearsayError `HEARSAY_UNREACHABLE` if `onRoles` would name somebody, unless `isUrgent`
+   * @throws HearsayError `HEARSAY_UNREACHABLE` if `onRoles` would name somebody, unless `isUrgent`, and
+   *   `HEARSAY_NOT_SUPPORTED` if the group has no roles
    */
   async catchUpOnRoles(
     isUrgent: boolean,
@@ -281,6 +282,7 @@ export class RemoveAndLeaveOperations {
     demoted: Devices = () => [],
   ): Promise<Record<'onRoles' | 'onDemoted', readonly string[]>> {
     const [group, { our }] = [this.#group, this.#port];
+    if (!this.#hasRoles) await this.#catchUpOnUpgrade();
     const siblings = (): readonly PeerId[] => this.#peersAmong(this.devicesWith([our]));
     const owners = (): readonly PeerId[] =>
       group.people.flatMap(({ role, devices }) => (isTakeover && role === 'owner' ? devices : []));
@@ -297,6 +299,22 @@ export class RemoveAndLeaveOperations {
     if (onRoles.length === 0 || isUrgent) return { onRoles, onDemoted: witnesses(demoted) };
     const unseen = `Changes of roles by ${isTakeover ? 'the owner' : 'your other devices'}`;
     throw unheardError(group.name, onRoles, unseen, 'could be undone');
+  }
+
+  get #hasRoles(): boolean {
+    return this.#group.protocol.roles !== undefined;
+  }
+
+  /**
+   * Follows an upgrade that this device has missed, before a change of roles in a group that has none here. It waits
+   * only if the group has just been opened, or if the upgrade is known already.
+   * @param onUpgradeDue called if the members have upgraded the group, and this device could not follow
+   * @throws HearsayError `HEARSAY_NOT_SUPPORTED` if the group still has no roles
+   */
+  async #catchUpOnUpgrade(onUpgradeDue?: () => void): Promise<void> {
+    if (this.#openingMs > 0 || this.isUpgradeDue) await this.#catchUpAcrossUpgrades(() => [], true);
+    if (this.isUpgradeDue) onUpgradeDue?.();
+    if (!this.#hasRoles) throw refusalOf('no-roles', this.#group.name);
   }
 
   /**
@@ -376,7 +394,7 @@ export class RemoveAndLeaveOperations {
       membership.expectRemovable(devicesNow());
       if (successor) new RoleChangeSigner(roles!).expectSuccessor(successor);
     };
-    if (successor && group.shell!.members.roles === undefined) throw refusalOf('no-roles', group.name);
+    if (successor && !this.#hasRoles) await this.#catchUpOnUpgrade(onUpgradeDue);
     // Check now that this device has the authority to remove the user's devices that are leaving, and to name the next
     // owner if one was given. Further down, the departure is recorded in the device group (`node.me`), which hides this
     // group on the user's other devices. That must not happen for a `leave` call that is then refused.

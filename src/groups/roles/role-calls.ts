@@ -7,11 +7,13 @@ import { expect, HearsayError } from '../../base/errors.ts';
 import { peerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { Group, GroupEvent } from '../group-types.ts';
+import type { GroupProtocol } from '../protocol-versions.ts';
 import type { RoleEnforcement } from './role-enforcement.ts';
 import { RoleChangeSigner } from './role-change-signer.ts';
 
 /** The methods and fields of the app's `Group` object that changes of roles need. */
 export interface RoleCallsHost extends Pick<Group, 'name' | 'people'> {
+  readonly protocol: GroupProtocol;
   departures(): Promise<{
     catchUpOnRoles(
       isUrgent: boolean,
@@ -21,6 +23,7 @@ export interface RoleCallsHost extends Pick<Group, 'name' | 'people'> {
     warnUnheardRoles(people: readonly string[]): void;
   }>;
   command(run: (core: { readonly roles: RoleEnforcement | undefined }) => void): Promise<void>;
+  refusal(reason: string): HearsayError;
   warn(event: GroupEvent): void;
 }
 
@@ -63,6 +66,7 @@ export class RoleCalls {
 
   async follow(given: PeerId): Promise<void> {
     const id = peerId(given);
+    if (this.#group.protocol.roles === undefined) throw this.#group.refusal('no-roles');
     await this.#command((roles) => roles.follow(id));
   }
 

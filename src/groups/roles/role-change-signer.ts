@@ -27,6 +27,10 @@ export const CHANGE_REFUSALS: Refusals = {
   'admin-stays': ['HEARSAY_REFUSED', 'An admin of "$" cannot resign. Ask the owner to change your role, or leave.'],
   'own-successor': ['HEARSAY_REFUSED', 'You cannot be your own successor in "$". Name somebody who stays, or nobody.'],
   nobody: ['HEARSAY_NOT_A_MEMBER', 'Nobody in "$" has this id. Use an `id` from `group.people`.'],
+  unconfirmed: [
+    'HEARSAY_REFUSED',
+    'This id is that of a device which has not yet confirmed to "$" that it belongs to its user, so it cannot become an admin or the owner. Use the other entry of that person in `group.people`, or try again once the device has been online.',
+  ],
   'no-proposal': [
     'HEARSAY_REFUSED',
     'This person has no open proposal to continue "$". `group.proposals` lists those who have.',

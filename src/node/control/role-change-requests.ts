@@ -44,6 +44,10 @@ const REFUSALS: ReadonlyMap<unknown, string> = new Map([
   ['owner-stays', 'The owner stays the owner until they hand the group over.'],
   ['admin-stays', 'An admin cannot step down alone. Ask the owner to do it.'],
   ['own-successor', 'Choose somebody else to own the group after you.'],
+  [
+    'unconfirmed',
+    'That device has not been online since it was added. Choose the other entry of that person, or wait.',
+  ],
   ['no-proposal', 'That person has not offered to carry on the group.'],
   ['nobody', 'That person is no longer in the group.'],
 ]);

@@ -30,6 +30,55 @@ test('in a group of protocol v2 everybody is a member, and the calls for roles s
   expect(bob.people).toEqual(['Bob: 1']);
 });
 
+describe('a device that opens a group which was upgraded while it was off', () => {
+  const calls: Record<string, readonly [(ann: Device, bob: Device) => Promise<void>, string]> = {
+    setRole: [(ann, bob) => ann.trip.setRole(bob.id, 'admin'), 'Ann: owner, Bob: admin; members'],
+    setInviters: [(ann) => ann.trip.setInviters('admins'), 'Ann: owner, Bob: member; admins'],
+    handOver: [(ann, bob) => ann.trip.handOver(bob.id), 'Ann: admin, Bob: owner; members'],
+    takeOver: [(ann) => ann.trip.takeOver(), 'Ann: owner, Bob: member; members'],
+    leave: [(ann, bob) => ann.trip.leave({ successor: bob.id }), 'Bob: owner; members'],
+  };
+
+  test.each(Object.entries(calls))('follows the upgrade before %s', async (_name, [call, expected]) => {
+    const world = new Timed(2);
+    const [ann, bob] = await world.group('Ann', 'Bob');
+    await ann.stop();
+    await done(world, bob.trip.upgrade());
+    await ann.start();
+    expect(ann.trip.protocolVersion).toBe(2);
+    await done(world, call(ann, bob));
+    expect(`${rolesAt(bob)}; ${bob.trip.inviters}`).toBe(expected);
+  });
+});
+
+test('a device that has just opened a group of protocol v2 refuses roles, and does not upgrade it', async () => {
+  const world = new Timed(2);
+  const [ann, bob] = await world.group('Ann', 'Bob');
+  for (const call of [() => ann.trip.handOver(bob.id), () => ann.trip.leave({ successor: bob.id })]) {
+    await ann.stop();
+    await ann.start();
+    await expect(world.until(call())).rejects.toMatchObject({ value: 'no-roles' });
+  }
+  expect([ann.trip.protocolVersion, bob.people]).toEqual([2, ['Ann: 1', 'Bob: 1']]);
+});
+
+test('an unconfirmed device cannot become an admin or the owner, and gets the role of its user later', async () => {
+  const world = new Timed();
+  const [ann, bob] = await rankedGroup(world, 'Ann', 'Bob');
+  const phone = await bob.link();
+  await phone.stop();
+  await done(world, ann.trip.remove(bob.id));
+  await bob.join(ann);
+  const { trip } = ann;
+  const { id } = trip.people.find(({ devices }) => devices.includes(phone.id))!;
+  for (const call of [() => trip.setRole(id, 'admin'), () => trip.handOver(id), () => trip.leave({ successor: id })])
+    await expect(world.until(call())).rejects.toMatchObject(refusal('unconfirmed'));
+  expect(rolesAt(ann)).toBe('Ann: owner, Bob: member, Bob: member');
+  await done(world, trip.setRole(bob.id, 'admin'));
+  await startAll(world, phone);
+  expect([rolesAt(ann), ann.people]).toEqual(['Ann: owner, Bob: admin', ['Ann: 1', 'Bob: 2']]);
+});
+
 test('roles reach members, other devices, newcomers and backups, and outlast a restart', async () => {
   const world = new Timed();
   const [ann, bob, cat] = await rankedGroup(world, 'Ann', 'Bob', 'Cat');

@@ -45,6 +45,9 @@ export class RoleStatements {
     const [grant] = this.#roster.grantsOf(this.#our);
     const people = this.#roles.peopleOf(devices);
     if (grant === undefined || people.length === 0) return 'not-a-member';
+    // A device that has not confirmed a person's claim gains no rights from that person, who would get the role instead.
+    const isUnconfirmed = devices.every((device) => this.#roster.grantsOf(device)[0]?.isUnanswered);
+    if (isUnconfirmed && ours === 'owner' && (role === 'owner' || role === 'admin')) return 'unconfirmed';
     if (people.includes(this.#terms.owner)) return role === 'owner' ? undefined : 'owner-stays';
     if (ours === 'admin' && people.includes(grant.person) && (role === 'member' || role === 'reader'))
       return 'admin-stays';
