@@ -3,7 +3,7 @@ import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { V2MembershipLog } from '../../../src/groups/membership/v2/v2-membership-log.ts';
 import { V2Roster } from '../../../src/groups/membership/v2/v2-roster.ts';
-import { MAX_ADMITTED } from '../../../src/groups/membership/v2/members-from-statements.ts';
+import { MAX_ADMITTED, MAX_GRANTS } from '../../../src/groups/membership/v2/members-from-statements.ts';
 import { signed } from '../../../src/groups/keys/group-crypto.ts';
 import { decodeV2Statement } from '../../../src/groups/membership/v2/statement-wire.ts';
 import { CREATION, MAX_PER_GRANT } from '../../../src/groups/membership/statement-types.ts';
@@ -378,6 +378,23 @@ describe('bounds', () => {
     expect(group.mayAdd(ANN)).toBe(false);
     group.remove(ANN, device('friend 3'));
     expect(group.mayAdd(ANN)).toBe(true);
+  });
+
+  test('nobody may admit a device once the group has its most grants, although nearly all have ended', () => {
+    const group = groupOf(ANN);
+    const friends = Array.from({ length: 14 }, (_, i) => device(`friend ${i}`));
+    for (const friend of friends) group.letIn(ANN, friend);
+    const visitsEach = (MAX_GRANTS - 2 - friends.length) / friends.length;
+    const visits = friends.flatMap((friend) => {
+      const add = group.add(friend, EVE, false, 'Eve');
+      const adds = Array.from({ length: visitsEach }, (_, i) => said(friend, { ...add, count: add.count + i }));
+      const ends = adds.map(({ id }) => id);
+      return [...adds, said(friend, { ...group.removal(friend, EVE, 0), ends, count: add.count + visitsEach })];
+    });
+    group.merge(visits);
+    expect(group.mayAdd(ANN)).toBe(true);
+    group.letIn(ANN, BOB);
+    expect([group.isIn(BOB), group.mayAdd(ANN), group.mayAdd(BOB)]).toEqual([true, false, false]);
   });
 
   test('a removed member who signs without end changes nothing', () => {

@@ -251,7 +251,9 @@ export class V1Roster {
 
   /** Whether the device is a member, and the size limits allow it to admit one more device. */
   canAdd(device: PeerId): boolean {
-    return this.isIn(device) && hasRoom(this.#grants, this.#members.get(device)?.person);
+    const signed = this.#all<Add>('add').filter(({ by }) => by === device);
+    const isWithinTotals = this.#grants.length < MAX_GRANTS && signed.length < MAX_GRANTS_EACH;
+    return this.isIn(device) && isWithinTotals && hasRoom(this.#grants, this.#members.get(device)?.person);
   }
 
   /** Whether `by` may remove `device`, which must be a member. */

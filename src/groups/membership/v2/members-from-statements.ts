@@ -29,7 +29,7 @@ import type { SignedStatement } from '../statement-types.ts';
 export const MAX_DEVICES = 256;
 export const MAX_ADMITTED = 32;
 /** The most grants in a group, including those that have ended. */
-const MAX_GRANTS: number = 4 * MAX_DEVICES;
+export const MAX_GRANTS: number = 4 * MAX_DEVICES;
 /** The most statements that are stored although they do not count, since a later statement can make them count. */
 const MAX_IDLE = 1_024;
 

@@ -6,7 +6,7 @@ import type { KeyRules } from '../../keys/access-and-rotation-policy.ts';
 import { BaseRoster } from '../roster-base-class.ts';
 import { personAt } from '../log-evaluation-result.ts';
 import type { EvaluatedGrant } from '../log-evaluation-result.ts';
-import { hasRoom, evaluateV2 } from './members-from-statements.ts';
+import { hasRoom, evaluateV2, MAX_GRANTS } from './members-from-statements.ts';
 import { StatementIndex } from './statement-index.ts';
 import { MAX_REPLACED, MAX_PER_GRANT, QUOTAS } from '../statement-types.ts';
 import type { Add, NewSecret, ProfileStatement, Removal, SignedStatement, Statement } from '../statement-types.ts';
@@ -108,7 +108,8 @@ export class V2Roster extends BaseRoster {
   /** Whether the quota of `by` and the group's size limits allow `by` to admit one more device. */
   mayAdd(by: PeerId): boolean {
     const grant = this.signingGrantOf(by);
-    return grant !== undefined && this.#left(grant, 'add') > 0 && hasRoom(this.state.grants, grant);
+    const { grants } = this.state;
+    return grant !== undefined && this.#left(grant, 'add') > 0 && grants.length < MAX_GRANTS && hasRoom(grants, grant);
   }
 
   /**

@@ -120,6 +120,20 @@ describe('members', () => {
     expect(inside(roster)).toBe('abc');
   });
 
+  test('a device admits 128 at most, and a group 1,024, also if they have been removed since', () => {
+    const visits = (host: PeerId, count: number): readonly SignedV1Statement[] => {
+      const adds = Array.from({ length: count }, () => add(host, EVE));
+      return [...adds, said(host, { ...rosterOf().removal(EVE, 0, ''), adds: adds.map(({ id }) => id) })];
+    };
+    const hosts = [...'12345678'].map(idOf);
+    const roster = rosterOf(
+      ...hosts.flatMap((host, i) => [add(ANN, host), ...visits(host, i === 0 ? 118 : 128)]),
+    );
+    expect([hosts[0]!, hosts[1]!, ANN].map((one) => roster.canAdd(one))).toEqual([true, false, true]);
+    roster.learn([add(ANN, BOB)]);
+    expect([roster.isIn(BOB), roster.canAdd(ANN)]).toEqual([true, false]);
+  });
+
   test('one person holds 32 grants at most, and removing the person frees them', () => {
     const fakes = Array.from({ length: 3 * MAX_ADMITTED }, (_, i) =>
       add(EVE, i.toString(16).padStart(64, '0') as PeerId),
