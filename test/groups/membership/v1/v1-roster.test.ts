@@ -126,9 +126,7 @@ describe('members', () => {
       return [...adds, said(host, { ...rosterOf().removal(EVE, 0, ''), adds: adds.map(({ id }) => id) })];
     };
     const hosts = [...'12345678'].map(idOf);
-    const roster = rosterOf(
-      ...hosts.flatMap((host, i) => [add(ANN, host), ...visits(host, i === 0 ? 118 : 128)]),
-    );
+    const roster = rosterOf(...hosts.flatMap((host, i) => [add(ANN, host), ...visits(host, i === 0 ? 118 : 128)]));
     expect([hosts[0]!, hosts[1]!, ANN].map((one) => roster.canAdd(one))).toEqual([true, false, true]);
     roster.learn([add(ANN, BOB)]);
     expect([roster.isIn(BOB), roster.canAdd(ANN)]).toEqual([true, false]);
