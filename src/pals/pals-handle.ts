@@ -117,7 +117,8 @@ export class PalsHandle {
    * @throws HearsayError `HEARSAY_BAD_PEER_ID`
    */
   async part(peer: PeerId, lists: readonly string[] = []): Promise<void> {
-    const devices = this.#devicesOf(peer).filter((device) => lists.length > 0 || !this.#known.isOurs(device));
+    const endsFriendship = Array.isArray(lists) && lists.length === 0;
+    const devices = this.#devicesOf(peer).filter((device) => !endsFriendship || !this.#known.isOurs(device));
     await Promise.all(devices.map((device) => PalsHandle.drop(this, device, lists)));
     if (lists.length > 0) this.#labelled.next();
   }
