@@ -1,7 +1,9 @@
 /** The inviter's decision on a newcomer with an ordinary invite. `any-member/admission.ts` serves any-member links. */
+import type { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { SavedInvite } from '../../pals/invite-table.ts';
-import type { AnyHandle } from '../lifecycle/group-handle-registry.ts';
+import type { GroupCore } from '../core/group-core.ts';
+import type { GroupShell } from '../core/group-shell.ts';
 import { isOfEndedMembership } from './invite-of-ended-membership.ts';
 import { isExpelledSince } from './removed-device-readmission-check.ts';
 import { hasReaderSibling, siblingsIn } from './sibling-devices.ts';
@@ -12,13 +14,23 @@ import { hasReaderSibling, siblingsIn } from './sibling-devices.ts';
  */
 const CATCH_UP_MS = 2_000;
 
+/** The part of a group's handle that an admission needs. */
+interface AdmittingGroup {
+  readonly shell: GroupShell | undefined;
+  /** When the group was opened or last upgraded on this device. */
+  readonly openedMs: number;
+  caughtUp(withinMs: number): Promise<void>;
+  command(run: (core: GroupCore) => void): Promise<void>;
+  refusal(reason: string): HearsayError;
+}
+
 /**
  * Signs a grant for a device that has redeemed the invite, or rejects with the reason why it may not join.
  * @param called the name of the device's user
  * @param siblings the shortened ids of that user's other devices, as the device sent them
  */
 export async function admitByInvite(
-  handle: AnyHandle,
+  handle: AdmittingGroup,
   invite: SavedInvite,
   nowMs: number,
   device: PeerId,

@@ -45,13 +45,14 @@ export class RoleStatements {
     const [grant] = this.#roster.grantsOf(this.#our);
     const people = this.#roles.peopleOf(devices);
     if (grant === undefined || people.length === 0) return 'not-a-member';
-    // A device that has not confirmed a person's claim gains no rights from that person, who would get the role instead.
+    const isOffice = role === 'owner' || role === 'admin';
+    // A device that has not confirmed a person's claim has none of that person's rights, so only the person would gain.
     const isUnconfirmed = devices.every((device) => this.#roster.grantsOf(device)[0]?.isUnanswered);
-    if (isUnconfirmed && ours === 'owner' && (role === 'owner' || role === 'admin')) return 'unconfirmed';
+    if (isUnconfirmed && ours === 'owner' && isOffice) return 'unconfirmed';
     if (people.includes(this.#terms.owner)) return role === 'owner' ? undefined : 'owner-stays';
     if (ours === 'admin' && people.includes(grant.person) && (role === 'member' || role === 'reader'))
       return 'admin-stays';
-    const isForOwner = role === 'owner' || role === 'admin' || people.some((one) => authority.isOfficer(one));
+    const isForOwner = isOffice || people.some((one) => authority.isOfficer(one));
     if (ours !== 'owner' && (isForOwner || ours !== 'admin')) return isForOwner ? 'owner-only' : 'officers-only';
     const kind = role === 'reader' ? 'restrict' : 'release';
     const used = grant.statements.filter((one) => counted.has(one.id) && kindOf(tree, one) === kind).length;
