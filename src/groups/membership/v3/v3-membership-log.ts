@@ -1,7 +1,8 @@
 /** The membership log of group protocol v3, as this device sees it and adds to it. */
 import { primitives } from '../../../base/crypto/index.ts';
 import type { PeerId } from '../../../base/ids.ts';
-import { peopleWith } from '../grants.ts';
+import { isUnanswered, peopleWith } from '../grants.ts';
+import type { Grant } from '../grants.ts';
 import type { MembershipLog, OwnProfile, Roles } from '../membership-log.ts';
 import { BaseMembershipLog } from '../membership-log-base-class.ts';
 import { CREATION } from '../statement-types.ts';
@@ -89,7 +90,11 @@ export class V3MembershipLog extends BaseMembershipLog<V3Roster> implements Memb
     after: number = 0,
   ): Iterable<object> {
     const knew = this.grants.filter((grant) => grant.device === device && !grant.isOpen).length;
-    const add = this.roster.add(this.our, device, isOwn, name);
+    // A claim of a device that is a member already merges it into this device's person, which the first open grant
+    // decides. The grant with the highest role, under which this device signs otherwise, may be of another person.
+    const isOurs = (grant: Grant): boolean => grant.device === this.our && grant.isOpen && !isUnanswered(grant);
+    const first = isAutomatic && this.isIn(device) ? this.grants.find(isOurs) : undefined;
+    const add = this.roster.add(this.our, device, isOwn, name, first?.id);
     yield bodyFor({ ...add, ...(isAutomatic && { knew }), ...(after > 0 && { after }) });
   }
 

@@ -222,8 +222,8 @@ export class V3Roster extends BaseRoster<V3State> {
     return this.isIn(by) && this.grantsOf(device).every((grant) => this.#authorityOver(by, grant) !== undefined);
   }
 
-  add(by: PeerId, device: PeerId, isOwn: boolean, name: string): Add {
-    return { type: 'add', ...this.origin(by), device, isOwn, name, reign: this.reign ?? CREATION };
+  add(by: PeerId, device: PeerId, isOwn: boolean, name: string, grantId?: string): Add {
+    return { type: 'add', ...this.origin(by, grantId), device, isOwn, name, reign: this.reign ?? CREATION };
   }
 
   profile(by: PeerId, name: string, key: Uint8Array): ProfileStatement {

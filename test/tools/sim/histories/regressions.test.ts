@@ -542,6 +542,20 @@ test('a statement that a neighbour announces while its empty answer is on the wa
     ['settle', { n: 100000 }],
   ]));
 
+test('a device that is both linked by an admin and invited becomes one person with its siblings', () =>
+  expectToHold(104450, [
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Cat' }],
+    ['link', { by: 'Cat', device: 'Cat2' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Cat', as: 'trip' }, 3000],
+    ['setRole', { by: 'Ann', group: 'trip', whom: 'Cat2', role: 'admin' }],
+    ['partition', { island: ['Ann', 'Bob', 'Cat'] }],
+    ['link', { by: 'Cat2', device: 'Cat3' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Cat3', as: 'home' }],
+    ['settle', {}],
+  ]));
+
 test('a device that takes over, and is then claimed by its sibling, shows as the owner', () =>
   expectToHold(100522, [
     ['add', { device: 'Ann', keeps: true }],
