@@ -82,9 +82,7 @@ export class History<T> {
   #shown: readonly Message<T>[] | undefined;
   readonly #changes = new ChangeIndex();
   #receipts = new Receipts(undefined);
-  readonly #copies = new DuplicateMessages(
-    (one, other) => this.#senders.personOf(one) === this.#senders.personOf(other),
-  );
+  readonly #copies = new DuplicateMessages((one, other) => this.#senders.isSamePerson(one, other));
   /** The highest sequence number that has arrived from each author, whether the app sees that entry or not. */
   readonly lastNumbers: Map<PeerId, number> = new Map<PeerId, number>();
   /**
@@ -478,9 +476,7 @@ export class History<T> {
     if (from === undefined || !isForReaders(entry)) return false;
     if (this.#copies.isHidden(id, entry)) return false;
     const ids = this.#copies.idsOf(id, entry);
-    const isByAuthor = (one: Entry): boolean =>
-      this.#senders.get(one.author) === from || this.#senders.ownerOf(one) === this.#senders.ownerOf(entry);
-    const change = this.#changes.latest(ids, (one) => isByAuthor(one) && appliesTo(entry, one));
+    const change = this.#changes.latest(ids, (one) => this.#senders.isSamePerson(one, entry) && appliesTo(entry, one));
     if (change !== undefined && isFinal(change)) return false;
     const changed = change && this.#validated(change.data, undefined);
     const value = changed ?? this.#validated(data, isReported ? undefined : from.id);

@@ -5,6 +5,7 @@ import type { Message } from '../group-types.ts';
 import type { Entry } from '../messages/message-log.ts';
 
 type Sender = Message['from'];
+type Position = Pick<Entry, 'author' | 'number'>;
 
 export class SenderResolver {
   /**
@@ -51,8 +52,17 @@ export class SenderResolver {
     return this.#people.get(device);
   }
 
-  /** The person who owned the device when it wrote the entry. Edits stay valid after a device gets a new owner. */
-  ownerOf({ author, number }: Entry): PeerId {
+  /**
+   * Whether one person wrote both entries: their devices belong to the same person now, or did when they wrote them. So
+   * edits stay valid, and duplicates stay hidden, after a device was removed and admitted again as another person.
+   */
+  isSamePerson(one: Position, other: Position): boolean {
+    const person = this.#people.get(one.author);
+    return person?.devices.includes(other.author) === true || this.#ownerOf(one) === this.#ownerOf(other);
+  }
+
+  /** The person who owned the device when it wrote the entry. */
+  #ownerOf({ author, number }: Position): PeerId {
     const person = this.#people.get(author);
     const former = person?.reassigned?.find(({ device }) => device === author)?.former;
     return former !== undefined && number <= former.upTo ? former.person : (person?.id ?? author);

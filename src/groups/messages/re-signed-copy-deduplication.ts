@@ -2,10 +2,11 @@
  * Deduplicates messages that a person has signed more than once: when a private group was merged into another, and when
  * a device repaired a fork of its log. Each shows once, and an edit or a take-back of one copy applies to all.
  */
-import type { PeerId } from '../../base/ids.ts';
 import { idOf } from './message-log.ts';
 import type { Entry } from './message-log.ts';
 import { hashOfMessage } from '../keys/group-crypto.ts';
+
+type Position = Pick<Entry, 'author' | 'number'>;
 
 /**
  * The most duplicates of one message that are recognised. When one group is merged into another, each device of a
@@ -41,16 +42,16 @@ export class DuplicateMessages {
    * (their field `origin`). The app sees only one message of each list. A message that the log has dropped stays listed
    * while another is stored, so that a hidden duplicate does not appear in its place.
    */
-  readonly #byOrigin = new Map<string, { readonly entries: Pick<Entry, 'author' | 'number'>[]; stored: number }>();
+  readonly #byOrigin = new Map<string, { readonly entries: Position[]; stored: number }>();
   /**
    * A device's log forks if the device accidentally gives several messages the same id. To repair that, the device
    * signs each of those messages again under a new id, and each new message refers to its original by the string
    * `<reused id>#<hash of the original>`. This maps each reused id to those strings.
    */
   readonly #forks = new Map<string, Set<string>>();
-  readonly #isSamePerson: (one: PeerId, other: PeerId) => boolean;
+  readonly #isSamePerson: (one: Position, other: Position) => boolean;
 
-  constructor(isSamePerson: (one: PeerId, other: PeerId) => boolean) {
+  constructor(isSamePerson: (one: Position, other: Position) => boolean) {
     this.#isSamePerson = isSamePerson;
   }
 
@@ -112,9 +113,9 @@ export class DuplicateMessages {
     return ids.filter((other) => other !== id);
   }
 
-  #copiesOf({ author }: Entry, origin = ''): readonly string[] {
+  #copiesOf(entry: Entry, origin = ''): readonly string[] {
     const entries = this.#byOrigin.get(origin)?.entries ?? [];
-    return entries.flatMap((one) => (this.#isSamePerson(one.author, author) ? idOf(one.author, one.number) : []));
+    return entries.flatMap((one) => (this.#isSamePerson(one, entry) ? idOf(one.author, one.number) : []));
   }
 }
 

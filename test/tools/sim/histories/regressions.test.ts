@@ -374,6 +374,26 @@ test('a take-back by a sibling lasts when the author’s device is invited as an
     ['accept', { by: 'Bob2', link: 8 }],
   ]));
 
+test('a message that two devices copied in a merge shows once after one is invited as another person', () =>
+  expectToHold(104515, [
+    ['add', { device: 'Ann', keep: 8 }],
+    ['add', { device: 'Bob' }],
+    ['link', { by: 'Ann', device: 'Ann2' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['open', { by: 'Bob', group: 'trip' }],
+    ['settle', { n: 1400 }],
+    ['settle', { n: 1600 }],
+    ['takeTurns', { n: 1700 }],
+    ['settle', {}],
+    ['join', { by: 'Bob', group: 'trip', who: 'Ann', as: 'trip' }, 40],
+    ['stop', { device: 'Ann2' }, 40],
+    ['stop', { device: 'Bob' }],
+    ['visit', { device: 'Ann2', n: 18 }],
+    ['settle', {}],
+    ['remove', { by: 'Bob', group: 'trip', whom: 'Ann', now: true }],
+    ['join', { by: 'Bob', group: 'trip', who: 'Ann2', as: 'trip' }],
+  ]));
+
 test('devices that a suspended one let in are suspended too, and sign no removal that would not count', () =>
   expectToHold(3658, [
     ['add', { device: 'Ann', keeps: true }],
