@@ -624,6 +624,40 @@ test('members who are not pals meet again after an upgrade', () =>
     ['settle', {}],
   ]));
 
+test('a removed person may miss an upgrade by the last member, who then leaves', () =>
+  expectToHold(104522, [
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Bob' }],
+    ['link', { by: 'Ann', device: 'Ann2' }],
+    ['open', { by: 'Bob', group: 'home' }],
+    ['stop', { device: 'Ann' }],
+    ['join', { by: 'Bob', group: 'home', who: 'Ann2', as: 'home' }, 3000],
+    ['remove', { by: 'Bob', group: 'home', whom: 'Ann', now: false }],
+    ['upgrade', { by: 'Bob', group: 'home' }],
+    ['leave', { by: 'Bob', group: 'home' }],
+    ['settle', {}],
+  ]));
+
+test('an offline device may miss an upgrade by its sibling, which then leaves on all devices', () =>
+  expectToHold(105118, [
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Bob' }],
+    ['link', { by: 'Bob', device: 'Bob2' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
+    ['open', { by: 'Bob2', group: 'home' }],
+    ['leave', { by: 'Bob2', group: 'trip' }],
+    ['stop', { device: 'Ann' }],
+    ['join', { by: 'Bob2', group: 'home', who: 'Bob', as: 'trip' }],
+    ['start', { device: 'Ann' }],
+    ['open', { by: 'Bob2', group: 'trip' }],
+    ['befriend', { by: 'Bob', whom: 'Ann' }],
+    ['stop', { device: 'Bob2' }],
+    ['upgrade', { by: 'Bob', group: 'trip-2' }],
+    ['leave', { by: 'Bob', group: 'trip-2', everywhere: true }],
+    ['settle', { n: 100000 }],
+  ]));
+
 test('a revoked backup that can reach nobody breaks no promise', () =>
   expectToHold(100673, [
     ['add', { device: 'Ann', latest: 3 }],

@@ -15,7 +15,8 @@ export const ROLE_CHECKERS = {
         yield* differences(members, ({ group }) => `protocol v${group.protocolVersion}`);
       for (const open of opens.filter(({ isMember }) => isMember)) {
         const { groupModel, hasRoles } = open;
-        if (!hasRoles && groupModel.splitEpoch < model.epoch && groupModel.upgrades.some((act) => model.stands(act)))
+        const canSpread = groupModel.splitEpoch < model.epoch && !groupModel.isAbandoned;
+        if (!hasRoles && canSpread && groupModel.upgrades.some((act) => model.stands(act)))
           yield `${at(open)} was upgraded, and has protocol v2`;
         if (hasRoles && world.protocol === 2 && groupModel.upgrades.length === 0)
           yield `${at(open)} was never upgraded`;
