@@ -8,6 +8,8 @@ import type { Shared } from '../group-types.ts';
 import type { Replica } from '../sync/anti-entropy.ts';
 
 const REPLICA: readonly (keyof Replica)[] = ['summary', 'lacks', 'missing', 'merge'];
+/** The size limit for a delta that is computed only to see whether there is one. */
+const DELTA_BYTES: number = 64 * 1024;
 
 export class AppReplicaRegistry {
   readonly all: Map<string, Replica> = new Map<string, Replica>();
@@ -61,5 +63,15 @@ export class AppReplicaRegistry {
    */
   #try(run: (core: GroupCore) => void): void {
     this.#command(run).catch(() => undefined);
+  }
+}
+
+/** Whether a copy with this summary has all of the replica's data. The summary `null` stands for an empty copy. */
+export function isCoveredBy(replica: Replica, summary: unknown): boolean {
+  try {
+    return replica.missing(summary, DELTA_BYTES) === undefined;
+  } catch {
+    // The app's code may throw, for example on a peer's malformed summary. Assume that the copy lacks data.
+    return false;
   }
 }

@@ -43,7 +43,7 @@ import type { GroupProtocol } from '../protocol-versions.ts';
 import { closedError, refusalOf } from './rejected-command-errors.ts';
 import type { RoleCalls } from '../roles/role-calls.ts';
 import { Sending } from './sending.ts';
-import { AppReplicaRegistry } from './app-replica-registry.ts';
+import { AppReplicaRegistry, isCoveredBy } from './app-replica-registry.ts';
 import { MemberAndSyncState } from './member-and-sync-state.ts';
 import type { EphemeralMessage } from '../messages/wire-format-codecs.ts';
 
@@ -326,10 +326,17 @@ export class GroupHandle<T = unknown> implements Group<T> {
     return this.#reported.people.every(({ devices }) => devices.every((device) => ours.includes(device)));
   }
 
-  /** Whether anything was written in the group: messages, log entries of apps that run in it, or saved documents. */
+  /**
+   * Whether anything was written in the group: messages, log entries of apps that run in it, saved documents, or data
+   * in a replica that the app has added with `group.share`.
+   */
   get isWritten(): boolean {
-    const { hasMessages } = this.#view.history;
-    return hasMessages || this.#shell.apps.log.lines.size > 0 || Object.values(this.saved('')).some(hasBytes);
+    return (
+      this.#view.history.hasMessages ||
+      this.#shell.apps.log.lines.size > 0 ||
+      Object.values(this.saved('')).some(hasBytes) ||
+      [...this.replicas.values()].some((replica) => !isCoveredBy(replica, null))
+    );
   }
 
   // The methods below open and join the group. `calls-awaiting-admission.ts` has the logic.

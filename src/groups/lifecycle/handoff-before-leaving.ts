@@ -6,6 +6,7 @@
 import { firstValueFrom } from 'rxjs';
 import type { Observable } from 'rxjs';
 import type { PeerId } from '../../base/ids.ts';
+import { isCoveredBy } from '../api/app-replica-registry.ts';
 import type { AttachmentLifecycle } from '../attachments/attachment-lifecycle.ts';
 import type { GroupCore } from '../core/group-core.ts';
 import { FILE } from '../core/group-shell.ts';
@@ -26,8 +27,6 @@ const POLL_MS = 100;
 /** How many of the user's files are checked, newest first, and how many members are asked for them (our choices). */
 const MAX_FILES = 64;
 const MAX_PROBED = 8;
-/** The size limit for a delta that is computed only to see whether there is one. */
-const DELTA_BYTES: number = 64 * 1024;
 
 /** The part of a group's handle that the handoff needs. */
 export interface HandoffHost {
@@ -181,14 +180,4 @@ function intactChainIn({ chains, states }: RemoteStore, name: string): RemoteCha
   const chain = chains.get(name);
   const [, , , , isCut] = (chain && states?.get(chain.sealed.id)) ?? [];
   return isCut === true ? undefined : chain;
-}
-
-/** Whether a copy with this summary has all of the replica's data. The summary `null` stands for an empty copy. */
-function isCoveredBy(replica: Replica, summary: unknown): boolean {
-  try {
-    return replica.missing(summary, DELTA_BYTES) === undefined;
-  } catch {
-    // The summary comes from a peer, and may be malformed. That must not keep this device from leaving.
-    return false;
-  }
 }

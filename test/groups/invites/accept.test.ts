@@ -6,6 +6,7 @@ import type { Group } from '../../../src/index.ts';
 import { HearsayError } from '../../../src/base/errors.ts';
 import { implementationOf } from '../../../src/base/util/public-api-facade.ts';
 import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
+import type { Replica } from '../../../src/groups/sync/anti-entropy.ts';
 import { openDoc } from '../../../src/integrations/yjs/index.ts';
 import { ManualClock } from '../../support/clock.ts';
 import { crashed, Friends, history, linesOf, people } from '../support/friends.ts';
@@ -140,6 +141,43 @@ test('an inviter cannot choose a name to read what somebody wrote alone, and the
   expect(bob.pals.targets()).toEqual([]);
   const cat = await (await friends.node('Cat')).accept<string>(link);
   expect([linesOf(cat), bob.groups]).toEqual([[], ['diary']]);
+});
+
+const replicaWith = (missing: Replica['missing']): Replica => ({
+  summary: () => 0,
+  lacks: () => false,
+  missing,
+  merge: () => false,
+});
+
+test.each<[string, Replica['missing']]>([
+  ['has data', () => Uint8Array.of(1)],
+  [
+    'throws',
+    () => {
+      throw new Error('not loaded yet');
+    },
+  ],
+])('a replica that %s keeps an inviter from choosing the name of its group', async (_, missing) => {
+  const friends = new Friends();
+  const [[, ann]] = await friends.group('Ann');
+  const bob = await friends.node('Bob');
+  const early = await bob.group<string>('trip');
+  early.share('notes', replicaWith(missing));
+  await expect(bob.accept(await ann.invite())).rejects.toMatchObject({ code: 'HEARSAY_GROUP_EXISTS' });
+  expect(early.people).toHaveLength(1);
+});
+
+test('an empty replica and an empty document leave the name of their group free', async () => {
+  const friends = new Friends();
+  const [[, ann]] = await friends.group('Ann');
+  const bob = await friends.node('Bob');
+  const early = await bob.group<string>('trip');
+  const empty = replicaWith(() => undefined);
+  early.share('notes', empty);
+  openDoc(early, 'list');
+  await bob.accept(await ann.invite());
+  expect([bob.groups, early.people.length]).toEqual([['trip'], 2]);
 });
 
 test('a group in which somebody was alone comes along with its open invites, which lead to the friends', async () => {

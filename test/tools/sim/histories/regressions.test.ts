@@ -493,6 +493,20 @@ test('a message that is taken back while it waits to move to another group stays
     ['open', { by: 'Ann', group: 'trip' }, 300],
   ]));
 
+test('accept does not take along a replica that was shared in a private group of the inviter’s name', () =>
+  expectToHold(105363, [
+    ['add', { device: 'Ann', keeps: true }],
+    ['add', { device: 'Bob', keeps: true }],
+    ['open', { by: 'Bob', group: 'home' }],
+    ['link', { by: 'Ann', device: 'Ann2' }],
+    ['share', { by: 'Bob', group: 'home', n: 8 }],
+    ['open', { by: 'Ann', group: 'home' }, 300],
+    ['join', { by: 'Ann2', group: 'home', who: 'Bob' }],
+    ['backup', { by: 'Ann', file: 10 }],
+    ['restore', { device: 'Ann3', file: 10 }, 3000],
+    ['share', { by: 'Ann3', group: 'home', n: 19 }, 300],
+  ]));
+
 test('accept does not take along a private group that a sibling brings during the call', () =>
   expectToHold(9688, [
     ['runInGroups', { as: 'agent' }],
