@@ -126,8 +126,8 @@ export class GroupModel {
   readonly muters = new Set<string>();
   /** For each person, the messages that some device of theirs has marked as read. */
   readonly marked = new Map<string, Set<Said>>();
-  /** Its last member has left, so nobody can tell those who are out and do not know it. */
-  isAbandoned = false;
+  /** The calls of `leave` after which no member remained. */
+  readonly lastLeaves: Act[] = [];
   /** The epochs whose acts may count under one owner, and not under another. */
   readonly contestedEpochs = new Set<number>();
   /** The last epoch at whose end some members could not meet. */
@@ -139,6 +139,23 @@ export class GroupModel {
 
   constructor(founder: string) {
     this.founder = founder;
+  }
+
+  /** Its last member has left, so nobody can tell those who are out and do not know it. */
+  get isAbandoned(): boolean {
+    return this.lastLeaves.length > 0;
+  }
+
+  /**
+   * Whether the last member left before an act, and accepted a link in its epoch or later. That device brings its
+   * goodbye along, which nobody had received. The goodbye revokes all that the user's other devices have done since.
+   */
+  hasLateGoodbye({ step, epoch }: Act): boolean {
+    return this.lastLeaves.some(
+      (leave) =>
+        leave.step < step &&
+        this.admissions.some((one) => one.by === leave.by && one.step > leave.step && one.epoch >= epoch),
+    );
   }
 
   admissionsOf(person: string): readonly Admission[] {
@@ -390,6 +407,7 @@ export class Model {
   stands(act: Act, outlivesAuthor: boolean = false): boolean {
     const { by, groupModel, step, epoch, outcome, isByOfficer } = act;
     if (outcome !== 'done' || this.#undone.get(by)?.some(([from, to]) => from < step && step < to)) return false;
+    if (groupModel.hasLateGoodbye(act)) return false;
     const line = [...this.lineOf(by, groupModel)].filter(({ person }) => isByOfficer !== true || person === by.person);
     const isNewcomer = groupModel.admissions.some((one) => one.epoch === epoch && line.includes(one.by));
     if (groupModel.contestedEpochs.has(epoch) || this.roles.mayOverrule(act, isNewcomer)) return false;

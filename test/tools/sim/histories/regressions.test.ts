@@ -672,6 +672,20 @@ test('an offline device may miss an upgrade by its sibling, which then leaves on
     ['settle', { n: 100000 }],
   ]));
 
+test('the last member may return with a goodbye that ends what its removed device has granted since', () =>
+  expectToHold(106202, [
+    ['add', { device: 'Ann', keeps: true }],
+    ['add', { device: 'Bob', keep: 8, keeps: true }],
+    ['link', { by: 'Ann', device: 'Ann2' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['settle', {}],
+    ['leave', { by: 'Ann', group: 'trip', everywhere: true }],
+    ['settle', {}],
+    ['join', { by: 'Ann2', group: 'trip', who: 'Bob', as: 'trip' }],
+    ['join', { by: 'Bob', group: 'trip', who: 'Ann', as: 'trip' }],
+    ['settle', {}],
+  ]));
+
 test('a revoked backup that can reach nobody breaks no promise', () =>
   expectToHold(100673, [
     ['add', { device: 'Ann', latest: 3 }],

@@ -290,7 +290,7 @@ export const MEMBERS = {
       const isWhole =
         isOnly || (options.everywhere === true && places.length + Number(groupModel.founder === device.person) === 1);
       for (const one of options.everywhere ? ours : [device]) groupModel.leavers.add(one);
-      groupModel.isAbandoned ||= isMember && open.listed.every((one) => groupModel.leavers.has(one));
+      if (isMember && open.listed.every((one) => groupModel.leavers.has(one))) groupModel.lastLeaves.push(act);
       // A device that is out, or has just been admitted again, cannot remove its siblings.
       const mayBeRefused = options.everywhere === true && (!isMember || model.wasCut(device, groupModel));
       model.cut(device.person, groupModel, device);
