@@ -393,7 +393,9 @@ export class Model {
         if (said === undefined || !memory.shown.has(said)) this.read(device, message.data.text, 'history');
         if (said === undefined) continue;
         memory.shown.add(said);
-        if (said.by === device) for (const one of keepers) said.keptAt.set(one, said.keptAt.get(one) ?? this.step);
+        // Leaving deletes a device's files, so it cannot upload them after it returns.
+        if (said.by !== device || (open.groupModel.leftAt.get(device) ?? -1) > said.step) continue;
+        for (const one of keepers) said.keptAt.set(one, said.keptAt.get(one) ?? this.step);
       }
     }
   }

@@ -576,6 +576,23 @@ test('a statement that a neighbour announces while its empty answer is on the wa
     ['settle', { n: 100000 }],
   ]));
 
+test('a file that was lost when its sender left is not expected at a keeper after the sender returns', () =>
+  expectToHold(107725, [
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Bob' }],
+    ['add', { device: 'Kim', isKeeper: true }],
+    ['befriend', { by: 'Ann', whom: 'Kim' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }, 300],
+    ['stop', { device: 'Kim' }],
+    ['stop', { device: 'Bob' }],
+    ['sendPhoto', { by: 'Ann', group: 'trip', n: 10, kiB: 30 }],
+    ['leave', { by: 'Ann', group: 'trip', everywhere: true }],
+    ['copyDirectory', { device: 'Bob' }],
+    ['join', { by: 'Bob', group: 'trip', who: 'Ann' }],
+    ['takeTurns', { n: 2600 }],
+  ]));
+
 test('a device that is both linked by an admin and invited becomes one person with its siblings', () =>
   expectToHold(104450, [
     ['add', { device: 'Ann' }],
