@@ -96,7 +96,8 @@ export interface Proposal {
   readonly name: string;
   /**
    * The person who proposed the new owner. People who call {@link Group.takeOver} propose themselves, so this is then
-   * the id of the proposed owner.
+   * the id of the proposed owner. If a removal has revoked the admission of the device that signed, it is that
+   * device's id.
    */
   readonly by: PeerId;
   /**

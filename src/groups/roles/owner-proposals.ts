@@ -17,9 +17,10 @@ export const openProposalsOf: (members: MembershipLog) => readonly OpenProposal[
   const personOf = (device: PeerId) => people.find(({ inside }) => inside.includes(device));
   return proposals.flatMap(({ id: statement, owner: device, by: signer, isRival }) => {
     // Look up the person who signed the proposal by all the devices that they have ever had in the group, including
-    // removed ones. Other members may have accepted the proposed owner before the signing device was removed.
+    // removed ones. Other members may have accepted the proposed owner before the signing device was removed. If
+    // that removal also revoked the device's admission, it belongs to nobody here, and its own id stands in.
     const [owner, by] = [personOf(device), people.find(({ devices }) => devices.includes(signer))];
-    return owner && by ? { statement, person: owner.id, name: owner.name, by: by.id, isRival } : [];
+    return owner ? { statement, person: owner.id, name: owner.name, by: by?.id ?? signer, isRival } : [];
   });
 });
 
