@@ -559,6 +559,42 @@ test('an owner learns of the handover by a device that she has removed meanwhile
     ['settle', { n: 100000 }],
   ]));
 
+test('an owner learns of a handover by a device whose admission she has revoked', () =>
+  expectToHold(108083, [
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Bob' }],
+    ['add', { device: 'Cat' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
+    ['join', { by: 'Bob', group: 'trip', who: 'Cat' }, 300],
+    ['backup', { by: 'Ann', file: 10 }],
+    ['link', { by: 'Bob', device: 'Bob2' }, 3000],
+    ['handOver', { by: 'Ann', group: 'trip', whom: 'Bob' }, 3000],
+    ['handOver', { by: 'Bob2', group: 'trip', whom: 'Cat' }, 3000],
+    ['takeTurns', { n: 2700 }],
+    ['restore', { device: 'Ann2', file: 10 }],
+    ['remove', { by: 'Ann2', group: 'trip', whom: 'Ann', now: true }],
+    ['remove', { by: 'Ann2', group: 'trip', whom: 'Bob', now: true }],
+    ['settle', {}],
+  ]));
+
+test('an owner who has removed both parties to a handover need not see it as a proposal', () =>
+  expectToHold(108083, [
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Bob' }],
+    ['add', { device: 'Cat' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
+    ['join', { by: 'Bob', group: 'trip', who: 'Cat' }, 300],
+    ['backup', { by: 'Ann', file: 10 }],
+    ['handOver', { by: 'Ann', group: 'trip', whom: 'Bob' }],
+    ['takeTurns', { n: 2700 }],
+    ['restore', { device: 'Ann2', file: 10 }],
+    ['remove', { by: 'Ann2', group: 'trip', whom: 'Ann', now: true }],
+    ['remove', { by: 'Ann2', group: 'trip', whom: 'Bob', now: true }],
+    ['settle', {}],
+  ]));
+
 test('a statement that a neighbour announces while its empty answer is on the way still arrives', () =>
   expectToHold(100456, [
     ['add', { device: 'Ann' }],

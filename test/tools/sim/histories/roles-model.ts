@@ -54,6 +54,23 @@ export class RolesModel {
     );
   }
 
+  /**
+   * Whether `open` can see no proposal for the owner whom `other` follows: the device that handed over and the new
+   * owner were both removed, and only a member can be proposed.
+   */
+  hasRemovedOwnerOf({ groupModel, listed }: Open, other: Open): boolean {
+    const owners = other.group.people.filter(({ role }) => role === 'owner').flatMap(({ devices }) => devices);
+    const owner = other.listed.find(({ id }) => owners.includes(id))?.person;
+    if (owner === undefined || listed.some(({ person }) => person === owner)) return false;
+    return this.#changes.some(
+      (one) =>
+        one.groupModel === groupModel &&
+        one.roles?.[owner] === 'owner' &&
+        this.#model.wasCut(one.by, groupModel, one.epoch) &&
+        this.#wasCut(groupModel, owner, one.epoch),
+    );
+  }
+
   isContested(groupModel: GroupModel): boolean {
     return groupModel.contestedEpochs.has(this.#model.epoch);
   }

@@ -47,7 +47,9 @@ function noteSplits(world: World): void {
     const isEstranged = (other: Open): boolean =>
       other.groupModel === groupModel &&
       other.reign !== reign &&
-      ((!listed.includes(other.device) && !other.listed.includes(device)) || roles.maySplitSilently(open));
+      ((!listed.includes(other.device) && !other.listed.includes(device)) ||
+        roles.maySplitSilently(open) ||
+        roles.hasRemovedOwnerOf(open, other));
     if (!roles.isContested(groupModel) && (group.proposals.length > 0 || members.some(isEstranged)))
       roles.contest(groupModel);
   }
