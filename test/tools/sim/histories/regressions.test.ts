@@ -739,6 +739,21 @@ test('the last member may return with a goodbye that ends what its removed devic
     ['settle', {}],
   ]));
 
+test('a restored device may lack the messages that were evicted before its backup', () =>
+  expectToHold(108253, [
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Bob', keep: 3 }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
+    ['send', { by: 'Ann', group: 'trip', n: 1 }],
+    ['send', { by: 'Ann', group: 'trip', n: 2 }],
+    ['send', { by: 'Ann', group: 'trip', n: 3 }],
+    ['send', { by: 'Ann', group: 'trip', n: 4 }, 300],
+    ['backup', { by: 'Bob', file: 5 }],
+    ['restore', { device: 'Bob2', file: 5 }],
+    ['settle', { n: 100000 }],
+  ]));
+
 test('a revoked backup that can reach nobody breaks no promise', () =>
   expectToHold(100673, [
     ['add', { device: 'Ann', latest: 3 }],

@@ -1,5 +1,5 @@
 /** What devices show of their groups, in the forms that checkers compare and print. */
-import type { Open } from './device.ts';
+import type { Device, Open } from './device.ts';
 import type { Said } from './model.ts';
 import type { World } from './world.ts';
 
@@ -9,9 +9,12 @@ export function messagesIn({ group }: Open, model: World['model']): readonly Sai
 
 /** Whether its history has to be whole. A device that was full stores fewer messages, and says so. */
 export function showsAll({ device, groupModel, group }: Open): boolean {
-  return (
-    device.traits.keep === undefined && !device.wasFull && !groupModel.muters.has(device.person) && !group.hasOlder
-  );
+  return !mayHaveEvicted(device) && !device.wasFull && !groupModel.muters.has(device.person) && !group.hasOlder;
+}
+
+/** Whether a device has a small retention, or began with the backup of such a device. Evicted messages never return. */
+function mayHaveEvicted({ traits, isRestored, parent }: Device): boolean {
+  return traits.keep !== undefined || (isRestored && mayHaveEvicted(parent!));
 }
 
 /**
