@@ -275,7 +275,7 @@ export class GroupAgentRunner implements GroupRun {
  * sequence number. The person id changes if the author's device is later linked to another person. The message then
  * becomes invalid under its old identifier, and is delivered again under the new one. To find it by the old one, the
  * function falls back to the session id and the number alone, provided that all messages which match those come from
- * one device.
+ * one person. They may come from several devices, since in a merge each of the person's devices copies the message.
  */
 function finderIn(messages: readonly LoggedMessage[]): (name: MessageName) => LoggedMessage | undefined {
   const claims = new Map<string, LoggedMessage[]>();
@@ -285,8 +285,8 @@ function finderIn(messages: readonly LoggedMessage[]): (name: MessageName) => Lo
   }
   return (name) => {
     const all = claims.get(nameOf(name)) ?? [];
-    const isOfOneDevice = all.every(({ device }) => device === all[0]!.device);
-    return all.find(({ by }) => by === name.by) ?? (isOfOneDevice ? all[0] : undefined);
+    const isOfOnePerson = all.every(({ by }) => by === all[0]!.by);
+    return all.find(({ by }) => by === name.by) ?? (isOfOnePerson ? all[0] : undefined);
   };
 }
 

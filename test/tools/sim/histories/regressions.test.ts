@@ -50,6 +50,28 @@ test('a device returns to a group that it merged away while its sibling invited 
     ['settle', { n: 100000 }],
   ]));
 
+test('an agent gets the content of a revoked message that two devices copied in a merge', () =>
+  expectToHold(108283, [
+    ['runInGroups', { as: 'agent' }],
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Bob' }],
+    ['add', { device: 'Cat' }],
+    ['link', { by: 'Bob', device: 'Bob2' }],
+    ['link', { by: 'Cat', device: 'Cat2' }],
+    ['add', { device: 'Eve5' }],
+    ['backup', { by: 'Eve5', file: 4 }],
+    ['restore', { device: 'Eve2', file: 4 }],
+    ['restore', { device: 'Eve3', file: 4 }],
+    ['restore', { device: 'Eve4', file: 4 }],
+    ['lose', { by: 'Eve2', device: 'Eve5', now: true }],
+    ['open', { by: 'Eve4', group: 'trip' }, 300],
+    ['callInGroup', { by: 'Eve4', group: 'trip', n: 50011 }],
+    ['send', { by: 'Eve4', group: 'trip', n: 6 }, 300],
+    ['leave', { by: 'Eve2', group: 'trip' }],
+    ['open', { by: 'Eve2', group: 'trip' }],
+    ['leave', { by: 'Eve2', group: 'trip' }],
+  ]));
+
 test('a private group does not merge into one whose other member was let in by a removed device', () =>
   expectToHold(102532, [
     ['runInGroups', { as: 'object' }],
