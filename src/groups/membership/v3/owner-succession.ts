@@ -16,12 +16,29 @@ import type { GrantNode, GrantTree } from './grant-tree.ts';
  *   link's `add`, which dates from when the link was made
  */
 export function recordedReign(tree: GrantTree, device: PeerId, admitters?: string): string | undefined {
-  const hasLeft = (grant: GrantNode): boolean =>
-    grant.statements.filter(isRemoval).some(({ statement }) => tree.targetsOf(statement).includes(grant));
   // Ignore the grants that the device gave up by leaving, unless it has no others. So a device that has left and is
   // admitted again recognises the same group owner as its new inviter.
   const all = tree.grantsOf(device);
-  const grants = all.every(hasLeft) ? all : all.filter((grant) => !hasLeft(grant));
+  const staying = all.length > 1 ? all.filter((grant) => !hasLeft(tree, grant)) : all;
+  return reignAt(tree, staying.length > 0 ? staying : all, admitters);
+}
+
+/**
+ * Whether the device of `grant` has left, or another device of its user has left with all of them. The latter's goodbye
+ * must count, or a stolen device that has been removed could change whom the others accept as the owner.
+ */
+function hasLeft(tree: GrantTree, grant: GrantNode): boolean {
+  return tree.people.get(grant.person)!.some((signer) =>
+    signer.statements.filter(isRemoval).some(({ id, statement }) => {
+      const targets = tree.targetsOf(statement);
+      if (!targets.includes(signer) || !targets.includes(grant)) return false;
+      return signer === grant || new V3State(tree, reignAt(tree, [grant])!).counted.has(id);
+    }),
+  );
+}
+
+/** The reign that the statements of these grants of one device record, as {@link recordedReign} describes. */
+function reignAt(tree: GrantTree, grants: readonly GrantNode[], admitters?: string): string | undefined {
   const profile = grants.flatMap(({ statements }) =>
     statements.filter(({ statement }) => statement.type === 'profile'),
   );

@@ -910,6 +910,22 @@ test('a device that took over, left and is admitted again follows the owner of i
     ['settle', {}],
   ]));
 
+test('a device that took over while its sibling left everywhere follows its inviter’s owner when it returns', () =>
+  expectToHold(108898, [
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Bob' }],
+    ['link', { by: 'Ann', device: 'Ann2' }],
+    ['keepApart', {}],
+    ['open', { by: 'Bob', group: 'trip' }],
+    ['join', { by: 'Bob', group: 'trip', who: 'Ann' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Ann2', as: 'trip' }],
+    ['takeOver', { by: 'Ann', group: 'trip' }],
+    ['leave', { by: 'Ann2', group: 'trip', everywhere: true }],
+    ['settle', {}],
+    ['join', { by: 'Bob', group: 'trip', who: 'Ann2' }],
+    ['settle', {}],
+  ]));
+
 test('a creator who was removed and is invited again uses no message number twice', () =>
   expectToHold(103368, [
     ['add', { device: 'Ann', keeps: true }],
