@@ -339,6 +339,8 @@ export class Exchange<Rumor extends RelayTerms> {
   endDurableSubscription(to: Peer): void {
     if (to.isDurable) this.#log.entries.cursor(to.id, to.column, -1);
     to.isDurable = false;
+    // The saved cursor is deleted, so a later subscription must save its own, even if no rumor arrives meanwhile.
+    to.savedCursor = -Infinity;
   }
 
   /** Stops sending to a peer whose subscription ended. */

@@ -338,6 +338,23 @@ test('the last member to leave uses no message number again when a sibling bring
     ['takeBack', { by: 'Ann2', group: 'trip', of: 4 }, 3000],
   ]));
 
+test('a friend who was kicked and has subscribed again gets missed rumors after the sender restarts', () =>
+  expectToHold(109199, [
+    ['runTips', { as: 'agent' }],
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Cat' }],
+    ['link', { by: 'Cat', device: 'Cat2' }],
+    ['configure', { by: 'Ann', change: { hear: 'anybody', tell: 'anybody' } }],
+    ['befriend', { by: 'Ann', whom: 'Cat' }],
+    ['lose', { by: 'Cat2', device: 'Cat', now: true }],
+    ['befriend', { by: 'Cat', whom: 'Ann' }],
+    ['settle', {}],
+    ['keepApart', {}],
+    ['publish', { by: 'Cat', n: 14 }],
+    ['takeTurns', { n: 2700 }],
+    ['settle', { n: 100000 }],
+  ]));
+
 test('the changes of friends go on after a full disk', () =>
   expectToHold(2509, [
     ['runTips', { as: 'agent' }],
