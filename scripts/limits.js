@@ -128,7 +128,8 @@ const ELSEWHERE = {
       'runtime/host/rumors/agent-rumors.ts MAX_RUMORS',
     'Share of that log for older messages that offline friends are missing':
       'runtime/exchange/rumor-log.ts RETAINED_SHARE',
-    'Time for which messages wait for an offline friend': 'runtime/exchange/topic-peers.ts RETENTION_SECONDS',
+    'Time for which messages of this node, or from a friend, wait for an offline friend':
+      'runtime/exchange/topic-peers.ts RETENTION_SECONDS',
     'Age of the messages that a newcomer gets, where `tell` is `anybody`':
       'runtime/exchange/rumor-sender.ts RECENT_SECONDS',
     'Messages that such a newcomer gets': 'runtime/exchange/rumor-sender.ts MAX_RECENT',
@@ -150,7 +151,7 @@ const ELSEWHERE = {
     'Largest state that a start saves': 'wrapper/object/rollback-replay-object.ts MAX_TIP_BYTES',
   },
   Keepers: {
-    'Everything that a keeper stores. Past it, the person who takes most loses the oldest files, then the oldest messages.':
+    'Everything that a keeper stores, except sealed boxes. Past it, the person who takes most loses the oldest files, then the oldest messages.':
       'groups/keepers/server/keeper-agent.ts KEEPER_STORE_LIMITS.maxBytes',
     'Stores at one keeper, one for each group key':
       'groups/keepers/server/keeper-agent.ts KEEPER_STORE_LIMITS.maxStores',

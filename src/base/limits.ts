@@ -57,7 +57,10 @@ export interface Limits {
    * @defaultValue 30,000 (as long as Urbit's `/lib/gossip` waits in proxy passing)
    */
   readonly pokeTimeoutMs: number;
-  /** How long `close` waits for events that were already accepted. @defaultValue 3,000 */
+  /**
+   * How long `close` waits for events that were already accepted, and for peers to acknowledge messages.
+   * @defaultValue 3,000
+   */
   readonly closeTimeoutMs: number;
   /**
    * Message ids retained for deduplication, over all agents. A message whose id was evicted may be delivered again.
@@ -126,6 +129,7 @@ const FIXED_LIMITS = {
   maxHeldBytes: 16_777_216,
   /**
    * Size from which a forwarded message is offered by id first (lazy push). Smaller ones cost less than the round trip.
+   * A subscriber that catches up gets offers from 64 bytes, and groups offer at any size.
    */
   offerFromBytes: 8_192,
   /**
@@ -154,7 +158,10 @@ const FIXED_LIMITS = {
   maxAddressRecords: 500,
   /** Members of one topic whose addresses the node remembers. */
   maxTopicRecords: 64,
-  /** Dials per minute to one host whose address came from strangers. */
+  /**
+   * Dials per minute to one host, at addresses that came from strangers. For a host that you named, or where a friend
+   * was reached, each port counts by itself.
+   */
   maxDialsPerHost: 3,
   /**
    * HyParView messages accepted from one peer in ten seconds. The limit grows by this much for every hundred topics
@@ -194,7 +201,8 @@ const FIXED_LIMITS = {
   maxCarriedStrangers: 256,
   /**
    * Links that this node relays at once. At the limit, it refuses a new one, unless another address range has at least
-   * two more than that of the caller. Then it closes one of that range.
+   * two more than that of the caller. Then it closes one of that range. Recent calls that were refused or brief count,
+   * too.
    */
   maxCalls: 64,
   /** Links that this node relays to one reservation holder at once. */
