@@ -16,7 +16,8 @@ import { notRunning } from '../runtime/host/agent/errors.ts';
 import type { Explanation, Trace, WhyNot } from '../base/delivery-trace-types.ts';
 import { facadeOf } from '../base/util/public-api-facade.ts';
 import type { Host } from '../runtime/host/host.ts';
-import type { PeerId, RumorId } from '../base/ids.ts';
+import { isRumorId } from '../base/ids.ts';
+import type { PeerId } from '../base/ids.ts';
 import type { DeclaredAgent, DeclaredApp } from '../marks/define-agent.ts';
 import type { MarkInput, MarkOf, MarkOutput, MarkSchemas, UnknownData } from '../marks/define-marks.ts';
 import { GOSSIP_CONFIG_MARK, GOSSIP_PUBLISH_MARK, SOURCE_PATH } from '../marks/reserved-paths.ts';
@@ -308,7 +309,8 @@ export class RunningApp implements App {
     const read = (path: string): unknown => this.#host.peek(this.name, path);
     return this.#host.rumors(this.name)?.explain(id, {
       our: this.#our,
-      held: (of) => read(HELD_PEEKS.of(of as RumorId)) as HeldRoute | undefined,
+      // With a malformed id, the path would reach the app's own `onPeek`.
+      held: (of) => (isRumorId(of) ? (read(HELD_PEEKS.of(of)) as HeldRoute | undefined) : undefined),
       refusal: (peer) => read(REFUSAL_PEEKS.of(peer)) as WhyNot | undefined,
       peers: this.#peers(),
     });

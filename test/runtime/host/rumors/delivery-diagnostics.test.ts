@@ -56,6 +56,12 @@ describe('app.explain', () => {
     expect(atBob.explain(id.slice(0, 32))).toEqual(atBob.explain(id));
   });
 
+  test('knows no message by a malformed id, even if the app answers every peek', async () => {
+    const ann = await new TestNetwork().node('ann');
+    const app = await ann.run('lines', withGossip({ onPeek: () => ({ hops: 1 }) }, { marks }));
+    expect(app.explain('zz')).toBeUndefined();
+  });
+
   test('says whom `tell` keeps out: who is no pal, and who has not added us', async () => {
     const network = new TestNetwork();
     const [ann, bob, cat] = [await network.node('ann'), await network.node('bob'), await network.node('cat')];
