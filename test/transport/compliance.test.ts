@@ -7,11 +7,14 @@ import { rtcTransport } from '../../src/transport/rtc/rtc-transport.ts';
 import type { Connection, Listening, Transport } from '../../src/transport/transport.ts';
 import { wsTransport } from '../../src/transport/ws/ws.ts';
 
-function memory(): TransportUnderTest {
-  let names = 0;
+/** Uses `this`, as a class would. */
+function memory(): TransportUnderTest & { names: number } {
   return {
     transport: new MemoryNetwork().transport(),
-    listenAddress: () => `memory://ann-${(names += 1)}`,
+    names: 0,
+    listenAddress() {
+      return `memory://ann-${(this.names += 1)}`;
+    },
     dispose: async () => undefined,
   };
 }

@@ -93,18 +93,15 @@ export function connectionCase(
   return complianceCase(name, async (tools) => body({ ...tools, ...(await tools.connect(await tools.listen())) }));
 }
 
-function toolsFor(
-  { transport, listenAddress, patienceMs }: TransportUnderTest,
-  opened: Connection[],
-  listenings: Listening[],
-): CaseTools {
+function toolsFor(tested: TransportUnderTest, opened: Connection[], listenings: Listening[]): CaseTools {
+  const { transport, patienceMs } = tested;
   const accepted = new Map<Listening, Connection[]>();
   const given = new Map<Listening, string>();
   const { until, settled } = withDeadline(patienceMs ?? DEFAULT_PATIENCE_MS);
   return {
     transport,
     until,
-    listen: async (address = listenAddress()) => {
+    listen: async (address = tested.listenAddress()) => {
       const far: Connection[] = [];
       const onConnection = (connection: Connection): void => {
         far.push(connection);
