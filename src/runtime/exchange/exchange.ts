@@ -98,7 +98,7 @@ export interface ExchangeIo<Rumor extends RelayTerms> extends SenderPort {
   load(number: number, position: number, bytes: number): void;
   /** This node missed `count` rumors of the peer, and the peer no longer has them. */
   missed(from: Peer, count: number): void;
-  /** The topic's bounded log evicted a rumor before the app had received it. */
+  /** The topic's bounded log evicted a rumor, or the journal dropped its bytes, before the app had received it. */
   lagged(): void;
   /** The peer has offered too many rumors that have not arrived yet. This callback must close the link to the peer. */
   tooManyOffers(from: Peer): void;
@@ -842,25 +842,18 @@ export class Exchange<Rumor extends RelayTerms> {
   }
 
   /**
-   * Reloads and validates a rumor of the topic's log whose parsed form is not in RAM, for example after a restart.
+   * Reloads and validates a rumor of the topic's log whose parsed form is not in RAM, for example after a restart. If
+   * the journal has dropped the rumor, reports that the app missed it.
    * @returns `undefined` while the rumor is being loaded from the journal, `null` if it is gone or invalid
    */
   #readAgain(slot: number): Rumor | null | undefined {
     const found = this.#log.read(slot);
+    if (found === null) this.#port.lagged();
     if (!isBytes(found)) return found;
     // Copy the record, because the topic's log may reuse its memory before the app handles this rumor.
     const record = found.slice();
-    return (
-      this.#port.read(
-        record,
-        ID_AT,
-        HEAD_BYTES,
-        record.length,
-        this.#peers.senderOf(this.#rumors.source[slot]!),
-        this.#rumors.reach[slot]!,
-        false,
-      ) ?? null
-    );
+    const from = this.#peers.senderOf(this.#rumors.source[slot]!);
+    return this.#port.read(record, ID_AT, HEAD_BYTES, record.length, from, this.#rumors.reach[slot]!, false) ?? null;
   }
 
   #saveCursors(): void {

@@ -40,7 +40,7 @@ export interface SenderPort {
    * @returns `false` if the link is now full. Call `Exchange.drained` once it has room again
    */
   send(to: Peer, frame: Uint8Array): boolean;
-  /** The topic's log evicted `count` rumors that the pal `to` had not received yet. */
+  /** The topic's log or the journal dropped `count` rumors that the pal `to` had not received yet. */
   lost(to: Peer, count: number): void;
 }
 
@@ -197,12 +197,14 @@ export class RumorSender {
   /** Sends to one subscriber as much as its window allows. Call {@link endTurn} after the last subscriber. */
   sendTo(to: Peer): void {
     this.#knownNow = this.#log.written;
+    if (to.asked.length + to.askedIds.length > 0) this.#sendWanted(to);
+    // Answering Wants can reveal more losses, so the Lost record follows the answers.
     if (to.lost > 0) {
+      if (!writer.hasRoom(HEAD_BYTES)) this.#flushFrame(to);
       writer.count(LOST, to.lost);
       this.#port.lost(to, to.lost);
       to.lost = 0;
     }
-    if (to.asked.length + to.askedIds.length > 0) this.#sendWanted(to);
     if (to.answers.length > 0) this.#sendFirstAnswers(to);
     this.#sendLog(to);
     if (!writer.isEmpty) this.#flushFrame(to);
@@ -245,7 +247,7 @@ export class RumorSender {
     return this.#rumors.sizes[slot]! < (number > this.served ? this.#config.offerFromBytes : TINY_BYTES);
   }
 
-  /** Sends the rumors that the subscriber asked for, in order. */
+  /** Sends the rumors that the subscriber asked for, in order. For a pal, each one that is gone counts as lost. */
   #sendWanted(to: Peer): void {
     let given = 0;
     for (; given < to.askedIds.length && to.hasRoomForWanted; given += 1)
@@ -257,6 +259,7 @@ export class RumorSender {
       const slot = this.#rumors.slotOf(number);
       const record = slot < 0 ? null : this.#log.read(slot);
       if (record === undefined) break;
+      if (record === null && to.isDurable) to.lost += 1;
       if (record !== null) this.#writeRumor(to, number, slot, record);
       else if (slot >= 0) this.#writeHead(to, number, slot, RUMOR);
     }

@@ -452,3 +452,23 @@ describe('first answers', () => {
     expect(['b', 'c'].map(long).map(answer)).toEqual([true, true]);
   });
 });
+
+describe('rumors that the journal has dropped', () => {
+  test('the app lags by each one that it had not been handed', () => {
+    const [ann, bob] = [new TestPeer('ann'), new TestPeer('bob', { maxBytes: 1 })];
+    ann.link(bob);
+    const deliver = bob.deliver.bind(bob);
+    bob.deliver = (rumor, number) => deliver(rumor, number) && number > 1;
+    for (const text of ['one', 'two', 'three', 'four']) {
+      ann.publish(text);
+      settle(ann, bob);
+    }
+    bob.keepParts(1);
+    bob.exchange.handled();
+    settle(ann, bob);
+    expect([bob.heard, bob.events]).toEqual([
+      ['one', 'four'],
+      ['lagged', 'lagged'],
+    ]);
+  });
+});
