@@ -70,7 +70,7 @@ interface Wreck {
 }
 
 export const wreckedGroup: Attack = attack<Wreck>(
-  'A member of a group makes up members, signs of life and summaries',
+  'A member of a group makes up members, heartbeats and summaries',
   { small: { fakes: 100 }, full: { fakes: 2_000 } },
   async (start, { fakes }) => {
     const all = await circle(start);
