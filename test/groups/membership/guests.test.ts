@@ -72,16 +72,19 @@ test('`unfriend` drops all devices of the person, on all devices of the user, an
   const [[ann, trip], [bob, atBob]] = await friends.group('Ann', 'Bob');
   const bobsPhone = await friends.node('phone', { link: await bob.me.link({ confirm: () => true }) });
   const annsPhone = await friends.node('phone', { link: await ann.me.link({ confirm: () => true }) });
-  for (const { pals } of [ann, annsPhone]) await next(pals.changes$, ({ peer }) => peer === bobsPhone.id);
+  for (const { pals } of [ann, annsPhone]) await next(pals.changes$, ({ type, peer }) => type === 'meet' && peer === bobsPhone.id);
   const marks = defineMarks({ note: String });
   const [notes] = await Promise.all([ann, bob].map((node) => node.run('notes', withGossip({}, { marks }))));
+  // A subscription starts behind the changes that are already queued, so it has to be made before the removal.
+  const dropped = next(annsPhone.pals.changes$, ({ type }) => type === 'part' && annsPhone.pals.people().length === 0);
   await trip.remove(bob.id, { unfriend: true });
   expect(ann.pals.people()).toEqual([]);
   const published = next(notes!.published$);
   await notes!.publish('note', 'after');
   expect((await published).sent).toEqual([]);
   await people(atBob, (all) => !all.some(({ me }) => me));
-  while (annsPhone.pals.people().length > 0) await next(annsPhone.pals.changes$, ({ type }) => type === 'part');
+  await dropped;
+  expect(annsPhone.pals.targets()).toEqual([ann.id]);
 });
 
 test('a removal keeps the friendship by default, and so does one that is refused', async () => {
