@@ -72,7 +72,8 @@ test('`unfriend` drops all devices of the person, on all devices of the user, an
   const [[ann, trip], [bob, atBob]] = await friends.group('Ann', 'Bob');
   const bobsPhone = await friends.node('phone', { link: await bob.me.link({ confirm: () => true }) });
   const annsPhone = await friends.node('phone', { link: await ann.me.link({ confirm: () => true }) });
-  for (const { pals } of [ann, annsPhone]) await next(pals.changes$, ({ type, peer }) => type === 'meet' && peer === bobsPhone.id);
+  for (const { pals } of [ann, annsPhone])
+    await next(pals.changes$, ({ type, peer }) => type === 'meet' && peer === bobsPhone.id);
   const marks = defineMarks({ note: String });
   const [notes] = await Promise.all([ann, bob].map((node) => node.run('notes', withGossip({}, { marks }))));
   // A subscription starts behind the changes that are already queued, so it has to be made before the removal.
