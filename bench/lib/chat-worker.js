@@ -12,8 +12,11 @@ import { median } from './statistics.js';
 
 /** Time for links, gossipsub's mesh and autobase's writers to come up. All systems get the same. */
 const SETTLE_MS = 2_500;
-/** A process that uses less CPU than this in {@link QUIET_MS} has finished its work. */
-const QUIET_CPU_MS = 10;
+/**
+ * A process that uses less CPU than this in {@link QUIET_MS} has finished its work. The profiler's sampling thread
+ * alone can exceed the usual threshold.
+ */
+const QUIET_CPU_MS = process.execArgv.includes('--cpu-prof') ? 50 : 10;
 const QUIET_MS = 250;
 
 class ChatWorker {

@@ -14,9 +14,10 @@ const DOCUMENT = '<!doctype html><script type="module" src="/stdin.js"></script>
 
 /**
  * @param {string} script the source of the page. Its imports start at the root of the checkout.
+ * @param {{ minify?: boolean }} [options]
  * @returns `undefined` if no Chromium starts here
  */
-export async function openTab(script) {
+export async function openTab(script, { minify = true } = {}) {
   const driver = `${root}build/bench/chromium.js`;
   await build({
     entryPoints: [`${root}test/browser/chromium.ts`],
@@ -38,7 +39,7 @@ export async function openTab(script) {
     tsconfig: `${root}config/tsconfig.browser.json`,
     alias: { hearsay: `${root}src/index.ts` },
     bundle: true,
-    minify: true,
+    minify,
     outdir: '/',
     loader: { '.wasm': 'file' },
     format: 'esm',
@@ -61,6 +62,7 @@ export async function openTab(script) {
     tab.run((/** @type {string} */ work, args) => Reflect.get(globalThis, work)(...args), name, given);
   return {
     call,
+    startProfiler: () => tab.startProfiler(),
     /** The CPU time of all processes of the browser so far. NaN outside of Linux. */
     cpuMs: () => treeCpuMs(pid),
     async close() {

@@ -1,4 +1,6 @@
 /** Measures what it costs a browser tab to get the history of a group. */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { startAuthor } from '../lib/chat-process.js';
 import { DEFERRED_MS, LINE_BYTES } from '../lib/lines.js';
@@ -27,18 +29,25 @@ export const scenario = {
   ],
   settings: ({ messages = 10_000 }) => [{ messages }],
   prepare: (system, setting) => startAuthor(system, Number(setting['messages'])),
-  async measure(system, setting, _options, author) {
-    const tab = await openTab(`import { join } from './bench/chats/tabs/${system}.js';
+  async measure(system, setting, { profile }, author) {
+    const script = `import { join } from './bench/chats/tabs/${system}.js';
       globalThis.catchUp = (invite, all) => new Promise((resolve, reject) => {
         const beganMs = performance.now();
         join(invite, (count) => count === all && resolve(performance.now() - beganMs)).catch(reject);
-      });`);
+      });`;
+    // A profile needs the names of the functions.
+    const tab = await openTab(script, { minify: profile === undefined });
     if (tab === undefined) throw new Error('No Chromium starts on this machine.');
     try {
       const invite = await author.ask('invite');
       const before = await whenIdle(tab.cpuMs);
+      const stopProfiler = profile === undefined ? undefined : await tab.startProfiler();
       const elapsedMs = await tab.call('catchUp', invite, Number(setting['messages']));
       await sleep(DEFERRED_MS);
+      if (profile !== undefined && stopProfiler !== undefined) {
+        mkdirSync(profile, { recursive: true });
+        writeFileSync(join(profile, `tab-${system}-${Date.now()}.cpuprofile`), await stopProfiler());
+      }
       return { cpuMs: (await whenIdle(tab.cpuMs)) - before, elapsedMs };
     } finally {
       await tab.close();

@@ -45,6 +45,8 @@ export interface Tab {
   write(text: string): Promise<void>;
   /** What the page looks like, as WebP. */
   picture(): Promise<Uint8Array>;
+  /** Starts V8's sampling profiler. The returned function stops it, and resolves with the text of a `.cpuprofile`. */
+  startProfiler(): Promise<() => Promise<string>>;
   /** Cuts the browser off from the network, or connects it again. */
   setOffline(offline: boolean): Promise<void>;
   /** Can be called twice. */
@@ -284,6 +286,10 @@ export async function openBrowser(
       write: async (text) => void (await tell('Input.insertText', { text })),
       picture: async () =>
         Buffer.from(String((await tell('Page.captureScreenshot', { format: 'webp', quality: 80 }))['data']), 'base64'),
+      startProfiler: async () => {
+        for (const method of ['enable', 'start']) await tell(`Profiler.${method}`);
+        return async () => JSON.stringify((await tell('Profiler.stop'))['profile']);
+      },
       setOffline: async (offline) =>
         void (await tell('Network.emulateNetworkConditions', {
           offline,

@@ -143,6 +143,7 @@ export async function openWebKit(): Promise<Browser> {
         await loaded();
       },
       clearDatabases: () => Promise.reject(new Error('WebDriver cannot delete databases.')),
+      startProfiler: () => Promise.reject(new Error('WebDriver has no profiler.')),
       complaints: [], // WebDriver has no way to ask.
       async emulate({ width, height }) {
         const [x, y] = await execute<[number, number]>('return [outerWidth - innerWidth, outerHeight - innerHeight]');
