@@ -388,7 +388,8 @@ export class GroupShell implements BroadcastEvents, DurableValuesEvents {
   neighbourUp(peer: PeerId): void {
     this.#runEvent((core) => core.met(peer));
     this.onMet?.(peer);
-    this.#escapeEclipse();
+    // A member that becomes a neighbour may displace another one, so asking again at that point would never end.
+    if (this.members.isOutside(peer)) this.#escapeEclipse();
   }
 
   neighbourDown(peer: PeerId): void {

@@ -96,7 +96,7 @@ export class Device {
     return this.#hold(await this.node.group('trip', options));
   }
 
-  async join(inviter: Device, options?: { readonly anyMember: boolean }): Promise<this> {
+  async join(inviter: Device, options?: { readonly anyMember?: boolean; readonly befriend?: boolean }): Promise<this> {
     const link = await this.#world.until(inviter.trip.invite(options));
     this.#hold(await this.#world.until(this.node.accept(link, { as: 'trip' })));
     await this.#world.settle(6_000);

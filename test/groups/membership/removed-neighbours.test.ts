@@ -1,0 +1,23 @@
+/** Removed devices that stay in a group's overlay. */
+import { expect, jest, test } from '@jest/globals';
+import { Timed } from '../support/timed.ts';
+
+test.each([true, false])('the overlay calms down after removals from a large group, befriend: %s', async (befriend) => {
+  const world = new Timed();
+  const [ann] = await world.group('Ann');
+  for (let i = 0; i < 14; i += 1) await (await world.device(`Guest ${i}`)).join(ann, { befriend });
+  const [removed, members] = [world.devices.slice(1, 6), world.devices.slice(6)];
+  // The network schedules one event for each frame.
+  const after = jest.spyOn(world.time, 'after');
+  const eventsInAMinute = async (): Promise<number> => {
+    await world.settle();
+    after.mockClear();
+    await world.settle(60_000);
+    return after.mock.calls.length;
+  };
+  const before = await eventsInAMinute();
+  for (const { id } of removed) await world.until(ann.trip.remove(id));
+  expect(await eventsInAMinute()).toBeLessThan(2 * before);
+  await ann.say('calm');
+  expect(members.map(({ texts }) => texts)).toEqual(members.map(() => ['calm']));
+});
