@@ -74,6 +74,7 @@ export class VirtualTime {
     do await this.#idle();
     while (!isOver && this.#advance(endMs));
     if (isOver) return promise;
+    this.#nowMs = Math.max(this.#nowMs, endMs);
     throw new HearsayError('HEARSAY_TIMEOUT', {
       field: 'until',
       message: 'The promise did not settle within ten simulated minutes. Is somebody away that it waits for?',

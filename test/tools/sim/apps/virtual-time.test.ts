@@ -49,3 +49,9 @@ test('until() stops the clock when the promise settles', async () => {
   expect(await time.until(late)).toBe('done');
   expect(time.nowMs).toBe(700);
 });
+
+test('a wait that times out has taken ten minutes, also if nothing was due in them', async () => {
+  const time = new VirtualTime();
+  await expect(time.until(new Promise(() => undefined))).rejects.toMatchObject({ code: 'HEARSAY_TIMEOUT' });
+  expect(time.nowMs).toBe(600_000);
+});
