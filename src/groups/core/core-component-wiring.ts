@@ -259,6 +259,7 @@ export class CoreComponents {
       keepers: this.keepers,
       newSecret,
       lastMessageOf: (device) => this.log.high(device),
+      hasAppEntries: (device) => this.log.apps.lines.has(device),
       changed: (inside) => {
         this.neighbours.membersChanged(inside);
         this.map.replica.recount();

@@ -298,6 +298,8 @@ export interface MembershipLog {
   /**
    * Yields the statements that this device signs without being asked and has not signed yet, such as its profile.
    * @param key returns this device's public key for sealed boxes
+   * @param hasAppEntries whether the message log has app entries by a device, whose grants are then never
+   *   garbage-collected
    */
-  introduce(profile: OwnProfile, nowMs: number, key: () => Uint8Array): Iterable<object>;
+  introduce(profile: OwnProfile, nowMs: number, key: () => Uint8Array, hasAppEntries?: (device: PeerId) => boolean): Iterable<object>;
 }

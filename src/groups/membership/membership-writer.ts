@@ -38,6 +38,8 @@ export interface GroupMembersPort {
   newSecret(): Uint8Array;
   /** The sequence number of the last message by `device` that this node has. */
   lastMessageOf(device: PeerId): number;
+  /** Whether this node has entries that `device` wrote for an app in the group. */
+  hasAppEntries(device: PeerId): boolean;
   /**
    * Called after newly merged statements have changed the group's membership log.
    * @param inside the neighbours who were members before the change
@@ -324,7 +326,7 @@ export class MembershipWriter {
         name: 'removal-undone',
         person,
         reason:
-          'a removal was overtaken by another change of the members. The removed device gets nothing new, and is out again once a member with the right to remove it has been online',
+          'a concurrent change undid a removal. The device gets nothing new, and is out again once a member who may remove it is online',
       });
     // The removal of a member has become invalid, as when the member who signed it was removed concurrently. Remove
     // that member again, if this device has the authority to. `introduce` does so: it signs the membership statements
@@ -399,7 +401,7 @@ export class MembershipWriter {
    * - a repeat of any removal that has become invalid, as when its author was removed concurrently.
    */
   introduce(): void {
-    const { profile, saved, keepers, now, newSecret } = this.#port;
+    const { profile, saved, keepers, now, newSecret, hasAppEntries } = this.#port;
     // A device generates its key pair for sealed boxes when it signs its first statement. So if it has a saved
     // membership log but no such key pair, the log must have been restored from a backup.
     const isFromBackup = this.#boxSecretKey === undefined && saved.has('roll');
@@ -407,7 +409,7 @@ export class MembershipWriter {
       if (this.#boxSecretKey === undefined) this.#save(MAILBOX_SECRET, (this.#boxSecretKey = newSecret()));
       return (this.#boxPublicKey ??= boxPublicKeyOf(this.#boxSecretKey));
     };
-    if (this.publish(this.#members.introduce(profile, now(), key))) this.#port.introduced();
+    if (this.publish(this.#members.introduce(profile, now(), key, hasAppEntries))) this.#port.introduced();
     if (isFromBackup) keepers.askForSecrets();
   }
 

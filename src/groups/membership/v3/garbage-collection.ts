@@ -2,6 +2,7 @@
  * Garbage collection of the membership log: finds the statements that a device can forget, so that a group has no limit
  * on its lifetime (docs/protocol/membership.md, "Rules for signing"). Sans-I/O.
  */
+import type { PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import { isSingledOut } from '../individually-removed-devices.ts';
 import type { SignedStatement } from '../statement-types.ts';
@@ -25,9 +26,11 @@ export const FORGET_BATCH = 32;
 
 /**
  * Plans a garbage collection of the statements that were signed under this grant.
+ * @param hasAppEntries whether the message log has app entries by a device. The grants of such a device always stay,
+ *   since the state of an app depends on all of its entries
  * @returns the ids of those to retain, for the `forget` statement to list. `undefined` if there is too little to drop
  */
-export function keepsToForget(state: V3State, grant: GrantNode): readonly string[] | undefined {
+export function keepsToForget(state: V3State, grant: GrantNode, hasAppEntries?: (device: PeerId) => boolean): readonly string[] | undefined {
   const { tree, counted, pinned } = state;
   const own = grant.statements.filter((one) => counted.has(one.id) && isForgettable(tree, one));
   if (own.length < FORGET_BATCH) return undefined;
@@ -45,7 +48,7 @@ export function keepsToForget(state: V3State, grant: GrantNode): readonly string
   const openLinks = new Set(adds.filter(({ id }) => state.isOpen(tree.grants.get(id)!)).flatMap(linksOf));
   const gone = adds
     .filter((add) => !pinned.has(add.id) && !linksOf(add).some((link) => openLinks.has(link)))
-    .filter((add) => below(add).every((one) => !state.isOpen(one)));
+    .filter((add) => below(add).every((one) => !state.isOpen(one) && !hasAppEntries?.(one.device)));
   // Garbage collection retains some ended grants, so that the messages written under them still count. It treats the
   // grant of a lost device (one removed by another device of the same person) in the same way. That person may leave
   // the group and rejoin with an outdated list of devices, and then only the record of that removal keeps the lost

@@ -111,7 +111,7 @@ export class V3MembershipLog extends BaseMembershipLog<V3Roster> implements Memb
     yield bodyFor(this.roster.newSecret(this.our, newSecret()));
   }
 
-  *introduce(profile: OwnProfile, _nowMs: number, boxKey: () => Uint8Array): Iterable<object> {
+  *introduce(profile: OwnProfile, _nowMs: number, boxKey: () => Uint8Array, hasAppEntries?: (device: PeerId) => boolean): Iterable<object> {
     const { our, roster } = this;
     if (!this.isIn(our) || this.suspended.includes(our)) return;
     // A device that joins by an invite is a person of its own, until another device of its user has claimed it, which
@@ -128,7 +128,7 @@ export class V3MembershipLog extends BaseMembershipLog<V3Roster> implements Memb
     yield* this.#each(() =>
       this.removalsLeft > 1 ? (roster.nextRemoval(our, last, []) ?? roster.nextRepetition(our)) : undefined,
     );
-    const forget = roster.forget(our);
+    const forget = roster.forget(our, hasAppEntries);
     if (forget !== undefined) yield bodyFor(forget);
   }
 

@@ -382,10 +382,11 @@ export class V3Roster extends BaseRoster<V3State> {
   /**
    * Drafts a `forget` statement, which garbage-collects this device's obsolete statements, once there are enough of
    * them. Drafts none if it would change the group key, or while that key needs a rotation.
+   * @param hasAppEntries see {@link keepsToForget}
    */
-  forget(by: PeerId): Forget | undefined {
+  forget(by: PeerId, hasAppEntries?: (device: PeerId) => boolean): Forget | undefined {
     const [grant] = this.grantsOf(by);
-    const keeps = grant && keepsToForget(this.state, grant);
+    const keeps = grant && keepsToForget(this.state, grant, hasAppEntries);
     if (keeps === undefined || this.access.isStale) return undefined;
     const statement: Forget = { type: 'forget', ...this.origin(by), keeps };
     return this.#after(by, statement).secrets.join() === this.secrets.join() ? statement : undefined;

@@ -15,6 +15,8 @@ export class Device {
   log: V3MembershipLog;
   /** The number of its last message. Every device has all messages. */
   messages = 0;
+  /** Whether some of those are app entries. */
+  hasAppEntries = false;
   signatures = 0;
   readonly #all: Map<PeerId, Device>;
   readonly #creator: PeerId;
@@ -76,7 +78,7 @@ export class Device {
     const { log, id } = this;
     if (log.isKeyStale && log.mayRead(id)) this.say(log.rotateKey(this.#newSecret));
     this.say(
-      log.introduce({ person: this.person, name: this.#all.get(this.person)!.name }, 0, () => new Uint8Array(32)),
+      log.introduce({ person: this.person, name: this.#all.get(this.person)!.name }, 0, () => new Uint8Array(32), (device) => this.#all.get(device)?.hasAppEntries === true),
     );
   }
 

@@ -390,6 +390,15 @@ describe('a long life', () => {
     expect(upTo).toEqual(guests.map((_, i) => (i < FORGET_BATCH ? 0 : 3)));
   });
 
+  test('a former member who wrote for an app is never forgotten, and displaces no other author', () => {
+    const ann = new Device('Ann');
+    const [caller] = churn(ann, 1, 3);
+    caller!.hasAppEntries = true;
+    const guests = churn(ann, MAX_FORMER_AUTHORS + FORGET_BATCH, 3);
+    const upTo = [caller!, ...guests].map(({ id }) => ann.log.members.get(id)?.upTo ?? 0);
+    expect(upTo).toEqual([3, ...guests.map((_, i) => (i < FORGET_BATCH ? 0 : 3))]);
+  });
+
   test('a member who was away does not bring a forgotten person back, who learns that she is out', () => {
     const { ann, bob, mal } = group();
     ann.remove(mal);
