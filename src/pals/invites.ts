@@ -201,7 +201,7 @@ export class Invites {
     );
     await this.#first(
       near,
-      'The inviter accepted the invite, but has not added us yet. You become mutuals as soon as it does.',
+      'The inviter accepted the invite, but has not added us yet. You become mutuals once it does.',
     );
     await this.port.barrier(inviter);
     return inviter;

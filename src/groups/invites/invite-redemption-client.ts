@@ -224,7 +224,7 @@ const REFUSALS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
   ],
   full: [
     'HEARSAY_OVERLOADED',
-    'The group is full, or the inviter has let in as many as one person may. Ask somebody else for an invite.',
+    'The group is full, or the inviter can admit no more people. Ask somebody else for an invite.',
   ],
   'may-not-invite': ['HEARSAY_REFUSED', 'The inviter may no longer invite people. Ask an admin for an invite.'],
   reader: [

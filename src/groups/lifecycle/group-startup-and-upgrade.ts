@@ -399,7 +399,7 @@ export class RunningGroups {
     handle.warn({
       name: 'restored',
       reason:
-        'this node runs on a copy of its directory, such as a backup. What came after the copy was made is missing until a member who has it is online',
+        'this node runs on a copy of its directory, such as a backup. Newer data are missing until a member who has them is online',
     });
     this.#directory.change(handle.name, { isRestored: undefined }).catch(() => undefined);
   }

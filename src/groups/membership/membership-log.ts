@@ -301,5 +301,10 @@ export interface MembershipLog {
    * @param hasAppEntries whether the message log has app entries by a device, whose grants are then never
    *   garbage-collected
    */
-  introduce(profile: OwnProfile, nowMs: number, key: () => Uint8Array, hasAppEntries?: (device: PeerId) => boolean): Iterable<object>;
+  introduce(
+    profile: OwnProfile,
+    nowMs: number,
+    key: () => Uint8Array,
+    hasAppEntries?: (device: PeerId) => boolean,
+  ): Iterable<object>;
 }

@@ -18,8 +18,7 @@ export function stateOf(log: MembershipLog): RoleState {
 export function eventsBetween(before: RoleState, now: RoleState): readonly GroupEvent[] {
   const known = new Set(before.proposals.map(({ statement }) => statement));
   const proposals = now.proposals.filter(({ statement }) => !known.has(statement));
-  const reason =
-    'this person is back, because the author of their removal had lost the role for that. Remove them again';
+  const reason = 'this person is back, because their remover had lost the role for that. Remove them again';
   return [
     ...proposals.flatMap(eventsOf),
     ...returned(before, now).map((person): GroupEvent => ({ name: 'removal-undone', person, reason })),

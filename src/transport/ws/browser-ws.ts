@@ -63,7 +63,7 @@ function open(url: string): WebSocket {
   try {
     return new WebSocket(url, SUBPROTOCOL);
   } catch (cause) {
-    const message = `The browser does not let this page dial ${url}. A page that came over https can only dial wss://.`;
+    const message = `The browser does not let this page dial ${url}. An https page can only dial wss://.`;
     throw new HearsayError('HEARSAY_NOT_SUPPORTED', { field: 'address', message, value: url, cause });
   }
 }

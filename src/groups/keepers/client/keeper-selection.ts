@@ -47,8 +47,7 @@ const MAX_ASKED = 16;
  * (our choice). That covers all members of a small group, such as a household.
  */
 const MAX_MEMBERS = 8;
-const TOO_LARGE =
-  'the new key of this group needs a statement that is too large for keepers. Members get it when they are online together';
+const TOO_LARGE = 'the new group key is too large for keepers. Members get it when they are online together';
 
 export class KeeperSelection {
   readonly #port: GroupKeepersPort;

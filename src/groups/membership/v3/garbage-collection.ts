@@ -30,7 +30,11 @@ export const FORGET_BATCH = 32;
  *   since the state of an app depends on all of its entries
  * @returns the ids of those to retain, for the `forget` statement to list. `undefined` if there is too little to drop
  */
-export function keepsToForget(state: V3State, grant: GrantNode, hasAppEntries?: (device: PeerId) => boolean): readonly string[] | undefined {
+export function keepsToForget(
+  state: V3State,
+  grant: GrantNode,
+  hasAppEntries?: (device: PeerId) => boolean,
+): readonly string[] | undefined {
   const { tree, counted, pinned } = state;
   const own = grant.statements.filter((one) => counted.has(one.id) && isForgettable(tree, one));
   if (own.length < FORGET_BATCH) return undefined;

@@ -111,7 +111,12 @@ export class V3MembershipLog extends BaseMembershipLog<V3Roster> implements Memb
     yield bodyFor(this.roster.newSecret(this.our, newSecret()));
   }
 
-  *introduce(profile: OwnProfile, _nowMs: number, boxKey: () => Uint8Array, hasAppEntries?: (device: PeerId) => boolean): Iterable<object> {
+  *introduce(
+    profile: OwnProfile,
+    _nowMs: number,
+    boxKey: () => Uint8Array,
+    hasAppEntries?: (device: PeerId) => boolean,
+  ): Iterable<object> {
     const { our, roster } = this;
     if (!this.isIn(our) || this.suspended.includes(our)) return;
     // A device that joins by an invite is a person of its own, until another device of its user has claimed it, which

@@ -78,7 +78,12 @@ export class Device {
     const { log, id } = this;
     if (log.isKeyStale && log.mayRead(id)) this.say(log.rotateKey(this.#newSecret));
     this.say(
-      log.introduce({ person: this.person, name: this.#all.get(this.person)!.name }, 0, () => new Uint8Array(32), (device) => this.#all.get(device)?.hasAppEntries === true),
+      log.introduce(
+        { person: this.person, name: this.#all.get(this.person)!.name },
+        0,
+        () => new Uint8Array(32),
+        (device) => this.#all.get(device)?.hasAppEntries === true,
+      ),
     );
   }
 
