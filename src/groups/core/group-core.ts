@@ -34,10 +34,11 @@ import type { Replica } from '../sync/anti-entropy.ts';
  */
 const POLL_INTERVAL_MS = 4_000;
 /**
- * The key prefix of the saved values about keepers, such as read cursors. They are valid for one protocol version's
- * topic only, so a protocol upgrade does not copy them to the new topic.
+ * Matches the keys of the saved values that a protocol upgrade does not copy to the new topic: those about keepers,
+ * such as read cursors, which are valid for one version only. The lists of earlier stores and of former keepers are
+ * copied, since they may lead to the only copy of a document.
  */
-const KEEPERS = 'keeper';
+const NOT_ADOPTED = /^keeper(?!-retired|-former)/;
 
 export class GroupCore {
   readonly protocol: GroupProtocol;
@@ -298,7 +299,7 @@ export class GroupCore {
 
   /** At a protocol upgrade, copies the values that the group had saved under the previous version's topic. */
   adopt(saved: ReadonlyMap<string, unknown>): void {
-    for (const [key, value] of saved) if (!key.startsWith(KEEPERS)) this.#parts.event.save(key, value);
+    for (const [key, value] of saved) if (!NOT_ADOPTED.test(key)) this.#parts.event.save(key, value);
   }
 
   /**

@@ -2,6 +2,7 @@
 import type { PeerId } from '../../../base/ids.ts';
 import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';
 import type { MailboxKeyDistribution } from '../../keys/distribution-through-mailboxes.ts';
+import { versionOf } from '../../keys/group-credentials.ts';
 import { MailboxPoster } from '../../keys/sealed-box-sender.ts';
 import { Uploads } from '../redaction/uploaded-message-index.ts';
 import { hashOfItem } from '../server/item-hash.ts';
@@ -90,7 +91,7 @@ export function createKeeperClient(port: GroupKeepersPort, selection: SelectionP
   };
   const syncPort: KeeperSyncPort = {
     our: port.our,
-    retired: new RetiredStores({ saved: port.saved, save }),
+    retired: new RetiredStores({ version: versionOf(port.credentials), saved: port.saved, save }),
     isInside,
     mayBegin: (keeper) => isInside(keeper) || isFriend(keeper),
     isFormer: (keeper) =>

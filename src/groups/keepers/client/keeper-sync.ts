@@ -444,8 +444,8 @@ export class KeeperSync {
    * rotation and that this device has not yet read to their end.
    */
   #resume(keeper: PeerId): void {
-    for (const sealed of this.#port.retired?.at(keeper) ?? []) {
-      this.#stores.set(sealed.id, { ...remoteStoreOf(keeper, sealed, false), isOld: true });
+    for (const [sealed, isBeforeUpgrade] of this.#port.retired?.at(keeper) ?? []) {
+      this.#stores.set(sealed.id, { ...remoteStoreOf(keeper, sealed, false), isOld: true, isBeforeUpgrade });
       this.#port.follow(keeper, sealed.id);
     }
   }
@@ -528,10 +528,11 @@ export class KeeperSync {
     const isRead = store.states !== undefined && chains.every((chain) => isFinished(store, chain));
     if (!isRead && store.idle <= MAX_OLD_IDLE) return;
     const next = this.#successorOf(store);
-    this.#port.retired?.pin(store.sealed.id, pinsOf(store));
+    this.#port.retired?.pin(store.sealed.id, pinsOf(store, this.#replicas.keys()));
     this.#leave(store);
     if (next === undefined) return;
-    for (const chain of chains) if (isFinished(store, chain)) next.before.set(chain.name, chain.summary);
+    for (const chain of store.isBeforeUpgrade ? [] : chains)
+      if (isFinished(store, chain)) next.before.set(chain.name, chain.summary);
     for (const chain of [...next.chains.values()]) this.#advance(next, chain, nowMs);
   }
 

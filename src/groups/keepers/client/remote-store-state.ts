@@ -134,6 +134,11 @@ export interface RemoteStore {
    */
   isOld: boolean;
   /**
+   * True if the group was upgraded to a newer protocol version before this device had finished reading this old store
+   * (`isOld`). Only shared data, such as Yjs documents, are then read from it, and none of its data count as uploaded.
+   */
+  readonly isBeforeUpgrade?: boolean;
+  /**
    * True if the group no longer uses this store, and this device subscribes to it only to download shared data, such as
    * Yjs documents. The store belongs either to an earlier group key, in which case the field `pins` is set, or to an
    * earlier protocol version. In the second case, this device does not ask the keeper to make the store read-only,

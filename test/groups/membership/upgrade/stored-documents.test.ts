@@ -93,3 +93,73 @@ test('a document at a keeper reaches the members after a removal by one who neve
   await startAll(world, bob);
   expect(await read(world, bob)).toEqual(['milk']);
 });
+
+/** Ann has written a document in a v2 group, and is offline like all the others. Only the keeper has the document. */
+async function atKeeper(): Promise<{ world: Timed; bob: Device; cat: Device; mal: Device; keeper: Device }> {
+  const world = new Timed(2);
+  const [bob, ann, cat, mal] = await world.group('Bob', 'Ann', 'Cat', 'Mal');
+  const keeper = await keeperOf(world, ann, bob, cat, mal);
+  await stopAll(bob, cat, mal);
+  await write(world, ann, 'milk');
+  await stopAll(ann);
+  return { world, bob, cat, mal, keeper };
+}
+
+/** Ann has written a document in a v2 group, and has left. Bob, the only other member, is offline and knows neither. */
+async function leftByAnn(friendOf: string): Promise<{ world: Timed; bob: Device }> {
+  const world = new Timed(2);
+  const [ann, bob] = await world.group('Ann', 'Bob');
+  await keeperOf(world, ...(friendOf === 'both' ? [ann, bob] : [ann]));
+  await stopAll(bob);
+  await write(world, ann, 'milk');
+  await world.until(ann.trip.leave());
+  await stopAll(ann);
+  return { world, bob };
+}
+
+async function poison(world: Timed, mal: Device): Promise<void> {
+  await mal.start();
+  await write(world, mal, 'poison');
+  await stopAll(mal);
+}
+
+test.each(['both', 'the author'])(
+  'the last member gets the document of a leaver after a key rotation and then an upgrade, from a friend of %s',
+  async (friendOf) => {
+    const { world, bob } = await leftByAnn(friendOf);
+    await startAll(world, bob);
+    await done(world, bob.trip.upgrade());
+    await stopAll(bob);
+    await startAll(world, bob);
+    expect(await read(world, bob)).toEqual(['milk']);
+  },
+);
+
+test('a document at a keeper reaches a member who missed a removal and then an upgrade', async () => {
+  const { world, bob, cat, mal } = await atKeeper();
+  await startAll(world, bob);
+  await done(world, bob.trip.remove(mal.id));
+  await done(world, bob.trip.upgrade());
+  await stopAll(bob);
+  await poison(world, mal);
+  await startAll(world, cat);
+  expect([cat.trip.protocolVersion, await read(world, cat)]).toEqual([3, ['milk']]);
+});
+
+test.each(['before', 'after'])(
+  'a document outlasts a removal and then an upgrade while its keeper is offline, if it is opened %s the keeper returns',
+  async (when) => {
+    const { world, bob, mal, keeper } = await atKeeper();
+    await stopAll(keeper);
+    await startAll(world, bob);
+    await done(world, bob.trip.remove(mal.id));
+    await done(world, bob.trip.upgrade());
+    if (when === 'before') await read(world, bob);
+    await keeper.start({ keep: true });
+    await world.settle(120_000);
+    expect(await read(world, bob)).toEqual(['milk']);
+    const dan = await (await world.device('Dan')).join(bob);
+    await stopAll(bob);
+    expect(await read(world, dan)).toEqual(['milk']);
+  },
+);

@@ -25,9 +25,14 @@ const MAX_HELD_BYTES: number = 32 * 2 ** 20;
  * Lists the chains that this device must come back for when it unsubscribes from a keeper's store after a key rotation:
  * those that are not empty, and whose replicas the app does not have open. Returns the id of each chain with the hash
  * of its last item, against which the later download is verified.
+ * @param names the names of this device's replicas. The chains of the built-in ones are left out, also in a store of an
+ *   earlier protocol version, where this device does not read them
  */
-export function pinsOf(store: RemoteStore): readonly Pin[] {
-  return [...(store.states ?? [])].flatMap(([id, [, tip]]) => (tip === '' || chainOf(store, id) ? [] : [[id, tip]]));
+export function pinsOf(store: RemoteStore, names: Iterable<string> = []): readonly Pin[] {
+  const builtIn = [...names].filter((name) => !name.startsWith(SHARED)).map((name) => store.sealed.chain(name).id);
+  return [...(store.states ?? [])].flatMap(([id, [, tip]]) =>
+    tip === '' || chainOf(store, id) || builtIn.includes(id) ? [] : [[id, tip]],
+  );
 }
 
 /**
@@ -51,12 +56,12 @@ export function archivesAt(
 
 /**
  * Whether this device may download the named replica from a keeper's store. A store that the group no longer uses, and
- * that this device consults only for leftover data (`isArchive`), is limited to shared data, such as Yjs documents. If
- * that store belongs to an earlier group key, this device must also have saved the hash of the last item in the
- * replica's chain (in `pins`), to verify the download against.
+ * that this device consults only for leftover data (`isArchive`), is limited to shared data, such as Yjs documents, and
+ * so is any store of an earlier protocol version. If the store has `pins`, they must include the hash of the last item
+ * in the replica's chain, to verify the download against.
  */
-export function mayHold({ isArchive, pins, sealed }: RemoteStore, name: string): boolean {
-  return !isArchive || (name.startsWith(SHARED) && (pins?.has(sealed.chain(name).id) ?? true));
+export function mayHold({ isArchive, isBeforeUpgrade, pins, sealed }: RemoteStore, name: string): boolean {
+  return !(isArchive ?? isBeforeUpgrade) || (name.startsWith(SHARED) && (pins?.has(sealed.chain(name).id) ?? true));
 }
 
 /**

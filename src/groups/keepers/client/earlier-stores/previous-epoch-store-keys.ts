@@ -1,7 +1,8 @@
 /**
  * Each key rotation starts a new store at every keeper. This file saves the id and encryption key of each older store
  * that this device has not finished reading. Only the current store's id and key are derived from the group key, so a
- * restart would otherwise lose access to the older stores and their unread messages.
+ * restart would otherwise lose access to the older stores and their unread messages. An upgrade of the group's
+ * protocol version copies the list to the upgraded group.
  */
 import type { PeerId } from '../../../../base/ids.ts';
 import { storeWith } from '../../../keys/keeper-store-keys.ts';
@@ -13,9 +14,12 @@ import type { KeeperStoreKeys } from '../remote-store-state.ts';
  * last item, against which the later download is verified.
  */
 export type Pin = readonly [chain: string, tip: string];
-type Retired = readonly [keeper: PeerId, id: string, key: Uint8Array, pins?: readonly Pin[]];
+/** A store has no pins until this device has read it to its end. Until then, it has its protocol version instead. */
+type Retired = readonly [keeper: PeerId, id: string, key: Uint8Array, pins?: readonly Pin[] | null, version?: number];
 
 export interface RetiredStoresPort {
+  /** The group's current protocol version. */
+  readonly version: number;
   readonly saved: ReadonlyMap<string, unknown>;
   save(key: string, value: unknown): void;
 }
@@ -46,10 +50,13 @@ export class RetiredStores {
 
   /**
    * Each rotation of the group key starts a new store at a keeper. This returns the ids and keys of the earlier stores
-   * at `keeper` that this device has not finished reading, oldest first.
+   * at `keeper` that this device has not finished reading, oldest first, each with whether it belongs to an earlier
+   * protocol version.
    */
-  at(keeper: PeerId): readonly KeeperStoreKeys[] {
-    return this.#all.filter(([at, , , pins]) => at === keeper && !pins).map(([, , key]) => storeWith(key));
+  at(keeper: PeerId): readonly (readonly [KeeperStoreKeys, isBeforeUpgrade: boolean])[] {
+    return this.#all.flatMap(([at, , key, pins, version = Infinity]) =>
+      at === keeper && !pins ? [[storeWith(key), version < this.#port.version]] : [],
+    );
   }
 
   /**
@@ -76,7 +83,8 @@ export class RetiredStores {
   }
 
   add(keeper: PeerId, { id, key }: KeeperStoreKeys): void {
-    if (!this.#has(id)) this.#set([...this.#all, [keeper, id, key] as const].slice(-MAX_RETIRED));
+    const store: Retired = [keeper, id, key, null, this.#port.version];
+    if (!this.#has(id)) this.#set([...this.#all, store].slice(-MAX_RETIRED));
   }
 
   delete(id: string): void {

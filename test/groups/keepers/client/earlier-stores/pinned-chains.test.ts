@@ -25,7 +25,7 @@ function visit(stores: Stores, saved: Map<string, unknown>, keys: readonly numbe
   const sync: KeeperSync = new KeeperSync(
     {
       our: idOf(1),
-      retired: new RetiredStores({ saved, save: (name, value) => void saved.set(name, value) }),
+      retired: new RetiredStores({ version: 3, saved, save: (name, value) => void saved.set(name, value) }),
       isInside: () => false,
       mayBegin: () => true,
       wants: () => true,
