@@ -105,7 +105,8 @@ export function createKeeperClient(port: GroupKeepersPort, selection: SelectionP
     wants: (keeper, name) =>
       !isInside(keeper) || (port.shared.has(name) && (keeper === port.our || port.sync.lacks(keeper, name))),
     storeAt: (keeper) => (isInside(keeper) ? ring.storeAtMember(keeper) : ring.storeAtKeeper(keeper)),
-    storesBeforeUpgrade: (keeper) => (port.shared.size > 0 ? storesBeforeUpgrade(port, keeper, isInside(keeper)) : []),
+    storesBeforeUpgrade: (keeper) =>
+      isInside(keeper) && port.shared.size === 0 ? [] : storesBeforeUpgrade(port, keeper, isInside(keeper)),
     merged: () => port.merged(),
     hashOf: hashOfItem,
     sealErasable: (name, item, upload) => (name === 'log' ? uploads?.seal(item, upload) : undefined),

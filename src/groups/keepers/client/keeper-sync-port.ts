@@ -40,7 +40,8 @@ export interface KeeperSyncPort {
   storeAt(keeper: PeerId): KeeperStoreKeys | undefined;
   /**
    * The ids and encryption keys of the stores that the group had at a keeper under its earlier protocol versions. This
-   * device reads them only for shared data, such as Yjs documents, so the list is empty while the app has none open.
+   * device reads them only for shared data, such as Yjs documents, so for a member-hosted store the list is empty while
+   * the app has none open.
    */
   storesBeforeUpgrade?(keeper: PeerId): readonly KeeperStoreKeys[];
   /** Hashes an item in the same way as the keeper. */

@@ -25,7 +25,14 @@ import type { ChainState, KeeperStoreState } from '../server/wire.ts';
 import { readItem, writeItem } from './chain-format.ts';
 import { ChainCursors } from './chain-cursors.ts';
 import type { KeeperSyncPort } from './keeper-sync-port.ts';
-import { archivesAt, mayHold, pinsOf, unpinFinished, verifiedItems } from './earlier-stores/pinned-chains.ts';
+import {
+  archivesAt,
+  mayHold,
+  pinBeforeRotation,
+  pinsOf,
+  unpinFinished,
+  verifiedItems,
+} from './earlier-stores/pinned-chains.ts';
 import { mayHoldUnopened, reportExhausted, saveKeyIfAtRisk } from './unread-documents.ts';
 import { unwrap } from '../redaction/replaceable-item.ts';
 import {
@@ -334,6 +341,7 @@ export class KeeperSync {
       chain.isUrgent ||= isFresh;
       if (isFresh || chain.sealed.id in chains) this.#advance(store, chain, nowMs);
     }
+    pinBeforeRotation(this.#port, [...this.#stores.values()], [...this.#replicas.keys()]);
     this.#finish(store, nowMs);
   }
 
@@ -469,11 +477,10 @@ export class KeeperSync {
     }
     for (const [id, store] of now) {
       saveKeyIfAtRisk(this.#port, store);
-      if (this.#stores.has(id)) continue;
-      this.#stores.set(id, store);
-      this.#port.follow(store.keeper, id);
+      this.#subscribe(id, store);
     }
     this.#followArchives();
+    pinBeforeRotation(this.#port, [...this.#stores.values()], [...this.#replicas.keys()]);
     for (const store of [...this.#stores.values()]) {
       this.#fill(store);
       this.#finish(store, nowMs);
@@ -483,20 +490,21 @@ export class KeeperSync {
   /**
    * A protocol upgrade or a key rotation starts a new store at each keeper. But an earlier store, here called an
    * archive, may hold the only copy of a Yjs document, or of other shared data, that this device can get. This method
-   * subscribes to each archive that may have data for a replica that the app has open. It unsubscribes from all other
-   * archives, including those at keepers that this device no longer uses.
+   * subscribes to each archive that this device has to read or to pin. It unsubscribes from all other archives,
+   * including those at keepers that this device no longer uses.
    */
   #followArchives(): void {
-    const needed = new Set<string>();
-    for (const keeper of this.#keepers)
-      for (const [sealed, pins] of archivesAt(this.#port, keeper, [...this.#replicas.keys()])) {
-        needed.add(sealed.id);
-        if (this.#stores.has(sealed.id)) continue;
-        const store = remoteStoreOf(keeper, sealed, this.#port.isInside(keeper));
-        this.#stores.set(sealed.id, { ...store, isArchive: true, pins });
-        this.#port.follow(keeper, sealed.id);
-      }
-    for (const [id, store] of this.#stores) if (store.isArchive && !needed.has(id)) this.#leave(store);
+    const needed = archivesAt(this.#port, this.#keepers, [...this.#replicas.keys()]);
+    // After a key rotation, a store of an earlier protocol version may be read only up to its pins, so it is set up anew.
+    for (const [id, store] of this.#stores)
+      if (store.isArchive && (!needed.has(id) || !needed.get(id)!.pins !== !store.pins)) this.#leave(store);
+    for (const [id, store] of needed) this.#subscribe(id, store);
+  }
+
+  #subscribe(id: string, store: RemoteStore): void {
+    if (this.#stores.has(id)) return;
+    this.#stores.set(id, store);
+    this.#port.follow(store.keeper, id);
   }
 
   /**
@@ -751,9 +759,9 @@ export class KeeperSync {
     // the anti-entropy summary that the keeper stores with the chain to describe its content.
     const isEmpty = bytes.length === 0;
     const plain = writeItem({ before: after || undefined, isWhole, content });
-    const item = isEmpty
-      ? NOTHING
-      : this.#seal(store, chain, plain, { number: last + 1, part: sent, parts: of, delta: bytes });
+    const where = { keeper: store.keeper, shelf: store.sealed.id, chain: chain.sealed, number: last + 1 };
+    const upload: Upload = { ...where, part: sent, parts: of, delta: bytes };
+    const item = isEmpty ? NOTHING : (this.#port.sealErasable?.(chain.name, plain, upload) ?? chain.sealed.seal(plain));
     const cursor: ChainCursor = isEmpty ? [last, after] : [last + 1, this.#port.hashOf(item)];
     const hasSummary = isLast && isSure;
     const sealed = hasSummary ? chain.sealed.seal(this.#port.encode([cursor[1], summary])) : NOTHING;
@@ -769,16 +777,6 @@ export class KeeperSync {
       mark: hasSummary ? markOf(this.#port, chain, summary) : '',
       whole: isLast && isWhole ? of : 0,
     });
-  }
-
-  #seal(
-    store: RemoteStore,
-    chain: RemoteChain,
-    item: Uint8Array,
-    where: Omit<Upload, 'keeper' | 'shelf' | 'chain'>,
-  ): Uint8Array {
-    const upload = { ...where, keeper: store.keeper, shelf: store.sealed.id, chain: chain.sealed };
-    return this.#port.sealErasable?.(chain.name, item, upload) ?? chain.sealed.seal(item);
   }
 
   /**

@@ -140,9 +140,9 @@ export interface RemoteStore {
   readonly isBeforeUpgrade?: boolean;
   /**
    * True if the group no longer uses this store, and this device subscribes to it only to download shared data, such as
-   * Yjs documents. The store belongs either to an earlier group key, in which case the field `pins` is set, or to an
-   * earlier protocol version. In the second case, this device does not ask the keeper to make the store read-only,
-   * because members who have not upgraded still exchange messages through it.
+   * Yjs documents. The store belongs either to an earlier group key, in which case the field `pins` is set, or to the
+   * current key under an earlier protocol version. This device does not ask the keeper to make the second kind
+   * read-only, because members who have not upgraded still exchange messages through it.
    */
   readonly isArchive?: true;
   /**

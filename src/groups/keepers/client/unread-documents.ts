@@ -11,10 +11,11 @@ import type { RemoteStore } from './remote-store-state.ts';
 
 /**
  * Whether the group's store at a keeper outside the group has data of a replica that the app does not have open. A
- * store whose keeper has neither answered nor refused this device's subscription is assumed to have some.
+ * store whose keeper has neither answered nor refused this device's subscription is assumed to have some. A store
+ * that is read only up to its pins does not count, since those are saved.
  */
 export function mayHoldUnopened(store: RemoteStore): boolean {
-  if (store.isInside || store.isArchive) return false;
+  if (store.isInside || store.pins) return false;
   return store.states === undefined ? store.idle !== Infinity : pinsOf(store).length > 0;
 }
 

@@ -163,3 +163,30 @@ test.each(['before', 'after'])(
     expect(await read(world, dan)).toEqual(['milk']);
   },
 );
+
+test.each(['both', 'the author'])(
+  'the last member gets the document of a leaver after an upgrade at its start and then a key rotation, from a friend of %s',
+  async (friendOf) => {
+    const { world, bob } = await leftByAnn(friendOf);
+    await bob.start();
+    await done(world, bob.trip.upgrade());
+    await stopAll(bob);
+    await startAll(world, bob);
+    expect([bob.trip.people.length, await read(world, bob)]).toEqual([1, ['milk']]);
+  },
+);
+
+test('a document outlasts an upgrade and then a removal, without the later changes of the removed member', async () => {
+  const { world, bob, cat, mal } = await atKeeper();
+  await startAll(world, bob, cat);
+  await done(world, bob.trip.upgrade());
+  await stopAll(cat);
+  await done(world, bob.trip.remove(mal.id));
+  await stopAll(bob);
+  await poison(world, mal);
+  for (const member of [cat, bob]) {
+    await startAll(world, member);
+    expect(await read(world, member)).toEqual(['milk']);
+    await stopAll(member);
+  }
+});

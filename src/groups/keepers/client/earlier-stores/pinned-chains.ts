@@ -11,7 +11,7 @@ import { SHARED } from '../../../sync/replica-names.ts';
 import type { ChainItem } from '../chain-format.ts';
 import type { KeeperSyncPort } from '../keeper-sync-port.ts';
 import type { Pin } from './previous-epoch-store-keys.ts';
-import { chainOf, isFinished } from '../remote-store-state.ts';
+import { chainOf, hasSomething, isFinished, remoteStoreOf } from '../remote-store-state.ts';
 import type { KeeperStoreKeys, RemoteChain, RemoteStore } from '../remote-store-state.ts';
 
 /**
@@ -29,29 +29,56 @@ const MAX_HELD_BYTES: number = 32 * 2 ** 20;
  *   earlier protocol version, where this device does not read them
  */
 export function pinsOf(store: RemoteStore, names: Iterable<string> = []): readonly Pin[] {
-  const builtIn = [...names].filter((name) => !name.startsWith(SHARED)).map((name) => store.sealed.chain(name).id);
-  return [...(store.states ?? [])].flatMap(([id, [, tip]]) =>
-    tip === '' || chainOf(store, id) || builtIn.includes(id) ? [] : [[id, tip]],
-  );
+  return tipsOf(store, names).filter(([id]) => !chainOf(store, id));
+}
+
+/** The id and the last item's hash of each chain that is not empty, except those of the built-in replicas in `names`. */
+function tipsOf({ sealed, states }: RemoteStore, names: Iterable<string>): readonly Pin[] {
+  const builtIn = [...names].filter((name) => !name.startsWith(SHARED)).map((name) => sealed.chain(name).id);
+  return [...(states ?? [])].flatMap(([id, [, tip]]) => (tip === '' || builtIn.includes(id) ? [] : [[id, tip]]));
 }
 
 /**
- * Lists the stores that the group formerly used at a keeper, and that may still hold data of the named replicas. These
- * are all stores of earlier protocol versions, and those stores of earlier group keys from which this device has yet to
- * download one of the replicas. A store of the second kind comes with the saved hashes of its chains' last items, by
- * chain id.
+ * Pins the documents in the keepers' stores of earlier protocol versions, ahead of the next key rotation. Afterwards
+ * would be too late: members who have not upgraded still use such a store, so a rotation does not close it, and a
+ * removed member can go on writing there.
+ *
+ * The pins advance only while the group's current store at the same keeper exists and is open. A rotation closes that
+ * store, and until then a removed member could as well write to the current store. The last device in a group does not
+ * need the store to exist, since no other member could have closed it.
+ * @param all the stores to which this device subscribes
+ * @param names the names of this device's replicas
+ */
+export function pinBeforeRotation(port: KeeperSyncPort, all: readonly RemoteStore[], names: readonly string[]): void {
+  for (const store of all) {
+    if (!store.isArchive || store.isInside || store.pins || !store.states) continue;
+    const current = all.find(({ keeper, isOld, isArchive }) => keeper === store.keeper && !isOld && !isArchive);
+    if (current?.states && !current.isClosed && (hasSomething(current) || port.isAloneWithStaleKey?.()))
+      port.retired?.repin(store.keeper, store.sealed, tipsOf(store, names));
+  }
+}
+
+/**
+ * Lists, by id, the stores that the group formerly used at the keepers, and to which this device should subscribe. These
+ * are the stores of earlier protocol versions under the current group key, and those stores of earlier group keys from
+ * which this device has yet to download one of the named replicas. Only a store of the second kind has `pins`.
  */
 export function archivesAt(
   port: KeeperSyncPort,
-  keeper: PeerId,
+  keepers: readonly PeerId[],
   names: readonly string[],
-): readonly (readonly [KeeperStoreKeys, Map<string, string>?])[] {
-  return [
-    ...(port.storesBeforeUpgrade?.(keeper) ?? []).map((sealed) => [sealed] as const),
-    ...(port.retired?.pinnedAt(keeper) ?? []).filter(([sealed, pins]) =>
-      names.some((name) => name.startsWith(SHARED) && pins.has(sealed.chain(name).id)),
-    ),
-  ];
+): ReadonlyMap<string, RemoteStore> {
+  const archives = new Map<string, RemoteStore>();
+  for (const keeper of keepers) {
+    const add = (sealed: KeeperStoreKeys, pins?: Map<string, string>): void => {
+      const store = remoteStoreOf(keeper, sealed, port.isInside(keeper));
+      if (!archives.has(sealed.id)) archives.set(sealed.id, { ...store, isArchive: true, pins });
+    };
+    for (const sealed of port.storesBeforeUpgrade?.(keeper) ?? []) add(sealed);
+    for (const [sealed, pins] of port.retired?.pinnedAt(keeper) ?? [])
+      if (names.some((name) => name.startsWith(SHARED) && pins.has(sealed.chain(name).id))) add(sealed, pins);
+  }
+  return archives;
 }
 
 /**

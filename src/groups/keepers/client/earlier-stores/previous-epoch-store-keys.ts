@@ -82,6 +82,14 @@ export class RetiredStores {
     for (const [old] of this.pinnedAt(keeper).slice(0, -MAX_PINNED)) this.delete(old.id);
   }
 
+  /** Saves a store with these pins in place of any that it had. Writes nothing if they are the same. */
+  repin(keeper: PeerId, store: KeeperStoreKeys, pins: readonly Pin[]): void {
+    const saved = this.#all.find(([, id]) => id === store.id)?.[3] ?? [];
+    if (saved.join() === pins.join()) return;
+    this.add(keeper, store);
+    this.pin(store.id, pins);
+  }
+
   add(keeper: PeerId, { id, key }: KeeperStoreKeys): void {
     const store: Retired = [keeper, id, key, null, this.#port.version];
     if (!this.#has(id)) this.#set([...this.#all, store].slice(-MAX_RETIRED));

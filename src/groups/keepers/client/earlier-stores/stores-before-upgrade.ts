@@ -6,7 +6,7 @@
  */
 import type { PeerId } from '../../../../base/ids.ts';
 import { versionOf } from '../../../keys/group-credentials.ts';
-import { Keyring } from '../../../keys/group-crypto.ts';
+import { Keyring, LINK_BYTES } from '../../../keys/group-crypto.ts';
 import type { GroupKeepersPort } from '../keeper-ports.ts';
 import type { KeeperStoreKeys } from '../remote-store-state.ts';
 
@@ -14,7 +14,8 @@ import type { KeeperStoreKeys } from '../remote-store-state.ts';
  * Derives the ids and encryption keys of the group's stores at a keeper, one for each protocol version that the group
  * used before its current one. For a keeper outside the group, they are derived from the current epoch secrets. So
  * after a key rotation this no longer returns the stores that were in use before it. That is intended: a removed member
- * still has the keys of those stores, and could write to them.
+ * still has the keys of those stores, and could write to them. From then on they are read only as far as they were
+ * pinned (`pinned-chains.ts`).
  * @param isInside whether the keeper is a member of the group
  */
 export function storesBeforeUpgrade(
@@ -22,6 +23,8 @@ export function storesBeforeUpgrade(
   keeper: PeerId,
   isInside: boolean,
 ): readonly KeeperStoreKeys[] {
+  // Protocol v3 names an epoch secret by its full hash. No earlier version has had a store under such a secret.
+  if (!isInside && members.secrets.some(({ length }) => length > 2 * LINK_BYTES)) return [];
   const stores: KeeperStoreKeys[] = [];
   for (let version = credentials.began ?? Infinity; version < versionOf(credentials); version += 1) {
     const earlier = new Keyring(credentials.secret, version);

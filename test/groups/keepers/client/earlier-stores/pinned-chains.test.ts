@@ -1,7 +1,11 @@
 /** Documents in a keeper's store of an earlier group key, against a keeper that accepts every upload. */
 import { expect, test } from '@jest/globals';
+import { pinBeforeRotation } from '../../../../../src/groups/keepers/client/earlier-stores/pinned-chains.ts';
 import { RetiredStores } from '../../../../../src/groups/keepers/client/earlier-stores/previous-epoch-store-keys.ts';
+import type { KeeperSyncPort } from '../../../../../src/groups/keepers/client/keeper-sync-port.ts';
 import { KeeperSync } from '../../../../../src/groups/keepers/client/keeper-sync.ts';
+import { remoteStoreOf } from '../../../../../src/groups/keepers/client/remote-store-state.ts';
+import type { RemoteStore } from '../../../../../src/groups/keepers/client/remote-store-state.ts';
 import { hashOfItem } from '../../../../../src/groups/keepers/server/item-hash.ts';
 import type { ChainState, Put } from '../../../../../src/groups/keepers/server/wire.ts';
 import { storeKeysAt } from '../../../../../src/groups/keys/keeper-store-keys.ts';
@@ -125,4 +129,28 @@ test('a device remembers four earlier stores with unopened documents at a keeper
   for (const key of keys) visit(stores, new Map(), [key], [`line ${key}`]);
   visit(stores, saved, [...keys, 3]);
   expect(opened(stores, saved)).toEqual(['line 5', 'line 6', 'line 7', 'line 8']);
+});
+
+/** A store whose chains of these replicas each end in the item with the hash `tip`. */
+function storeOf(key: number, names: readonly string[], tip: string): RemoteStore {
+  const sealed = storeKeysAt(KEEPER, new Uint8Array(32).fill(key));
+  const states = new Map(names.map((name): [string, ChainState] => [sealed.chain(name).id, [1, tip, '', 0, false]]));
+  return { ...remoteStoreOf(KEEPER, sealed, false), states };
+}
+
+test.each<{ current: string; change: Partial<RemoteStore>; tip: string }>([
+  { current: 'is open', change: {}, tip: 'later' },
+  { current: 'is closed', change: { isClosed: true }, tip: 'first' },
+  { current: 'does not exist', change: { states: new Map() }, tip: 'first' },
+  { current: 'has not answered', change: { states: undefined }, tip: 'first' },
+])('a document from before an upgrade is pinned at the $tip item if the current store $current', ({ change, tip }) => {
+  const retired = new RetiredStores({ version: 3, saved: new Map(), save: () => undefined });
+  const pin = (current: RemoteStore, last: string): void => {
+    const earlier: RemoteStore = { ...storeOf(1, ['roll', 'shared/list'], last), isArchive: true };
+    pinBeforeRotation({ retired } as KeeperSyncPort, [earlier, current], ['roll']);
+  };
+  const current = storeOf(2, ['roll'], 'any');
+  pin(current, 'first');
+  pin({ ...current, ...change }, 'later');
+  expect(retired.pinnedAt(KEEPER).map(([, pins]) => [...pins.values()])).toEqual([[tip]]);
 });
