@@ -35,10 +35,10 @@ import type { Replica } from '../sync/anti-entropy.ts';
 const POLL_INTERVAL_MS = 4_000;
 /**
  * Matches the keys of the saved values that a protocol upgrade does not copy to the new topic: those about keepers,
- * such as read cursors, which are valid for one version only. The exceptions are `keeper-retired` and `keeper-former`,
- * the lists of earlier stores and of former keepers, since they may lead to the only copy of a document.
+ * such as read cursors, which are valid for one version only. The lists of earlier stores and of former keepers are
+ * copied, since they may lead to the only copy of a document.
  */
-const NOT_ADOPTED = /^keeper(?!-[rf])/;
+const NOT_ADOPTED = /^keeper(?!-retired|-former)/;
 
 export class GroupCore {
   readonly protocol: GroupProtocol;

@@ -5,17 +5,15 @@
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { mix32 } from '../../../base/random.ts';
-import type { FormerKeepers } from './former-keepers.ts';
+import type { KeeperClient } from './create-keeper-client.ts';
 import type * as KeeperCode from './keeper-chunk.ts';
-import type { KeeperFollowUp } from './tasks-after-keeper-sync.ts';
 import type { GroupKeepersPort } from './keeper-ports.ts';
 import type { KeeperSync } from './keeper-sync.ts';
 import { isLastMember } from './last-member.ts';
 import { MailboxKeyDistribution } from '../../keys/distribution-through-mailboxes.ts';
-import type { MailboxPoster } from '../../keys/sealed-box-sender.ts';
 import type { Redacted, Redaction, Uploads } from '../redaction/uploaded-message-index.ts';
 import { UNREDACTED } from '../../core/storage-keys-and-loader.ts';
-import type { ChainCursor, KeeperStoreKeys } from './remote-store-state.ts';
+import type { ChainCursor } from './remote-store-state.ts';
 import type { Replica } from '../../sync/anti-entropy.ts';
 import { MAX_ANNOUNCED } from './announced-keepers.ts';
 
@@ -51,25 +49,14 @@ const TOO_LARGE = 'the new group key is too large for keepers. Members get it wh
 
 export class KeeperSelection {
   readonly #port: GroupKeepersPort;
-  #sync: KeeperSync | undefined;
-  /**
-   * Remembers the keepers whose addresses were published only by members who have since left the group, so that this
-   * device can finish downloading from them. It is `undefined` until the client that syncs with keepers is connected to
-   * this object ({@link attach}).
-   */
-  #former: FormerKeepers | undefined;
+  /** The lazily imported parts that talk to keepers. `undefined` until {@link attach} has started them. */
+  #client: KeeperClient | undefined;
   /**
    * Schedules the erasure of messages that their authors have deleted (taken back) from the data that this device has
    * uploaded to keepers. It is set when the keeper client is connected to this object ({@link attach}), and only if the
    * group's protocol version supports erasing messages.
    */
   #uploads: Uploads | undefined;
-  /**
-   * Members act as keepers for each other. These are the ids and encryption keys of the stores that this device hosted
-   * in that role under the group's earlier protocol versions, so that they can be deleted when it leaves the group. The
-   * list is empty until the lazily imported code that syncs with keepers has been started.
-   */
-  #hostedBefore: readonly KeeperStoreKeys[] = [];
   readonly #replicas = new Map<string, Replica>();
   /**
    * How far this device had read each chain at the group's keepers, as loaded from the group's saved values when this
@@ -90,12 +77,6 @@ export class KeeperSelection {
    */
   isReading = false;
   readonly #mail: MailboxKeyDistribution;
-  /**
-   * Sends this device's queued sealed boxes to other devices' mailboxes at keepers. `undefined` until the lazily
-   * imported code that syncs with keepers has been started.
-   */
-  #poster: MailboxPoster | undefined;
-  #followUp: KeeperFollowUp | undefined;
   /**
    * For each keeper whose addresses members have published, the addresses that this device last gave to connection
    * management so that it can dial the keeper. They are given again only if they change.
@@ -132,7 +113,7 @@ export class KeeperSelection {
    * to ask, or the app has opened shared data, which members store for each other.
    */
   get needsCode(): boolean {
-    return this.#sync === undefined && (this.isAsking || this.#port.shared.size > 0);
+    return this.#client === undefined && (this.isAsking || this.#port.shared.size > 0);
   }
 
   /**
@@ -141,7 +122,7 @@ export class KeeperSelection {
    * @param code the client's classes, which a page loads on demand
    */
   attach(code: Pick<typeof KeeperCode, 'createKeeperClient'>): void {
-    if (this.#sync !== undefined) return;
+    if (this.#client !== undefined) return;
     const client = code.createKeeperClient(this.#port, {
       cursors: this.#cursors,
       mail: this.#mail,
@@ -150,13 +131,9 @@ export class KeeperSelection {
       isFriend: (keeper) => this.#friends.includes(keeper),
       review: () => this.reviewSoon('told'),
     });
-    this.#former = client.former;
-    this.#poster = client.poster;
-    this.#followUp = client.followUp;
+    this.#client = client;
     this.#uploads = client.uploads;
-    this.#hostedBefore = client.hostedBefore;
-    this.#sync = client.sync;
-    for (const [name, replica] of this.#replicas) this.#sync.add(name, replica);
+    for (const [name, replica] of this.#replicas) client.sync.add(name, replica);
   }
 
   /**
@@ -164,7 +141,7 @@ export class KeeperSelection {
    * the group, and this device has downloaded all the data that the keeper has for the group.
    */
   get hasAll(): boolean {
-    return this.#followUp?.keepers.some(({ hasAll }) => hasAll) === true;
+    return this.#client?.followUp.keepers.some(({ hasAll }) => hasAll) === true;
   }
 
   /**
@@ -177,7 +154,7 @@ export class KeeperSelection {
   add(name: string, replica: Replica): void {
     if (name === 'log') this.#log = replica;
     this.#replicas.set(name, replica);
-    this.#sync?.add(name, replica);
+    this.#client?.sync.add(name, replica);
     // The last device in a group may have stopped using keepers, and needs them again when the app opens a document.
     if (this.#port.shared.has(name) && isLastMember(this.#port)) this.reviewSoon('neighbours');
   }
@@ -213,7 +190,7 @@ export class KeeperSelection {
    */
   wipe(): void {
     const { our, ring, outcome } = this.#port;
-    for (const { id } of [ring.storeAtMember(our), ...this.#hostedBefore])
+    for (const { id } of [ring.storeAtMember(our), ...(this.#client?.hostedBefore ?? [])])
       outcome().keeperRequests.push({ type: 'drop', keeper: our, storeId: id });
   }
 
@@ -226,10 +203,10 @@ export class KeeperSelection {
     // The keeper client's code has not loaded yet. Members act as keepers for each other's shared data, such as Yjs
     // documents, and may store changes that this device lacks. So if the app has such data open, report that reading
     // from keepers is still in progress, or this device would count as caught up too early.
-    if (this.#sync === undefined) return void (this.isReading = this.#port.shared.size > 0);
-    act(this.#sync);
-    this.isReading = this.#sync.isReading;
-    this.#followUp?.run();
+    if (this.#client === undefined) return void (this.isReading = this.#port.shared.size > 0);
+    act(this.#client.sync);
+    this.isReading = this.#client.sync.isReading;
+    this.#client.followUp.run();
   }
 
   /**
@@ -282,7 +259,7 @@ export class KeeperSelection {
    * disconnected first. This device's queued boxes are then sent to that keeper again later.
    */
   returned(keeper: PeerId): void {
-    this.#poster?.postFailed(keeper);
+    this.#client?.poster.postFailed(keeper);
   }
 
   /** Sets the user's friends, who are the candidates for the group's keepers, and chooses the keepers anew. */
@@ -356,7 +333,7 @@ export class KeeperSelection {
    * last device in a group uses keepers while its app has shared data open, or a keeper may hold unopened data.
    */
   #mayLackDocuments(): boolean {
-    return isLastMember(this.#port) && (this.#port.shared.size > 0 || this.#sync?.mayHaveUnopened === true);
+    return isLastMember(this.#port) && (this.#port.shared.size > 0 || this.#client?.sync.mayHaveUnopened === true);
   }
 
   /**
@@ -365,7 +342,7 @@ export class KeeperSelection {
    */
   #findAnnounced(): readonly PeerId[] {
     const { announced, outcome } = this.#port;
-    const all = this.#former?.update(announced.all) ?? [...announced.all];
+    const all = this.#client?.former.update(announced.all) ?? [...announced.all];
     const others = all.filter(([keeper]) => !this.#isInside(keeper) && !this.#friends.includes(keeper));
     return others.slice(0, MAX_ANNOUNCED).map(([keeper, addresses]) => {
       const text = addresses.join();

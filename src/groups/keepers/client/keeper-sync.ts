@@ -495,7 +495,7 @@ export class KeeperSync {
    */
   #followArchives(): void {
     const needed = archivesAt(this.#port, this.#keepers, [...this.#replicas.keys()]);
-    // After a key rotation, a store of an earlier protocol version may be read only up to its pins, so it is set up anew.
+    // A key rotation limits a store of an earlier protocol version to its pins, so that store is set up anew.
     for (const [id, store] of this.#stores)
       if (store.isArchive && (!needed.has(id) || !needed.get(id)!.pins !== !store.pins)) this.#leave(store);
     for (const [id, store] of needed) this.#subscribe(id, store);

@@ -32,7 +32,7 @@ export function pinsOf(store: RemoteStore, names: Iterable<string> = []): readon
   return tipsOf(store, names).filter(([id]) => !chainOf(store, id));
 }
 
-/** The id and the last item's hash of each chain that is not empty, except those of the built-in replicas in `names`. */
+/** The id and the last item's hash of each non-empty chain, except those of the built-in replicas in `names`. */
 function tipsOf({ sealed, states }: RemoteStore, names: Iterable<string>): readonly Pin[] {
   const builtIn = [...names].filter((name) => !name.startsWith(SHARED)).map((name) => sealed.chain(name).id);
   return [...(states ?? [])].flatMap(([id, [, tip]]) => (tip === '' || builtIn.includes(id) ? [] : [[id, tip]]));
@@ -59,7 +59,7 @@ export function pinBeforeRotation(port: KeeperSyncPort, all: readonly RemoteStor
 }
 
 /**
- * Lists, by id, the stores that the group formerly used at the keepers, and to which this device should subscribe. These
+ * Lists, by id, the stores that the group formerly used at the keepers, and to which this device subscribes. These
  * are the stores of earlier protocol versions under the current group key, and those stores of earlier group keys from
  * which this device has yet to download one of the named replicas. Only a store of the second kind has `pins`.
  */
