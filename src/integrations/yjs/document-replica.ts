@@ -21,7 +21,7 @@ import { mergeChanges } from './batched-update-merger.ts';
 import { nextPart } from './update-splitter.ts';
 import { draftKey, draftsOf } from './save-edits-while-disconnected.ts';
 import type { DisconnectedEditSaver } from './save-edits-while-disconnected.ts';
-import { ReadOnlyReplica } from './read-only-replica.ts';
+import { isReadOnly, ReadOnlyReplica } from './read-only-replica.ts';
 
 /**
  * An update of this size or more is left to anti-entropy instead of broadcast (our choice). That is half of the 64 KiB
@@ -328,7 +328,7 @@ export class DocumentReplica implements Companion {
       Object.assign(attached, { doc: copy.doc, copy, unguard: () => copy.stop() });
       if (hasJoined) this.#listen(attached);
     };
-    if (group.isReader) return replace();
+    if (isReadOnly(group, doc)) return replace();
     const look = ({ origin }: Y.Transaction): void => void (!origins.has(origin) && group.isReader && replace());
     doc.on('beforeTransaction', look);
     attached.unguard = () => doc.off('beforeTransaction', look);

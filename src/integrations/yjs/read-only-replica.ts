@@ -14,12 +14,23 @@ export interface ReadOnlyReplicaPort {
    * set when it applies an update to the app's document.
    */
   readonly origins: ReadonlySet<unknown>;
-  readonly group: Pick<DocumentGroup, 'isReader' | 'warn'>;
+  readonly group: Pick<DocumentGroup, 'isReader' | 'people' | 'warn'>;
   /**
    * The document's name in the group. It appears in the event (`not-saved`) that warns the app, once, that a reader's
    * edits are not shared.
    */
   readonly name: string;
+}
+
+/** The app's documents that may have edits of a reader, which can date from before the document was opened. */
+const editedByReader = new WeakSet<Y.Doc>();
+
+/**
+ * Whether the app's edits of this document must be neither saved nor sent. A removal ends the reader role, but gives no
+ * right to write: saving a later edit would also save the withheld ones, and a new invite would publish them.
+ */
+export function isReadOnly(group: ReadOnlyReplicaPort['group'], doc: Y.Doc): boolean {
+  return group.isReader || (editedByReader.has(doc) && !group.people.some(({ me }) => me));
 }
 
 export class ReadOnlyReplica {
@@ -42,6 +53,7 @@ export class ReadOnlyReplica {
   constructor(appDoc: Y.Doc, isShared: boolean, port: ReadOnlyReplicaPort) {
     const { yjs } = port;
     [this.#appDoc, this.#port, this.isBehind] = [appDoc, port, !isShared];
+    if (port.group.isReader) editedByReader.add(appDoc);
     this.doc = new yjs.Doc({ gc: appDoc.gc });
     if (isShared) yjs.applyUpdate(this.doc, yjs.encodeStateAsUpdate(appDoc));
     this.doc.on('update', this.#toApp);
@@ -67,7 +79,8 @@ export class ReadOnlyReplica {
     const { yjs, origins, group, name } = this.#port;
     if (origins.has(origin)) return;
     const wasBehind = this.isBehind;
-    this.isBehind = group.isReader;
+    this.isBehind = isReadOnly(group, this.#appDoc);
+    if (this.isBehind) editedByReader.add(this.#appDoc);
     if (this.isBehind && !this.#hasWarned)
       group.warn({
         name: 'not-saved',

@@ -354,6 +354,28 @@ test("a reader's changes of a disconnected document are neither saved nor sent, 
   expect([saved, bob.eventNames]).toMatchObject([{ reason: REFUSED }, ['not-saved']]);
 });
 
+test.each(['stays connected', 'disconnects', 'reconnects'])(
+  "a reader's withheld changes stay unsaved after a removal, while the provider %s",
+  async (how) => {
+    const world = new Timed();
+    const [ann, bob] = await withReader(world);
+    const [anns, bobs] = [documentAt(ann), documentAt(bob)];
+    await world.settle();
+    bobs.list.push(['reader']);
+    await done(world, ann.trip.remove(bob.id));
+    if (how !== 'stays connected') bobs.provider.disconnect();
+    await world.settle();
+    if (how === 'reconnects') bobs.provider.connect();
+    bobs.list.push(['removed']);
+    await expect(world.until(whenSaved(bobs.doc))).rejects.toMatchObject(REFUSED);
+    await bob.stop();
+    await (await bob.start()).join(ann);
+    const again = documentAt(bob);
+    await world.settle();
+    expect([anns.list.toArray(), again.list.toArray()]).toEqual([[], []]);
+  },
+);
+
 test('withheld changes stay unsaved after a disconnect, until the first change after a promotion', async () => {
   const world = new Timed();
   const [ann, bob] = await withReader(world);
