@@ -179,7 +179,7 @@ const ELSEWHERE = {
     'Keepers of departed members that a device still has to read':
       'groups/keepers/client/former-keepers.ts MAX_ANNOUNCED',
     "Members that hold a device's documents without opening them":
-      'groups/keepers/client/keeper-selection.ts MAX_MEMBERS',
+      'groups/keepers/client/create-keeper-client.ts MAX_MEMBERS',
     'Documents of other members that a device holds without opening them':
       'groups/keepers/server/keeper-agent.ts KEEPER_STORE_LIMITS.maxBytes',
     'Traffic for the redactions of one group at one keeper, in a burst':

@@ -32,6 +32,8 @@ export const DISCARDED_FILES = 'discarded/';
  * yet.
  */
 export const UNREDACTED = 'keeper-erased/';
+/** The key of the saved list of earlier stores at keepers that this device has yet to read, or has pinned. */
+export const RETIRED_STORES = 'keeper-retired';
 /**
  * Two database keys. `NEXT_NUMBER` holds the lowest sequence number that this device's next stored message may have,
  * and `LAST_EPHEMERAL` the sequence number of its last ephemeral message.

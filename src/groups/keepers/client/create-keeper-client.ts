@@ -13,6 +13,7 @@ import type { GroupKeepersPort, KeeperRequest } from './keeper-ports.ts';
 import type { KeeperSyncPort } from './keeper-sync-port.ts';
 import { KeeperSync } from './keeper-sync.ts';
 import type { ChainCursor, KeeperStoreKeys } from './remote-store-state.ts';
+import { storeOutside } from './earlier-stores/keepers-that-joined.ts';
 import { RetiredStores } from './earlier-stores/previous-epoch-store-keys.ts';
 import { storesBeforeUpgrade } from './earlier-stores/stores-before-upgrade.ts';
 
@@ -62,6 +63,8 @@ export interface KeeperClient {
    * protocol version erases messages.
    */
   readonly uploads: Uploads | undefined;
+  /** The members to ask to store shared data: this device, and neighbours that do not have all of them open. */
+  hosts(): readonly PeerId[];
 }
 
 /**
@@ -70,28 +73,33 @@ export interface KeeperClient {
  * membership decides which authors' data are accepted.
  */
 const FIRST = ['roll', 'more'];
+/**
+ * The most members that are asked to store app replicas, such as documents, which they do not have open themselves
+ * (our choice). That covers all members of a small group, such as a household.
+ */
+const MAX_MEMBERS = 8;
 const REASONS = {
   lost: 'no longer has everything that this device put there. It gets it again',
   changed: 'gave something else than members put there. This device reads it again later',
 } as const;
 
 export function createKeeperClient(port: GroupKeepersPort, selection: SelectionPort): KeeperClient {
-  const { ring } = port;
   const { mail, saveCursor, isInside, isFriend, review } = selection;
   const request = (one: KeeperRequest): void => void port.outcome().keeperRequests.push(one);
   const save = (key: string, value: unknown): void => void port.outcome().saves.push([key, value]);
   const former = new FormerKeepers({ ...port, save });
+  const retired = new RetiredStores({ version: versionOf(port.credentials), saved: port.saved, save });
   const poster = posterFor(port, selection);
   const uploads = port.isErasing ? uploadsFor(port, selection) : undefined;
   const hostedBefore = storesBeforeUpgrade(port, port.our, true);
-  const follow = (keeper: PeerId, storeId: string): void => {
+  const follow = (keeper: PeerId, storeId: string, isHosted: boolean): void => {
     const ids = hostedBefore.map(({ id }) => id);
     const predecessors = keeper === port.our && !ids.includes(storeId) ? ids : undefined;
-    request({ type: 'follow', keeper, storeId, isInside: isInside(keeper), predecessors });
+    request({ type: 'follow', keeper, storeId, isInside: isHosted, predecessors });
   };
   const syncPort: KeeperSyncPort = {
     our: port.our,
-    retired: new RetiredStores({ version: versionOf(port.credentials), saved: port.saved, save }),
+    retired,
     isInside,
     mayBegin: (keeper) => isInside(keeper) || isFriend(keeper),
     isFormer: (keeper) =>
@@ -102,9 +110,9 @@ export function createKeeperClient(port: GroupKeepersPort, selection: SelectionP
       former.forget(keeper);
       review();
     },
-    wants: (keeper, name) =>
-      !isInside(keeper) || (port.shared.has(name) && (keeper === port.our || port.sync.lacks(keeper, name))),
-    storeAt: (keeper) => (isInside(keeper) ? ring.storeAtMember(keeper) : ring.storeAtKeeper(keeper)),
+    wants: (keeper, name, isHosted) =>
+      !isHosted || (port.shared.has(name) && (keeper === port.our || port.sync.lacks(keeper, name))),
+    storeAt: (keeper) => (isInside(keeper) ? port.ring.storeAtMember(keeper) : storeOutside(port, retired, keeper)),
     storesBeforeUpgrade: (keeper) =>
       isInside(keeper) && port.shared.size === 0 ? [] : storesBeforeUpgrade(port, keeper, isInside(keeper)),
     merged: () => port.merged(),
@@ -130,7 +138,14 @@ export function createKeeperClient(port: GroupKeepersPort, selection: SelectionP
   };
   const sync = new KeeperSync(syncPort, FIRST, selection.cursors);
   const followUp = new KeeperFollowUp(port, { sync, mail, poster, uploads, isFriend });
-  return { sync, former, poster, followUp, uploads, hostedBefore };
+  return { sync, former, poster, followUp, uploads, hostedBefore, hosts: () => hostsIn(port) };
+}
+
+function hostsIn({ our, members, sync, shared }: GroupKeepersPort): readonly PeerId[] {
+  const others = sync.neighbours.filter(
+    (peer) => members.mayRead(peer) && [...shared].some((name) => sync.lacks(peer, name)),
+  );
+  return [our, ...others.slice(0, MAX_MEMBERS)];
 }
 
 function uploadsFor(port: GroupKeepersPort, { isFriend, review }: SelectionPort): Uploads {

@@ -11,8 +11,8 @@ import type { GroupKeepersPort } from './keeper-ports.ts';
 import type { KeeperSync } from './keeper-sync.ts';
 import { isLastMember } from './last-member.ts';
 import { MailboxKeyDistribution } from '../../keys/distribution-through-mailboxes.ts';
-import type { Redacted, Redaction, Uploads } from '../redaction/uploaded-message-index.ts';
-import { UNREDACTED } from '../../core/storage-keys-and-loader.ts';
+import type { Redacted, Redaction } from '../redaction/uploaded-message-index.ts';
+import { RETIRED_STORES, UNREDACTED } from '../../core/storage-keys-and-loader.ts';
 import type { ChainCursor } from './remote-store-state.ts';
 import type { Replica } from '../../sync/anti-entropy.ts';
 import { MAX_ANNOUNCED } from './announced-keepers.ts';
@@ -40,23 +40,12 @@ const CURSORS = 'keeper/';
 const NOBODY = '0'.repeat(64) as PeerId;
 /** The most friends that are asked to be keepers for a group (our choice). */
 const MAX_ASKED = 16;
-/**
- * The most members that are asked to store app replicas, such as documents, which they do not have open themselves
- * (our choice). That covers all members of a small group, such as a household.
- */
-const MAX_MEMBERS = 8;
 const TOO_LARGE = 'the new group key is too large for keepers. Members get it when they are online together';
 
 export class KeeperSelection {
   readonly #port: GroupKeepersPort;
   /** The lazily imported parts that talk to keepers. `undefined` until {@link attach} has started them. */
   #client: KeeperClient | undefined;
-  /**
-   * Schedules the erasure of messages that their authors have deleted (taken back) from the data that this device has
-   * uploaded to keepers. It is set when the keeper client is connected to this object ({@link attach}), and only if the
-   * group's protocol version supports erasing messages.
-   */
-  #uploads: Uploads | undefined;
   readonly #replicas = new Map<string, Replica>();
   /**
    * How far this device had read each chain at the group's keepers, as loaded from the group's saved values when this
@@ -110,10 +99,10 @@ export class KeeperSelection {
 
   /**
    * Whether the lazily imported keeper client has to be loaded now: it is not running yet, and the group has a keeper
-   * to ask, or the app has opened shared data, which members store for each other.
+   * to ask, or the app has opened shared data, which members store for each other, or an earlier store may be unread.
    */
   get needsCode(): boolean {
-    return this.#client === undefined && (this.isAsking || this.#port.shared.size > 0);
+    return !this.#client && (this.isAsking || this.#port.shared.size > 0 || this.#port.saved.has(RETIRED_STORES));
   }
 
   /**
@@ -132,7 +121,6 @@ export class KeeperSelection {
       review: () => this.reviewSoon('told'),
     });
     this.#client = client;
-    this.#uploads = client.uploads;
     for (const [name, replica] of this.#replicas) client.sync.add(name, replica);
   }
 
@@ -141,14 +129,14 @@ export class KeeperSelection {
    * the group, and this device has downloaded all the data that the keeper has for the group.
    */
   get hasAll(): boolean {
-    return this.#client?.followUp.keepers.some(({ hasAll }) => hasAll) === true;
+    return this.#client?.followUp.hasAll === true;
   }
 
   /**
    * The keepers to which this device has uploaded messages that were later taken back, and have yet to be erased there.
    */
   get unredacted(): readonly PeerId[] {
-    return this.#uploads?.dueAt ?? [];
+    return this.#client?.uploads?.dueAt ?? [];
   }
 
   add(name: string, replica: Replica): void {
@@ -171,13 +159,14 @@ export class KeeperSelection {
   erased(author: PeerId, number: number): void {
     const outcome = this.#port.outcome();
     outcome.isErasure = true;
-    if (this.#uploads === undefined) outcome.saves.push([`${UNREDACTED}${author}/${number}`, true]);
-    else this.#uploads.erased(author, number);
+    const uploads = this.#client?.uploads;
+    if (uploads === undefined) outcome.saves.push([`${UNREDACTED}${author}/${number}`, true]);
+    else uploads.erased(author, number);
   }
 
   /** Notes the result of an attempt to erase taken-back content from this device's uploads at a keeper. */
   redacted(job: Redaction, how: Redacted): void {
-    this.run(() => this.#uploads?.redacted(job, how));
+    this.run(() => this.#client?.uploads?.redacted(job, how));
   }
 
   /** The id of the group's current encrypted store at a keeper. */
@@ -290,7 +279,7 @@ export class KeeperSelection {
    * members, of the epoch secrets, or of the shared data that a neighbour syncs.
    */
   review(): void {
-    const { our, members, ring, sync, shared, now } = this.#port;
+    const { our, members, ring, now } = this.#port;
     const inside = [...members.members.values()].filter(({ isIn }) => isIn);
     // A device that has left the group voluntarily, unlike one that somebody else removed, still needs keepers: they
     // deliver its goodbye to the members.
@@ -306,16 +295,12 @@ export class KeeperSelection {
     ranked.sort((a, b) => a.rank - b.rank);
     const announced = isNeeded ? this.#findAnnounced() : [];
     this.isAsking = ranked.length + announced.length > 0;
-    const helpers = sync.neighbours.filter(
-      (peer) => isNeeded && members.mayRead(peer) && [...shared].some((name) => sync.lacks(peer, name)),
-    );
     const asked = [
-      ...(isNeeded ? [our] : []),
-      ...helpers.slice(0, MAX_MEMBERS),
+      ...((isNeeded ? this.#client?.hosts() : undefined) ?? []),
       ...ranked.slice(0, MAX_ASKED).map(({ peer }) => peer),
       ...announced,
     ];
-    this.run((keeperSync) => keeperSync.use(this.#uploads?.withDue(asked) ?? asked, now()));
+    this.run((keeperSync) => keeperSync.use(this.#client?.uploads?.withDue(asked) ?? asked, now()));
   }
 
   /**

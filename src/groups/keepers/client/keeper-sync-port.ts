@@ -31,8 +31,11 @@ export interface KeeperSyncPort {
    * has finished reading all of the group's stores at that keeper.
    */
   exhausted?(keeper: PeerId): void;
-  /** Whether this replica is synchronised through this keeper. */
-  wants(keeper: PeerId, name: string): boolean;
+  /**
+   * Whether this replica is synchronised through a store at this keeper.
+   * @param isInside whether the store is member-hosted. A member may also hold stores from its time as a keeper
+   */
+  wants(keeper: PeerId, name: string, isInside: boolean): boolean;
   /**
    * The id and encryption keys of the group's current store at a keeper. They are derived from the group key, so the
    * result is `undefined` while this device has not received all the epoch secrets that make up that key.
@@ -62,8 +65,9 @@ export interface KeeperSyncPort {
   /**
    * Subscribes to the state of the group's store at a keeper. The implementation must call `KeeperSync.linked` at each
    * new link to the keeper, `receivedState` with each state that arrives, and `lost` when the link ends.
+   * @param isInside whether the store is member-hosted
    */
-  follow(keeper: PeerId, storeId: string): void;
+  follow(keeper: PeerId, storeId: string, isInside: boolean): void;
   /** Unsubscribes from a store at a keeper, and cancels all open requests for it. */
   unfollow(keeper: PeerId, storeId: string): void;
   /** Asks the keeper to make a store read-only for good, as after a key rotation. */

@@ -16,7 +16,8 @@
  * After a key rotation the group gets a new store. Members first read the old one to its end, and upload to the new one
  * only the data that the old one lacks. If the app does not have a Yjs document open at that time, the document's chain
  * is read from the old store later, when the app opens it: see `pinned-chains.ts`. An upgrade of the group's protocol
- * version also gives the group a new store at each keeper: see `stores-before-upgrade.ts`.
+ * version also gives the group a new store at each keeper: see `stores-before-upgrade.ts`. A keeper that joins the
+ * group keeps only earlier stores: see `keepers-that-joined.ts`.
  */
 import { concat } from '../../../base/util/concat.ts';
 import type { PeerId } from '../../../base/ids.ts';
@@ -25,6 +26,7 @@ import type { ChainState, KeeperStoreState } from '../server/wire.ts';
 import { readItem, writeItem } from './chain-format.ts';
 import { ChainCursors } from './chain-cursors.ts';
 import type { KeeperSyncPort } from './keeper-sync-port.ts';
+import { joinedKeepers, mustFinish, unfinishedAt } from './earlier-stores/keepers-that-joined.ts';
 import {
   archivesAt,
   mayHold,
@@ -36,6 +38,7 @@ import {
 import { mayHoldUnopened, reportExhausted, saveKeyIfAtRisk } from './unread-documents.ts';
 import { unwrap } from '../redaction/replaceable-item.ts';
 import {
+  awaitsMembership,
   backOff,
   beginChain,
   chainIn,
@@ -104,6 +107,8 @@ export class KeeperSync {
   readonly #first: readonly string[];
   readonly #replicas = new Map<string, Replica>();
   #keepers: readonly PeerId[] = [];
+  /** The members that hold an earlier store from their time as keepers, as of the last call of {@link use}. */
+  #joined: readonly PeerId[] = [];
   /** The group's stores at keepers and members to which this device subscribes, by id. */
   readonly #stores = new Map<string, RemoteStore>();
   /**
@@ -188,7 +193,7 @@ export class KeeperSync {
     return [...this.#stores.values()].some((store) => {
       if (!store.isInside || store.idle > MAX_IDLE) return false;
       if (store.states === undefined)
-        return [...this.#replicas.keys()].some((name) => this.#port.wants(store.keeper, name));
+        return [...this.#replicas.keys()].some((name) => this.#port.wants(store.keeper, name, true));
       return [...store.chains.values()].some(({ job }) => job !== undefined && job.type !== 'put');
     });
   }
@@ -238,9 +243,15 @@ export class KeeperSync {
 
   /** Sets the friends and members to use as keepers, best first. Call it again after a key rotation. */
   use(keepers: readonly PeerId[], nowMs: number): void {
-    for (const keeper of keepers) if (!this.#keepers.includes(keeper)) this.#resume(keeper);
+    // A keeper that was a member knows the keys of its earlier stores. Once its membership ends, it could forge items
+    // there, so this device stops reading those stores at once, and trusts only its pins.
+    const gone = this.#joined.filter((keeper) => !this.#port.isInside(keeper));
+    for (const store of [...this.#stores.values()])
+      if (store.isOld && gone.includes(store.keeper)) this.#finish(Object.assign(store, { idle: Infinity }), nowMs);
+    for (const store of unfinishedAt(this.#port, keepers)) this.#subscribe(store.sealed.id, store);
     this.#keepers = keepers;
     this.#follow(nowMs);
+    this.#joined = joinedKeepers(this.#port, keepers);
   }
 
   /**
@@ -280,7 +291,10 @@ export class KeeperSync {
       this.#advance(store, chain, nowMs, true);
     }
     for (const store of [...this.#stores.values()]) {
-      const isWaitedFor = store.isOld ? this.#successorOf(store)?.states !== undefined : store.states === undefined;
+      // The wait for an old store counts only while its keeper answers: for the next store, or for this one if the
+      // keeper has joined the group and so has no next store.
+      const witness = this.#port.isInside(store.keeper) ? store : this.#successorOf(store);
+      const isWaitedFor = store.isOld ? witness?.states !== undefined : store.states === undefined;
       if (isWaitedFor) store.idle += 1;
       this.#finish(store, nowMs);
     }
@@ -447,17 +461,6 @@ export class KeeperSync {
     this.#finish(store, nowMs);
   }
 
-  /**
-   * Subscribes again, for example after a restart, to the stores that the group used at this keeper before a key
-   * rotation and that this device has not yet read to their end.
-   */
-  #resume(keeper: PeerId): void {
-    for (const [sealed, isBeforeUpgrade] of this.#port.retired?.at(keeper) ?? []) {
-      this.#stores.set(sealed.id, { ...remoteStoreOf(keeper, sealed, false), isOld: true, isBeforeUpgrade });
-      this.#port.follow(keeper, sealed.id);
-    }
-  }
-
   #follow(nowMs: number): void {
     const now = new Map<string, RemoteStore>();
     for (const keeper of this.#keepers) {
@@ -472,7 +475,7 @@ export class KeeperSync {
     for (const [id, store] of [...this.#stores]) {
       if (store.isArchive) continue;
       if (now.has(id)) store.isOld = false;
-      else if (!this.#keepers.includes(store.keeper) || store.isInside) this.#leave(store);
+      else if (!mustFinish(this.#port, this.#keepers, store)) this.#leave(store);
       else if (!store.isOld) this.#retire(store, nowMs);
     }
     for (const [id, store] of now) {
@@ -504,12 +507,12 @@ export class KeeperSync {
   #subscribe(id: string, store: RemoteStore): void {
     if (this.#stores.has(id)) return;
     this.#stores.set(id, store);
-    this.#port.follow(store.keeper, id);
+    this.#port.follow(store.keeper, id, store.isInside);
   }
 
   /**
-   * Stops uploading to a keeper's store after a key rotation, and asks the keeper to make it read-only, so that a
-   * device without the new secret cannot change it. This device still reads the store to its end.
+   * Stops uploading to a keeper's store after a key rotation, or once the keeper has joined the group. It asks the
+   * keeper to make the store read-only, so that no removed member can change it. This device still reads it to its end.
    */
   #retire(store: RemoteStore, nowMs: number): void {
     Object.assign(store, { isOld: true, idle: 0 });
@@ -549,7 +552,7 @@ export class KeeperSync {
    * keeper. `undefined` if there is none, or if the given store is the current one.
    */
   #successorOf({ keeper, isOld }: RemoteStore): RemoteStore | undefined {
-    return isOld ? this.#current.find((other) => other.keeper === keeper) : undefined;
+    return isOld ? this.#current.find((other) => other.keeper === keeper && !other.isInside) : undefined;
   }
 
   #leave({ keeper, sealed, chains, isInside }: RemoteStore): void {
@@ -568,7 +571,7 @@ export class KeeperSync {
   #fill(store: RemoteStore, names: Iterable<string> = this.#replicas.keys()): void {
     if (store.states === undefined) return;
     for (const name of names) {
-      const isWanted = this.#port.wants(store.keeper, name) && mayHold(store, name);
+      const isWanted = this.#port.wants(store.keeper, name, store.isInside) && mayHold(store, name);
       if (isWanted === store.chains.has(name)) continue;
       if (!isWanted) store.chains.delete(name);
       else {
@@ -649,7 +652,8 @@ export class KeeperSync {
     if (store.states === undefined || chain.job !== undefined || nowMs < chain.restUntilMs) return true;
     // After a key rotation, the group's new store at a keeper is not used until this device has read the old one there.
     // The new store gets only the data that the old one lacks.
-    if (!store.isOld && [...this.#stores.values()].some((old) => old.isOld && old.keeper === store.keeper)) return true;
+    const hasOld = [...this.#stores.values()].some((old) => old.isOld && old.keeper === store.keeper);
+    if (hasOld && !store.isOld && !store.isInside) return true;
     const [, tip, mark] = stateOf(store, chain);
     // A large delta is uploaded as several chain items. If the chain is not empty (`tip`) but the keeper reports no
     // hash that summarises its content (`mark`), another member is in the middle of such an upload. Wait for the next
@@ -658,11 +662,7 @@ export class KeeperSync {
     // Wait while this device is downloading the same replica from another keeper, since that download may bring the
     // same data as this keeper has.
     if (this.#reading.get(chain.name)?.job?.type === 'read') return true;
-    if (this.#first.includes(chain.name)) return false;
-    return this.#first.some((name) => {
-      const first = store.chains.get(name);
-      return first !== undefined && nowMs >= first.restUntilMs && (first.job !== undefined || isBehind(store, first));
-    });
+    return awaitsMembership(store, chain, this.#first, nowMs);
   }
 
   #ask(store: RemoteStore, chain: RemoteChain, nowMs: number): void {

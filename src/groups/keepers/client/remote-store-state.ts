@@ -126,11 +126,11 @@ export type ChainJob =
 export interface RemoteStore {
   readonly keeper: PeerId;
   readonly sealed: KeeperStoreKeys;
-  /** True if the keeper is a member of the group. */
+  /** True if a member hosts the store for the group. False for a store from before its keeper joined the group. */
   readonly isInside: boolean;
   /**
-   * True if the store belongs to a group key that a rotation has replaced. This device stays subscribed to such a store
-   * only to download the items that it has not read yet.
+   * True if the store belongs to a group key that a rotation has replaced, or if its keeper has joined the group. This
+   * device stays subscribed to such a store only to download the items that it has not read yet.
    */
   isOld: boolean;
   /**
@@ -321,6 +321,23 @@ export function stateOf({ states }: RemoteStore, { sealed }: { readonly sealed: 
 
 export function isBehind(store: RemoteStore, chain: RemoteChain): boolean {
   return chain.read[1] !== stateOf(store, chain)[1];
+}
+
+/**
+ * Whether a chain must wait until this device has read the membership log in the same store.
+ * @param first the names of the membership log's replicas
+ */
+export function awaitsMembership(
+  store: RemoteStore,
+  chain: RemoteChain,
+  first: readonly string[],
+  nowMs: number,
+): boolean {
+  if (first.includes(chain.name)) return false;
+  return first.some((name) => {
+    const log = store.chains.get(name);
+    return log !== undefined && nowMs >= log.restUntilMs && (log.job !== undefined || isBehind(store, log));
+  });
 }
 
 /**

@@ -54,6 +54,11 @@ export class KeeperFollowUp {
     if (this.#port.announced.hasPending) this.#port.announced.announce(ids.filter((id) => isFriend(id)));
   }
 
+  /** Whether at least one keeper has all of this device's data. */
+  get hasAll(): boolean {
+    return this.keepers.some(({ hasAll }) => hasAll);
+  }
+
   /**
    * The list of keepers that is reported to the app. A keeper's `hasAll` flag means that it has all of this device's
    * data. The flag stays false while taken-back content is being erased at that keeper, and while this device has

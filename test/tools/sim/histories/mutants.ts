@@ -231,7 +231,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   'keeper-keeps-text': {
     fault: 'Nobody redacts an erased text at the keeper',
-    changes: [change('groups/keepers/client/keeper-selection.ts', 'else this.#uploads.erased(author, number);')],
+    changes: [change('groups/keepers/client/keeper-selection.ts', 'else uploads.erased(author, number);')],
     checker: 'erased',
     seed: 100117,
   },

@@ -10,6 +10,7 @@ import type { PeerId } from '../../../../base/ids.ts';
 import { SHARED } from '../../../sync/replica-names.ts';
 import type { ChainItem } from '../chain-format.ts';
 import type { KeeperSyncPort } from '../keeper-sync-port.ts';
+import { joinedKeepers } from './keepers-that-joined.ts';
 import type { Pin } from './previous-epoch-store-keys.ts';
 import { chainOf, hasSomething, isFinished, remoteStoreOf } from '../remote-store-state.ts';
 import type { KeeperStoreKeys, RemoteChain, RemoteStore } from '../remote-store-state.ts';
@@ -62,6 +63,7 @@ export function pinBeforeRotation(port: KeeperSyncPort, all: readonly RemoteStor
  * Lists, by id, the stores that the group formerly used at the keepers, and to which this device subscribes. These
  * are the stores of earlier protocol versions under the current group key, and those stores of earlier group keys from
  * which this device has yet to download one of the named replicas. Only a store of the second kind has `pins`.
+ * Pinned stores are also listed at keepers that have since joined the group.
  */
 export function archivesAt(
   port: KeeperSyncPort,
@@ -69,12 +71,12 @@ export function archivesAt(
   names: readonly string[],
 ): ReadonlyMap<string, RemoteStore> {
   const archives = new Map<string, RemoteStore>();
-  for (const keeper of keepers) {
+  for (const keeper of new Set([...keepers, ...joinedKeepers(port, keepers)])) {
     const add = (sealed: KeeperStoreKeys, pins?: Map<string, string>): void => {
-      const store = remoteStoreOf(keeper, sealed, port.isInside(keeper));
+      const store = remoteStoreOf(keeper, sealed, !pins && port.isInside(keeper));
       if (!archives.has(sealed.id)) archives.set(sealed.id, { ...store, isArchive: true, pins });
     };
-    for (const sealed of port.storesBeforeUpgrade?.(keeper) ?? []) add(sealed);
+    if (keepers.includes(keeper)) for (const sealed of port.storesBeforeUpgrade?.(keeper) ?? []) add(sealed);
     for (const [sealed, pins] of port.retired?.pinnedAt(keeper) ?? [])
       if (names.some((name) => name.startsWith(SHARED) && pins.has(sealed.chain(name).id))) add(sealed, pins);
   }

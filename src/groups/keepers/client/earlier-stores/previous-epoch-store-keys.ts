@@ -5,6 +5,7 @@
  * protocol version copies the list to the upgraded group.
  */
 import type { PeerId } from '../../../../base/ids.ts';
+import { RETIRED_STORES } from '../../../core/storage-keys-and-loader.ts';
 import { storeWith } from '../../../keys/keeper-store-keys.ts';
 import type { KeeperStoreKeys } from '../remote-store-state.ts';
 
@@ -24,7 +25,6 @@ export interface RetiredStoresPort {
   save(key: string, value: unknown): void;
 }
 
-const KEY = 'keeper-retired';
 /**
  * Each key rotation makes the group start a new store at every keeper. This device saves the encryption key of each
  * superseded store until it has downloaded everything in that store. It saves at most this many keys (our choice). That
@@ -45,7 +45,12 @@ export class RetiredStores {
 
   constructor(port: RetiredStoresPort) {
     this.#port = port;
-    this.#all = (port.saved.get(KEY) as readonly Retired[] | undefined) ?? [];
+    this.#all = (port.saved.get(RETIRED_STORES) as readonly Retired[] | undefined) ?? [];
+  }
+
+  /** The peers at which this device has yet to read, or has pinned, an earlier store. */
+  get keepers(): readonly PeerId[] {
+    return [...new Set(this.#all.map(([keeper]) => keeper))];
   }
 
   /**
@@ -105,6 +110,6 @@ export class RetiredStores {
 
   #set(all: readonly Retired[]): void {
     this.#all = all;
-    this.#port.save(KEY, all.length === 0 ? undefined : all);
+    this.#port.save(RETIRED_STORES, all.length === 0 ? undefined : all);
   }
 }

@@ -1,7 +1,9 @@
 /** Documents in a keeper's store of an earlier group key, against a keeper that accepts every upload. */
 import { expect, test } from '@jest/globals';
+import { storeOutside } from '../../../../../src/groups/keepers/client/earlier-stores/keepers-that-joined.ts';
 import { pinBeforeRotation } from '../../../../../src/groups/keepers/client/earlier-stores/pinned-chains.ts';
 import { RetiredStores } from '../../../../../src/groups/keepers/client/earlier-stores/previous-epoch-store-keys.ts';
+import type { GroupKeepersPort } from '../../../../../src/groups/keepers/client/keeper-ports.ts';
 import type { KeeperSyncPort } from '../../../../../src/groups/keepers/client/keeper-sync-port.ts';
 import { KeeperSync } from '../../../../../src/groups/keepers/client/keeper-sync.ts';
 import { remoteStoreOf } from '../../../../../src/groups/keepers/client/remote-store-state.ts';
@@ -14,12 +16,14 @@ import { idOf } from '../../../support/members.ts';
 
 const KEEPER = idOf(9);
 type Stores = Map<string, Put[]>;
+/** A group key, alone or with the keeper's state. While the keeper is offline, its answers are held back. */
+type Step = number | { readonly key: number; readonly isMember?: boolean; readonly isOffline?: boolean };
 
 /** Runs a device that starts under the first of these keys, follows the rotations, and then opens the document. */
-function visit(stores: Stores, saved: Map<string, unknown>, keys: readonly number[], lines?: string[]): string[] {
+function visit(stores: Stores, saved: Map<string, unknown>, keys: readonly Step[], lines?: string[]): string[] {
   const queue: (() => void)[] = [];
   const followed: string[] = [];
-  let key = 0;
+  let now: Exclude<Step, number> = { key: 0 };
   const puts = (id: string): Put[] => stores.get(id) ?? [];
   const items = (id: string): Uint8Array[] => puts(id).flatMap(({ item }) => (item.length > 0 ? [item] : []));
   const stateOf = (id: string, { chain, mark }: Put): [string, ChainState] => [
@@ -30,10 +34,10 @@ function visit(stores: Stores, saved: Map<string, unknown>, keys: readonly numbe
     {
       our: idOf(1),
       retired: new RetiredStores({ version: 3, saved, save: (name, value) => void saved.set(name, value) }),
-      isInside: () => false,
+      isInside: () => now.isMember === true,
       mayBegin: () => true,
       wants: () => true,
-      storeAt: () => storeKeysAt(KEEPER, new Uint8Array(32).fill(key)),
+      storeAt: (keeper) => (keeper === KEEPER ? storeKeysAt(KEEPER, new Uint8Array(32).fill(now.key)) : undefined),
       hashOf: hashOfItem,
       encode: (value) => encodePayload(value),
       decode: dataIn,
@@ -69,9 +73,10 @@ function visit(stores: Stores, saved: Map<string, unknown>, keys: readonly numbe
       while (queue.length > 0) queue.shift()!();
     }
   };
-  for (key of keys) {
-    sync.use([KEEPER], 0);
-    settle();
+  for (const step of keys) {
+    now = typeof step === 'number' ? { key: step } : step;
+    sync.use(now.isMember ? [idOf(1)] : [idOf(1), KEEPER], 0);
+    if (!now.isOffline) settle();
   }
   if (lines === undefined) return followed;
   const listIn = (theirs: unknown): string[] => (theirs ?? []) as string[];
@@ -121,6 +126,28 @@ test('an earlier store that a removed member has written anew is not merged', ()
   stores.clear();
   visit(stores, new Map(), [1], ['forged']);
   expect(opened(stores, saved)).toEqual([]);
+});
+
+test.each<{ when: string; steps: Step[]; lines: string[] }>([
+  { when: 'while it is a member', steps: [{ key: 1, isMember: true }], lines: ['milk'] },
+  { when: 'only after its removal', steps: [{ key: 1, isMember: true, isOffline: true }], lines: [] },
+])('if a keeper that has joined answers $when, a device merges $lines from its store', ({ steps, lines }) => {
+  const [stores, saved] = [new Map<string, Put[]>(), new Map<string, unknown>()];
+  visit(stores, new Map(), [1], ['milk']);
+  visit(stores, saved, [{ key: 1, isOffline: true }, ...steps, 3]);
+  visit(stores, new Map(), [1], ['forged']);
+  expect(opened(stores, saved)).toEqual(lines);
+});
+
+test('a store that is pinned at a former member does not become the current store again', () => {
+  const retired = new RetiredStores({ version: 3, saved: new Map(), save: () => undefined });
+  const [pinned, next] = [1, 2].map((key) => storeKeysAt(KEEPER, new Uint8Array(32).fill(key)));
+  retired.repin(KEEPER, pinned!, [['chain', 'tip']]);
+  const idUnder = (store: typeof pinned): string | undefined => {
+    const port = { ring: { storeAtKeeper: () => store }, members: { members: new Map([[KEEPER, {}]]) } };
+    return storeOutside(port as unknown as GroupKeepersPort, retired, KEEPER)?.id;
+  };
+  expect([pinned, next].map(idUnder)).toEqual([undefined, next!.id]);
 });
 
 test('a device remembers four earlier stores with unopened documents at a keeper', () => {

@@ -1,0 +1,62 @@
+/**
+ * A keeper that joins the group stops being its keeper, but the stores that it held in that role may have the only copy
+ * of a message or a document. Members treat those stores as after a key rotation: they close them, read them to their
+ * end, and pin the documents that are not open (`pinned-chains.ts`). This file decides at which peers a device still
+ * reads such earlier stores. Sans-I/O.
+ */
+import type { PeerId } from '../../../../base/ids.ts';
+import type { GroupKeepersPort } from '../keeper-ports.ts';
+import type { KeeperSyncPort } from '../keeper-sync-port.ts';
+import { hasSomething, remoteStoreOf } from '../remote-store-state.ts';
+import type { KeeperStoreKeys, RemoteStore } from '../remote-store-state.ts';
+import type { RetiredStores } from './previous-epoch-store-keys.ts';
+
+/**
+ * Lists the members that were keepers before they joined, and hold a store that this device has not finished with.
+ * @param chosen the peers that this device uses as keepers. It is among them itself whenever it needs keepers at all
+ */
+export function joinedKeepers(port: KeeperSyncPort, chosen: readonly PeerId[]): readonly PeerId[] {
+  return chosen.includes(port.our) ? (port.retired?.keepers ?? []).filter((keeper) => port.isInside(keeper)) : [];
+}
+
+/**
+ * Lists the saved earlier stores that this device has yet to read to their end, for example after a restart. They are
+ * at the `chosen` keepers, or at keepers that have joined the group.
+ */
+export function unfinishedAt(port: KeeperSyncPort, chosen: readonly PeerId[]): readonly RemoteStore[] {
+  return [...new Set([...chosen, ...joinedKeepers(port, chosen)])].flatMap((keeper) =>
+    (port.retired?.at(keeper) ?? []).map(([sealed, isBeforeUpgrade]) => ({
+      ...remoteStoreOf(keeper, sealed, false),
+      isOld: true,
+      isBeforeUpgrade,
+    })),
+  );
+}
+
+/**
+ * Whether this device must read to its end a store that is no longer one of the group's current stores. At a keeper
+ * that has joined the group, it need not if the keeper has refused the subscription or reported an empty store.
+ * @param chosen the peers that this device uses as keepers. It is among them itself whenever it needs keepers at all
+ */
+export function mustFinish(port: KeeperSyncPort, chosen: readonly PeerId[], store: RemoteStore): boolean {
+  if (store.isInside) return false;
+  if (!port.isInside(store.keeper)) return chosen.includes(store.keeper);
+  const mayHaveData = store.states === undefined ? store.idle !== Infinity : hasSomething(store);
+  return chosen.includes(port.our) && (store.isOld || mayHaveData);
+}
+
+/**
+ * The group's current store at a keeper outside the group. Between the end of a keeper's membership and the key
+ * rotation that follows, the group key still yields the store that was pinned when that keeper joined. The keeper now
+ * knows that store's key, so the pins stay in force, and the group has no current store there.
+ */
+export function storeOutside(
+  { ring, members }: GroupKeepersPort,
+  retired: RetiredStores,
+  keeper: PeerId,
+): KeeperStoreKeys | undefined {
+  const store = ring.storeAtKeeper(keeper);
+  return members.members.has(keeper) && retired.pinnedAt(keeper).some(([{ id }]) => id === store?.id)
+    ? undefined
+    : store;
+}
