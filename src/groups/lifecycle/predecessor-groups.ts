@@ -39,6 +39,10 @@ export class PredecessorGroups {
     await handle.followShell(app);
     // Delete the replaced group in the background. If the node stops meanwhile, the next start repeats the deletion.
     this.#forget(old, app).catch(() => undefined);
+    // A core reports its keepers only when their status changes. So the handle may still list those of the replaced
+    // group, which say nothing about the new group's stores, or have missed the new group's report. If this command
+    // fails, the group has closed or restarts its core.
+    await app.command((core) => core.keepers.run((sync) => void (sync.isReportDue = true))).catch(() => undefined);
   }
 
   async #run(group: Predecessor): Promise<GroupShell> {

@@ -15,6 +15,7 @@ import { KeeperSync } from './keeper-sync.ts';
 import type { ChainCursor, KeeperStoreKeys } from './remote-store-state.ts';
 import { storeOutside } from './earlier-stores/keepers-that-joined.ts';
 import { RetiredStores } from './earlier-stores/previous-epoch-store-keys.ts';
+import { SponsorStores } from './earlier-stores/sponsor-stores.ts';
 import { storesBeforeUpgrade } from './earlier-stores/stores-before-upgrade.ts';
 
 /**
@@ -102,6 +103,7 @@ export function createKeeperClient(port: GroupKeepersPort, selection: SelectionP
     retired,
     isInside,
     mayBegin: (keeper) => isInside(keeper) || isFriend(keeper),
+    sponsors: new SponsorStores({ saved: port.saved, save }),
     isFormer: (keeper) =>
       !isInside(keeper) && ((former.has(keeper) && !isFriend(keeper)) || uploads?.isOnlyRedacting(keeper) === true),
     isAloneWithStaleKey: () => port.members.isKeyStale && isLastMember(port),

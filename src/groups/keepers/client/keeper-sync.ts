@@ -19,12 +19,11 @@
  * version also gives the group a new store at each keeper: see `stores-before-upgrade.ts`. A keeper that joins the
  * group keeps only earlier stores: see `keepers-that-joined.ts`.
  */
-import { concat } from '../../../base/util/concat.ts';
 import type { PeerId } from '../../../base/ids.ts';
-import { MAX_SUMMARY_BYTES, PART_BYTES } from '../server/wire.ts';
 import type { ChainState, KeeperStoreState } from '../server/wire.ts';
-import { readItem, writeItem } from './chain-format.ts';
+import { readItem } from './chain-format.ts';
 import { ChainCursors } from './chain-cursors.ts';
+import { PUT_TIMEOUT_MS, putNextPart } from './chain-upload.ts';
 import type { KeeperSyncPort } from './keeper-sync-port.ts';
 import { joinedKeepers, mustFinish, unfinishedAt } from './earlier-stores/keepers-that-joined.ts';
 import {
@@ -35,6 +34,7 @@ import {
   unpinFinished,
   verifiedItems,
 } from './earlier-stores/pinned-chains.ts';
+import { updateSponsor } from './earlier-stores/sponsor-stores.ts';
 import { mayHoldUnopened, reportExhausted, saveKeyIfAtRisk } from './unread-documents.ts';
 import { unwrap } from '../redaction/replaceable-item.ts';
 import {
@@ -64,7 +64,7 @@ import {
   summaryAfter,
   WELL_MS,
 } from './remote-store-state.ts';
-import type { RemoteChain, ChainJob, ChainCursor, RemoteStore, Upload } from './remote-store-state.ts';
+import type { RemoteChain, ChainJob, ChainCursor, RemoteStore } from './remote-store-state.ts';
 import type { Replica } from '../../sync/anti-entropy.ts';
 
 /**
@@ -81,11 +81,6 @@ const MAX_OLD = 4;
 const MAX_READ_BYTES: number = 2 * 2 ** 20;
 /** The timeout for a keeper's answer, and for the next part of another member's delta, in ms. */
 const TIMEOUT_MS = 10_000;
-/**
- * The timeout for uploading one item to a keeper, in ms. It is only a backstop: the poke that carries the item is
- * answered, or fails, within 30 s.
- */
-const PUT_TIMEOUT_MS = 60_000;
 /**
  * Two timeouts, in ticks (our choice). `MAX_IDLE` applies to a member-hosted store: if its host is silent for longer,
  * this device stops waiting for its data, and may consider itself caught up without them. `MAX_OLD_IDLE` applies after
@@ -117,6 +112,8 @@ export class KeeperSync {
    */
   readonly #reading = new Map<string, RemoteChain>();
   readonly #cursors: ChainCursors;
+  /** Set it to have the keepers' status reported to the app after the current event, even if it has not changed. */
+  isReportDue = false;
 
   /**
    * @param first the replicas of the membership log. They are read before all others, since a message is discarded if
@@ -435,6 +432,7 @@ export class KeeperSync {
     if (refused !== undefined) {
       chain.job = undefined;
       markIncomplete(chain);
+      if (refused === 'forbidden') this.#port.sponsors?.set(store.keeper, undefined);
       if (refused === 'closed') store.isClosed = true;
       // An upload is a compare-and-swap on the chain's last item, and the keeper answers `behind` if that comparison
       // fails. If the last item has indeed changed, another member appended first, and this device can carry on at
@@ -451,7 +449,7 @@ export class KeeperSync {
     const isNewest = last <= job.cursor[0];
     const mark = isLast && job.isSure ? markOf(this.#port, chain, job.summary) : '';
     if (isNewest) store.states.set(id, [...job.cursor, mark, bytes, isCut]);
-    if (!isLast) return this.#putNext(store, chain, job, nowMs);
+    if (!isLast) return putNextPart(this.#port, store, chain, job, nowMs);
     Object.assign(chain, { job: undefined, claimed: job.summary });
     if (isNewest) Object.assign(chain, { summary: job.isSure ? job.summary : undefined, isOpen: !job.isSure });
     this.#cursors.remember(store, chain);
@@ -531,8 +529,12 @@ export class KeeperSync {
    * For each chain that was read to its end, the summary of its content (such as a version vector) is remembered, so
    * that this device uploads to the new store only the data that the old one lacks. For each replica that the app does
    * not have open, the hash of its chain's last item is saved, so that the chain can be downloaded and verified later.
+   * Before that, any earlier store is noted as one that lets this device begin the new store (`sponsor-stores.ts`).
    */
   #finish(store: RemoteStore, nowMs: number): void {
+    const sponsored = updateSponsor(this.#port, store, this.#current);
+    if (sponsored !== undefined)
+      for (const chain of [...sponsored.chains.values()]) this.#advance(sponsored, chain, nowMs);
     if (unpinFinished(this.#port, store)) this.#followArchives();
     if (!store.isOld) return;
     const chains = [...store.chains.values()];
@@ -734,7 +736,7 @@ export class KeeperSync {
       cursor: START,
     };
     if (!isPuttable(job)) return markIncomplete(chain);
-    this.#putNext(store, chain, job, nowMs);
+    putNextPart(this.#port, store, chain, job, nowMs);
   }
 
   /**
@@ -748,46 +750,16 @@ export class KeeperSync {
     return !isOld && !isArchive && !this.#port.isFormer?.(keeper) && (isLeaving || keeper !== this.#port.our);
   }
 
-  #putNext(store: RemoteStore, chain: RemoteChain, job: Extract<ChainJob, { type: 'put' }>, nowMs: number): void {
-    const { bytes, summary, isSure, isWhole, sent } = job;
-    const [last, after] = sent === 0 ? stateOf(store, chain) : job.cursor;
-    const of = partsIn(bytes);
-    const isLast = sent + 1 === of;
-    const part = bytes.subarray(sent * PART_BYTES, (sent + 1) * PART_BYTES);
-    const content = concat([Uint8Array.of(sent, of), part]);
-    // If there are no changes to upload, no item is appended to the chain at the keeper. The request then only replaces
-    // the anti-entropy summary that the keeper stores with the chain to describe its content.
-    const isEmpty = bytes.length === 0;
-    const plain = writeItem({ before: after || undefined, isWhole, content });
-    const where = { keeper: store.keeper, shelf: store.sealed.id, chain: chain.sealed, number: last + 1 };
-    const upload: Upload = { ...where, part: sent, parts: of, delta: bytes };
-    const item = isEmpty ? NOTHING : (this.#port.sealErasable?.(chain.name, plain, upload) ?? chain.sealed.seal(plain));
-    const cursor: ChainCursor = isEmpty ? [last, after] : [last + 1, this.#port.hashOf(item)];
-    const hasSummary = isLast && isSure;
-    const sealed = hasSummary ? chain.sealed.seal(this.#port.encode([cursor[1], summary])) : NOTHING;
-    if (sealed.length > MAX_SUMMARY_BYTES) return markIncomplete(chain);
-    Object.assign(job, { sent: sent + 1, after, cursor, untilMs: nowMs + PUT_TIMEOUT_MS });
-    chain.job = job;
-    this.#port.put(store.keeper, {
-      shelf: store.sealed.id,
-      chain: chain.sealed.id,
-      after,
-      item,
-      summary: sealed,
-      mark: hasSummary ? markOf(this.#port, chain, summary) : '',
-      whole: isLast && isWhole ? of : 0,
-    });
-  }
-
   /**
    * Whether this device may upload to a store at a keeper. It may if the store already has data of the group. If the
-   * store is empty, it may in two cases: the keeper is a member of the group; or the keeper is a friend of the user,
-   * and fewer than {@link MAX_KEEPERS} reachable keepers have data of the group so far.
+   * store is empty, it may in two cases: the keeper is a member of the group; or fewer than {@link MAX_KEEPERS}
+   * reachable keepers have data of the group so far, and the keeper is a friend of the user or has an earlier store of
+   * the group (`sponsor-stores.ts`).
    */
   #mayPut(store: RemoteStore): boolean {
-    return (
-      hasSomething(store) || (this.#port.mayBegin(store.keeper) && (store.isInside || this.keepers.size < MAX_KEEPERS))
-    );
+    if (hasSomething(store)) return true;
+    const mayBegin = this.#port.mayBegin(store.keeper) || this.#port.sponsors?.at(store.keeper) !== undefined;
+    return mayBegin && (store.isInside || this.keepers.size < MAX_KEEPERS);
   }
 
   /**

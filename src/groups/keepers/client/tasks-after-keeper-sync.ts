@@ -49,8 +49,10 @@ export class KeeperFollowUp {
     uploads?.startDue(sync.reachable, (keeper) => sync.isPutting(keeper, 'log'));
     const keepers = this.keepers;
     const announced = JSON.stringify(keepers);
-    if (announced !== this.#reported) this.#port.outcome().updates.push({ type: 'keepers', keepers });
+    if (announced !== this.#reported || sync.isReportDue)
+      this.#port.outcome().updates.push({ type: 'keepers', keepers });
     this.#reported = announced;
+    sync.isReportDue = false;
     if (this.#port.announced.hasPending) this.#port.announced.announce(ids.filter((id) => isFriend(id)));
   }
 
