@@ -3,7 +3,6 @@ import type { PeerId } from '../../../base/ids.ts';
 import type { Put } from '../server/wire.ts';
 import type { ChainCursor, KeeperStoreKeys, Upload } from './remote-store-state.ts';
 import type { RetiredStores } from './earlier-stores/previous-epoch-store-keys.ts';
-import type { SponsorStores } from './earlier-stores/sponsor-stores.ts';
 
 export interface KeeperSyncPort {
   readonly our: PeerId;
@@ -20,7 +19,10 @@ export interface KeeperSyncPort {
   /** Whether this device may create a store at the keeper without naming an existing one. */
   mayBegin(keeper: PeerId): boolean;
   /** The earlier stores of the group that this device names in order to create a store at any other keeper. */
-  readonly sponsors?: SponsorStores;
+  readonly sponsors?: {
+    at(keeper: PeerId): string | undefined;
+    set(keeper: PeerId, storeId: string | undefined): void;
+  };
   /**
    * Whether the group has stopped using this keeper. That is so if the only member who had published its address is no
    * longer in the group, or if this device stays in contact with it only to erase taken-back messages that it uploaded

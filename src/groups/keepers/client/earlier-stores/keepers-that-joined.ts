@@ -5,7 +5,8 @@
  * reads such earlier stores. Sans-I/O.
  */
 import type { PeerId } from '../../../../base/ids.ts';
-import type { GroupKeepersPort } from '../keeper-ports.ts';
+import type { Keyring } from '../../../keys/group-crypto.ts';
+import type { MembershipLog } from '../../../membership/membership-log.ts';
 import type { KeeperSyncPort } from '../keeper-sync-port.ts';
 import { hasSomething, remoteStoreOf } from '../remote-store-state.ts';
 import type { KeeperStoreKeys, RemoteStore } from '../remote-store-state.ts';
@@ -51,7 +52,7 @@ export function mustFinish(port: KeeperSyncPort, chosen: readonly PeerId[], stor
  * knows that store's key, so the pins stay in force, and the group has no current store there.
  */
 export function storeOutside(
-  { ring, members }: GroupKeepersPort,
+  { ring, members }: { readonly ring: Keyring; readonly members: MembershipLog },
   retired: RetiredStores,
   keeper: PeerId,
 ): KeeperStoreKeys | undefined {
