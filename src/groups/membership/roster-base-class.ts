@@ -17,6 +17,7 @@ import type {
   NewSecret,
   ProfileStatement,
   Removal,
+  Restriction,
   SignedStatement,
   Statement,
 } from './statement-types.ts';
@@ -238,9 +239,9 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
   }
 
   /**
-   * The removal statements that prove that a device is not a member. They include the removals of the device itself. If
-   * the membership rules reject an `add` statement that would have admitted the device, they also include the removals
-   * of that statement's signer, and so on for the devices that admitted the signer.
+   * The statements that prove that a device is not a member. They include the removals of the device itself. If the
+   * membership rules reject an `add` statement that would have admitted the device, they also include the statements
+   * that removed its signer or made the signer a reader, and so on for the devices that admitted the signer.
    */
   reasonsAgainst(device: PeerId): readonly SignedStatement[] {
     const asked = new Set([device]);
@@ -255,6 +256,9 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
           // `endsOf` returns no removals for the signer, who is a member again. So look up the grant that the signer
           // held when it signed the `add`, and include the removals that ended that grant.
           reasons.push(...(grants.find(({ add }) => add === statement.place)?.ends ?? []));
+          // Under protocol v3, the signer's person may instead have been made a reader, who cannot admit anybody.
+          const person = this.members.get(by)?.person ?? by;
+          reasons.push(...this.counted<Restriction>('restrict').filter(({ statement }) => statement.last.has(person)));
         }
     }
     return reasons;

@@ -978,3 +978,37 @@ test('a neighbour whose address record expires while the node sleeps stays a kno
     ['upgrade', { by: 'Bob', group: 'home' }],
     ['settle', { n: 100000 }],
   ]));
+
+test('a device that a reader admitted again learns that it is out', () =>
+  expectToHold(105630, [
+    ['add', { device: 'Ann', keeps: true }],
+    ['add', { device: 'Bob', latest: 3, keeps: true }],
+    ['add', { device: 'Cat', keeps: true }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Cat' }],
+    ['setRole', { by: 'Ann', group: 'trip', whom: 'Cat', role: 'admin' }],
+    ['leave', { by: 'Ann', group: 'trip' }],
+    ['goOffline', { device: 'Cat' }],
+    ['setRole', { by: 'Cat', group: 'trip', whom: 'Bob', role: 'reader' }],
+    ['join', { by: 'Bob', group: 'trip', who: 'Ann', as: 'trip' }],
+    ['settle', {}],
+  ]));
+
+test("a device that a reader's second device admitted again learns that it is out", () =>
+  expectToHold(105630, [
+    ['add', { device: 'Ann', keeps: true }],
+    ['add', { device: 'Bob', latest: 3, keeps: true }],
+    ['add', { device: 'Cat', keeps: true }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Cat' }],
+    ['link', { by: 'Bob', device: 'Bob2' }],
+    ['settle', {}],
+    ['setRole', { by: 'Ann', group: 'trip', whom: 'Cat', role: 'admin' }],
+    ['leave', { by: 'Ann', group: 'trip' }],
+    ['goOffline', { device: 'Cat' }],
+    ['setRole', { by: 'Cat', group: 'trip', whom: 'Bob', role: 'reader' }],
+    ['join', { by: 'Bob2', group: 'trip', who: 'Ann', as: 'trip' }],
+    ['settle', {}],
+  ]));
