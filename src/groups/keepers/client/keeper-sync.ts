@@ -106,11 +106,6 @@ export class KeeperSync {
   #joined: readonly PeerId[] = [];
   /** The group's stores at keepers and members to which this device subscribes, by id. */
   readonly #stores = new Map<string, RemoteStore>();
-  /**
-   * By replica name, the chain that this device most recently began to download from a keeper. Several keepers may have
-   * the same data, so the replica's chains at other keepers wait until that download has ended.
-   */
-  readonly #reading = new Map<string, RemoteChain>();
   readonly #cursors: ChainCursors;
   /** Set it to have the keepers' status reported to the app after the current event, even if it has not changed. */
   isReportDue = false;
@@ -654,16 +649,17 @@ export class KeeperSync {
     if (store.states === undefined || chain.job !== undefined || nowMs < chain.restUntilMs) return true;
     // After a key rotation, the group's new store at a keeper is not used until this device has read the old one there.
     // The new store gets only the data that the old one lacks.
-    const hasOld = [...this.#stores.values()].some((old) => old.isOld && old.keeper === store.keeper);
+    const all = [...this.#stores.values()];
+    const hasOld = all.some((old) => old.isOld && old.keeper === store.keeper);
     if (hasOld && !store.isOld && !store.isInside) return true;
     const [, tip, mark] = stateOf(store, chain);
     // A large delta is uploaded as several chain items. If the chain is not empty (`tip`) but the keeper reports no
     // hash that summarises its content (`mark`), another member is in the middle of such an upload. Wait for the next
     // item, for at most `TIMEOUT_MS` after the chain last changed.
     if (tip !== '' && mark === '' && nowMs < chain.changedMs + TIMEOUT_MS && nowMs >= chain.changedMs) return true;
-    // Wait while this device is downloading the same replica from another keeper, since that download may bring the
-    // same data as this keeper has.
-    if (this.#reading.get(chain.name)?.job?.type === 'read') return true;
+    // Wait while this device is downloading the same replica from another store, since that download may bring the
+    // same data as this store has.
+    if (all.some(({ chains }) => chains.get(chain.name)?.job?.type === 'read')) return true;
     return awaitsMembership(store, chain, this.#first, nowMs);
   }
 
@@ -681,7 +677,6 @@ export class KeeperSync {
     if (chain.read[0] >= last) chain.read = START;
     const [after, tip] = chain.read;
     if (after === 0) Object.assign(chain, { parts: [], isBroken: false });
-    this.#reading.set(chain.name, chain);
     chain.job = { type: 'read', untilMs: nowMs + TIMEOUT_MS, after, tip, bytes: 0 };
     this.#port.read(store.keeper, store.sealed.id, chain.sealed.id, after);
   }
