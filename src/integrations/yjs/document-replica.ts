@@ -129,7 +129,7 @@ export class DocumentReplica implements Companion {
     missing: (theirs, maxBytes) => this.#missing(theirs, maxBytes),
     merge: (bytes) => {
       this.#parts += 1;
-      return this.#isOpen && this.#apply(bytes);
+      return this.#isOpen ? this.#apply(bytes) : this.#applyAfterClose(bytes);
     },
   };
 
@@ -351,8 +351,8 @@ export class DocumentReplica implements Companion {
   }
 
   /**
-   * Whether the app currently has a `Y.Doc` connected to this shared document. While it has none, Yjs updates from
-   * other members are ignored.
+   * Whether the app currently has a `Y.Doc` connected to this shared document. While it has none, it asks
+   * members for no Yjs updates, and ignores those that they broadcast.
    */
   get #isOpen(): boolean {
     return this.#primary !== undefined && [...this.#attached.values()].includes(this.#primary);
@@ -438,6 +438,23 @@ export class DocumentReplica implements Companion {
     }
     if (pendingDs === null) store.pendingDs = null;
     return this.#revision !== before;
+  }
+
+  /**
+   * Saves a delta that arrives after the app has disconnected its last `Y.Doc`, and leaves that `Y.Doc` unchanged. The
+   * delta must not be dropped: a download from a keeper moves its read position past it, and never repeats it.
+   */
+  #applyAfterClose(update: Uint8Array): boolean {
+    if (!this.#primary!.origins.has(copyOf)) this.#primary = copyOf(this.#primary!);
+    const copy = this.#primary!;
+    this.#cancelEnd();
+    this.#listen(copy);
+    try {
+      return this.#apply(update);
+    } finally {
+      copy.stop?.();
+      void this.#endSoon();
+    }
   }
 
   /**

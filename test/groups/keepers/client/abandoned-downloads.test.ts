@@ -73,3 +73,19 @@ test('a replica that the app stops sharing during its download is downloaded whe
   await world.settle();
   expect(score.summary()).toBe(7);
 });
+
+test.each([false, true])(
+  'a document that the app closes during its download is saved, restart: %s',
+  async (restarts) => {
+    const { world, ann } = await leftAtKeeper(({ trip }) => openDoc(trip).getText('text').insert(0, 'milk'));
+    const stalled = stallNextRead();
+    const closed = openDoc(ann.trip);
+    await world.until(stalled);
+    closed.destroy();
+    await world.settle();
+    if (restarts) await ann.stop().then(() => ann.start());
+    const text = openDoc(ann.trip).getText('text');
+    await world.settle();
+    expect([closed.getText('text').toJSON(), text.toJSON()]).toEqual(['', 'milk']);
+  },
+);
