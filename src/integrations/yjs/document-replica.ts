@@ -10,7 +10,7 @@ import type { DocumentGroup } from '../../groups/api/group-internals.ts';
 import type { Companion } from '../../groups/api/group-handle-ports.ts';
 import type { Shared } from '../../groups/group-types.ts';
 import { shortHash } from '../../groups/keys/group-crypto.ts';
-import type { Replica } from '../../groups/sync/anti-entropy.ts';
+import type { PartialReplica, Replica } from '../../groups/sync/anti-entropy.ts';
 import type { EphemeralMessage } from '../../groups/messages/wire-format-codecs.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import { importedYjs, yjsOf } from './apps-copy-of-yjs.ts';
@@ -123,9 +123,11 @@ export class DocumentReplica implements Companion {
    * not saved. The method `whenSaved` detects them by comparing the document with this hash, and then rejects.
    */
   readonly #left = new WeakMap<Y.Doc, string>();
-  readonly #replica: Replica = {
+  readonly #replica: Replica & Pick<PartialReplica, 'everLacks'> = {
     summary: () => this.#currentSummary,
-    lacks: (theirs) => this.#isOpen && Array.isArray(theirs) && theirs[1] !== this.#currentSummary[1],
+    lacks: (theirs) => this.#isOpen && this.#replica.everLacks(theirs),
+    // The keeper client skips a chain for good if this is false, so it must also be right for a closed document.
+    everLacks: (theirs) => Array.isArray(theirs) && theirs[1] !== this.#currentSummary[1],
     missing: (theirs, maxBytes) => this.#missing(theirs, maxBytes),
     merge: (bytes) => {
       this.#parts += 1;
