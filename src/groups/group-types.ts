@@ -129,9 +129,9 @@ export interface Keeper {
   /** The name that this friend has chosen, if this device knows it. */
   readonly name?: string;
   /**
-   * True if the keeper stores all of the group's messages and documents that this device has, and the files that you
-   * sent recently, except those listed in {@link notKept}. You can then go offline, and the other members can still
-   * fetch all of this from the keeper.
+   * True if the keeper stores all of the group's messages that this device has, the documents that are open here, and
+   * the files that you sent recently, except those listed in {@link notKept}. You can then go offline, and the other
+   * members can still fetch all of this from the keeper. A closed document is uploaded when it is next opened.
    */
   readonly hasAll: boolean;
   /**
