@@ -6,6 +6,7 @@ import type { Argument } from '../../marks/define-agent.ts';
 import { isMark } from '../../marks/name-validation.ts';
 import { isSchema } from '../../marks/schema-validation.ts';
 import type { InputOf, Schema } from '../../marks/schema-validation.ts';
+import type { Layer } from './layer.ts';
 
 type SchemaFor<Data> = StandardSchemaV1<unknown, Data> | ((value: unknown) => Data);
 type AuthorIf<By> = By extends true ? [by: PeerId] : [];
@@ -85,6 +86,9 @@ export interface CheckedObject {
   readonly snapshot: SnapshotOptions | undefined;
   readonly replay: boolean;
   readonly by: boolean;
+  /** Returns the calls that stand for the object's earlier data. Runs at a device's first start, before `reset`. */
+  readonly adopt?: (() => Iterable<readonly [method: string, data?: unknown]>) | undefined;
+  readonly layer?: Layer;
 }
 
 /**

@@ -1,0 +1,28 @@
+/** The seam between the call log and the forms `state` and `inPlace`, which run a private object on it. */
+import type { Bowl, Effect } from '../../base/agent.ts';
+import type { PeerId } from '../../base/ids.ts';
+
+/** The second argument of each method of a layer's private object. */
+export interface CallContext {
+  readonly id: string;
+  readonly count: number;
+  /** The device among friends, and the person in a group. Absent under `pass`. */
+  readonly by: PeerId | undefined;
+  /** Whether this device signed the call. */
+  readonly isMine: boolean;
+}
+
+/** A layer's calls are ordered by a hybrid logical clock in milliseconds, and by a Lamport clock under `pass`. */
+export interface Layer {
+  /** Whether the app's code names `pass`. Otherwise unsigned calls are invalid, and `configure` refuses `pass`. */
+  readonly allowsPass: boolean;
+  /** Runs first at each start of the agent. */
+  start(bowl: Bowl): void;
+  /** Whether a saved checkpoint still holds. If not, the replay begins at an earlier one. */
+  accepts(state: unknown): boolean;
+  /**
+   * Runs at the end of each start, and of each other event that leaves the private object changed and in order.
+   * @throws HearsayError during a start, which then fails with it and saves no checkpoint
+   */
+  settle(bowl: Bowl): readonly Effect[];
+}
