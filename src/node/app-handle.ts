@@ -29,7 +29,7 @@ import { CONFIG_PEEK, HELD_PEEKS, REFUSAL_PEEKS } from '../wrapper/saved/peek-pa
 import type { Calls } from '../wrapper/object/options.ts';
 import type { GossipObject, SchemasOf } from '../wrapper/with-gossip.ts';
 import { callsOf } from './replicated-method-stubs.ts';
-import { copyPlain } from './deep-copy.ts';
+import { copyPlain } from '../marks/deep-copy.ts';
 
 /** A running agent. `close()` stops it and keeps what it saved. `await using` closes it too. */
 export interface App extends AsyncDisposable {

@@ -134,12 +134,13 @@ function expectRoomToPass(
 }
 
 /**
- * Rejects proxy passing for an object with the option `by`. That option gives each method the author of the call, whom
- * proxy passing would hide.
+ * Rejects proxy passing, which hides authors, for an object whose calls must be signed.
  * @throws HearsayError `HEARSAY_BAD_CONFIG`
  */
 export function expectNoPass({ pass = false }: Partial<GossipConfig>): void {
-  expect(pass === false, 'pass', 'to be false with `by`, since passing hides the author', pass);
+  const rule =
+    'to be false, since it hides the author: always with `by`, and with `state` or `inPlace` unless `withGossip` names `pass`';
+  expect(pass === false, 'pass', rule, pass);
 }
 
 function mayPass({ pass, hops }: GossipConfig, code: GossipConfig, least: number): boolean {

@@ -10,7 +10,7 @@ import type { GroupHandle } from '../../groups/api/group-handle.ts';
 import { GOSSIP_PUBLISH_MARK, SOURCE_PATH } from '../../marks/reserved-paths.ts';
 import type { App, RunningApp } from '../app-handle.ts';
 import { callsOf } from '../replicated-method-stubs.ts';
-import { copyPlain } from '../deep-copy.ts';
+import { copyPlain } from '../../marks/deep-copy.ts';
 import type { InGroup } from '../run-agent-options.ts';
 import { noConfig } from './app-log-view.ts';
 import { Poke } from './in-group-app-host.ts';
@@ -33,8 +33,9 @@ export function facadeInGroup({ name, running, wrapped, group, host, status, eve
     const command = new Poke(copyPlain(data));
     if (group.isJoining && !group.isClosed) admission ??= group.admitted().finally(() => (admission = undefined));
     if (admission !== undefined) await admission;
-    await running.poke(mark, command);
+    const reply = await running.poke(mark, command);
     await (command.stored ?? host.flush());
+    return reply;
   };
   const publish = (mark: string, data: unknown, hops?: number): Promise<void> =>
     poke(GOSSIP_PUBLISH_MARK, { type: 'fact', paths: [SOURCE_PATH], mark, data, ...(hops !== undefined && { hops }) });
@@ -52,7 +53,9 @@ export function facadeInGroup({ name, running, wrapped, group, host, status, eve
     name,
     events$,
     ...{ changed$, published$, received$, relayed$, config$, trace$ },
-    ...(wrapped === undefined ? { publish } : { call: callsOf({ ...wrapped, isInside }, { poke }) }),
+    ...(wrapped === undefined
+      ? { publish }
+      : { call: callsOf({ ...wrapped, isInside }, { poke, report: (report) => running.report(report) }) }),
     get isComplete() {
       return status.isComplete;
     },

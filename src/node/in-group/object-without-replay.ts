@@ -3,14 +3,15 @@
  * rebuilt from the log, so each method call is delivered to it exactly once, as messages are to an agent.
  */
 import { fact } from '../../base/agent.ts';
-import type { Agent, Bowl } from '../../base/agent.ts';
+import type { Agent, Bowl, Effect } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { RUMORS_PATH, SOURCE_PATH } from '../../marks/reserved-paths.ts';
 import { dataIn } from '../../marks/payload-cbor-codec.ts';
 import type { StaticSettings } from '../../wrapper/effects/wrapped-agent-effect-router.ts';
 import { checked } from '../../wrapper/object/call-codec.ts';
 import type { CheckedObject } from '../../wrapper/object/options.ts';
-import { failure } from '../../wrapper/object/rollback-replay-object.ts';
+import { GeneratedValues } from '../../wrapper/object/generated-values.ts';
+import { errorOf, failure } from '../../wrapper/object/object-events.ts';
 import { andThen, attempt } from '../../wrapper/object/maybe-promise.ts';
 import type { MaybePromise } from '../../wrapper/object/maybe-promise.ts';
 import { GroupAgentRunner } from './agent-runner.ts';
@@ -25,6 +26,7 @@ export function unloggedRun(
   bowl: Bowl,
 ): GroupAgentRunner {
   const { schemas, methods } = target;
+  const generated = new GeneratedValues(target);
   const invoke = (method: string, data: unknown, by: PeerId): MaybePromise<unknown> => {
     run.isInside = true;
     try {
@@ -34,19 +36,27 @@ export function unloggedRun(
     }
   };
   const agent: Agent = {
-    onPoke({ mark, data }) {
+    onPoke({ mark, data: given }) {
+      const data = generated.pin(mark, given);
       // Validate the method call and check the group's quota before the method runs: this object stores its own state,
       // so the call could not be undone if the group refused it afterwards.
       const payload = payloadOf(mark, schemas.get(mark), data);
       channel.expectWritable(data, run.outbox.bytes + payload.length);
       const applied = invoke(mark, checked(schemas.get(mark)!, dataIn(payload)), channel.me);
-      return andThen(applied, () => fact([SOURCE_PATH], mark, data));
+      return andThen(applied, (value): Effect[] => [
+        fact([SOURCE_PATH], mark, data),
+        ...generated.warnings(),
+        { type: 'reply', value },
+      ]);
     },
     onAgent: (wire, sign) =>
       wire === RUMORS_PATH && sign.type === 'fact' && schemas.has(sign.mark)
         ? attempt(
             () => andThen(invoke(sign.mark, sign.data, sign.by!), () => []),
-            (error) => [failure('call-failed', error)],
+            (error) => {
+              const call = { id: sign.id!, method: sign.mark, data: sign.data, by: sign.by, isMine: false };
+              return [failure('call-failed', error, { calls: [{ ...call, error: errorOf(error) }] })];
+            },
           )
         : undefined,
   };

@@ -198,10 +198,10 @@ export class Host {
    * Pokes an agent from within this process. Resolves once the event is committed.
    * @throws HearsayError `HEARSAY_REFUSED`, or the error from the handler
    */
-  poke(name: string, mark: string, data: unknown): Promise<void> {
+  poke<Reply = void>(name: string, mark: string, data: unknown): Promise<Reply> {
     return new Promise((resolve, reject) => {
-      this.#pokeLocal(name, mark, data, (refused, error) =>
-        refused === undefined ? resolve() : reject(error ?? refusal(name, refused)),
+      this.#pokeLocal(name, mark, data, (refused, error, reply) =>
+        refused === undefined ? resolve(reply as Reply) : reject(error ?? refusal(name, refused)),
       );
     });
   }

@@ -5,7 +5,7 @@
  * A call travels as a rumor whose mark is the method's name. Its payload is the map `{ count, nonce, data }`. The
  * caller signs it, as for a mark declared `signed`, unless proxy passing (`pass`) is on to hide the author. `data` is
  * the method's argument, and `nonce` gives otherwise equal calls different rumor ids. Calls are ordered by `count`, a
- * Lamport timestamp (Lamport, 1978), and the rumor's id breaks ties.
+ * hybrid logical timestamp, and the rumor's id breaks ties.
  */
 import type { Bowl, Mark } from '../../base/agent.ts';
 import { expect } from '../../base/errors.ts';
@@ -13,7 +13,7 @@ import type { PeerId, RumorId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import { claimedAuthor, defineMarks, signedBody } from '../../marks/define-marks.ts';
 import type { MarkCodec, MarkVerdict } from '../../marks/define-marks.ts';
-import { decodePayload } from '../../marks/payload-cbor-codec.ts';
+import { copyData, decodePayload } from '../../marks/payload-cbor-codec.ts';
 import { validate } from '../../marks/schema-validation.ts';
 import type { Schema } from '../../marks/schema-validation.ts';
 
@@ -79,9 +79,15 @@ export class CallCodec implements MarkCodec {
   readonly #signed: MarkCodec;
   readonly #unsigned: MarkCodec;
   readonly #needsAuthor: boolean;
+  /** Decoded arguments, for as long as the log keeps their calls in RAM. */
+  readonly #inputs: WeakMap<Call, unknown> | undefined;
 
-  /** @param needsAuthor whether unsigned calls are invalid */
-  constructor(schemas: ReadonlyMap<Mark, Schema>, needsAuthor: boolean) {
+  /**
+   * @param needsAuthor whether unsigned calls are invalid
+   * @param caches whether to keep decoded arguments, which pays if each rollback replays all calls
+   */
+  constructor(schemas: ReadonlyMap<Mark, Schema>, needsAuthor: boolean, caches = false) {
+    this.#inputs = caches ? new WeakMap() : undefined;
     const bodies = [...schemas].map(([method, schema]) => [method, bodySchema(schema)] as const);
     this.#schemas = schemas;
     this.#signed = defineMarks(Object.fromEntries(bodies.map(([name, schema]) => [name, { schema, signed: true }])));
@@ -124,17 +130,24 @@ export class CallCodec implements MarkCodec {
   }
 
   /**
-   * The argument of a stored call. It is decoded anew each time, so a method may keep and change it.
+   * The argument of a stored call. It is a new copy each time, so a method may keep and change it.
    * @throws Error if this version of the app no longer accepts the call
    */
-  argumentOf({ method, payload, by }: Call): unknown {
-    const schema = this.#schemas.get(method);
-    const decoded = decodePayload(by === undefined ? payload : signedBody(payload));
-    if (schema === undefined || !decoded.ok) throw new Error(`\`${method}\` is not among \`methods\`.`);
+  argumentOf(call: Call): unknown {
+    const { method, by } = call;
+    const [schema, inputs] = [this.#schemas.get(method), this.#inputs];
+    if (schema === undefined) throw new Error(`\`${method}\` is not among \`methods\`.`);
     if (this.#needsAuthor && by === undefined) throw new Error(`This call of \`${method}\` has no author for \`by\`.`);
-    const body = (Array.isArray(decoded.value) ? decoded.value[2] : decoded.value) as Body;
-    return checked(schema, body.data);
+    if (inputs === undefined) return checked(schema, inputOf(call));
+    if (!inputs.has(call)) inputs.set(call, inputOf(call));
+    return checked(schema, copyData(inputs.get(call)));
   }
+}
+
+function inputOf({ method, payload, by }: Call): unknown {
+  const decoded = decodePayload(by === undefined ? payload : signedBody(payload));
+  if (!decoded.ok) throw new Error(`This call of \`${method}\` cannot be decoded.`);
+  return ((Array.isArray(decoded.value) ? decoded.value[2] : decoded.value) as Body).data;
 }
 
 function bodySchema(argument: Schema): Schema {

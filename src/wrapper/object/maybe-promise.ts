@@ -20,17 +20,31 @@ export function attempt<T>(run: () => MaybePromise<T>, recover: (error: unknown)
   }
 }
 
-/** Calls `visit` for each item in order, and waits only where `visit` returns a promise. */
+/**
+ * Calls `visit` for each item in order, and waits only where `visit` returns a promise.
+ * @param goesOn is asked after each wait
+ */
 export function inSequence<T>(
-  items: readonly T[],
-  visit: (item: T, index: number) => MaybePromise,
-  first = 0,
+  items: Iterator<T>,
+  visit: (item: T) => MaybePromise<unknown>,
+  goesOn: () => boolean,
 ): MaybePromise {
-  for (let index = first; index < items.length; index += 1) {
-    const result = visit(items[index]!, index);
-    if (isPending(result)) return andThen(result, () => inSequence(items, visit, index + 1));
-  }
-  return undefined;
+  const untilPending = (): Promise<unknown> | undefined => {
+    for (let item = items.next(); item.done !== true; item = items.next()) {
+      const result = visit(item.value);
+      if (isPending(result)) return result;
+    }
+    return undefined;
+  };
+  const finish = async (first: Promise<unknown>): Promise<void> => {
+    let pending: Promise<unknown> | undefined = first;
+    while (pending !== undefined) {
+      await pending;
+      pending = goesOn() ? untilPending() : undefined;
+    }
+  };
+  const first = untilPending();
+  return first === undefined ? undefined : finish(first);
 }
 
 /** Tests for a thenable, because a method may return a promise of another realm or library. */

@@ -19,9 +19,12 @@ export type Methods<T, By extends boolean = false> = {
   readonly [K in keyof T]?: T[K] extends (data: infer Data, ...rest: AuthorIf<By>) => unknown ? SchemaFor<Data> : never;
 };
 
-/** `app.call`: each function resolves once the method has run on the local object and the call is on disk. */
+/**
+ * `app.call`: each function resolves with the method's local result, once the call is on disk. The caller names the
+ * result's type, as in `app.call.add<number>(item)`, so that code which expects `Promise<void>` compiles.
+ */
 export type Calls<M> = {
-  readonly [K in keyof M]: (...data: Argument<InputOf<M[K]>>) => Promise<void>;
+  readonly [K in keyof M]: <Result = void>(...data: Argument<InputOf<M[K]>>) => Promise<Result>;
 };
 
 /**
@@ -59,6 +62,11 @@ export interface ObjectRules<By extends boolean = boolean, State = unknown> {
    * latest snapshot. It needs the option `reset`.
    */
   readonly snapshot?: SnapshotOptions<State>;
+  /**
+   * Returns the calls that rebuild the data which the object had before it was wrapped. It runs at a device's first
+   * start of the app. The calls are stored before the first `reset`, and shared like any other. It needs `reset`.
+   */
+  readonly adopt?: () => Iterable<readonly [method: string, data?: unknown]>;
   /**
    * `false` for an object with a database of its own: hearsay stores no calls, replays none, and has none for new
    * subscribers. After a crash the object may get the last calls again.
@@ -100,13 +108,20 @@ export function targetOf(object: object, given: unknown, rules: ObjectRules): Ch
   expect(isMap, 'methods', 'to give the schema of each shared method, as in { add: z.string() }', given);
   const schemas = new Map(Object.entries(given as Readonly<Record<string, Schema>>));
   const methods = new Map([...schemas].map(([name, schema]) => [name, methodOf(object, name, schema)]));
-  const { reset, snapshot, replay = true, by = false } = rules;
+  const { reset, snapshot, adopt, replay = true, by = false } = rules;
   expect(reset === undefined || typeof reset === 'function', 'reset', 'to be a function', reset);
   expect(typeof replay === 'boolean', 'replay', 'to be true or false', replay);
   expect(typeof by === 'boolean', 'by', 'to be true or false', by);
   expect(replay || reset === undefined, 'reset', 'to be left out with `replay: false`', reset);
   if (snapshot !== undefined) expectSnapshot(snapshot, reset);
-  return { object, schemas, methods, reset, snapshot, replay, by };
+  expect(adopt === undefined || typeof adopt === 'function', 'adopt', 'to be a function', typeof adopt);
+  expect(adopt === undefined || reset !== undefined, 'reset', 'to be given with `adopt`', reset);
+  return { object, schemas, methods, reset, snapshot, adopt, replay, by };
+}
+
+/** Whether unsigned calls are invalid, so that `pass` must stay off. */
+export function needsAuthors({ by, layer }: CheckedObject): boolean {
+  return by || layer?.allowsPass === false;
 }
 
 function methodOf(object: object, name: string, schema: unknown): (...given: readonly unknown[]) => unknown {

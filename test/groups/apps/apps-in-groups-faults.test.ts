@@ -69,7 +69,7 @@ test('an object is replayed without the calls that a removal revokes, also from 
 
   await removeUnseen(world, [ann, bob, cat]);
   const [atBob, atAnn] = [await listAt(world, bob, true), await listAt(world, ann)];
-  expect(atBob.applied).toBe(before.items.length - 1_000);
+  expect(atBob.applied).toBe(before.items.length - 1_024);
   await world.settle();
   expect(atBob.items).toEqual(['seen', ...later]);
   expect(atAnn.items).toEqual(atBob.items);

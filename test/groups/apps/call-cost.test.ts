@@ -3,7 +3,7 @@ import { afterEach, expect, jest, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
 import { withGossip } from '../../../src/index.ts';
 import { DurableValues } from '../../../src/runtime/broadcast/durable-values.ts';
-import { SNAPSHOT_EVERY, SNAPSHOT_LAG } from '../../../src/wrapper/object/rollback-replay-object.ts';
+import { SNAPSHOT_EVERY } from '../../../src/wrapper/object/checkpoint-ladder.ts';
 import { Timed } from '../support/timed.ts';
 import type { Device } from '../support/timed.ts';
 
@@ -71,7 +71,7 @@ test('the calls of one turn stop at the limit of the group, which two apps share
 test('a snapshot that falls into a turn of calls loses none of them in a crash', async () => {
   const world = new Timed();
   const [ann] = await world.group('Ann');
-  const all = numbers(SNAPSHOT_EVERY + SNAPSHOT_LAG + 20);
+  const all = numbers(SNAPSHOT_EVERY + 120);
   const before = await listAt(world, ann);
   await before.addAll(all);
   const [killed, raw] = [new MemoryLevel(), { keyEncoding: 'view', valueEncoding: 'view' }];
@@ -79,7 +79,7 @@ test('a snapshot that falls into a turn of calls loses none of them in a crash',
   await ann.stop();
   ann.store = killed;
   const after = await listAt(world, await ann.start());
-  expect([before.items, after.items, after.applied]).toEqual([all, all, SNAPSHOT_LAG + 20]);
+  expect([before.items, after.items, after.applied]).toEqual([all, all, 120]);
 });
 
 test('the calls of a turn that the disk refuses all fail, and leave the object as it is after a restart', async () => {

@@ -2,12 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import * as z from 'zod';
 import { defineMarks, withGossip } from '../../../src/index.ts';
 import type { HearsayNode, ObjectApp, ObjectRules, PeerId, SharingOptions } from '../../../src/index.ts';
-import {
-  MAX_TIP_BYTES,
-  SNAPSHOT_EVERY,
-  SNAPSHOT_LAG,
-  TIP_AFTER,
-} from '../../../src/wrapper/object/rollback-replay-object.ts';
+import { SNAPSHOT_EVERY } from '../../../src/wrapper/object/checkpoint-ladder.ts';
 import { ManualClock } from '../../support/clock.ts';
 import { befriend, next, TestNetwork } from '../../support/nodes.ts';
 import type { Remains, TestOptions } from '../../support/nodes.ts';
@@ -343,7 +338,8 @@ describe('a start', () => {
 });
 
 describe('a snapshot', () => {
-  const CALLS = SNAPSHOT_EVERY + SNAPSHOT_LAG;
+  const TAIL = 100;
+  const CALLS = SNAPSHOT_EVERY + TAIL;
   const numbers = Array.from({ length: CALLS }, (_, n) => String(n));
   const snapshotting =
     (more: object = {}): Options =>
@@ -362,89 +358,24 @@ describe('a snapshot', () => {
 
   test('spares a start the calls that it covers, until its version changes', async () => {
     let ann = await (await busy(new TestNetwork())).restart();
-    expect([ann.list.items, ann.list.adds]).toEqual([numbers, SNAPSHOT_LAG]);
+    expect([ann.list.items, ann.list.adds]).toEqual([numbers, TAIL]);
     ann = await ann.restart(snapshotting({ version: 2 }));
     expect([ann.list.items, ann.list.adds]).toEqual([numbers, CALLS]);
     ann = await ann.restart(snapshotting({ version: 2 }));
-    expect([ann.list.items, ann.list.adds]).toEqual([numbers, 0]);
+    expect([ann.list.items, ann.list.adds]).toEqual([numbers, TAIL]);
     expect((await ann.restart(resetting)).list.items).toEqual(numbers);
-  });
-
-  test('is taken by a start that replays 200 calls, so that the next one need not', async () => {
-    let ann = await person(new TestNetwork(), snapshotting());
-    await Promise.all(numbers.slice(0, 199).map(ann.app.call.add));
-    ann = await ann.restart();
-    await ann.app.call.add('199');
-    ann = await ann.restart();
-    expect(ann.list.adds).toBe(200);
-    ann = await ann.restart();
-    expect([ann.list.items, ann.list.adds]).toEqual([numbers.slice(0, 200), 0]);
-  });
-
-  /** Somebody with 200 calls, of which a snapshot has the first 100 and its tip the others. */
-  async function withTip(network: TestNetwork, options = snapshotting()): Promise<Person> {
-    const ann = await person(network, options);
-    await Promise.all(numbers.slice(0, 200).map(ann.app.call.add));
-    return ann.restart();
-  }
-
-  test('has a tip that follows the calls, until a start has to take a new snapshot', async () => {
-    let [ann, count] = [await withTip(new TestNetwork()), 200];
-    const replayed: number[] = [];
-    for (const more of [TIP_AFTER - 1, 1, 0, 100 - TIP_AFTER, 0]) {
-      await Promise.all(numbers.slice(count, (count += more)).map(ann.app.call.add));
-      ann = await ann.restart();
-      expect(ann.list.items).toEqual(numbers.slice(0, count));
-      replayed.push(ann.list.adds);
-    }
-    expect(replayed).toEqual([TIP_AFTER - 1, TIP_AFTER, 0, 200, 0]);
-  });
-
-  test('takes over from its tip if a call sorts between the two, also at the next start', async () => {
-    const network = new TestNetwork();
-    let [ann, bob] = [await person(network, snapshotting()), await person(network)];
-    await befriendAll([ann.node, bob.node]);
-    await Promise.all(numbers.slice(0, 150).map(ann.app.call.add));
-    await converge([ann, bob], 150);
-    await ann.node.close();
-    await bob.app.call.add('between');
-    await bob.node.close();
-    ann = await ann.restart();
-    await Promise.all(numbers.slice(150, 200).map(ann.app.call.add));
-    ann = await (await ann.restart()).restart();
-    expect(ann.list.adds).toBe(0);
-    bob = await bob.restart();
-    await converge([ann, bob], 201);
-    expect([150, 151]).toContain(ann.list.items.indexOf('between'));
-    const { list } = await ann.restart();
-    expect([list.items, list.adds]).toEqual([bob.list.items, SNAPSHOT_LAG + 1]);
-  });
-
-  test('gets no tip if the state is large', async () => {
-    const save = (list: List) => () => [list.items, 'x'.repeat(MAX_TIP_BYTES)];
-    const large: Options = (list) =>
-      snapshotting({ save: save(list), load: ([items]: [string[]]) => list.load(items) })(list);
-    const { list } = await (await withTip(new TestNetwork(), large)).restart();
-    expect([list.items, list.adds]).toEqual([numbers.slice(0, 200), SNAPSHOT_LAG]);
-  });
-
-  test('whose tip cannot be loaded costs no call', async () => {
-    const load = (): never => {
-      throw new Error('no');
-    };
-    const ann = await (await withTip(new TestNetwork())).restart(snapshotting({ load }));
-    expect([ann.list.items, eventsOf(ann.app, 'snapshot-failed').length]).toEqual([numbers.slice(0, 200), 1]);
   });
 
   test('gives way to a call that sorts before it, and a new subscriber gets the calls that it covers', async () => {
     const network = new TestNetwork();
-    const [ann, bob] = [await busy(network), await person(network)];
+    const bob = await person(network);
     await bob.app.call.add('early');
+    const ann = await busy(network);
     await befriendAll([ann.node, bob.node]);
     await converge([ann, bob], CALLS + 1);
     expect(ann.list.items.indexOf('early')).toBeLessThan(2);
     const { list } = await ann.restart();
-    expect([list.items, list.adds]).toEqual([bob.list.items, SNAPSHOT_LAG]);
+    expect([list.items, list.adds]).toEqual([bob.list.items, TAIL + 1]);
   });
 
   test('that cannot be taken or loaded is reported, and costs no call', async () => {
@@ -470,6 +401,8 @@ describe('mistakes', () => {
     ['reset', { methods, reset: () => 0, replay: false }],
     ['reset', { methods, snapshot }],
     ['snapshot', { methods, reset: () => 0, snapshot: { save: () => 0 } }],
+    ['adopt', { methods, reset: () => 0, adopt: [] }],
+    ['reset', { methods, adopt: () => [] }],
     ['by', { methods, by: 'yes' }],
     ['rest', { methods, rest: () => 0 }],
     ['options', undefined],

@@ -18,7 +18,7 @@ export interface PauseEnd {
 
 export class EventQueuePause {
   readonly #clock: Clock;
-  #current: { cancel(): void; readonly end: PauseEnd } | undefined;
+  #current: { cancel(): void; arm(): () => void; readonly end: PauseEnd } | undefined;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -39,9 +39,17 @@ export class EventQueuePause {
       current.cancel();
       act();
     };
-    const current = { cancel: this.#clock.after(delayMs, () => over(() => end.late())), end };
+    const arm = (): (() => void) => this.#clock.after(delayMs, () => over(() => end.late()));
+    const current = { cancel: arm(), arm, end };
     this.#current = current;
     return over;
+  }
+
+  /** Starts the timeout of the current pause anew. */
+  renew(): void {
+    if (this.#current === undefined) return;
+    this.#current.cancel();
+    this.#current.cancel = this.#current.arm();
   }
 
   abandon(why: Error): void {

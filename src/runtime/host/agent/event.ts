@@ -9,10 +9,10 @@ import type { Subscriber } from '../subscriptions/incoming-subscriptions.ts';
 import type { Watch } from '../subscriptions/outgoing-subscriptions.ts';
 
 /**
- * Called once with an event's outcome: without arguments when the event is committed, and otherwise with the reason why
+ * Called once with an event's outcome: without a reason when the event is committed, and otherwise with the reason why
  * it was refused or failed.
  */
-export type EventCallback = (refused?: string, error?: Error) => void;
+export type EventCallback = (refused?: string, error?: Error, reply?: unknown) => void;
 
 export type AgentInput = { readonly src: PeerId; readonly answer?: EventCallback } & (
   | { readonly handler: 'onInit' | 'onLoad' }

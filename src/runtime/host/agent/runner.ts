@@ -5,6 +5,7 @@
 import type {
   Agent,
   Bowl,
+  Effect,
   Effects,
   Emission,
   PublishEffect,
@@ -116,7 +117,10 @@ export class AgentRunner {
       (event, error) => this.#ended(event, error),
     );
     this.#pause = new EventQueuePause(clock);
-    this.#bowls = new Bowls(name, port, (effects, handler) => this.#state.check(effects, handler));
+    this.#bowls = new Bowls(name, port, (effects, handler) => this.#state.check(effects, handler), {
+      commit: (effects) => this.#commitAhead(effects),
+      renewTimeout: () => this.#pause.renew(),
+    });
   }
 
   /**
@@ -394,6 +398,16 @@ export class AgentRunner {
     this.#finish(event, result);
   }
 
+  #commitAhead(effects: readonly Effect[]): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const run = this.#run;
+      const answer: EventCallback = (_refused, error) =>
+        error === undefined && run === this.#run ? resolve() : reject(error ?? notRunning(this.name));
+      this.#finish({ handler: 'barrier', src: this.#port.our, answer }, this.#state.checked(effects, 'onInit'));
+      this.#port.scheduleTurn();
+    });
+  }
+
   /** Completes a failed event: its effects are dropped, and a rumor that it delivered is not delivered again. */
   #finishFailed(event: AgentInput, error: unknown): void {
     const failure = agentFailed(this.name, handlerOf(event), error);
@@ -434,7 +448,7 @@ export class AgentRunner {
       if (run === this.#run) this.#restart(error);
       return event.answer?.('failed', error);
     }
-    event.answer?.(refused, failure);
+    event.answer?.(refused, failure, result.reply);
     if (run === this.#run && !this.#stopped) this.#performAll(result, subscriberOf(event));
     this.#port.changed();
     if (this.#queue.length > 0) this.#port.scheduleTurn();

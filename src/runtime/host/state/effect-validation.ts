@@ -97,6 +97,7 @@ const RULES: { readonly [T in Effect['type']]: Readonly<Record<string, FieldRule
   relay: { maxHops: hops, isSilent: flag, isDiscreet: flag, isPublic: flag },
   deliver: { wire: text, sign, src: peer, bytes: count },
   report: { report },
+  reply: {},
 };
 
 const TYPES: readonly string[] = Object.keys(RULES);

@@ -19,6 +19,7 @@ export interface Transaction {
   readonly counted: readonly CountReport[];
   /** The reason, if the agent refused the poke or watch. Then the event has no other effects. */
   readonly refused: string | undefined;
+  readonly reply: unknown;
 }
 
 /**
@@ -35,6 +36,7 @@ export const NOTHING: Transaction = Object.freeze({
   later: NONE,
   counted: NONE,
   refused: undefined,
+  reply: undefined,
 });
 
 type SaveEffect = Extract<Effect, { type: 'save' }>;
@@ -74,6 +76,7 @@ export function transaction(effects: readonly Effect[], clock: Pick<Clock, 'now'
   let publish: readonly PublishEffect[] = NONE;
   let later: readonly LaterEffect[] = NONE;
   let counted: readonly CountReport[] = NONE;
+  let reply: unknown;
   for (const effect of effects) {
     switch (effect.type) {
       case 'save':
@@ -99,6 +102,9 @@ export function transaction(effects: readonly Effect[], clock: Pick<Clock, 'now'
         if (effect.had)
           remember = appended(remember, { id: effect.id, hops: effect.hops + 1, delivered: true, relayed: true });
         break;
+      case 'reply':
+        reply = effect.value;
+        break;
       case 'refuse':
         return { ...NOTHING, refused: effect.reason };
       case 'report':
@@ -109,7 +115,7 @@ export function transaction(effects: readonly Effect[], clock: Pick<Clock, 'now'
         later = appended(later, effect);
     }
   }
-  return { saves, timers, remember, publish, later, counted, refused: undefined };
+  return { saves, timers, remember, publish, later, counted, refused: undefined, reply };
 }
 
 /**

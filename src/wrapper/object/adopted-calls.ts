@@ -1,0 +1,36 @@
+/** Among friends, a start logs the calls of `adopt` in one commit, and publishes them in the commit that ends it. */
+import { fact, forget, save } from '../../base/agent.ts';
+import type { Bowl, Effect } from '../../base/agent.ts';
+import { SOURCE_PATH } from '../../marks/reserved-paths.ts';
+import { readConfig } from '../gossip-config-accessors.ts';
+import type { Call, CallMessage } from './call-codec.ts';
+import type { CallLog } from './call-log.ts';
+import type { MaybePromise } from './maybe-promise.ts';
+
+/** The ids of the calls that are logged, and not yet published. */
+const ADOPTED = '/object/adopted';
+/** Half of what the exchange takes in one event. Subscribers get the other calls from the log, as they do old ones. */
+const MAX_PUBLISHED = { calls: 8_192, bytes: 8_388_608 };
+
+export function logAdopted(calls: readonly Call[], log: CallLog, bowl: Bowl): MaybePromise {
+  if (calls.length === 0) return undefined;
+  const ids = calls.flatMap(({ id, isLocal }) => (isLocal === true ? [] : id));
+  return bowl.commit?.([...calls.flatMap((call) => log.append(call)), save(ADOPTED, ids)]);
+}
+
+export function publishAdopted(log: CallLog, bowl: Bowl): readonly Effect[] {
+  if (!bowl.saved.has(ADOPTED)) return [];
+  const [ids, effects] = [new Set(bowl.saved.get(ADOPTED) as readonly string[]), [forget(ADOPTED)]];
+  const { hops } = readConfig(bowl);
+  let bytes = 0;
+  for (const { id, method, count, payload } of log.since()!) {
+    if (!ids.has(id)) continue;
+    bytes += payload.length;
+    effects.push(
+      effects.length <= MAX_PUBLISHED.calls && bytes <= MAX_PUBLISHED.bytes
+        ? fact([SOURCE_PATH], method, { count, payload } satisfies CallMessage)
+        : { type: 'remember', id, hops, delivered: true, relayed: true },
+    );
+  }
+  return effects;
+}
