@@ -1,4 +1,4 @@
-/** Runs published test vectors (Noise, Wycheproof) from `../shared/vectors`, a folder beside the repository. */
+/** Runs the published test vectors of Noise from `../shared/vectors`, a folder beside the repository. */
 import { existsSync, readFileSync } from 'node:fs';
 import { test } from '@jest/globals';
 

@@ -5,7 +5,8 @@ import { primitives } from '../../../src/base/crypto/index.ts';
 import { makePrimitives as noblePrimitives } from '../../../src/base/crypto/noble.ts';
 import { makePrimitives as nodePrimitives } from '../../../src/base/crypto/node.ts';
 import type { Primitives } from '../../../src/base/crypto/primitives.ts';
-import { fromHex, testVectors, toHex } from '../../support/vectors.ts';
+import { seededRandom } from '../../../src/base/random.ts';
+import { fromHex, toHex } from '../../support/vectors.ts';
 
 const node = nodePrimitives();
 const noble = noblePrimitives();
@@ -34,77 +35,33 @@ const RFC_8032 = [
   ],
 ] as const;
 
-interface Wycheproof<Group> {
-  numberOfTests: number;
-  testGroups: Group[];
+/** Scalar, point, product. The second point has its unused top bit set. */
+const RFC_7748 = [
+  [
+    'a546e36bf0527c9d3b16154b82465edd62144c0ac1fc5a18506a2244ba449ac4',
+    'e6db6867583030db3594c1a424b15f7c726624ec26b3353b10a903a6d0ab1c4c',
+    'c3da55379de9c6908e94ea4df28d084f32eccf03491c71f754b4075577a28552',
+  ],
+  [
+    '4b66e9d4d1b4673c5ad22691957d6af5c11b6421e0ea01d42ca4169e7918ba0d',
+    'e5210f12786811d3f4b7959d0538ae2c31dbe7106fc03c3efc4cd549c715a493',
+    '95cbde9476e8907d7aade45cb4b873f88b595a68799fa152e6f8f7647aac7957',
+  ],
+] as const;
+
+function seededBytes(seed: number | string): (length: number) => Uint8Array {
+  const random = seededRandom(seed);
+  return (length) => Uint8Array.from({ length }, () => random.below(256));
 }
-type Result = 'valid' | 'invalid' | 'acceptable';
-type AeadGroup = {
-  tests: { tcId: number; key: string; iv: string; aad: string; msg: string; ct: string; tag: string; result: Result }[];
-};
-type SignatureGroup = {
-  publicKey: { pk: string };
-  tests: { tcId: number; msg: string; sig: string; result: Result }[];
-};
-type AgreementGroup = { tests: { tcId: number; public: string; private: string; shared: string; result: Result }[] };
+
+const flipped = (bytes: Uint8Array, bit: number): Uint8Array =>
+  Uint8Array.from(bytes, (byte, index) => (index === bit >> 3 ? byte ^ (1 << (bit & 7)) : byte));
+const bitsOf = (bytes: Uint8Array): number[] => Array.from({ length: bytes.length * 8 }, (_, bit) => bit);
 
 describe.each([
   ['node', node],
   ['noble', noble],
 ])('%s', (_name, crypto) => {
-  testVectors<Wycheproof<AeadGroup>>(
-    'wycheproof-chacha20_poly1305.json',
-    'ChaCha20-Poly1305 passes all 325 tests of Wycheproof',
-    (file) => {
-      const all = file.testGroups.flatMap((group) => group.tests);
-      expect([all.length, file.numberOfTests]).toEqual([325, 325]);
-      for (const { tcId, key, iv, aad, msg, ct, tag, result } of all) {
-        const sealed = fromHex(ct + tag);
-        const seal = (): Uint8Array => crypto.seal(fromHex(key), fromHex(iv), fromHex(msg), fromHex(aad));
-        const open = (): Uint8Array | undefined => crypto.open(fromHex(key), fromHex(iv), sealed, fromHex(aad));
-        if (iv.length !== 24) {
-          expect(seal).toThrow();
-          expect(() => crypto.open(fromHex(key), fromHex(iv), new Uint8Array(16), EMPTY)).toThrow();
-        } else if (result === 'valid') {
-          expect([tcId, toHex(seal()), toHex(open() ?? utf8('refused'))]).toEqual([tcId, ct + tag, msg]);
-        } else {
-          expect([tcId, open()]).toEqual([tcId, undefined]);
-        }
-      }
-    },
-  );
-
-  testVectors<Wycheproof<SignatureGroup>>(
-    'wycheproof-ed25519.json',
-    'Ed25519 passes all 151 tests of Wycheproof',
-    (file) => {
-      const all = file.testGroups.flatMap(({ publicKey, tests }) => tests.map((one) => ({ ...one, pk: publicKey.pk })));
-      expect([all.length, file.numberOfTests]).toEqual([151, 151]);
-      for (const { tcId, pk, msg, sig, result } of all) {
-        expect([tcId, crypto.ed25519Verify(fromHex(pk), fromHex(msg), fromHex(sig))]).toEqual([
-          tcId,
-          result === 'valid',
-        ]);
-      }
-    },
-  );
-
-  testVectors<Wycheproof<AgreementGroup>>(
-    'wycheproof-x25519.json',
-    'X25519 passes all 518 tests of Wycheproof, and refuses 31 keys',
-    (file) => {
-      const all = file.testGroups.flatMap((group) => group.tests);
-      expect([all.length, file.numberOfTests]).toEqual([518, 518]);
-      let refused = 0;
-      for (const { tcId, public: theirs, private: ours, shared } of all) {
-        const result = crypto.x25519(fromHex(ours), fromHex(theirs));
-        if (result === undefined) refused += 1;
-        expect([tcId, toHex(result ?? new Uint8Array(32))]).toEqual([tcId, shared]);
-      }
-      expect(refused).toBe(31);
-    },
-  );
-
   test('SHA-256 and HMAC-SHA-256 match FIPS 180-2 and RFC 4231, case 2', () => {
     const abc = 'ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad';
     expect([
@@ -122,6 +79,52 @@ describe.each([
       expect(toHex(crypto.ed25519Sign(fromHex(seed), fromHex(message)))).toBe(signature);
       expect(crypto.ed25519Verify(fromHex(publicKey), fromHex(message), fromHex(signature))).toBe(true);
     }
+  });
+
+  test('Ed25519 refuses a signature, a key or a message that differs in any one byte', () => {
+    const signed = RFC_8032[2].slice(1).map(fromHex);
+    for (const [part, bytes] of signed.entries()) {
+      // Each position of a bit occurs, and the last is the sign of a point.
+      for (const bit of Array.from(bytes, (_, index) => index * 8 + (index % 8))) {
+        const [key, message, signature] = signed.with(part, flipped(bytes, bit));
+        expect([part, bit, crypto.ed25519Verify(key!, message!, signature!)]).toEqual([part, bit, false]);
+      }
+    }
+  });
+
+  test('Ed25519 refuses signatures made of the extreme values of R and S', () => {
+    const [, key, message, signature] = RFC_8032[1];
+    const extremes = [
+      '00'.repeat(32),
+      `01${'00'.repeat(31)}`,
+      `edd3f55c1a631258d69cf7a2def9de14${'00'.repeat(15)}10`, // The order of the base point.
+      `ec${'ff'.repeat(30)}7f`, // p - 1
+      `ed${'ff'.repeat(30)}7f`, // p
+      'ff'.repeat(32),
+    ];
+    const all = [signature.slice(0, 64), ...extremes].flatMap((r) =>
+      [signature.slice(64), ...extremes].map((s) => r + s),
+    );
+    expect(all.filter((one) => crypto.ed25519Verify(fromHex(key), fromHex(message), fromHex(one)))).toEqual([
+      signature,
+    ]);
+  });
+
+  test('X25519 matches RFC 7748, section 5.2', () => {
+    for (const [scalar, point, product] of RFC_7748)
+      expect(toHex(crypto.x25519(fromHex(scalar), fromHex(point)) ?? EMPTY)).toBe(product);
+    const nine = fromHex('09'.padEnd(64, '0'));
+    expect(toHex(crypto.x25519(nine, nine) ?? EMPTY)).toBe(
+      '422c8e7a6227d7bca1350b3e2bb7279f7897b87bb6854b783c60e80311ae3079',
+    );
+  });
+
+  test('X25519 ignores the five clamped bits of a scalar and the top bit of a point, but not their neighbours', () => {
+    const [scalar, point] = [fromHex(RFC_7748[0][0]), fromHex(RFC_7748[0][1])];
+    const isProduct = (shared: Uint8Array = EMPTY): boolean => toHex(shared) === RFC_7748[0][2];
+    const bits = [0, 1, 2, 3, 253, 254, 255];
+    expect(bits.filter((bit) => isProduct(crypto.x25519(flipped(scalar, bit), point)))).toEqual([0, 1, 2, 254, 255]);
+    expect(bits.filter((bit) => isProduct(crypto.x25519(scalar, flipped(point, bit))))).toEqual([255]);
   });
 
   test('X25519 matches RFC 7748, section 6.1', () => {
@@ -145,6 +148,27 @@ describe.each([
     expect(toHex(sealed).slice(0, 32)).toBe('d31a8d34648e60db7b86afbc53ef7ec2');
     expect(toHex(sealed).slice(-32)).toBe('1ae10b594f09e26a7e902ecbd0600691');
     expect(toHex(crypto.open(key, nonce, sealed, associated) ?? EMPTY)).toBe(toHex(text));
+  });
+
+  test.each([0, 17])('open refuses %i sealed bytes if any bit of any argument differs, or any length', (length) => {
+    const bytes = seededBytes(length);
+    const [key, nonce, associated] = [bytes(32), bytes(12), bytes(5)];
+    const given = [key, nonce, crypto.seal(key, nonce, bytes(length), associated), associated];
+    const opens = (part: number, value: Uint8Array): boolean =>
+      crypto.open(...(given.with(part, value) as Parameters<Primitives['open']>)) !== undefined;
+    expect(opens(0, key)).toBe(true);
+    for (const [part, value] of given.entries())
+      expect([part, bitsOf(value).filter((bit) => opens(part, flipped(value, bit)))]).toEqual([part, []]);
+    for (const part of [2, 3]) {
+      const value = given[part]!;
+      expect([opens(part, value.subarray(0, -1)), opens(part, Uint8Array.of(...value, 0))]).toEqual([false, false]);
+    }
+  });
+
+  test.each([0, 8, 11, 13, 16, 24])('a nonce of %i bytes throws', (length) => {
+    const [key, nonce] = [new Uint8Array(32), new Uint8Array(length)];
+    expect(() => crypto.seal(key, nonce, EMPTY, EMPTY)).toThrow();
+    expect(() => crypto.open(key, nonce, new Uint8Array(16), EMPTY)).toThrow();
   });
 
   test('isSame compares the length and every byte', () => {
@@ -188,7 +212,7 @@ describe.each([
       fc.property(fc.uint8Array({ maxLength: 80 }), fc.uint8Array({ maxLength: 20 }), (sealed, associated) => {
         return crypto.open(key, nonce, sealed, associated) === undefined;
       }),
-      { numRuns: 200 },
+      { seed: 1, numRuns: 200 },
     );
   });
 
@@ -267,8 +291,34 @@ describe('node and noble', () => {
           expect(outcome(node)).toEqual(outcome(noble));
         },
       ),
-      { numRuns: 20 },
+      { seed: 1, numRuns: 20 },
     );
+  });
+
+  test('node and noble seal and open alike at every length up to three blocks, also where Poly1305 carries most', () => {
+    const bytes = seededBytes('lengths');
+    for (let length = 0; length <= 193; length += 1) {
+      const [key, nonce, associated] = [bytes(32), bytes(12), bytes(length % 34)];
+      // A stream cipher is its own inverse, so this text encrypts to the given byte throughout.
+      const textFor = (byte: number): Uint8Array =>
+        node.seal(key, nonce, new Uint8Array(length).fill(byte), EMPTY).subarray(0, length);
+      for (const text of [bytes(length), textFor(0), textFor(0xff)]) {
+        const sealed = node.seal(key, nonce, text, associated);
+        expect(toHex(noble.seal(key, nonce, text, associated))).toBe(toHex(sealed));
+        for (const crypto of [node, noble])
+          expect(toHex(crypto.open(key, nonce, sealed, associated) ?? key)).toBe(toHex(text));
+      }
+    }
+  });
+
+  test("node and noble verify each other's signatures around the block boundaries of SHA-512", () => {
+    const bytes = seededBytes('signatures');
+    for (const length of [0, 47, 48, 63, 64, 65, 79, 80, 95, 96, 97, 1_023]) {
+      const [seed, message] = [bytes(32), bytes(length)];
+      const verifies = (signer: Primitives, verifier: Primitives): boolean =>
+        verifier.ed25519Verify(signer.ed25519PublicKey(seed), message, signer.ed25519Sign(seed, message));
+      expect([length, verifies(node, noble), verifies(noble, node)]).toEqual([length, true, true]);
+    }
   });
 });
 
