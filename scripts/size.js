@@ -11,7 +11,8 @@ import { importsOfNode } from './on-demand.js';
 
 /**
  * Each page takes an invite link from its fragment, and sends one message. `awaits` lists the dynamic imports on that
- * way; the page prefetches the others later. `maxKb` is the limit with gzip, in KB of 1,024 bytes.
+ * way; the page prefetches the others later. `maxKb` is the limit with gzip, in KB of 1,024 bytes. It catches
+ * accidents, such as a stray import: when a feature reaches it, set it a tenth above the new size.
  */
 const PAGES = {
   'a page with withGossip': {
@@ -25,7 +26,7 @@ const PAGES = {
       await node.pals.redeem(location.hash.slice(1));
       await app.poke('say', 'hello');`,
     awaits: ['src/node/node.ts', 'src/runtime/host/rumors/agent-rumors.ts'],
-    maxKb: 180,
+    maxKb: 216,
   },
   'a page with a group': {
     source: `
@@ -40,7 +41,7 @@ const PAGES = {
       'src/runtime/broadcast/broadcast-chunk.ts',
       'src/network/peers/overlays/topic-overlay.ts',
     ],
-    maxKb: 210,
+    maxKb: 268,
   },
 };
 

@@ -101,13 +101,7 @@ const inBrowser = (): void => {
     await tab.close();
   });
 
-  test.each([
-    { host: 'has', outcome: 'kept' },
-    { host: 'lacks', outcome: expect.stringMatching(/did not load.*keeper-chunk/) },
-  ])('a new group asks for the code for keepers once it has one, and the host $host it', async ({ host, outcome }) => {
-    server.close();
-    const served = Object.entries(scripts).filter(([path]) => host === 'has' || !path.includes('keeper-chunk'));
-    server = await serve(Object.fromEntries(served));
+  test('an open group uses a keeper, invites and renews its key without fetching more code', async () => {
     const start = (): Promise<library.HearsayNode> =>
       createNode({ identity: createIdentity(), store: new MemoryLevel(), listen: 'ws://127.0.0.1:0' });
     await using ann = await start();
@@ -115,17 +109,16 @@ const inBrowser = (): void => {
     const atAnn = await ann.group('trip');
     const tab = await browser.open(`http://127.0.0.1:${server.port}/`);
     await tab.run(
-      async (link, dir) => {
+      async (link) => {
         // The prefetch never begins.
         const real = setTimeout;
         Object.assign(globalThis, { setTimeout: (run: () => void, ms: number) => ms === 2_000 || real(run, ms) });
-        Object.assign(globalThis, { node: await hearsay.createNode({ dir }), setTimeout: real });
+        Object.assign(globalThis, { node: await hearsay.createNode({ dir: 'keepers' }), setTimeout: real });
         await (await node.accept(link)).send('hello');
       },
       await atAnn.invite(),
-      `keepers-${host}`,
     );
-    expect(server.requested.join()).not.toMatch(/keeper-chunk/);
+    server.close();
     const seen = await tab.run(
       async (link) => {
         const trip = await node.group('trip');
@@ -134,15 +127,18 @@ const inBrowser = (): void => {
           trip.events$.subscribe(({ name, reason }) => name === 'keeper' && resolve(reason));
         });
         await node.pals.redeem(link);
+        await seen;
+        await trip.invite();
+        await trip.renew();
         return seen;
       },
       await cat.pals.invite(),
     );
-    expect(seen).toEqual(outcome);
+    expect(seen).toBe('kept');
     await tab.close();
   });
 
-  test('a page fetches the code for schemas with its first one, and applies that to what it sends', async () => {
+  test('an open group applies its first schema without fetching more code', async () => {
     const tab = await browser.open(`http://127.0.0.1:${server.port}/`);
     await tab.run(async () => {
       // The prefetch never begins.
@@ -151,7 +147,7 @@ const inBrowser = (): void => {
       Object.assign(globalThis, { node: await hearsay.createNode({ dir: 'schemas' }), setTimeout: real });
       await (await node.group('trip')).send('plain');
     });
-    expect(server.requested.join()).not.toMatch(/schema-chunk/);
+    server.close();
     const outcomes = await tab.run(async () => {
       const validate = (value: unknown) => (typeof value === 'string' ? { value } : { issues: [{ message: 'text' }] });
       const trip = await node.group('trip', { schema: { '~standard': { version: 1, vendor: '', validate } } });

@@ -23,7 +23,7 @@ export interface ClosingHost {
   readonly protocol: GroupProtocol;
   readonly people: Group['people'];
   readonly files: Pick<AttachmentLifecycle, 'remove'>;
-  departures(): Promise<Pick<RemoveAndLeaveOperations, 'signGoodbye'>>;
+  readonly departures: Pick<RemoveAndLeaveOperations, 'signGoodbye'>;
   command(run: (core: GroupCore) => void): Promise<void>;
   finish(): Promise<unknown> | undefined;
   end(): Promise<void>;
@@ -114,7 +114,7 @@ export class Closing {
   async #leave(isEverywhere: boolean, isUrgent: boolean, successor?: PeerId): Promise<void> {
     const group = this.#group;
     await this.#closing;
-    const departures = await group.departures();
+    const { departures } = group;
     const isHeard = await departures.signGoodbye(isEverywhere, isUrgent, successor, () => {
       if (!this.isClosing) throw new UpgradeDue();
     });

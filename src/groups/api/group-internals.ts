@@ -86,7 +86,7 @@ export interface DeviceGroup
   readonly protocol: GroupProtocol;
   readonly isClosed: boolean;
   readonly shell: GroupShell | undefined;
-  departures(): Promise<RemoveAndLeaveOperations>;
+  readonly departures: RemoveAndLeaveOperations;
   readonly personal: PersonalStore<unknown>;
   /**
    * Whether every device that is or ever was a member of the group is in the given list. Callers pass the user's own

@@ -21,7 +21,7 @@ import type { MemberAndSyncState } from './member-and-sync-state.ts';
 export interface MembershipCallsHost extends Pick<Group, 'name' | 'people' | 'leave'> {
   readonly protocol: GroupProtocol;
   readonly shell: GroupShell | undefined;
-  departures(): Promise<Pick<RemoveAndLeaveOperations, 'remove' | 'unheard' | 'awaitRemovals'>>;
+  readonly departures: Pick<RemoveAndLeaveOperations, 'remove' | 'unheard' | 'awaitRemovals'>;
   command(run: (core: GroupCore) => void): Promise<void>;
   admitted(): Promise<void>;
   refusal(reason: string): Error;
@@ -45,7 +45,7 @@ export class MembershipCalls {
     const { people, device, befriend = true, anyMember = false } = optionsOf(options);
     expect(!device || (device as unknown) === true, 'device', 'to be true or false', device);
     await group.admitted();
-    await (await group.departures()).awaitRemovals();
+    await group.departures.awaitRemovals();
     if (!this.#reported.isIn) throw refusalOf('not-a-member', group.name);
     expect(typeof befriend === 'boolean', 'befriend', 'to be true or false', befriend);
     expect(typeof anyMember === 'boolean', 'anyMember', 'to be true or false', anyMember);
@@ -69,7 +69,7 @@ export class MembershipCalls {
     const group = this.#group;
     // Before revoking all invite links, catch up with the online members, to learn of the links that the user's other
     // devices have made. Do so even if no other device is known, since one may have been restored from a backup.
-    if (link === undefined) await (await group.departures()).unheard(() => [], true);
+    if (link === undefined) await group.departures.unheard(() => [], true);
     await this.#port.invites.revoke(link, { group: group.name });
   }
 
@@ -92,7 +92,7 @@ export class MembershipCalls {
     if (!isOurs && person?.me === true) return group.leave({ everywhere: true, now });
     if (!isOurs && person === undefined) throw nobodyError(id, group.name);
     const devices = isOurs ? [id] : person!.devices;
-    await (await group.departures()).remove(devices, !isOurs, now);
+    await group.departures.remove(devices, !isOurs, now);
     if (unfriend) await invites.command({ type: 'unfriend', devices });
   }
 

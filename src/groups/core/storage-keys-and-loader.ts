@@ -25,12 +25,7 @@ export const ERASED_FILES = 'erased-files/';
  * is not copied into that group.
  */
 export const DISCARDED_FILES = 'discarded/';
-/**
- * A key prefix in a group's saved values, followed by a message's author and sequence number. Such a key is a reminder
- * that the message was erased on this device, and that its content must still be erased from any copies that this
- * device uploaded to keepers. It is written if the code that talks to keepers, which loads on demand, has not loaded
- * yet.
- */
+/** Followed by `author/number` of an erased message that keepers may still hold. Only pages of 0.3 wrote such keys. */
 export const UNREDACTED = 'keeper-erased/';
 /** The key of the saved list of earlier stores at keepers that this device has yet to read, or has pinned. */
 export const RETIRED_STORES = 'keeper-retired';

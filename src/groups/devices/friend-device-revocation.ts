@@ -60,7 +60,7 @@ export async function removeLost(port: LossPort, loss: DeviceLoss): Promise<void
 
 async function removeFrom(name: string, { our, running }: LossPort, { lost, inside }: DeviceLoss): Promise<void> {
   const group = await running.openForFriends(name);
-  const departures = await group.departures();
+  const { departures } = group;
   // Catch up with the online members first. Removing a device invalidates those of its messages that this device has
   // not seen, and this device may have missed some, since the group may have been closed until now.
   if (lost.some((device) => group.shell!.members.isIn(device))) await departures.unheard(() => [], true);

@@ -358,12 +358,12 @@ export class Revocation {
         // The user is revoking one of their devices (`lost`). Sync every group, even one in which that device does not
         // appear to be a member, because the statement that admitted it may not have reached this device yet.
         const isIn = (): boolean => group.shell!.members.isIn(lost);
-        const people = await (await group.departures()).unheard(() => (isIn() ? [lost] : []), isUrgent || !isIn());
+        const people = await group.departures.unheard(() => (isIn() ? [lost] : []), isUrgent || !isIn());
         return isIn() ? people : [];
       }),
     );
     const silent = groups.flatMap((group, i) => (unheard[i]!.length === 0 ? [] : { group, people: unheard[i]! }));
-    if (isUrgent) for (const { group, people } of silent) (await group.departures()).warnUnheard(lost, people);
+    if (isUrgent) for (const { group, people } of silent) group.departures.warnUnheard(lost, people);
     if (isUrgent || silent.length === 0) return;
     const names = silent.map(({ group, people }) => `${people.join(', ')} in "${group.name}"`).join('; ');
     throw new HearsayError('HEARSAY_UNREACHABLE', {
@@ -380,7 +380,7 @@ export class Revocation {
  */
 function catchUpWithOnline(groups: readonly Pick<OpenedGroup, 'handle'>[]): Promise<unknown> {
   const open = groups.flatMap(({ handle }) => handle ?? []);
-  return Promise.all(open.map(async (group) => (await group.departures()).unheard(() => [], true)));
+  return Promise.all(open.map((group) => group.departures.unheard(() => [], true)));
 }
 
 function stillThere(group: string, reason: StillThere['reason'], devices: readonly PeerId[]): StillThere {

@@ -100,7 +100,7 @@ export class GroupJoiner {
    * new grant. This method waits until the goodbye is delivered, and then asks the inviter again.
    */
   async #return(handle: AnyHandle, inviter: JoinRoute, isRead: () => boolean): Promise<void> {
-    await (await handle.departures()).isGoodbyeDelivered(GOODBYE_WAIT_MS);
+    await handle.departures.isGoodbyeDelivered(GOODBYE_WAIT_MS);
     await inviter.welcome();
     await handle.joined(HISTORY_MS, isRead);
     if (handle.shell!.members.hasLeft) throw goodbyePendingError();

@@ -1,7 +1,7 @@
 /**
  * Sends sealed boxes, such as those that carry a new epoch secret, to other devices' mailboxes at keepers. It takes
  * their content from the queue in `distribution-through-mailboxes.ts`, encrypts it for each recipient, and retries with
- * back-off if a keeper refuses. A browser loads this file on demand, with the rest of the code that talks to keepers.
+ * back-off if a keeper refuses.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { backoff } from '../../base/util/backoff.ts';

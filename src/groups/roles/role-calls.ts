@@ -14,14 +14,14 @@ import { RoleChangeSigner } from './role-change-signer.ts';
 /** The methods and fields of the app's `Group` object that changes of roles need. */
 export interface RoleCallsHost extends Pick<Group, 'name' | 'people'> {
   readonly protocol: GroupProtocol;
-  departures(): Promise<{
+  readonly departures: {
     catchUpOnRoles(
       isUrgent: boolean,
       isTakeover?: boolean,
       demoted?: () => readonly PeerId[],
     ): Promise<Record<'onRoles' | 'onDemoted', readonly string[]>>;
     warnUnheardRoles(people: readonly string[]): void;
-  }>;
+  };
   command(run: (core: { readonly roles: RoleEnforcement | undefined }) => void): Promise<void>;
   refusal(reason: string): HearsayError;
   warn(event: GroupEvent): void;
@@ -42,7 +42,7 @@ export class RoleCalls {
     expect(ROLES.includes(role), 'role', 'to be admin, member or reader. To name an owner, call handOver()', role);
     const { now } = flagsOf(options, { now: true });
     const demoted = (): readonly PeerId[] => (role === 'reader' ? this.#writingDevicesOf(id) : []);
-    const { onDemoted } = await (await this.#group.departures()).catchUpOnRoles(now, false, demoted);
+    const { onDemoted } = await this.#group.departures.catchUpOnRoles(now, false, demoted);
     await this.#command((roles) => roles.expectToSet(id, role));
     if (onDemoted.length > 0) this.#reportUnheard(id, onDemoted, now);
     await this.#command((roles) => roles.setRole(id, role));
@@ -51,7 +51,7 @@ export class RoleCalls {
   async setInviters(...[inviters, options]: Parameters<Group['setInviters']>): Promise<void> {
     expect(INVITERS.includes(inviters), 'inviters', 'to be members or admins', inviters);
     const { now } = flagsOf(options, { now: true });
-    await (await this.#group.departures()).catchUpOnRoles(now);
+    await this.#group.departures.catchUpOnRoles(now);
     await this.#command((roles) => roles.setInviters(inviters));
   }
 
@@ -81,7 +81,7 @@ export class RoleCalls {
     sign: (roles: RoleChangeSigner) => void,
   ): Promise<void> {
     const { now } = flagsOf(options, { now: true });
-    const departures = await this.#group.departures();
+    const { departures } = this.#group;
     const { onRoles } = await departures.catchUpOnRoles(now, isTakeover);
     await this.#command(sign);
     departures.warnUnheardRoles(onRoles);

@@ -170,7 +170,7 @@ export class LinkIssuer {
    */
   async #withdraw(handle: AnyHandle, keys: () => readonly LinkKey[]): Promise<void> {
     if (keys().length === 0) return;
-    await (await handle.departures()).unheard(() => [], true);
+    await handle.departures.unheard(() => [], true);
     await this.#end(handle, keys);
   }
 

@@ -1,4 +1,4 @@
-/** Builds the parts of a group's keeper client that a page loads on demand, and connects them to the group's core. */
+/** Builds the parts of a group's keeper client, and connects them to the group's core. */
 import type { PeerId } from '../../../base/ids.ts';
 import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';
 import type { MailboxKeyDistribution } from '../../keys/distribution-through-mailboxes.ts';

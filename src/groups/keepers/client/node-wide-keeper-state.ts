@@ -1,7 +1,7 @@
 /**
  * The state about keepers that all groups of a node share: the list of the user's friends, who may be asked to be
  * keepers, and the callbacks by which groups receive the sealed boxes from this device's mailboxes at keepers. The
- * connections to keepers are managed in `keeper-connection-pool.ts`, which is imported lazily.
+ * connections to keepers are managed in `keeper-connection-pool.ts`, which loads with the first group.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import type { RemoteAgents } from '../../../runtime/broadcast/remote-agent-interfaces.ts';
@@ -42,10 +42,7 @@ export class KeeperRegistry {
    * of the network's name and the agent's name.
    */
   readonly topic: string;
-  /**
-   * The object that manages this node's client connections to keepers, for all of its groups. Its code is imported
-   * lazily, so this is `undefined` until a group first needs to talk to a keeper.
-   */
+  /** The connections to keepers, for all groups. `undefined` until a group first talks to a keeper. */
   connections: KeeperConnections | undefined;
   readonly #friends = new Set<PeerId>();
   readonly #listeners = new Set<() => void>();

@@ -174,11 +174,7 @@ export class Uploads {
    * has yet to be erased at the keeper.
    */
   readonly #due: Set<string>;
-  /**
-   * The database keys that mark taken-back messages whose erasure at keepers has yet to be scheduled. This class is
-   * imported lazily, and such a key is saved for each message that is taken back before the class has loaded. The
-   * method {@link startDue} schedules the erasures, and deletes the keys.
-   */
+  /** The saved {@link UNREDACTED} keys. {@link startDue} schedules their erasures, and deletes them. */
   readonly #unindexed: string[];
   readonly #schedules = new Map<PeerId, Schedule>();
   /**

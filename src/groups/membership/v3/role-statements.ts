@@ -1,7 +1,7 @@
 /**
  * Drafts the statements by which this device changes people's roles in a group under protocol v3. The methods yield
  * their drafts one at a time, and the caller must sign each draft and merge it into the membership log before it asks
- * for the next. In a browser, this file is loaded on demand, at the first change of a role.
+ * for the next.
  */
 import { assert } from '../../../base/errors.ts';
 import type { PeerId } from '../../../base/ids.ts';

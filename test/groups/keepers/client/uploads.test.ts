@@ -108,7 +108,7 @@ test('a redaction reads one span of a long chain, and uploads one item', async (
   expect([ann.texts.length, ann.texts.includes('text 300')]).toEqual([599, false]);
 });
 
-test("an erasure from before the keepers' code had loaded is made up for", async () => {
+test('an erasure that a page of 0.3 noted for later is carried out', async () => {
   const ann = new Uploader();
   ann.put(1);
   ann.saved.set(`${UNREDACTED}${ANN}/1`, true);

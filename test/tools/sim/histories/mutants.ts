@@ -225,13 +225,13 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   'journal-keeps-text': {
     fault: 'An erased text stays in the journal',
-    changes: [change('groups/keepers/client/keeper-selection.ts', 'outcome.isErasure = true;')],
+    changes: [change('groups/keepers/client/keeper-selection.ts', 'this.#port.outcome().isErasure = true;')],
     checker: 'erased',
     seed: 100037,
   },
   'keeper-keeps-text': {
     fault: 'Nobody redacts an erased text at the keeper',
-    changes: [change('groups/keepers/client/keeper-selection.ts', 'else uploads.erased(author, number);')],
+    changes: [change('groups/keepers/client/keeper-selection.ts', 'this.#client.uploads?.erased(author, number);')],
     checker: 'erased',
     seed: 100117,
   },
