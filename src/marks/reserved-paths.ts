@@ -26,6 +26,9 @@ export const RUMORS_PATH = '/~/gossip/gossip';
  */
 export const TRUST_WIRE = '/~/gossip/trust';
 
+/** The exchange runs a logged object's tasks on this wire. The pokes of catching up use wires below it. */
+export const CATCH_UP_WIRE = '/~/gossip/catch-up';
+
 /**
  * The path of the gossip config (`hops`, `hear`, `tell`, `pass`). A fact on it changes the config. `app.peek` reads the
  * config there, and so does a watch from the node's own process, or from a peer on the node's `admins` list.

@@ -139,7 +139,7 @@ function expectRoomToPass(
  */
 export function expectNoPass({ pass = false }: Partial<GossipConfig>): void {
   const rule =
-    'to be false, since it hides the author: always with `by`, and with `state` or `inPlace` unless `withGossip` names `pass`';
+    'to be false, since it hides the author: always with `by` or `pinAudience`, and with `state` or `inPlace` unless `withGossip` names `pass`';
   expect(pass === false, 'pass', rule, pass);
 }
 

@@ -10,6 +10,8 @@ export interface RemoteAgents {
    * rumors that have not arrived yet.
    */
   disconnect(peer: PeerId, reason: string): void;
+  /** Asks a peer to confirm all earlier messages, which also makes it send its Acks at once. */
+  barrier?(peer: PeerId, done: () => void): void;
   /**
    * Retries the watches from peers that this node's agent or broadcast refused earlier, since it may accept them now.
    * By default all are retried; `paths` and `peer` narrow the selection.

@@ -27,7 +27,7 @@ import { Hold } from './rumor-table.ts';
 import type { RumorHashKey, RumorTable } from './rumor-table.ts';
 import { FreeRiderDetector } from './free-riders.ts';
 import { RumorSender } from './rumor-sender.ts';
-import type { SenderConfig, SenderPort, Tracer } from './rumor-sender.ts';
+import type { AppLog, SenderConfig, SenderPort, Tracer } from './rumor-sender.ts';
 import { WantedRumors } from './wanted-rumors.ts';
 import { routeOf } from './delivery-diagnostics.ts';
 import type { RumorRoute } from './delivery-diagnostics.ts';
@@ -164,6 +164,8 @@ export class Exchange<Rumor extends RelayTerms> {
   #handed = 0;
   /** The position, in the topic's numbered log, of the rumor that the app is handling now; 0 if there is none. */
   #delivering = 0;
+  /** A rumor up to this number that the app's log lacks counts as new when it comes again. */
+  #readmittedTo = 0;
   /**
    * A duplicate can raise a rumor's remaining hops, and the rumor must then be offered to peers again. This field is
    * the number of the oldest rumor that waits for such an Offer, and `#extendedDueMs` is the time at which the Offers
@@ -208,6 +210,21 @@ export class Exchange<Rumor extends RelayTerms> {
    */
   set trace(trace: Tracer | undefined) {
     this.#sender.trace = trace;
+  }
+
+  /** With this, the app's own log says which incoming rumors are duplicates, and the seen-set does not. */
+  set appLog(log: AppLog) {
+    this.#sender.appLog = log;
+  }
+
+  /** Gives each rumor that the app has turned down one more chance. Without that bound it could circle. */
+  readmit(): void {
+    this.#readmittedTo = this.#handed;
+  }
+
+  /** Whether the app has handled every rumor up to this number. */
+  isHanded(number: number): boolean {
+    return this.#rumors.from(this.#handed + 1) > number;
   }
 
   /**
@@ -685,9 +702,19 @@ export class Exchange<Rumor extends RelayTerms> {
     from.received += 1;
     const slot = this.#rumors.find(record.bytes, record.idAt);
     const hops = Math.min(record.hops, this.maxRelayHops);
-    if (slot >= 0) return this.#onCopy(from, slot, hops);
-    if (record.kind === RUMOR) return this.#onRumor(from, record, hops);
-    if (this.#port.remembers(record.bytes, record.idAt)) return;
+    const { appLog } = this.#sender;
+    const stored = appLog?.hopsOf(record.bytes, record.idAt);
+    const isStored = stored !== undefined && stored >= 0;
+    if (isStored && hops > stored) appLog!.raise(record.id, hops, slot >= 0 && this.#isAnnounceable(slot));
+    if (slot >= 0 && (stored !== -1 || this.#rumors.numbers[slot]! > this.#readmittedTo)) {
+      // The rumor may have come another way since it was requested. An open request would hold back all Acks.
+      const wanted = this.#wanted.find(record);
+      if (wanted !== undefined) this.#wanted.end(wanted, this.#rumors.numbers[slot]!);
+      return this.#onCopy(from, slot, hops);
+    }
+    const isKnown = stored === undefined ? this.#port.remembers(record.bytes, record.idAt) : isStored;
+    if (record.kind === RUMOR) return this.#onRumor(from, record, hops, isKnown, slot);
+    if (isKnown) return;
     if (this.#wanted.isFull) this.#makeRoom(from);
     this.#wanted.offered(from, record, hops, this.#nowMs);
   }
@@ -723,17 +750,16 @@ export class Exchange<Rumor extends RelayTerms> {
     this.#sender.trace?.('came', this.#rumors.idOf(slot), from, hops, isCopy);
   }
 
-  #onRumor(from: Peer, record: RumorFrameReader, hops: number): void {
+  /** @param earlier the slot of a copy that the app turned down, or -1 */
+  #onRumor(from: Peer, record: RumorFrameReader, hops: number, isKnown: boolean, earlier: number): void {
     const { bytes, idAt, bodyAt, end } = record;
     const wanted = this.#wanted.find(record);
-    const rumor =
-      end === bodyAt || this.#port.remembers(bytes, idAt)
-        ? undefined
-        : this.#port.read(bytes, idAt, bodyAt, end, from, hops, true);
+    const rumor = end === bodyAt || isKnown ? undefined : this.#port.read(bytes, idAt, bodyAt, end, from, hops, true);
     if (rumor === undefined) {
       if (wanted !== undefined) this.#wanted.lost(from, wanted, this.#nowMs);
       return;
     }
+    if (earlier >= 0) this.#log.forget(earlier);
     const reach = Math.max(hops, rumor.leastReach);
     const slot = this.#log.add(
       bytes,
@@ -756,7 +782,8 @@ export class Exchange<Rumor extends RelayTerms> {
     if (wanted === undefined) return;
     // Other peers may also have sent an Offer of this rumor while this node was waiting for it. Treat each such Offer
     // like a duplicate of the rumor, because it may have more hops left than the copy that has just arrived.
-    for (const offer of wanted.offers) if (offer.from !== from) this.#onCopy(offer.from, slot, offer.hops);
+    for (const offer of wanted.offers)
+      if (offer.from !== from || offer.hops > hops) this.#onCopy(offer.from, slot, offer.hops);
     this.#wanted.end(wanted, this.#rumors.numbers[slot]!);
   }
 
@@ -769,9 +796,15 @@ export class Exchange<Rumor extends RelayTerms> {
     const number = rumors.numbers[slot]!;
     rumors.reach[slot] = reach;
     this.#log.entries.extended(rumors.idOf(slot), reach);
-    if (number <= rumors.last - MAX_EXTENDED) return;
+    this.#sender.appLog?.raise(rumors.idOf(slot), reach, this.#isAnnounceable(slot));
+    if (!this.#isAnnounceable(slot)) return;
     this.#extendedFrom = Math.min(this.#extendedFrom, number);
     this.#extendedDueMs = Math.min(this.#extendedDueMs, this.#nowMs + EXTENDED_DELAY_MS);
+  }
+
+  #isAnnounceable(slot: number): boolean {
+    const { hold, numbers, last } = this.#rumors;
+    return hold[slot] !== Hold.stays && numbers[slot]! > last - MAX_EXTENDED;
   }
 
   /**

@@ -71,6 +71,8 @@ export class Peer {
    * rumor or earlier ones.
    */
   since: number;
+  /** The number of the newest rumor when the peer's current subscription opened. */
+  openedAt = 0;
   /** The cursor that recovery read from the journal; 0 if there was none. */
   restoredTo = 0;
 

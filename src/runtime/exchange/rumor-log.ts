@@ -208,7 +208,7 @@ export class RumorLog<Rumor> {
     const record = this.rumors.records[slot];
     if (record === undefined || this.rumors.numbers[slot]! <= this.written) return;
     withdraw(record);
-    this.#forget(slot);
+    this.forget(slot);
   }
 
   /**
@@ -363,6 +363,9 @@ export class RumorLog<Rumor> {
       rumors.last = assigned - 1;
       rumors.next();
     }
+    // A rumor that the app turned down may have been logged again.
+    const earlier = rumors.find(record, ID_AT);
+    if (earlier >= 0) rumors.drop(earlier);
     const slot = rumors.put(assigned, record, ID_AT, reach, source, second, record.length);
     rumors.positions[slot] = position;
     rumors.lowest = Math.min(rumors.lowest, assigned);
@@ -442,10 +445,10 @@ export class RumorLog<Rumor> {
 
   #drop(slot: number): void {
     this.#port.dropped(slot);
-    this.#forget(slot);
+    this.forget(slot);
   }
 
-  #forget(slot: number): void {
+  forget(slot: number): void {
     this.#freeBytes(slot);
     this.rumors.drop(slot);
   }

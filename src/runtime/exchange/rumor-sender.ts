@@ -44,6 +44,16 @@ export interface SenderPort {
   lost(to: Peer, count: number): void;
 }
 
+/** The rumors that an app stores itself, for good. Ids are valid only until the call returns. */
+export interface AppLog {
+  /** The hops with which the app has stored a rumor; -1 if it has not; `undefined` if the seen-set must decide. */
+  hopsOf(bytes: Uint8Array, idAt: number): number | undefined;
+  /** Limits the reach of a rumor from before a subscription, since trust may have changed. 0 withholds it. */
+  reachFor(to: Peer, id: Uint8Array, reach: number): number;
+  /** @param isAnnounced whether the exchange offers the longer reach to the subscribers */
+  raise(id: Uint8Array, reach: number, isAnnounced: boolean): void;
+}
+
 /**
  * A callback for tracing a rumor's delivery. `step` is `came` when this node receives the rumor from `peer`, `went`
  * when it sends `peer` the rumor or an Offer of it, and `arrived` when `peer` acknowledges having the rumor on disk.
@@ -89,6 +99,7 @@ export class RumorSender {
   served = 0;
   /** Called whenever a rumor is received, sent or acknowledged; `undefined` while tracing is off. */
   trace: Tracer | undefined;
+  appLog: AppLog | undefined;
   /**
    * Rumors with a higher number than this in the topic's log have never been sent to any peer. It is updated at the end
    * of each turn in which this node has a subscriber to send to, and is then set to the number of the newest rumor on
@@ -130,6 +141,7 @@ export class RumorSender {
     if (!to.isSubscriber && !to.isDurable) to.since = to.cursor = Math.min(greetedTo, this.#beforeRecent(nowMs));
     this.stop(to);
     to.startSending();
+    to.openedAt = this.#rumors.last;
     to.isDurable = to.isPal;
   }
 
@@ -173,7 +185,8 @@ export class RumorSender {
    * @returns `false` if the first answers that wait for this subscriber would exceed `maxAnswerBytes`
    */
   firstAnswer(to: Peer, id: Uint8Array, body: Uint8Array, hops: number): boolean {
-    const slot = this.#rumors.find(id, 0);
+    // An app with a log has asked the subscriber, who may have lost what it once acknowledged.
+    const slot = this.appLog === undefined ? this.#rumors.find(id, 0) : -1;
     if (!to.isSubscriber || (slot >= 0 && this.#rumors.toldOf(slot, to.column) > hops)) return true;
     const record = recordOf(id, body);
     if (to.answerBytes + record.length > this.#config.maxAnswerBytes) return false;
@@ -230,11 +243,25 @@ export class RumorSender {
       const slot = rumors.slotOf(number);
       const told = rumors.toldOf(slot, to.column);
       if (told >= rumors.reach[slot]! || rumors.hold[slot] !== Hold.none) continue;
+      if (this.#reachFor(to, number, slot) === 0) {
+        this.#advanceCursor(to);
+        continue;
+      }
       if (told === 0) to.told += 1;
       const record = told === 0 && this.#isSentWhole(number, slot) ? rumors.records[slot] : undefined;
       if (record !== undefined) this.#writeRumor(to, number, slot, record);
       else this.#writeHead(to, number, slot, OFFER);
     }
+  }
+
+  #reachFor(to: Peer, number: number, slot: number): number {
+    const reach = this.#rumors.reach[slot]!;
+    return number > to.openedAt ? reach : (this.appLog?.reachFor(to, this.#rumors.idOf(slot), reach) ?? reach);
+  }
+
+  /** The hops of a record. A rumor that was offered is sent even if it has been withheld since. */
+  #hopsFor(to: Peer, number: number, slot: number): number {
+    return Math.max(0, this.#reachFor(to, number, slot) - 1);
   }
 
   /**
@@ -285,13 +312,9 @@ export class RumorSender {
       const answer = to.answers[told]!;
       const { record, hops } = answer;
       if (!writer.hasRoom(record.length)) this.#flushFrame(to);
-      if (record.length < TINY_BYTES) {
-        writer.rumor(record, hops);
-        to.answerBytes -= record.length;
-      } else {
-        writer.head(OFFER, hops, record.length, record, ID_AT);
-        to.offerAnswer(answer);
-      }
+      if (record.length < TINY_BYTES) writer.rumor(record, hops);
+      else writer.head(OFFER, hops, record.length, record, ID_AT);
+      to.offerAnswer(answer);
       to.addInFlight(0, 0);
     }
     to.answers.splice(0, told);
@@ -300,7 +323,7 @@ export class RumorSender {
   #writeRumor(to: Peer, number: number, slot: number, record: Uint8Array): void {
     const reach = this.#rumors.reach[slot]!;
     if (!writer.hasRoom(record.length)) this.#flushFrame(to);
-    writer.rumor(record, reach - 1);
+    writer.rumor(record, this.#hopsFor(to, number, slot));
     this.#noteSent(to, number, slot, reach);
   }
 
@@ -308,7 +331,8 @@ export class RumorSender {
   #writeHead(to: Peer, number: number, slot: number, kind: number): void {
     const reach = this.#rumors.reach[slot]!;
     if (!writer.hasRoom(HEAD_BYTES)) this.#flushFrame(to);
-    writer.head(kind, reach - 1, kind === OFFER ? this.#rumors.sizes[slot]! : 0, this.#rumors.idOf(slot));
+    const bytes = kind === OFFER ? this.#rumors.sizes[slot]! : 0;
+    writer.head(kind, this.#hopsFor(to, number, slot), bytes, this.#rumors.idOf(slot));
     this.#noteSent(to, number, slot, reach);
   }
 
@@ -332,7 +356,9 @@ export class RumorSender {
   #onWant(from: Peer, record: RumorFrameReader): void {
     if (from.asked.length + from.askedIds.length >= MAX_IN_FLIGHT)
       throw new RangeError('wants more than it was offered');
-    const slot = this.#rumors.find(record.bytes, record.idAt);
+    // The journal may have dropped a rumor that the app's log still has.
+    const isAnswer = this.appLog !== undefined && from.offeredAnswer(record.id) !== undefined;
+    const slot = isAnswer ? -1 : this.#rumors.find(record.bytes, record.idAt);
     if (slot >= 0 && !this.#rumors.isSettled(slot, from.column)) from.asked.push(this.#rumors.numbers[slot]!);
     else from.askedIds.push(record.id);
   }
@@ -349,6 +375,11 @@ export class RumorSender {
       rumors.settle(slot, from.column, from.toldAt(from.acked));
     }
     from.dropAnswered();
+    this.#advanceCursor(from);
+  }
+
+  #advanceCursor(from: Peer): void {
+    const rumors = this.#rumors;
     for (let number = rumors.from(from.cursor + 1); ; number = rumors.from(number + 1)) {
       const isSettled = number < from.next && this.#isDone(from, rumors.slotOf(number));
       if (!isSettled) return void (from.cursor = Math.max(from.cursor, Math.min(number, from.next) - 1));

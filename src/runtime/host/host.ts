@@ -385,7 +385,7 @@ export class Host {
       case 'fact':
         return this.#fact(from, effect, answering);
       case 'answer':
-        return answering && from.rumors?.answer(answering, effect);
+        return from.rumors?.answer(answering, effect);
       case 'relay':
         return from.rumors?.relay(effect);
       case 'kick':

@@ -76,6 +76,10 @@ export class HeldRumors<Body> {
     return [...this.#rumors.values()];
   }
 
+  get isEmpty(): boolean {
+    return this.#rumors.size === 0;
+  }
+
   get(id: RumorId): HeldRumor<Body> | undefined {
     // A fast path: every received rumor is looked up here, and even an empty `Map` would hash the id.
     if (this.#rumors.size === 0) return undefined;

@@ -53,6 +53,10 @@ export class ProxyPassing<Body> {
     return this.#held.get(id) !== undefined;
   }
 
+  get isHoldingAny(): boolean {
+    return !this.#held.isEmpty;
+  }
+
   routeOf(id: RumorId): HeldRoute | undefined {
     const rumor = this.#held.get(id);
     return (

@@ -31,6 +31,7 @@ export interface StaticSettings {
   /** The lowest hop limit with which proxy passing (`pass`) may be turned on. */
   readonly hopsToPass: number;
   readonly pinConfig: boolean;
+  readonly pinAudience: boolean;
   /**
    * True if `withGossip` wraps an object with the option `by`, which tells each method the verified author of the call.
    * Proxy passing must then stay off, because it hides a rumor's author.

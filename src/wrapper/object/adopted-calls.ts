@@ -12,25 +12,27 @@ const ADOPTED = '/object/adopted';
 /** Half of what the exchange takes in one event. Subscribers get the other calls from the log, as they do old ones. */
 const MAX_PUBLISHED = { calls: 8_192, bytes: 8_388_608 };
 
-export function logAdopted(calls: readonly Call[], log: CallLog, bowl: Bowl): MaybePromise {
+export function logAdopted(
+  calls: readonly Call[],
+  append: (call: Call) => readonly Effect[],
+  bowl: Bowl,
+): MaybePromise {
   if (calls.length === 0) return undefined;
   const ids = calls.flatMap(({ id, isLocal }) => (isLocal === true ? [] : id));
-  return bowl.commit?.([...calls.flatMap((call) => log.append(call)), save(ADOPTED, ids)]);
+  return bowl.commit?.([...calls.flatMap(append), save(ADOPTED, ids)]);
 }
 
 export function publishAdopted(log: CallLog, bowl: Bowl): readonly Effect[] {
   if (!bowl.saved.has(ADOPTED)) return [];
   const [ids, effects] = [new Set(bowl.saved.get(ADOPTED) as readonly string[]), [forget(ADOPTED)]];
   const { hops } = readConfig(bowl);
+  const unpublished = new Map<string, number>();
   let bytes = 0;
   for (const { id, method, count, payload } of log.since()!) {
     if (!ids.has(id)) continue;
     bytes += payload.length;
-    effects.push(
-      effects.length <= MAX_PUBLISHED.calls && bytes <= MAX_PUBLISHED.bytes
-        ? fact([SOURCE_PATH], method, { count, payload } satisfies CallMessage)
-        : { type: 'remember', id, hops, delivered: true, relayed: true },
-    );
+    if (effects.length > MAX_PUBLISHED.calls || bytes > MAX_PUBLISHED.bytes) unpublished.set(id, hops);
+    else effects.push(fact([SOURCE_PATH], method, { count, payload } satisfies CallMessage));
   }
-  return effects;
+  return [...effects, ...log.raise(unpublished, bowl)];
 }

@@ -32,11 +32,8 @@ export interface Call {
   readonly payload: Uint8Array;
   /** The call's author, proven by a signature. Absent if the author had proxy passing on, and so did not sign. */
   readonly by?: PeerId;
-  /**
-   * Whether the rumor that carried this method call still had hops left at this node. If so, this node may send the
-   * call to peers that subscribe later.
-   */
-  readonly mayTravel: boolean;
+  /** Under `pinAudience`, the key of the people to whom the call may be offered. */
+  readonly audience?: string;
   /**
    * Set if this device made the call while its hop limit was 0, which keeps calls local. Such a call is never sent to a
    * later subscriber, not even by a device that was restored from this one's backup.

@@ -12,6 +12,7 @@ import type { GossipCore } from '../core/core.ts';
 import type { Input, Verdict } from '../core/inputs-and-effects.ts';
 import { NEVER } from '../core/rumor-routing-decisions.ts';
 import { COUNTED } from '../effects/core-to-host-effects.ts';
+import { isOwnDevice } from '../object/audience.ts';
 import { readQuarantine } from '../saved/quarantine-entries.ts';
 import type { SavedRumor } from '../saved/quarantine-entries.ts';
 import { readBody } from './decode-body.ts';
@@ -40,19 +41,25 @@ export interface ReceivedRumor extends ReadRumor {
   readonly newSince: object | undefined;
   readonly verdict: Verdict;
   readonly body: Body;
-  /** The rumor's author is blocked, so it is neither forwarded nor delivered. */
-  readonly isBlocked: boolean;
+  /** The rumor's author, if blocked. It is then neither forwarded nor delivered. */
+  readonly blocked: PeerId | undefined;
   /** The encoded size of the rumor, in bytes. */
   readonly size: number;
 }
+
+const FORGED: readonly string[] = ['bad-signature', 'not-signed'];
+const FOR_LATER: Verdict = { type: 'unknown', what: 'mark' };
 
 export class RumorValidator {
   readonly #marks: MarkCodec;
   readonly #core: GossipCore<Body>;
   readonly #agent: string;
+  /** Set if the rumors are an object's calls. */
+  readonly #object: { readonly pinAudience: boolean } | undefined;
 
   /** @param agent the name of the app */
-  constructor(marks: MarkCodec, core: GossipCore<Body>, agent: string) {
+  constructor(marks: MarkCodec, core: GossipCore<Body>, agent: string, object?: { readonly pinAudience: boolean }) {
+    this.#object = object;
     this.#marks = marks;
     this.#agent = agent;
     this.#core = core;
@@ -67,7 +74,7 @@ export class RumorValidator {
    */
   read(
     { bytes, idAt, bodyAt, end, hops, from }: RawRumor,
-    { limits, isFollowed, trust }: Bowl,
+    { our, limits, isFollowed, trust }: Bowl,
     newSince: object | undefined,
   ): ReceivedRumor | RumorFault {
     const rumor = parseRumor(bytes.subarray(bodyAt, end), limits.maxPayloadBytes);
@@ -75,9 +82,13 @@ export class RumorValidator {
     const id = rumorId(this.#agent, rumor.mark, rumor.payload);
     if (!isHalfOf(id, bytes, idAt)) return 'wrong-id';
     const { verdict, shown } = readBody(this.#marks, rumor, this.#agent);
-    const body = verdict.type === 'unknown' ? { shown, bytes: rumor.bytes.slice() } : { shown };
-    const isBlocked = isByBlocked(rumor, trust);
-    const { delayMs, leastReach } = isBlocked ? NEVER : this.#core.relaying(id, verdict);
+    // A later version of an object may accept the argument that this one refuses.
+    const isForLater = this.#object !== undefined && verdict.type === 'invalid' && !FORGED.includes(verdict.reason);
+    const body = verdict.type === 'unknown' || isForLater ? { shown, bytes: rumor.bytes.slice() } : { shown };
+    const blocked = blockedAuthor(rumor, trust);
+    // Only the device that made a call knows its audience.
+    const isPinned = this.#object?.pinAudience === true && isOwnDevice(claimedAuthor(rumor.payload), { our, trust });
+    const { delayMs, leastReach } = blocked !== undefined || isPinned ? NEVER : this.#core.relaying(id, verdict);
     const reach = Math.max(hops, leastReach);
     const isRelayed = reach > 0 && delayMs < Infinity && this.#core.config.hops > 0 && from !== undefined;
     const relayed: Report | undefined = !isRelayed
@@ -91,9 +102,9 @@ export class RumorValidator {
       hops,
       had,
       newSince: had ? undefined : newSince,
-      verdict,
+      verdict: isForLater ? FOR_LATER : verdict,
       body,
-      isBlocked,
+      blocked,
       size: rumor.bytes.length,
       delayMs,
       leastReach,
@@ -110,7 +121,7 @@ export class RumorValidator {
     const passed = parsePassed(data, limits.maxPayloadBytes);
     if (typeof passed === 'string' || !KNOWN_KINDS.includes(passed.rumor.kind)) return undefined;
     const { hops, rumor } = passed;
-    if (isByBlocked(rumor, trust)) return undefined;
+    if (blockedAuthor(rumor, trust) !== undefined) return undefined;
     const id = rumorId(this.#agent, rumor.mark, rumor.payload);
     const { verdict, shown } = readBody(this.#marks, rumor, this.#agent);
     return {
@@ -145,18 +156,19 @@ export class RumorValidator {
     return readBody(this.#marks, rumor, this.#agent).shown;
   }
 
-  #isReadable({ rumor: { kind, mark } }: SavedRumor): boolean {
-    return KNOWN_KINDS.includes(kind) && this.#marks.has(mark);
+  #isReadable({ rumor }: SavedRumor): boolean {
+    if (!KNOWN_KINDS.includes(rumor.kind) || !this.#marks.has(rumor.mark)) return false;
+    return this.#object === undefined || readBody(this.#marks, rumor, this.#agent).verdict.type === 'valid';
   }
 }
 
 /**
- * Whether the user has blocked the author that a signed rumor names. The signature need not be verified for this:
+ * The author that a signed rumor names, if the user has blocked them. The signature need not be verified for this:
  * somebody who forges a blocked author's name only gets their own rumor dropped.
  */
-function isByBlocked({ payload }: WireRumor, trust: Bowl['trust']): boolean {
+function blockedAuthor({ payload }: WireRumor, trust: Bowl['trust']): PeerId | undefined {
   const author = claimedAuthor(payload);
-  return author !== undefined && trust?.isBlocked(author) === true;
+  return author !== undefined && trust?.isBlocked(author) === true ? author : undefined;
 }
 
 function invalidData({ reason, error }: Extract<Verdict, { type: 'invalid' }>, peer: PeerId | undefined): Report {

@@ -23,6 +23,8 @@ export const HELD_KEYS: PrefixedNames<RumorId> = new PrefixedNames(HELD_PATH, is
 export const QUARANTINE_KEYS: PrefixedNames<RumorId> = new PrefixedNames('/~/gossip/kept/', isRumorId);
 /** The keys of the saved values that record which peers have subscribed before. */
 export const SUBSCRIBER_KEYS: PrefixedNames<PeerId> = new PrefixedNames('/~/gossip/subscriber/', isPeerId);
+/** The keys of a logged object's positions in its friends' logs. */
+export const CURSOR_KEYS: PrefixedNames<PeerId> = new PrefixedNames('/~/gossip/cursor/', isPeerId);
 const PALS_TIMERS = new PrefixedNames('/~/gossip/retry/pals/', isPalsList);
 const HEAR_TIMERS = new PrefixedNames('/~/gossip/retry/hear/', isPeerId);
 const EMBARGO_TIMERS = new PrefixedNames('/~/gossip/embargo/', isRumorId);
@@ -30,6 +32,7 @@ const LEAVE_TIMERS = new PrefixedNames('/~/gossip/leave/', isRumorId);
 const OVERLAY_TIMER = '/~/gossip/retry/overlay';
 
 export const CONFIG_KEY: string = CONFIG_PATH;
+export const TURNED_DOWN_KEY = '/~/gossip/turned-down';
 export const OVERLAY_WIRE: Wire = '/~/gossip/overlay';
 
 export function isOurs(wire: Wire): boolean {

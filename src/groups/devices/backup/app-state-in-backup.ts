@@ -112,9 +112,8 @@ export async function changesOf(store: Store, { name, saved, timers, seen }: Bac
 }
 
 /**
- * Preserves the calls in a logged object's local log when a backup is restored over that object. The log is saved in
- * batches of calls, and the backup's batches overwrite the local ones. So each local call that the backup lacks is
- * saved again, under a database key of its own.
+ * Preserves an object's local calls when a backup of 0.3 is restored over a log of 0.3. Such segments are only numbered,
+ * so the backup's overwrite the local ones. Later segments have names of their own, and the object merges them.
  */
 async function unpackedCalls(
   store: Store,
@@ -122,7 +121,7 @@ async function unpackedCalls(
   theirs: ReadonlyMap<string, Uint8Array>,
 ): Promise<ValueChange[]> {
   const segmentsIn = (saved: ReadonlyMap<string, Uint8Array>): (readonly [string, Uint8Array])[] =>
-    [...saved].filter(([key]) => key.startsWith(SEGMENTS_PATH));
+    [...saved].filter(([key]) => key.startsWith(SEGMENTS_PATH) && !key.includes('-'));
   const callsIn = ([, bytes]: readonly [string, Uint8Array]) => dataIn(bytes) as readonly { readonly id: string }[];
   if (segmentsIn(theirs).length === 0) return [];
   const ours = segmentsIn((await store.readAgent(name))?.saved ?? new Map());

@@ -13,8 +13,9 @@ import type { AgentRunner } from '../agent/runner.ts';
 import type { Subscriber } from '../subscriptions/incoming-subscriptions.ts';
 import type { RemoteWatch } from '../../broadcast/remote-agent-interfaces.ts';
 import type { CrashLoopGuard } from './crash-loop-guard.ts';
+import type { ObjectExchangeAdapter, ObjectExchangePort } from './object-exchange-adapter.ts';
 
-export interface AgentRumorsPort {
+export interface AgentRumorsPort extends ObjectExchangePort {
   readonly clock: Clock;
   readonly store: Store;
   readonly limits: NodeLimits;
@@ -55,6 +56,7 @@ export interface AgentRumorsPort {
 
 export class ExchangeIoAdapter implements ExchangeIo<ReadRumor> {
   exchange!: Exchange<ReadRumor>;
+  object: ObjectExchangeAdapter | undefined;
   /** The peers' subscriptions to this node. `watches` has this node's subscriptions to peers. */
   readonly subscribers: Map<Peer, Subscriber> = new Map();
   readonly watches: Map<Peer, RemoteWatch> = new Map();
@@ -156,6 +158,7 @@ export class ExchangeIoAdapter implements ExchangeIo<ReadRumor> {
         over();
       });
     return this.#port.replay.run(`rumor ${number}`, handOver, (count) => {
+      this.object?.poisoned(rumor.id);
       this.#port.report({
         type: 'event',
         event: {
@@ -180,6 +183,7 @@ export class ExchangeIoAdapter implements ExchangeIo<ReadRumor> {
 
   lost(to: Peer, count: number): void {
     this.#port.lost(to.id as PeerId, count);
+    this.object?.lost(to.id as PeerId);
   }
 
   missed(from: Peer, count: number): void {
@@ -198,11 +202,12 @@ export class ExchangeIoAdapter implements ExchangeIo<ReadRumor> {
    * rumor if it is so slow that the rumor is evicted from the topic's log before the agent has received it.
    */
   reportLag(): void {
-    if (this.#lagged > 0)
-      this.#port.report({
-        type: 'event',
-        event: { name: 'lagged', count: this.#lagged, reason: 'the agent is too far behind' },
-      });
+    if (this.#lagged === 0) return;
+    this.object?.lost();
+    this.#port.report({
+      type: 'event',
+      event: { name: 'lagged', count: this.#lagged, reason: 'the agent is too far behind' },
+    });
     this.#lagged = 0;
   }
 

@@ -1,0 +1,30 @@
+/** The contract between the exchange and a logged object, whose call log takes the place of the seen-set. */
+import type { PeerId } from './ids.ts';
+
+/** Ids are the first half of a rumor's id, in hex. */
+export interface ObjectLog<Task> {
+  /** The hops that a call has left; -1 if the log lacks it; `undefined` leaves the answer to the seen-set. */
+  hopsOf(id: string): number | undefined;
+  /** The hops, at most `hops`, with which a rumor from before a peer's subscription may leave for that peer. */
+  reachFor(peer: PeerId, id: string, hops: number): number;
+  /**
+   * Copies with more hops have come.
+   * @param areAnnounced whether the exchange tells the subscribers of them all
+   */
+  raised(copies: ReadonlyMap<string, number>, areAnnounced: boolean): Task;
+  /** The exchange dropped rumors that a subscriber had not got, or, without a peer, that the object had not. */
+  lost(peer?: PeerId): Task;
+}
+
+/** Each task runs as an event of its own. */
+export interface ExchangeFor<Task> {
+  attach(log: ObjectLog<Task>): void;
+  /** Whether a subscription to the peer is open. */
+  hears(peer: PeerId): boolean;
+  /** Rumors that the object has turned down so far count as new when they come again. */
+  readmit(): void;
+  /** Waits for the current event's effects, then until at most `bytes` of a subscriber's answers are unacknowledged. */
+  afterAcks(peer: PeerId, bytes: number, task: Task): void;
+  /** Waits until the object has handled all rumors that have arrived. Replaces a waiting task of the same name. */
+  afterDelivery(name: string, task: Task): void;
+}

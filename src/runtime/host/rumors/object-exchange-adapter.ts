@@ -1,0 +1,116 @@
+/** Connects a logged object to its exchange, and turns the exchange's progress into events. I/O adapter. */
+import type { ObjectExchange, ObjectTask } from '../../../base/agent.ts';
+import { HALF_ID_BYTES, readHex } from '../../../base/ids.ts';
+import type { PeerId, RumorId } from '../../../base/ids.ts';
+import type { ObjectLog } from '../../../base/object-exchange.ts';
+import { CATCH_UP_WIRE } from '../../../marks/reserved-paths.ts';
+import type { Exchange, RelayTerms } from '../../exchange/exchange.ts';
+import type { AgentRunner } from '../agent/runner.ts';
+
+export interface ObjectExchangePort {
+  readonly our: PeerId;
+  readonly runner: AgentRunner;
+  scheduleTurn(): void;
+  /** Asks a peer to acknowledge without the usual delay. */
+  nudge(peer: PeerId): void;
+}
+
+export class ObjectExchangeAdapter implements ObjectExchange {
+  readonly #port: ObjectExchangePort;
+  readonly #exchange: Exchange<RelayTerms>;
+  #log: ObjectLog<ObjectTask> | undefined;
+  readonly #acks = new Map<PeerId, { readonly bytes: number; readonly task: ObjectTask; isNudged: boolean }>();
+  readonly #deliveries = new Map<string, { readonly number: number; readonly task: ObjectTask }>();
+  /** Collects copies until its event runs, so it is no larger than the log and the rumor table. */
+  #raised: { readonly copies: Map<string, number>; areAnnounced: boolean } | undefined;
+  /** Rumors that crashed the process, and must not be fetched again. */
+  readonly #poison = new Set<string>();
+
+  constructor(port: ObjectExchangePort, exchange: Exchange<RelayTerms>) {
+    this.#port = port;
+    this.#exchange = exchange;
+  }
+
+  attach(log: ObjectLog<ObjectTask>): void {
+    this.#log = log;
+    this.#raised = undefined;
+    this.#acks.clear();
+    this.#deliveries.clear();
+    this.#exchange.appLog = {
+      hopsOf: (bytes, at) => {
+        const id = readHex(bytes, at, HALF_ID_BYTES);
+        return this.#poison.has(id) ? Infinity : log.hopsOf(id);
+      },
+      reachFor: (to, id, reach) => log.reachFor(to.id as PeerId, readHex(id, 0, HALF_ID_BYTES), reach),
+      raise: (id, reach, isAnnounced) => this.#raise(log, readHex(id, 0, HALF_ID_BYTES), reach, isAnnounced),
+    };
+    this.readmit();
+  }
+
+  hears(peer: PeerId): boolean {
+    return this.#exchange.known(peer)?.isSubscribedTo === true;
+  }
+
+  readmit(): void {
+    this.#exchange.readmit();
+  }
+
+  afterAcks(peer: PeerId, bytes: number, task: ObjectTask): void {
+    const log = this.#log;
+    const answer = (): void => {
+      if (log === this.#log) this.#acks.set(peer, { bytes, task, isNudged: false });
+      this.#port.scheduleTurn();
+    };
+    this.#port.runner.enqueue({ handler: 'barrier', src: this.#port.our, answer });
+  }
+
+  afterDelivery(name: string, task: ObjectTask): void {
+    this.#deliveries.set(name, { number: this.#exchange.last, task });
+    this.#port.scheduleTurn();
+  }
+
+  lost(peer?: PeerId): void {
+    if (this.#log !== undefined) this.#run(this.#log.lost(peer));
+  }
+
+  poisoned(id: RumorId): void {
+    this.#poison.add(id.slice(0, 2 * HALF_ID_BYTES));
+  }
+
+  /** Queues the tasks that are due. Call it after the exchange has served its peers. */
+  serve(): void {
+    for (const [id, waiting] of this.#acks) {
+      const peer = this.#exchange.known(id);
+      if (peer?.isSubscriber !== true) this.#acks.delete(id);
+      else if (peer.answerBytes <= waiting.bytes) {
+        this.#acks.delete(id);
+        this.#run(waiting.task);
+      } else if (!waiting.isNudged && peer.answers.length === 0) {
+        waiting.isNudged = true;
+        this.#port.nudge(id);
+      }
+    }
+    for (const [name, { number, task }] of this.#deliveries)
+      if (this.#exchange.isHanded(number) && this.#deliveries.delete(name)) this.#run(task);
+  }
+
+  #raise(log: ObjectLog<ObjectTask>, id: string, reach: number, isAnnounced: boolean): void {
+    if (this.#raised === undefined) {
+      const raised = (this.#raised = { copies: new Map<string, number>(), areAnnounced: true });
+      this.#run((bowl) => {
+        this.#raised = undefined;
+        return log.raised(raised.copies, raised.areAnnounced)(bowl);
+      });
+    }
+    this.#raised.copies.set(id, Math.max(reach, this.#raised.copies.get(id) ?? 0));
+    this.#raised.areAnnounced &&= isAnnounced;
+  }
+
+  #run(task: ObjectTask): void {
+    const log = this.#log;
+    // A restart of the agent attaches another log.
+    const data: ObjectTask = (bowl) => (log === this.#log ? task(bowl) : []);
+    const sign = { type: 'fact', mark: 'task', data } as const;
+    this.#port.runner.enqueue({ handler: 'onAgent', wire: CATCH_UP_WIRE, sign, src: this.#port.our, bytes: 0 });
+  }
+}

@@ -1,0 +1,52 @@
+/** The audiences of `pinAudience`: the people whom `tell` selected when a call was made. Equal ones are saved once. */
+import { save } from '../../base/agent.ts';
+import type { Bowl, Effect } from '../../base/agent.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { Whos } from '../config.ts';
+import { HearTellPeerPolicy } from '../core/hear-tell-peer-policy.ts';
+import { digestOf } from './stored-calls.ts';
+
+const AUDIENCES = '/object/audience/';
+/** The audience of a call of the user that came from elsewhere. Nothing is saved under it, so it admits no friend. */
+export const OWN_DEVICES = 'own';
+
+type Audience = readonly [rule: 'only' | 'except', people: readonly PeerId[]];
+type People = Pick<Bowl, 'our' | 'trust'>;
+
+export function personOf(device: PeerId, { trust }: People): PeerId {
+  return trust?.personOf?.(device) ?? device;
+}
+
+export function isOwnDevice(device: PeerId | undefined, bowl: People): boolean {
+  return device !== undefined && personOf(device, bowl) === personOf(bowl.our, bowl);
+}
+
+function audienceOf(tell: Whos, bowl: Bowl): Audience {
+  const devices = tell === 'anybody' ? (bowl.trust?.listed?.('blocked') ?? []) : selected(tell, bowl);
+  const people = [...new Set(devices.map((device) => personOf(device, bowl)))].sort();
+  return [tell === 'anybody' ? 'except' : 'only', people];
+}
+
+/** The key of the audience that `tell` selects now. */
+export function audienceKey(tell: Whos, bowl: Bowl): string {
+  return digestOf(JSON.stringify(audienceOf(tell, bowl)));
+}
+
+/** @param key from {@link audienceKey}, in the same turn */
+export function saveAudience(key: string, tell: Whos, bowl: Bowl): readonly Effect[] {
+  return bowl.saved.has(AUDIENCES + key) ? [] : [save(AUDIENCES + key, audienceOf(tell, bowl))];
+}
+
+export function inAudience(key: string, peer: PeerId, bowl: People & Pick<Bowl, 'saved'>): boolean {
+  const [rule, people] = (bowl.saved.get(AUDIENCES + key) ?? ['only', []]) as Audience;
+  const isListed = people.includes(peer) || people.includes(personOf(peer, bowl));
+  return isListed === (rule === 'only') || isOwnDevice(peer, bowl);
+}
+
+/** Reads the friend graph itself, since the gossip core's copy is still empty just after a start. */
+function selected(tell: Whos, { our, trust }: People): readonly PeerId[] {
+  const policy = new HearTellPeerPolicy(our, trust);
+  for (const peer of trust?.listed?.('targets') ?? []) policy.apply('meet', peer);
+  for (const peer of trust?.listed?.('leeches') ?? []) policy.apply('near', peer);
+  return policy.everybody().filter((peer) => policy.mayTell(tell, peer));
+}

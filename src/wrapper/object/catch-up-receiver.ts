@@ -1,0 +1,158 @@
+/**
+ * The subscriber's side of catching up. It saves each sender's cursor beside the calls, so an earlier copy of a
+ * directory resumes from its own position. It drops all cursors once it would accept a call that it has turned down.
+ */
+import { forget, leave, poke, save, watch } from '../../base/agent.ts';
+import type { Bowl, Effect, ObjectExchange, Wire } from '../../base/agent.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { CATCH_UP_WIRE, RUMORS_PATH } from '../../marks/reserved-paths.ts';
+import { CURSOR_KEYS, HEAR_WIRES, TURNED_DOWN_KEY } from '../saved/reserved-wires-and-keys.ts';
+import type { CallLog } from './call-log.ts';
+import { RESUME } from './catch-up-pokes.ts';
+import type { Position } from './catch-up-pokes.ts';
+
+/** As many as the exchange has peers. */
+const MAX_CURSORS = 1_024;
+
+/** `size` is that of the log, which is smaller only after a loss. */
+type SavedCursor = readonly [cursor: string, size: number, terms: string];
+
+/** Why calls were turned down: their blocked author, or `gap` for a reason that the next start may not have. */
+export type Obstacle = PeerId | 'gap';
+
+interface Subscription {
+  readonly round: number;
+  /** `unknown` if the sender does not say when it has finished. */
+  progress: 'paging' | 'done' | 'unknown';
+  isLong: boolean;
+}
+
+export class CatchUpReceiver {
+  readonly #log: CallLog;
+  readonly #exchange: ObjectExchange;
+  readonly #terms: () => string;
+  readonly #subscriptions = new Map<PeerId, Subscription>();
+  /** The peers whose cursors are saved. */
+  readonly #cursors: Set<PeerId>;
+  readonly #obstacles: Set<Obstacle>;
+  #isRefetching = false;
+
+  /** @param terms describes the limits that decide which calls this node accepts, and with how many hops */
+  constructor(log: CallLog, exchange: ObjectExchange, terms: () => string, { saved }: Bowl) {
+    this.#log = log;
+    this.#exchange = exchange;
+    this.#terms = terms;
+    this.#cursors = new Set([...saved.keys()].flatMap((key) => CURSOR_KEYS.subjectOf(key) ?? []));
+    this.#obstacles = new Set(saved.get(TURNED_DOWN_KEY) as readonly Obstacle[] | undefined);
+  }
+
+  get isLacking(): boolean {
+    return this.#isRefetching || this.#obstacles.has('gap');
+  }
+
+  /** Whether the pages of a long log are arriving. */
+  get isPaging(): boolean {
+    return [...this.#subscriptions].some(([peer, { isLong }]) => isLong && this.progressOf(peer) === 'paging');
+  }
+
+  /** `undefined` without a subscription, and for a sender that does not say when it has finished. */
+  progressOf(peer: PeerId): 'paging' | 'done' | undefined {
+    const progress = this.#exchange.hears(peer) ? this.#subscriptions.get(peer)?.progress : undefined;
+    return progress === 'unknown' ? undefined : progress;
+  }
+
+  start(bowl: Bowl): readonly Effect[] {
+    const hasShrunk = [...this.#cursors].some((peer) => (cursorOf(peer, bowl)?.[1] ?? 0) > this.#log.size);
+    return [...(hasShrunk ? this.refetch() : []), ...this.review(bowl, true)];
+  }
+
+  subscribed(bowl: Bowl): readonly Effect[] {
+    const { src, agent, random } = bowl;
+    const round = random.below(2 ** 32);
+    this.#subscriptions.set(src, { round, progress: 'paging', isLong: false });
+    const [cursor = '', , terms] = cursorOf(src, bowl) ?? [];
+    const position: Position = { round, cursor: terms === this.#terms() ? cursor : '' };
+    return [poke(wireOf(round), src, agent, RESUME, position)];
+  }
+
+  unsubscribed(peer: PeerId): void {
+    this.#subscriptions.delete(peer);
+  }
+
+  /** `hear` no longer selects the peer. */
+  parted(peer: PeerId): readonly Effect[] {
+    this.unsubscribed(peer);
+    return this.#forgetCursor(peer);
+  }
+
+  refused(wire: Wire, peer: PeerId): void {
+    const subscription = this.#subscriptions.get(peer);
+    if (subscription !== undefined && wire === wireOf(subscription.round)) subscription.progress = 'unknown';
+  }
+
+  began(peer: PeerId): void {
+    const subscription = this.#subscriptions.get(peer);
+    if (subscription !== undefined) subscription.isLong = true;
+  }
+
+  /** Saves the cursor once the calls before it are in the log. An Ack only says that they are in the journal. */
+  ended({ round, cursor }: Position, peer: PeerId, then: Effect): void {
+    const subscription = this.#subscriptions.get(peer);
+    if (subscription?.round !== round) return;
+    this.#exchange.afterDelivery(peer, (bowl) => {
+      if (this.#subscriptions.get(peer) !== subscription || this.#isRefetching) return [];
+      subscription.progress = 'done';
+      return [...this.#saveCursor(peer, cursor, bowl), then];
+    });
+  }
+
+  turnedDown(obstacle: Obstacle): readonly Effect[] {
+    return this.#obstacles.has(obstacle) ? [] : [save(TURNED_DOWN_KEY, [...this.#obstacles.add(obstacle)])];
+  }
+
+  /** Asks again for calls whose obstacle has gone. */
+  review({ trust }: Bowl, retriesGaps = false): readonly Effect[] {
+    const gone = [...this.#obstacles].filter((one) => (one === 'gap' ? retriesGaps : trust?.isBlocked(one) !== true));
+    for (const one of gone) this.#obstacles.delete(one);
+    return gone.length === 0 ? [] : [save(TURNED_DOWN_KEY, [...this.#obstacles]), ...this.refetch()];
+  }
+
+  /** Has every sender offer its whole log again. */
+  refetch(): readonly Effect[] {
+    this.#isRefetching = true;
+    this.#exchange.afterDelivery('refetch', (bowl) => this.#resubscribe(bowl));
+    return [...this.#cursors].flatMap((peer) => this.#forgetCursor(peer));
+  }
+
+  #resubscribe({ agent }: Bowl): readonly Effect[] {
+    const peers = [...this.#subscriptions.keys()];
+    this.#subscriptions.clear();
+    this.#isRefetching = false;
+    this.#exchange.readmit();
+    return peers.flatMap((peer) => [
+      leave(HEAR_WIRES.of(peer), peer, agent),
+      watch(HEAR_WIRES.of(peer), peer, agent, RUMORS_PATH),
+    ]);
+  }
+
+  #saveCursor(peer: PeerId, cursor: string, bowl: Bowl): readonly Effect[] {
+    const value: SavedCursor = [cursor, this.#log.size, this.#terms()];
+    if (cursor === '' || value.join() === cursorOf(peer, bowl)?.join()) return [];
+    this.#cursors.delete(peer);
+    const [oldest] = this.#cursors.add(peer);
+    const evicted = this.#cursors.size > MAX_CURSORS ? this.#forgetCursor(oldest!) : [];
+    return [save(CURSOR_KEYS.of(peer), value), ...evicted];
+  }
+
+  #forgetCursor(peer: PeerId): readonly Effect[] {
+    return this.#cursors.delete(peer) ? [forget(CURSOR_KEYS.of(peer))] : [];
+  }
+}
+
+function cursorOf(peer: PeerId, { saved }: Bowl): SavedCursor | undefined {
+  return saved.get(CURSOR_KEYS.of(peer)) as SavedCursor | undefined;
+}
+
+function wireOf(round: number): Wire {
+  return `${CATCH_UP_WIRE}/resume/${round}`;
+}

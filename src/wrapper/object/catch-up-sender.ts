@@ -1,0 +1,130 @@
+/** Offers an object's call log to each subscriber, a page at a time, paced by the exchange's Acks. */
+import { poke } from '../../base/agent.ts';
+import type { Bowl, Effect, ObjectExchange, Wire } from '../../base/agent.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { CATCH_UP_WIRE } from '../../marks/reserved-paths.ts';
+import { encodeRumor } from '../../marks/rumor-format.ts';
+import type { GossipCore } from '../core/core.ts';
+import type { Body } from '../rumor/decode-body.ts';
+import type { CallLog } from './call-log.ts';
+import { CURSOR } from './catch-up-pokes.ts';
+import type { Position } from './catch-up-pokes.ts';
+import { LogPager } from './log-pager.ts';
+import { OfferPolicy } from './offer-policy.ts';
+import { digestOf } from './stored-calls.ts';
+
+/** A page has about this many bytes of calls, and leaves when at most as many are unacknowledged (our choice). */
+const WINDOW_BYTES: number = 512 * 1024;
+/** A log of at most this many calls is offered at once: its ids cost less than the wait for a cursor (our choice). */
+const SHORT_LOG = 64;
+
+interface Session {
+  readonly peer: PeerId;
+  readonly wire: Wire;
+  readonly pager: LogPager;
+  /** In `paging` and `draining`, exactly one task waits at the exchange. */
+  state: 'asking' | 'paging' | 'draining' | 'done';
+  /** Absent until the subscriber has sent it, which 0.3 never does. */
+  round?: number;
+  /** The cursor that the subscriber was last sent. */
+  sent?: string;
+}
+
+export class CatchUpSender {
+  readonly #log: CallLog;
+  readonly #core: GossipCore<Body>;
+  readonly #exchange: ObjectExchange;
+  readonly #maxHops: number;
+  readonly #sessions = new Map<PeerId, Session>();
+  #opened = 0;
+  #secret: string | undefined;
+
+  constructor(log: CallLog, core: GossipCore<Body>, exchange: ObjectExchange, maxHops: number) {
+    this.#log = log;
+    this.#core = core;
+    this.#exchange = exchange;
+    this.#maxHops = maxHops;
+  }
+
+  /** The subscribers that have acknowledged every page. */
+  get served(): readonly PeerId[] {
+    if (this.#core.config.hops === 0) return [];
+    return [...this.#sessions.values()].flatMap(({ peer, state }) => (state === 'done' ? peer : []));
+  }
+
+  policyFor(peer: PeerId, bowl: Bowl): OfferPolicy {
+    return new OfferPolicy(peer, this.#core.config.hops, this.#maxHops, bowl);
+  }
+
+  open(peer: PeerId, bowl: Bowl): readonly Effect[] {
+    // Ed25519 is deterministic, so this is the same secret after each start.
+    this.#secret ??= digestOf(bowl.sign(new TextEncoder().encode('hearsay/1 cursor salt')));
+    this.#opened += 1;
+    const wire = `${CATCH_UP_WIRE}/ask/${this.#opened}`;
+    const session: Session = { peer, wire, pager: new LogPager(this.#log, this.#secret + peer), state: 'asking' };
+    this.#sessions.set(peer, session);
+    const isShort = this.#log.segments.length === 0 && this.#log.size <= SHORT_LOG;
+    return isShort ? this.#advance(session, bowl) : [poke(wire, peer, bowl.agent, CURSOR, null)];
+  }
+
+  close(peer: PeerId): void {
+    this.#sessions.delete(peer);
+  }
+
+  resume({ round, cursor }: Position, bowl: Bowl): readonly Effect[] {
+    const session = this.#sessions.get(bowl.src);
+    if (session === undefined || session.round === round) return [];
+    session.round = round;
+    delete session.sent;
+    if (session.state !== 'asking') return session.state === 'done' ? this.#finish(session, bowl) : [];
+    session.pager.resume(cursor, this.policyFor(session.peer, bowl));
+    return this.#advance(session, bowl);
+  }
+
+  /** A cursor precedes the answer to our poke, so a subscriber that has sent none by now gets the whole log. */
+  answered(wire: Wire, bowl: Bowl): readonly Effect[] {
+    const session = this.#sessions.get(bowl.src);
+    return session?.wire === wire && session.state === 'asking' ? this.#advance(session, bowl) : [];
+  }
+
+  /** Offers one subscriber, or all, whatever has become due to them without passing through the exchange. */
+  refresh(only?: PeerId): void {
+    for (const session of this.#sessions.values()) {
+      if (session.state === 'asking' || (only !== undefined && session.peer !== only)) continue;
+      session.pager.rewind();
+      if (session.state === 'done') this.#wait(session, Infinity);
+      session.state = 'paging';
+    }
+  }
+
+  #advance(session: Session, bowl: Bowl): readonly Effect[] {
+    const { peer, pager } = session;
+    if (this.#sessions.get(peer) !== session) return [];
+    if (session.state === 'draining' || this.#core.config.hops === 0) return this.#finish(session, bowl);
+    const bytes = Math.min(WINDOW_BYTES, bowl.limits.maxQueuedBytes / 4);
+    const page = pager.page(this.policyFor(peer, bowl), bytes);
+    session.state = page === undefined ? 'draining' : 'paging';
+    this.#wait(session, page === undefined ? 0 : bytes);
+    return (page ?? []).map(({ call: { id, method, payload }, hops }) => ({
+      type: 'answer',
+      to: peer,
+      id,
+      body: encodeRumor(method, payload).bytes,
+      hops: hops - 1,
+    }));
+  }
+
+  #wait(session: Session, bytes: number): void {
+    this.#exchange.afterAcks(session.peer, bytes, (bowl) => this.#advance(session, bowl));
+  }
+
+  #finish(session: Session, { agent }: Bowl): readonly Effect[] {
+    session.state = 'done';
+    const { peer, round, pager } = session;
+    // A pause may have begun before the last pages were acknowledged.
+    const cursor = this.#core.config.hops === 0 ? '' : pager.cursor;
+    if (round === undefined || cursor === session.sent) return [];
+    session.sent = cursor;
+    return [poke(`${CATCH_UP_WIRE}/end`, peer, agent, CURSOR, { round, cursor } satisfies Position)];
+  }
+}

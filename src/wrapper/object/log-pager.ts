@@ -1,0 +1,94 @@
+/**
+ * Pages through a call log for one subscription, and skips what the subscriber's cursor covers. The cursor has some
+ * links of a salted hash chain over the segments' offers, so it holds only as far as those are unchanged.
+ */
+import type { CallLog } from './call-log.ts';
+import type { OfferPolicy } from './offer-policy.ts';
+import { bytesOf, digestOf } from './stored-calls.ts';
+import type { LoggedCall } from './stored-calls.ts';
+
+/** How many segments before the end each link of a cursor lies, so a change costs about its distance (our choice). */
+const LINKS_BACK = [0, 1, 4, 16, 64, 256];
+
+interface Batch {
+  readonly offers: LoggedCall[];
+  readonly done: () => void;
+}
+
+export class LogPager {
+  readonly #log: CallLog;
+  readonly #salt: string;
+  /** The version in which each segment was offered. */
+  readonly #offered: string[] = [];
+  /** A digest of the loose calls that were offered. */
+  #loose = '';
+  /** The segment to look at next; `undefined` after the loose calls, which come last. */
+  #next: number | undefined = 0;
+  #batch: Batch | undefined;
+
+  /** @param salt a secret for this subscriber, which keeps it from testing guesses of withheld calls */
+  constructor(log: CallLog, salt: string) {
+    this.#log = log;
+    this.#salt = salt;
+  }
+
+  /** Covers all pages so far. */
+  get cursor(): string {
+    const chain = this.#chain(this.#offered);
+    return [this.#loose, ...LINKS_BACK.flatMap((back) => chain.at(-1 - back) ?? [])].join();
+  }
+
+  resume(cursor: string, policy: OfferPolicy): void {
+    const [loose = '', ...links] = cursor.split(',');
+    const versions = this.#log.segments.map((segment) => policy.versionOf(segment));
+    const covered = this.#chain(versions).findLastIndex((link) => links.includes(link));
+    for (let at = 0; at <= covered; at += 1) this.#offered[at] = versions[at]!;
+    this.#loose = loose;
+  }
+
+  /** Looks again for offers that have changed. */
+  rewind(): void {
+    this.#next = 0;
+    this.#batch = undefined;
+  }
+
+  /**
+   * The next offers, from one segment at most. A page ends with the call that takes it to `bytes`.
+   * @returns `undefined` at the end
+   */
+  page(policy: OfferPolicy, bytes: number): readonly LoggedCall[] | undefined {
+    const batch = (this.#batch ??= this.#nextBatch(policy));
+    if (batch === undefined) return undefined;
+    let left = bytes;
+    const last = batch.offers.findIndex(({ call }) => (left -= bytesOf(call)) <= 0);
+    if (last >= 0) return batch.offers.splice(0, last + 1);
+    batch.done();
+    this.#batch = undefined;
+    return batch.offers;
+  }
+
+  #nextBatch(policy: OfferPolicy): Batch | undefined {
+    if (this.#next === undefined) return undefined;
+    const { segments } = this.#log;
+    for (; this.#next < segments.length; this.#next += 1) {
+      const at = this.#next;
+      const version = policy.versionOf(segments[at]!);
+      if (this.#offered[at] === version) continue;
+      return { offers: offersOf(this.#log.read(segments[at]!), policy), done: () => (this.#offered[at] = version) };
+    }
+    this.#next = undefined;
+    this.#offered.length = segments.length;
+    const offers = offersOf(this.#log.loose(), policy);
+    const digest = digestOf(offers.map(({ call, hops }) => call.id + hops).join());
+    return digest === this.#loose ? undefined : { offers, done: () => (this.#loose = digest) };
+  }
+
+  #chain(versions: readonly string[]): readonly string[] {
+    let link = '';
+    return versions.map((version) => (link = digestOf(this.#salt + link + version)));
+  }
+}
+
+function offersOf(logged: readonly LoggedCall[], policy: OfferPolicy): LoggedCall[] {
+  return logged.map(({ call, hops }) => ({ call, hops: policy.reachOf(call, hops) })).filter(({ hops }) => hops > 0);
+}
