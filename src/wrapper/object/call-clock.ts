@@ -1,4 +1,4 @@
-/** The hybrid logical clock (Kulkarni et al., 2014) that gives a call its `count`. See docs/protocol/gossip.md. */
+/** The hybrid logical clock (Kulkarni et al., 2014) that gives a call its `count`. See docs/protocol/topics.md. */
 
 /** A clock follows any count up to this: the year 10889 in milliseconds (our choice). */
 const HORIZON: number = 2 ** 48;

@@ -19,9 +19,6 @@ const CHECKPOINTS = '/object/checkpoint/';
 const LEGACY_SNAPSHOTS = ['/object/snapshot', '/~/group/snapshot'];
 const ENCODING = { encoding: 2 };
 
-/** Why the calls are replayed. */
-export type ReplayCause = 'start' | 'rollback' | 'checkpoint';
-
 /** Each replay calls `begin`, looks for its base among `candidates`, calls `rebase`, and at last `end`. */
 export class CheckpointLadder {
   /** False from a failure until the next start. Otherwise a checkpoint would always be due. */
@@ -34,7 +31,7 @@ export class CheckpointLadder {
   readonly #unsaved = new Map<number, Checkpoint>();
   #effects: Effect[] = [];
   #lengths: readonly number[] = [];
-  #cause: ReplayCause = 'start';
+  #isStart = true;
 
   constructor(target: CheckedObject) {
     const { snapshot, methods } = target;
@@ -43,11 +40,11 @@ export class CheckpointLadder {
     this.isWorking = snapshot !== undefined;
   }
 
-  begin(cause: ReplayCause, { saved }: Bowl): void {
+  begin(isStart: boolean, { saved }: Bowl): void {
     const keys = [...saved.keys()].filter((key) => key.startsWith(CHECKPOINTS));
     const lengths = keys.map((key) => Number(key.slice(CHECKPOINTS.length)));
     this.#lengths = [...lengths, ...this.#unsaved.keys()].sort((a, b) => b - a);
-    this.#cause = cause;
+    this.#isStart = isStart;
     this.#effects = LEGACY_SNAPSHOTS.filter((key) => saved.has(key)).map(forget);
   }
 
@@ -57,7 +54,7 @@ export class CheckpointLadder {
     for (const length of snapshot === undefined ? [] : this.#lengths) {
       const found = this.#at(length, bowl);
       if (found === undefined || found.last.count > maxCount) continue;
-      if (this.#cause === 'start' && found.confirmed < found.failures) continue;
+      if (this.#isStart && found.confirmed < found.failures) continue;
       if (layer?.accepts(decodeState(found.state)) !== false) yield found;
     }
   }
@@ -70,17 +67,16 @@ export class CheckpointLadder {
         this.#effects.push(forget(CHECKPOINTS + length));
   }
 
-  /** Only a rollback takes the finer checkpoints, since more rollbacks tend to follow it. */
   wants(length: number, total: number): boolean {
     if (!this.isWorking || !stays(length, total)) return false;
     const spacing = Math.max(FINEST_SPACING, (this.newest?.state.length ?? 0) / BYTES_PER_CALL);
-    return length % SNAPSHOT_EVERY === 0 || (this.#cause === 'rollback' && rungOf(length) >= spacing);
+    return rungOf(length) >= Math.min(spacing, SNAPSHOT_EVERY);
   }
 
   take(position: Omit<Checkpoint, 'version' | 'state' | 'confirmed'>, bowl: Bowl): void {
     const { length, failures } = position;
     try {
-      const isRepeated = this.#cause === 'start' && failures > 0 && this.#at(length, bowl)?.failures === failures;
+      const isRepeated = this.#isStart && failures > 0 && this.#at(length, bowl)?.failures === failures;
       const confirmed = isRepeated ? failures : (this.newest?.confirmed ?? 0);
       const state = encodeState(this.#target.snapshot!.save());
       const checkpoint: Checkpoint = { ...position, confirmed, version: this.#version, state };
