@@ -145,10 +145,9 @@ const ELSEWHERE = {
       'runtime/exchange/wanted-rumors.ts MAX_WANTED',
     'New messages from which an app writes a checkpoint when it starts or closes':
       'runtime/host/rumors/agent-rumors.ts CHECKPOINT_AT_REST',
-    'Calls of an object between two snapshots': 'wrapper/object/rollback-replay-object.ts SNAPSHOT_EVERY',
-    'Newest calls that a snapshot leaves out': 'wrapper/object/rollback-replay-object.ts SNAPSHOT_LAG',
-    'Calls that a start must replay to save the state after them': 'wrapper/object/rollback-replay-object.ts TIP_AFTER',
-    'Largest state that a start saves': 'wrapper/object/rollback-replay-object.ts MAX_TIP_BYTES',
+    'Calls of an object between two saved checkpoints': 'wrapper/object/checkpoint-ladder.ts SNAPSHOT_EVERY',
+    'Fewest calls between two checkpoints in memory': 'wrapper/object/checkpoint-ladder.ts FINEST_SPACING',
+    'Own calls that `call-failed` lists, and as many of others': 'wrapper/object/failed-calls.ts MAX_LISTED',
   },
   Keepers: {
     'Everything that a keeper stores, except sealed boxes. Past it, the person who takes most loses the oldest files, then the oldest messages.':

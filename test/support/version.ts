@@ -20,6 +20,7 @@ import { once } from './once.ts';
 /** The commits whose nodes and directories today's nodes have to get on with. */
 export const FIRST = '8aa7245';
 export const SECOND = '9ff840f';
+export const THIRD = 'f9308037';
 export const BEFORE_FIRST = 'deeb0ed';
 
 interface Modules {

@@ -25,6 +25,7 @@ test('minutes stay within the one step that release 0.3 follows', () => {
 
 test('hostile counts do not exhaust the clock, however often they are replayed', () => {
   const clock = new CallClock('ms');
-  for (let replay = 0; replay < 100; replay += 1) for (let bits = 1; bits <= 53; bits += 1) clock.witness(2 ** bits - 1);
+  for (let replay = 0; replay < 100; replay += 1)
+    for (let bits = 1; bits <= 53; bits += 1) clock.witness(2 ** bits - 1);
   expect(clock.next()).toBe(2 ** 48);
 });

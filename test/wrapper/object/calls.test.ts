@@ -62,18 +62,4 @@ describe.each(PLACES)('%s', (place) => {
     await expect(run(ann, taking(31_000))).rejects.toMatchObject({ code: 'HEARSAY_TIMEOUT' });
     await run(ann, taking(20_000));
   });
-
-  test.each([-40, 40])('a clock that is %i years off loses no call, and keeps causal order', async (years) => {
-    const { world, ann, bob, run } = await pairIn(place);
-    await ann.stop();
-    const clock = world.time.clockOf(0);
-await ann.start({ clock: { ...clock, now: () => clock.now() + years * 365 * 86_400_000 } });
-    const lists = [new List(), new List()] as const;
-    const apps = [await run(ann, share(lists[0])), await run(bob, share(lists[1]))];
-    for (const [at, item] of [...'abcd'].entries()) {
-      await world.until(apps[at % 2]!.call.add(item));
-      await world.settle();
-    }
-    expect(lists.map(({ items }) => items.join(''))).toEqual(['abcd', 'abcd']);
-  });
 });

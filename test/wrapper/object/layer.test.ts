@@ -25,9 +25,14 @@ function layered(changes: Partial<Layer> = {}) {
     ...changes,
   };
   const snapshot = { save: () => seen.text, load: (text: string) => (seen.text = text) };
-  const target = { ...targetOf({ '~add': add }, { '~add': String }, { reset: () => (seen.text = ''), snapshot }), layer };
+  const target = {
+    ...targetOf({ '~add': add }, { '~add': String }, { reset: () => (seen.text = ''), snapshot }),
+    layer,
+  };
   const { agent, marks, wrapped } = objectAgent(target);
-  return Object.assign(seen, { agent: { ...wrap(agent, marks, { hops: 2 }, target), wrapped } as GossipObject<object> });
+  return Object.assign(seen, {
+    agent: { ...wrap(agent, marks, { hops: 2 }, target), wrapped } as GossipObject<object>,
+  });
 }
 
 describe.each(PLACES)('%s', (place) => {
@@ -90,7 +95,11 @@ test('only a layer that allows `pass` sends and takes unsigned calls, which show
 
 test("release 0.3 forwards a layer's calls, and applies them after its update", async () => {
   const [world, old, { startNode }] = [new Timed(), await versionOf(THIRD), await versionOf(THIRD, 'node/node')];
-  const [ann, bob, cat] = [await world.device('Ann'), await world.device('Bob', {}, startNode), await world.device('Cat')];
+  const [ann, bob, cat] = [
+    await world.device('Ann'),
+    await world.device('Bob', {}, startNode),
+    await world.device('Cat'),
+  ];
   for (const friend of [ann, cat]) await bob.befriend(friend);
   const [atBob, atCat] = [layered(), layered()];
   const app = await world.until(ann.node.run('app', layered().agent));
