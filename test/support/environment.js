@@ -1,54 +1,49 @@
 /**
- * Jest's environment, faster in three ways. All test files of a worker share it, and with it the modules that
- * runtime.js keeps. It has an ordinary global object: its own hides behind a proxy, which makes each look at a global
- * as slow as a call. And it knows the test that runs without an `AsyncLocalStorage`, which makes each promise of Node
- * 20 take twice as long. No two tests of a file run at the same time.
+ * The Jest environment that all test files of a worker share, and with it the modules that runtime.js keeps. Its global
+ * object is an ordinary one: Jest's own hides behind a proxy, which makes each look at a global as slow as a call.
  */
-import asyncHooks from 'node:async_hooks';
-import vm from 'node:vm';
-import { TestEnvironment } from 'jest-environment-node';
+import { constants, createContext } from 'node:vm';
+import { ModernFakeTimers } from '@jest/fake-timers';
+import { ModuleMocker } from 'jest-mock';
+import { installCommonGlobals } from 'jest-util';
 
-const { AsyncLocalStorage } = asyncHooks;
+/** From Node 25 on, reading them prints a warning. */
+const LEFT_OUT = ['localStorage', 'sessionStorage'];
 
-class OneAtATime {
-  #store;
-
-  getStore() {
-    return this.#store;
-  }
-
-  run(store, work, ...given) {
-    const before = this.#store;
-    const end = () => void (this.#store = before);
-    this.#store = store;
-    let result;
-    try {
-      result = work(...given);
-    } finally {
-      if (typeof result?.finally !== 'function') end();
-    }
-    return typeof result?.finally === 'function' ? result.finally(end) : result;
-  }
+/** A new realm with Node's globals. */
+function createGlobal() {
+  const global = createContext(constants.DONT_CONTEXTIFY);
+  for (const name of Object.getOwnPropertyNames(globalThis))
+    if (!(name in global) && !LEFT_OUT.includes(name)) global[name] = globalThis[name];
+  // Node's own functions return bytes of the outer realm.
+  Object.assign(global, { global, ArrayBuffer, Uint8Array });
+  // Before version 24, Node defines these only in the outer realm.
+  global.Symbol.dispose ??= Symbol.dispose;
+  global.Symbol.asyncDispose ??= Symbol.asyncDispose;
+  global.Error.stackTraceLimit = 100;
+  return global;
 }
 
-class Environment extends TestEnvironment {
+class Environment {
+  global = createGlobal();
   #before;
 
-  constructor(...args) {
-    const { createContext } = vm;
-    vm.createContext = () => createContext(vm.constants.DONT_CONTEXTIFY);
-    super(...args);
-    vm.createContext = createContext;
+  constructor({ projectConfig: config }) {
+    installCommonGlobals(this.global, config.globals, 'off');
+    this.moduleMocker = new ModuleMocker(this.global);
+    this.fakeTimersModern = new ModernFakeTimers({ config, global: this.global });
+  }
+
+  getVmContext() {
+    return this.global;
+  }
+
+  exportConditions() {
+    return ['node', 'node-addons'];
   }
 
   async setup() {
     this.#before ??= Object.getOwnPropertyDescriptors(this.global);
-    asyncHooks.AsyncLocalStorage = OneAtATime;
-  }
-
-  /** By its first event, Jest has made its storage. Others get a real one. */
-  handleTestEvent() {
-    asyncHooks.AsyncLocalStorage = AsyncLocalStorage;
   }
 
   /** Takes back what a test file changed. */

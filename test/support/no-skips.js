@@ -2,13 +2,16 @@
 import { relative } from 'node:path';
 import process from 'node:process';
 
+/** The one exception: vectors.ts gives this title only where the folder is absent. */
+const NO_VECTORS = 'needs ../shared/vectors/';
+
 export default class NoSkips {
   #error;
 
   onRunComplete(_contexts, { testResults }) {
     const skipped = testResults.flatMap(({ testFilePath, testResults: tests }) =>
       tests
-        .filter(({ status }) => status !== 'passed' && status !== 'failed')
+        .filter(({ status, title }) => status !== 'passed' && status !== 'failed' && !title.startsWith(NO_VECTORS))
         .map(({ fullName }) => `  ${relative(process.cwd(), testFilePath)}: ${fullName}\n`),
     );
     if (skipped.length === 0) return;

@@ -8,17 +8,26 @@ import { buildSync } from 'esbuild';
 
 const TIERS = {
   mutation: [/\/mutants\.test\.ts$/],
-  e2e: [/^node:(child_process|worker_threads)$/, /^(chaos|examples)\//],
+  browser: [/^test\/browser\/chromium\.ts$/],
+  releases: [/^test\/support\/version\.ts$/],
+  slow: [
+    /[./](slow|property|simulation|scenarios)\.test\.ts$/,
+    /^(chaos|test\/tools\/sim\/histories)\//,
+    /^test\/(groups\/support\/timed|tools\/cli\/processes|support\/compile)\.ts$/,
+  ],
+  e2e: [/^node:(child_process|worker_threads)$/, /^examples\//],
   integration: [
     /^node:(fs|net|tls|https?|dgram|dns)\b/,
     /^(hearsay|ws|level|libp2p)\b/,
     /^src\/(index\.ts|node\/|tools\/sim\/|transport\/(ws|rtc)\/)/,
-    // Simulations: many random runs, or several members or nodes that talk to each other.
-    /\.property\.test\.ts$/,
+    // Several members or nodes that talk to each other.
     /^test\/(groups\/support\/|transport\/links\/link-nodes)/,
   ],
   unit: [/\.test\.ts$/],
 };
+
+/** The tiers of `npm test`. They need nothing but `npm ci`. */
+export const DEFAULT_TIERS = ['unit', 'integration', 'e2e'];
 
 /** @returns the value imports of each file in `test`, as package names or as paths from the root */
 function importsIn(root) {

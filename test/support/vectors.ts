@@ -4,10 +4,10 @@ import { test } from '@jest/globals';
 
 const FOLDER = new URL('../../../shared/vectors/', import.meta.url);
 
-/** Adds one test over all vectors of a file. Without the file, Jest reports the test as skipped. */
+/** Adds one test over all vectors of a file. Without the folder, Jest reports the test as skipped. */
 export function testVectors<T>(file: string, title: string, run: (content: T) => void): void {
   const url = new URL(file, FOLDER);
-  if (existsSync(url)) test(title, () => run(JSON.parse(readFileSync(url, 'utf8')) as T));
+  if (existsSync(FOLDER)) test(title, () => run(JSON.parse(readFileSync(url, 'utf8')) as T));
   else test.skip(`needs ../shared/vectors/${file}: ${title}`, () => undefined);
 }
 

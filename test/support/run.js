@@ -1,0 +1,12 @@
+/** `npm test`: Jest on the default tiers, unless the arguments name files or tiers. */
+import process from 'node:process';
+import { buildArgv, run } from 'jest';
+import { DEFAULT_TIERS } from './tiers.js';
+
+const args = process.argv.slice(2);
+const { _: files, testPathPatterns, selectProjects } = await buildArgv(args);
+const hasChosen = files.length > 0 || testPathPatterns !== undefined || selectProjects !== undefined;
+
+// As Jest's own command does.
+process.env['NODE_ENV'] ??= 'test';
+await run(hasChosen ? args : [...args, '--selectProjects', ...DEFAULT_TIERS]);
