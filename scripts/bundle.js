@@ -35,10 +35,15 @@ const RXJS = join(root, 'node_modules/rxjs/dist/esm');
 
 const exportsOf = (path, names = Object.keys(createRequire(root)(path))) =>
   names.map((name) => `exports.${name} = require('${path}').${name};`);
+/** In an app's ESM bundle, `ws` cannot `require` Node's modules, and esbuild's error does not say what to do. */
+const EXPLAIN_WS = `try { require('ws'); } catch (cause) {
+  if (!cause.message.startsWith('Dynamic require')) throw cause;
+  throw new Error('The package ws cannot be in an ESM bundle. Leave the packages out, as esbuild does with --packages=external.', { cause });
+}`;
 /** Packages of small CommonJS files, for which `import` takes three times as long as `require`: our lines for each. */
 const REQUIRED = {
   rxjs: SHARED_RXJS.flatMap((file) => exportsOf(`rxjs/${file}`)),
-  ws: exportsOf('ws', ['WebSocket', 'WebSocketServer']),
+  ws: [EXPLAIN_WS, ...exportsOf('ws', ['WebSocket', 'WebSocketServer'])],
 };
 
 const requires = {
@@ -86,9 +91,9 @@ export async function bundle(home = root) {
     target: 'node20',
     // Less to parse. Names and line breaks stay, for stack traces.
     minifySyntax: true,
-    // No app ever sees our zod, which is a hundred files.
+    // No app ever sees our zod, which is a hundred files, or the fallback cipher, which few will run.
     external: Object.keys({ ...dependencies, ...peerDependencies })
-      .filter((name) => name !== 'zod' && name !== 'rxjs')
+      .filter((name) => !['zod', 'rxjs', '@noble/ciphers'].includes(name))
       .flatMap((name) => [name, `${name}/*`]),
     // Its paths lead to the sources.
     tsconfigRaw: '{}',

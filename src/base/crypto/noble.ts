@@ -2,7 +2,6 @@
  * The cryptographic primitives from the noble packages, for browsers: plain JavaScript, without Node modules or
  * WebAssembly.
  */
-import { chacha20poly1305 } from '@noble/ciphers/chacha.js';
 import { pow } from '@noble/curves/abstract/modular.js';
 import { montgomery } from '@noble/curves/abstract/montgomery.js';
 import * as ed25519 from '@noble/ed25519';
@@ -12,6 +11,7 @@ import { bytesToHex, randomBytes } from '@noble/hashes/utils.js';
 import { assert } from '../errors.ts';
 import { lazily } from '../util/lazy-import.ts';
 import { SignaturePreverifier } from './async-signature-verifier.ts';
+import { nobleAead } from './noble-aead.ts';
 import type { Primitives } from './primitives.ts';
 import { isWeakEd25519Key, isWeakX25519Key, littleEndian } from './weak-keys.ts';
 
@@ -55,16 +55,7 @@ export function makePrimitives(): Primitives {
       assert(publicKey.length === 32, 'an X25519 public key has 32 bytes');
       return isWeakX25519Key(publicKey) ? undefined : x25519.getSharedSecret(secret, publicKey);
     },
-    seal: (key, nonce, plaintext, associated) => chacha20poly1305(key, nonce, associated).encrypt(plaintext),
-    open(key, nonce, sealed, associated) {
-      assert(key.length === 32, 'a cipher key has 32 bytes'); // A bad key must not pass for a bad tag in the `catch`.
-      const cipher = chacha20poly1305(key, nonce, associated);
-      try {
-        return cipher.decrypt(sealed);
-      } catch {
-        return undefined;
-      }
-    },
+    ...nobleAead,
   };
 }
 

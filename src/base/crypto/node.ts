@@ -17,6 +17,7 @@ import type { KeyObject } from 'node:crypto';
 import { assert } from '../errors.ts';
 import { keepNewest } from '../util/fifo-eviction.ts';
 import { MAX_UNPOOLED_BYTES, lend } from '../util/buffer-pool.ts';
+import { nobleAead } from './noble-aead.ts';
 import type { Primitives } from './primitives.ts';
 import { isWeakEd25519Key, isWeakX25519Key } from './weak-keys.ts';
 
@@ -48,7 +49,17 @@ const AEAD_OPTIONS = { authTagLength: TAG_BYTES } as const;
  * in `noble.ts`.
  */
 export function makePrimitives(): Primitives {
-  return { isSame, ...digests(), ...signatures(), ...agreement(), ...aead() };
+  return { isSame, ...digests(), ...signatures(), ...agreement(), ...(hasAead() ? aead() : nobleAead) };
+}
+
+/** Electron's `node:crypto` lacks the cipher. */
+function hasAead(): boolean {
+  try {
+    createCipheriv(AEAD, new Uint8Array(32), new Uint8Array(12), AEAD_OPTIONS);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 function isSame(a: Uint8Array, b: Uint8Array): boolean {
