@@ -34,8 +34,8 @@ export type Validated =
  * The most characters in the text that says why data failed validation (our choice). The text should fit one log line.
  */
 const MAX_REASON_CHARACTERS = 200;
-/** Matches the error that `safeParse` of zod 3 and 4 throws if a check is asynchronous. */
-const ASYNC_IN_ZOD = /encountered .*during synchronous parse/i;
+/** Matches the errors of zod's `safeParse` and Yup's `validateSync` for an asynchronous check. */
+const ASYNC_CHECK = /encountered .*during synchronous parse|returned a Promise during a synchronous validate/i;
 
 /** Whether `value` can serve as a schema. A function with `~standard`, as in arktype, is a Standard Schema. */
 export function isSchema(value: unknown): value is Schema {
@@ -50,6 +50,8 @@ export function isSchema(value: unknown): value is Schema {
  */
 export function validate(schema: Schema, value: unknown): Validated {
   try {
+    // Yup's Standard Schema answers with a promise even if all checks are synchronous.
+    if (isYup(schema)) return { ok: true, value: schema.validateSync(value) };
     const answer = isStandard(schema) ? schema['~standard'].validate(value) : schema(value);
     if (!isThenable(answer))
       return isStandard(schema) ? readResult(answer as StandardSchemaV1.Result<unknown>) : { ok: true, value: answer };
@@ -60,12 +62,17 @@ export function validate(schema: Schema, value: unknown): Validated {
     // which throws the check's own error.
     if (isZod(schema)) schema.safeParse(value);
   } catch (error) {
-    if (!ASYNC_IN_ZOD.test(messageOf(error))) return { ok: false, reason: reasonOf(messageOf(error)) };
+    if (!ASYNC_CHECK.test(messageOf(error))) return { ok: false, reason: reasonOf(messageOf(error)) };
   }
   throw new HearsayError('HEARSAY_ASYNC_VALIDATOR', {
     field: 'schema',
-    message: 'A schema answered with a promise. Use a schema without asynchronous checks.',
+    message:
+      'A schema answered with a promise. Use a schema without asynchronous checks. If its library always returns a promise, pass a function that validates synchronously.',
   });
+}
+
+function isYup(schema: Schema): schema is StandardSchemaV1 & { validateSync(value: unknown): unknown } {
+  return 'validateSync' in schema && isStandard(schema) && schema['~standard'].vendor === 'yup';
 }
 
 function isZod(schema: Schema): schema is Schema & { safeParse(value: unknown): unknown } {

@@ -8,6 +8,7 @@
  * functions.
  */
 import { HearsayError } from '../base/errors.ts';
+import { HARD_MAX_PAYLOAD_BYTES } from '../base/limits.ts';
 import { compareOutputs } from './deep-equality-of-parsed-values.ts';
 import type { Comparison } from './deep-equality-of-parsed-values.ts';
 import { oneLine } from './name-validation.ts';
@@ -83,13 +84,15 @@ interface Part {
  * Validates outgoing data.
  * @returns the schema's output, and in `toSend` the data without the fields that the schema drops. The schema gives the
  *   same output for `toSend` as for `given`
- * @throws HearsayError `HEARSAY_BAD_DATA` if the data nest deeper than a payload may, and as {@link validate}
+ * @throws HearsayError `HEARSAY_BAD_DATA` if the data nest deeper than a payload may, `HEARSAY_TOO_LARGE` if no
+ *   stripping can make them fit `maxBytes`, and as {@link validate}
  */
-export function checkToSend(schema: Schema, given: unknown): CheckedToSend {
+export function checkToSend(schema: Schema, given: unknown, maxBytes: number = HARD_MAX_PAYLOAD_BYTES): CheckedToSend {
   const checked = validate(schema, given);
   if (!checked.ok) return checked;
   const { value } = checked;
   if (isPreserved(given, value)) return { ok: true, value, toSend: given };
+  expectRoom(given, value, maxBytes);
   const root: Part = {
     key: '',
     path: '',
@@ -106,6 +109,40 @@ export function checkToSend(schema: Schema, given: unknown): CheckedToSend {
     ok: false,
     reason: `${oneLine(doubtful.path.slice(1, SHOWN_CHARACTERS), ' ')}: the schema's output lacks this value, and hearsay cannot tell whether it is needed. Remove it from the data, or keep it in the output`,
   };
+}
+
+/** Checks a lower bound of the encoded size, since stripping takes hundreds of bytes of heap for each value. */
+function expectRoom(given: unknown, made: unknown, maxBytes: number): void {
+  let bytes = 0;
+  const count = (data: unknown, output: unknown, keyBytes: number, depth: number): void => {
+    if (isContainer(data) && typeof output === 'object' && output !== null) {
+      expectDepth(depth);
+      bytes += keyBytes + 1;
+      if (Array.isArray(data)) data.forEach((item, i) => count(item, memberOf(output, String(i)), 0, depth + 1));
+      else for (const key of Object.keys(data)) count(data[key], memberOf(output, key), key.length + 1, depth + 1);
+    } else if (data !== undefined && Object.is(data, output)) {
+      bytes += keyBytes + leastBytesOf(data);
+    }
+    if (bytes <= maxBytes) return;
+    const rule = `to take at most ${maxBytes} bytes`;
+    throw new HearsayError('HEARSAY_TOO_LARGE', { field: 'data', rule, value: `at least ${bytes} bytes` });
+  };
+  count(given, made, 0, 0);
+}
+
+function leastBytesOf(value: unknown): number {
+  if (typeof value === 'string') return 1 + value.length;
+  return typeof value === 'number' && value > 0xff ? 3 : 1;
+}
+
+/** Bounds the recursion into cyclic data. */
+function expectDepth(depth: number): void {
+  if (depth <= MAX_DEPTH) return;
+  throw new HearsayError('HEARSAY_BAD_DATA', {
+    field: 'data',
+    rule: `to nest at most ${MAX_DEPTH} deep`,
+    value: 'more',
+  });
 }
 
 /**
@@ -242,13 +279,7 @@ function traceOf(part: Part): unknown {
 function membersOf(part: Part): readonly Part[] {
   const whole = part.given;
   if (!isContainer(whole)) return [];
-  // Bounds the recursion into cyclic data.
-  if (part.depth > MAX_DEPTH)
-    throw new HearsayError('HEARSAY_BAD_DATA', {
-      field: 'data',
-      rule: `to nest at most ${MAX_DEPTH} deep`,
-      value: 'more',
-    });
+  expectDepth(part.depth);
   const isList = Array.isArray(whole);
   return (part.members ??= Object.entries(isList ? [...whole] : whole).map(([key, given]) => {
     const made = memberOf(part.made, key);

@@ -193,3 +193,18 @@ test('isSchema accepts functions and Standard Schemas only', () => {
     false,
   ]);
 });
+
+test('a schema like those of Yup, whose standard interface always returns a promise, is run synchronously', () => {
+  const schema = {
+    '~standard': { version: 1, vendor: 'yup', validate: (value: unknown) => Promise.resolve({ value }) },
+    validateSync(value: unknown) {
+      if (typeof value === 'string') throw new Error(value);
+      return value;
+    },
+  } as const;
+  expect([validate(schema, 1), validate(schema, 'bad')]).toEqual([
+    { ok: true, value: 1 },
+    { ok: false, reason: 'bad' },
+  ]);
+  expect(() => validate(schema, 'It returned a Promise during a synchronous validate')).toThrow('asynchronous checks');
+});

@@ -140,6 +140,8 @@ const MAX_LINE_LENGTH = 100_000;
  */
 export function readEdgeList(text: string): FriendGraph {
   expectText('text', text);
+  // An edge takes at least four characters.
+  if (text.length > 4 * MAX_EDGES) expectFewEdges(text);
   const numbers = new Map<string, number>();
   const friends: Set<number>[] = [];
   const numberOf = (name: string): number => {
@@ -149,12 +151,46 @@ export function readEdgeList(text: string): FriendGraph {
     numbers.set(name, friends.length - 1);
     return friends.length - 1;
   };
+  for (const [one, other] of edgesIn(text)) join(friends, numberOf(one), numberOf(other));
+  return lists(friends);
+}
+
+/** Counts distinct edges by their hashes, outside the heap, which the graph itself would exhaust first. */
+function expectFewEdges(text: string): void {
+  const table = new Float64Array(2 * MAX_EDGES + 1);
   let edges = 0;
-  for (const [at, line] of text.split(/\r\n?|\n/).entries()) {
+  for (const [one, other, number] of edgesIn(text)) {
+    const hash = hashOf(one < other ? `${one}\n${other}` : `${other}\n${one}`);
+    let slot = hash % table.length;
+    while (table[slot] !== 0 && table[slot] !== hash) slot = (slot + 1) % table.length;
+    if (table[slot] === 0) edges += 1;
+    table[slot] = hash;
+    if (edges > MAX_EDGES) throw badLine(number, `to have at most ${MAX_EDGES} edges`);
+  }
+}
+
+/** A positive hash of 52 bits, from FNV-1a with two multipliers. */
+function hashOf(text: string): number {
+  let [low, high] = [0x811c9dc5, 0x811c9dc5];
+  for (let i = 0; i < text.length; i += 1) {
+    low = Math.imul(low ^ text.charCodeAt(i), 0x01000193);
+    high = Math.imul(high ^ text.charCodeAt(i), 0x9e3779b1);
+  }
+  return (high >>> 12) * 2 ** 32 + (low >>> 0) + 1;
+}
+
+function badLine(number: number, rule: string): HearsayError {
+  return new HearsayError('HEARSAY_BAD_CONFIG', { field: 'graph', rule, value: `line ${number}` });
+}
+
+function* edgesIn(text: string): Generator<readonly [one: string, other: string, line: number]> {
+  let number = 0;
+  const expect = (holds: boolean, rule: string): void => {
+    if (!holds) throw badLine(number, rule);
+  };
+  for (const [, line = ''] of text.matchAll(/([^\r\n]*)(?:\r\n?|\n|$)/g)) {
+    number += 1;
     if (/^[\s,;"]*([#%]|$)/.test(line)) continue;
-    const expect = (holds: boolean, rule: string): void => {
-      if (!holds) throw new HearsayError('HEARSAY_BAD_CONFIG', { field: 'graph', rule, value: `line ${at + 1}` });
-    };
     expect(line.length <= MAX_LINE_LENGTH, `to have at most ${MAX_LINE_LENGTH} characters in a line`);
     expect(!/[\0\ufffd]/.test(line), 'to be saved as UTF-8');
     expect(!line.replace(QUOTED, '').includes('"'), 'to have both quotes of a name on one line');
@@ -163,12 +199,8 @@ export function readEdgeList(text: string): FriendGraph {
       other !== '',
       'to have two names on each line, with a comma between them if they have spaces, and # before any other text',
     );
-    const [a, b] = [numberOf(one), numberOf(other)];
-    if (!friends[a]!.has(b)) edges += 1;
-    expect(edges <= MAX_EDGES, `to have at most ${MAX_EDGES} edges`);
-    join(friends, a, b);
+    yield [one, other, number];
   }
-  return lists(friends);
 }
 
 /**
