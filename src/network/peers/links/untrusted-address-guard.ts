@@ -20,6 +20,8 @@ import { pathSuffixIn } from '../../../transport/address/relay-and-lan-url-paths
 import type { Vetted } from '../../../transport/links/options.ts';
 
 const WINDOW_MS = 60_000;
+/** Naming `localhost` also names the addresses that it resolves to (RFC 6761). */
+const LOCALHOST: readonly string[] = ['localhost', '127.0.0.1', '::1'];
 /**
  * The size of the cache that maps an address to its private network, if it is on one (our choice). That is about two
  * addresses for each of the 500 address records that a node stores by default.
@@ -77,8 +79,10 @@ export class UntrustedAddressGuard {
     for (const address of addresses) {
       const { host } = parseAddress(address);
       const network = privateNetworkOf(host);
-      this.#hosts.delete(host);
-      this.#hosts.add(host);
+      for (const alias of host === 'localhost' ? LOCALHOST : [host]) {
+        this.#hosts.delete(alias);
+        this.#hosts.add(alias);
+      }
       if (network !== undefined) this.#networks.add(network);
     }
     keepNewest(this.#hosts, MAX_HOSTS);

@@ -176,3 +176,13 @@ describe('limits.maxDialsPerHost', () => {
     expect(made.take('ws://192.0.2.1:7700')).toBe(true);
   });
 });
+
+test.each([
+  ['ws://localhost:7700', '127.0.0.1', 10],
+  ['ws://localhost:7700', '::1', 10],
+  ['ws://localhost:7700', '127.0.0.2', 3],
+])('after the user named %s, of ten ports that resolve to %s, %i may be dialled', (named, ip, count) => {
+  const made = guard([named]).guard;
+  const vetted = Array.from({ length: 10 }, (_, i) => made.vet(undefined, `ws://localhost:${7701 + i}`));
+  expect(vetted.filter((one) => one.ok && one.admits?.(ip))).toHaveLength(count);
+});
