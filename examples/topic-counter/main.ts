@@ -27,7 +27,8 @@ export async function main(print: (line: string) => void, args: string[] = proce
     // Waits for the first neighbour.
     void topic.gossip(message);
   }, EVERY_MS);
-  process.once('SIGINT', () => {
+  // Not `once`: under npm, one Ctrl-C can arrive twice.
+  process.on('SIGINT', () => {
     clearInterval(counting);
     void topic.leave();
   });

@@ -1,4 +1,5 @@
 /** `createNode` loads the node's code on demand, so that importing the package stays cheap. */
+import { absoluteDir } from '#platform';
 import { isBytes } from '../base/util/is-bytes.ts';
 import { lazily } from '../base/util/lazy-import.ts';
 import type { HearsayNode } from './hearsay-node.ts';
@@ -14,9 +15,17 @@ const load = /* @__PURE__ */ lazily(() => import('./node.ts'));
  *   `store`: `HEARSAY_STORE_DAMAGED`; for the network: `HEARSAY_PORT_IN_USE`, `HEARSAY_LISTEN_FAILED`
  */
 export async function createNode(given: NodeOptions): Promise<HearsayNode> {
-  const options = withOwnBackup(given);
+  const options = withAbsoluteDir(withOwnBackup(given));
   const { startNode } = await load();
   return startNode(options);
+}
+
+/** Resolves `dir` at the call, so that a later `chdir` does not move it. */
+function withAbsoluteDir(given: NodeOptions): NodeOptions {
+  const dir: unknown = (given as NodeOptions | undefined)?.dir;
+  if (typeof dir !== 'string' || dir === '' || absoluteDir(dir) === dir) return given;
+  // Options may be inherited.
+  return Object.setPrototypeOf({ ...given, dir: absoluteDir(dir) }, given) as NodeOptions;
 }
 
 /**

@@ -40,6 +40,11 @@ export interface NodeOptions {
    */
   readonly wait?: boolean;
   /**
+   * Accepts an identity file to which its Unix group has access, as on a Kubernetes volume with `fsGroup`.
+   * @defaultValue false, unless the environment has `HEARSAY_ALLOW_GROUP_ACCESS=1`
+   */
+  readonly allowGroupAccess?: boolean;
+  /**
    * Your name, as friends see it in groups and invites. Nobody checks it.
    * @defaultValue the first 8 digits of the node's id
    */
@@ -195,6 +200,7 @@ export interface CheckedOptions {
 const KNOWN = new Set([
   'dir',
   'wait',
+  'allowGroupAccess',
   'name',
   'link',
   'showCode',
@@ -253,6 +259,7 @@ export async function checkOptions(given: NodeOptions, fixed: Partial<NodeLimits
   const {
     dir,
     wait = false,
+    allowGroupAccess = false,
     network = 'hearsay',
     password,
     discover = true,
@@ -269,7 +276,7 @@ export async function checkOptions(given: NodeOptions, fixed: Partial<NodeLimits
     'to be the name of a directory (or omit it and give both `store` and `identity`)',
     dir,
   );
-  for (const [field, value] of Object.entries({ wait, discover, direct, [storeField]: keep }))
+  for (const [field, value] of Object.entries({ wait, allowGroupAccess, discover, direct, [storeField]: keep }))
     expect(typeof value === 'boolean', field, 'to be true or false', value);
   expect(
     isText(network) && Buffer.byteLength(network) <= MAX_NETWORK_BYTES,

@@ -2,7 +2,7 @@
  * A node's identity: an Ed25519 key pair, derived from a seed that the platform stores. The seed is private: it never
  * shows in a property, in JSON, in an inspection or in an error message. I/O adapter.
  */
-import { Buffer, readSeed, writeSeed } from '#platform';
+import { absoluteDir, Buffer, readSeed, writeSeed } from '#platform';
 import { primitives } from '../base/crypto/index.ts';
 import { expect, HearsayError } from '../base/errors.ts';
 import { readHex } from '../base/ids.ts';
@@ -49,12 +49,13 @@ export function identityFromSeed(seed: Uint8Array): Identity {
  *   file;
  *   `HEARSAY_STORE_FAILED` if a new one cannot be written
  */
-export async function openIdentity(dir: string): Promise<Identity> {
+export async function openIdentity(dir: string, options?: { readonly allowGroupAccess?: boolean }): Promise<Identity> {
   expect(typeof dir === 'string' && dir !== '', 'dir', 'to be the name of a directory', dir);
-  const kept = await readSeed(dir);
+  const home = absoluteDir(dir);
+  const kept = await readSeed(home, options?.allowGroupAccess);
   if (kept !== undefined) return new Ed25519Identity(kept);
   const seed = primitives().randomBytes(SEED_BYTES);
-  await writeSeed(dir, seed);
+  await writeSeed(home, seed);
   return new Ed25519Identity(seed);
 }
 

@@ -161,12 +161,22 @@ describe('openIdentity', () => {
     expect(await readdir(dir)).toEqual(['identity']);
   });
 
+  test.each([
+    ['no line end', FILE.trim()],
+    ['CRLF', `${FILE.trim()}\r\n`],
+    ['blank lines and spaces', `\n ${FILE} \n`],
+    ['a byte order mark', `\ufeff${FILE}`],
+    ['UTF-16', Buffer.from(`\ufeff${FILE}`, 'utf16le')],
+  ])('an identity that was pasted with %s is the same peer', async (_, content) => {
+    await givenFile(content);
+    expect((await openIdentity(dir)).id).toBe(ID);
+  });
+
   const hex = toHex(SEED);
   test.each([
     ['empty', ''],
     ['a bare seed', hex],
     ['another version', `hearsay-identity-2 ${hex}\n`],
-    ['no line end', `hearsay-identity-1 ${hex}`],
     ['a digit less', `hearsay-identity-1 ${hex.slice(1)}\n`],
     ['a digit more', `hearsay-identity-1 ${hex}0\n`],
     ['capitals', `hearsay-identity-1 ${hex.toUpperCase()}\n`],

@@ -184,7 +184,7 @@ export const hasDurableStorage = false;
 /**
  * Reads the seed of a node's identity. The seed has its own database, so that it survives corruption of the main one.
  */
-export async function readSeed(dir: string): Promise<Uint8Array | undefined> {
+export async function readSeed(dir: string, _allowGroupAccess?: boolean): Promise<Uint8Array | undefined> {
   const seed = await inSeedDatabase(dir, (db) => db.get(SEED_KEY));
   if (seed !== undefined) seeds.set(dir, seed);
   return seed;
@@ -214,4 +214,9 @@ async function inSeedDatabase<T>(dir: string, work: (db: IndexedDbLevel) => Prom
       cause,
     });
   }
+}
+
+/** In a browser, `dir` is a name and no path. */
+export function absoluteDir(dir: string): string {
+  return dir;
 }

@@ -1,39 +1,43 @@
 /** Stores the seed of a node's Ed25519 identity in the file `identity` of its directory. */
 import { Buffer } from 'node:buffer';
 import { fsync } from 'node:fs';
-import { appendFile, open, readFile, rename, rm } from 'node:fs/promises';
+import { appendFile, readFile } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { makeDirectory } from '../util/mkdir.ts';
+import { open, rename, rm } from '../util/retry-while-held.ts';
+import { syncDirectory } from '../util/sync-directory.ts';
 import { HearsayError } from '../errors.ts';
 
 const sync = promisify(fsync);
 
 const FILE_NAME = 'identity';
 const FILE_TAG = 'hearsay-identity-1';
-const FILE_FORM = /^hearsay-identity-1 ([0-9a-f]{64})\n$/;
+/** Editors and secret stores change the white space, which includes a byte order mark. */
+const FILE_FORM = /^\s*hearsay-identity-1\s+([0-9a-f]{64})\s*$/;
 /**
  * The entries for the directory's `.gitignore`. Many apps have `dir` among their sources, where a "git add ." would
  * publish the node's secret key. The patterns match only hearsay's files, since `dir` may hold others.
  */
 const GIT_IGNORES: readonly string[] = ['/identity', '/identity.new', '/db/', '/db.damaged-*', '/files/'];
-/** The Unix permission bits of group and others, which the identity file must not have. */
-const OTHERS = 0o077;
-const FILE_BYTES = FILE_TAG.length + 1 + 64 + 1;
+/** Unix permission bits. */
+const GROUP = 0o070;
+const WORLD = 0o007;
+const MAX_FILE_BYTES = 1_024;
 
 /**
  * Reads the seed of the node's identity.
  * @returns `undefined` if the file does not exist
  * @throws HearsayError `HEARSAY_BAD_IDENTITY`
  */
-export async function readSeed(dir: string): Promise<Uint8Array | undefined> {
+export async function readSeed(dir: string, allowGroupAccess?: boolean): Promise<Uint8Array | undefined> {
   const path = join(dir, FILE_NAME);
-  const text = await readIdentityFile(path);
+  const text = await readIdentityFile(path, allowGroupAccess);
   if (text === undefined) return undefined;
   const seed = FILE_FORM.exec(text)?.[1];
   if (seed !== undefined) return Buffer.from(seed, 'hex');
-  const message = `${path} is not an identity file. Restore it from a backup, or move it away to start as a new peer.`;
+  const message = `${path} is not an identity file, which has one line: "${FILE_TAG}" and 64 hex digits. Restore it from a backup, or move it away to start as a new peer.`;
   throw new HearsayError('HEARSAY_BAD_IDENTITY', { field: 'identity', message, value: 'a file of another form' });
 }
 
@@ -55,7 +59,7 @@ export async function writeSeed(dir: string, seed: Uint8Array): Promise<void> {
       await sync(file.fd);
     });
     await rename(beside, path);
-    await syncDirectory(dir);
+    syncDirectory(dir);
   } catch (cause) {
     const { code } = cause as NodeJS.ErrnoException;
     throw new HearsayError('HEARSAY_STORE_FAILED', {
@@ -81,25 +85,14 @@ async function keepOutOfGit(dir: string): Promise<void> {
   await appendFile(path, `${start}${missing.join('\n')}\n`);
 }
 
-/**
- * Reads the identity file, plus one byte so that a longer file fails validation.
- * @returns `undefined` if the file does not exist
- */
-async function readIdentityFile(path: string): Promise<string | undefined> {
+/** @returns `undefined` if the file does not exist, and `''` if it is too long */
+async function readIdentityFile(path: string, allowGroupAccess?: boolean): Promise<string | undefined> {
   try {
     return await withFile(path, 'r', async (file) => {
-      const mode = (await file.stat()).mode & 0o777;
-      // Windows has no modes. There the file is as private as its directory.
-      if (process.platform !== 'win32' && (mode & OTHERS) !== 0 && (await supportsModes(`${path}.new`))) {
-        const message = `Other users have access to ${path}, which holds the node's secret key. Run "chmod 600 ${path}", or make a new identity if somebody may have copied it.`;
-        throw new HearsayError('HEARSAY_BAD_IDENTITY', {
-          field: 'identity',
-          message,
-          value: `mode ${mode.toString(8)}`,
-        });
-      }
-      const { bytesRead, buffer } = await file.read(Buffer.alloc(FILE_BYTES + 1), 0, FILE_BYTES + 1, 0);
-      return buffer.toString('latin1', 0, bytesRead);
+      await expectPrivate(path, (await file.stat()).mode & 0o777, allowGroupAccess);
+      const { bytesRead, buffer } = await file.read(Buffer.alloc(MAX_FILE_BYTES + 1), 0, MAX_FILE_BYTES + 1, 0);
+      // Windows PowerShell writes UTF-16.
+      return bytesRead > MAX_FILE_BYTES ? '' : buffer.toString(buffer[0] === 0xff ? 'utf16le' : 'utf8', 0, bytesRead);
     });
   } catch (cause) {
     if (cause instanceof HearsayError) throw cause;
@@ -110,6 +103,19 @@ async function readIdentityFile(path: string): Promise<string | undefined> {
   }
 }
 
+async function expectPrivate(path: string, mode: number, allowGroupAccess?: boolean): Promise<void> {
+  // Windows has no modes. There the file is as private as its directory.
+  if (process.platform === 'win32' || (mode & (GROUP | WORLD)) === 0) return;
+  const isGroupOnly = (mode & WORLD) === 0;
+  if (isGroupOnly && (allowGroupAccess ?? process.env['HEARSAY_ALLOW_GROUP_ACCESS'] === '1') === true) return;
+  if (!(await supportsModes(`${path}.new`))) return;
+  const option = isGroupOnly
+    ? " If the file's group needs access, as with Kubernetes' fsGroup, set the option `allowGroupAccess: true`, or HEARSAY_ALLOW_GROUP_ACCESS=1 in the environment."
+    : '';
+  const message = `Other users have access to ${path}, which holds the node's secret key. Run "chmod 600 ${path}", or make a new identity if somebody may have copied it.${option}`;
+  throw new HearsayError('HEARSAY_BAD_IDENTITY', { field: 'identity', message, value: `mode ${mode.toString(8)}` });
+}
+
 /**
  * Whether the file system supports permission bits. FAT does not, and neither do many network disks.
  * @param trial the path of a scratch file for the test, which is deleted before and after
@@ -117,20 +123,12 @@ async function readIdentityFile(path: string): Promise<string | undefined> {
 async function supportsModes(trial: string): Promise<boolean> {
   try {
     await rm(trial, { force: true });
-    return await withFile(trial, 'wx', async (file) => ((await file.stat()).mode & OTHERS) === 0);
+    return await withFile(trial, 'wx', async (file) => ((await file.stat()).mode & (GROUP | WORLD)) === 0);
   } catch {
     return true;
   } finally {
     await rm(trial, { force: true }).catch(() => undefined);
   }
-}
-
-/**
- * Syncs the directory, so that a rename survives a power cut. Windows cannot open a directory, and needs no such sync.
- */
-async function syncDirectory(dir: string): Promise<void> {
-  if (process.platform === 'win32') return;
-  await withFile(dir, 'r', ({ fd }) => sync(fd));
 }
 
 /**

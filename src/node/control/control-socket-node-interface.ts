@@ -86,5 +86,7 @@ export interface ControlPort {
 }
 
 export interface ControlServer {
+  /** Ends all connections and refuses new ones. The socket stays, and keeps other nodes out of the directory. */
+  refuse(): void;
   close(): Promise<void>;
 }

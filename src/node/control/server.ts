@@ -2,14 +2,14 @@
  * The control socket of a running node, for the `hearsay` command. Only the user who runs the node can open it.
  * `#control` in package.json picks this file on Node, and browser-stub.ts elsewhere.
  */
-import { chmod, rm, stat } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 import { createServer } from 'node:net';
-import type { Server, Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import type { Observable } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
-import { controlPath, MAX_REQUEST_BYTES } from './socket-path.ts';
+import { controlChannel, MAX_REQUEST_BYTES } from './socket-path.ts';
 import { recordNameOption } from './last-name-option.ts';
 import { controlPortOf } from './node-interface-factory.ts';
 import type { ControlServer, NodeParts } from './control-socket-node-interface.ts';
@@ -40,18 +40,14 @@ const MAX_UNREAD_BYTES: number = 4 * 2 ** 20;
 const MAX_WAITING = 1_000;
 
 /**
- * Opens the Unix socket on which the node that runs in `dir` takes requests from the `hearsay` command. The caller must
- * hold the directory's lock, because any existing socket file is assumed to be left over from a killed process, and is
- * replaced. The listening socket does not keep the process running. Also records the node's name for the command.
- * @returns `undefined` on Windows, which has no such sockets
- * @throws HearsayError `HEARSAY_BAD_CONFIG` for a path that is too long, `HEARSAY_LISTEN_FAILED`
+ * Opens the control channel, and records the node's name for the command. The caller must hold the directory's lock.
+ * The listener does not keep the process running.
+ * @throws HearsayError `HEARSAY_LISTEN_FAILED`
  */
 export async function openControl(dir: string, parts: NodeParts): Promise<ControlServer | undefined> {
   await recordNameOption(dir, parts.name);
-  // Use the global `process`, since importing `node:process` opens the standard streams, which adds 8 ms to each start.
-  if (process.platform === 'win32') return undefined;
-  const path = controlPath(dir);
-  await rm(path, { force: true });
+  const channel = controlChannel(dir);
+  let isRefusing = false;
   const sockets = new Set<Socket>();
   const startedMs = performance.now();
   let handler: RequestHandler | undefined;
@@ -63,16 +59,27 @@ export async function openControl(dir: string, parts: NodeParts): Promise<Contro
   const server = createServer((socket) => {
     sockets.add(socket);
     socket.on('error', () => undefined).on('close', () => sockets.delete(socket));
-    serve(socket, answer);
+    socket.setTimeout(REQUEST_TIMEOUT_MS, () => socket.destroy());
+    if (isRefusing) socket.destroy();
   });
   server.maxConnections = MAX_CONNECTIONS;
-  await listen(server, path);
+  // A failed `accept` costs one client its connection, and must not end the app.
+  server.on('error', () => undefined);
+  await channel
+    .listen(server, (socket) => serve(socket, answer))
+    .catch((cause: Error) => {
+      const message = `Could not create the control socket: ${cause.message}.`;
+      throw new HearsayError('HEARSAY_LISTEN_FAILED', { field: 'control socket', message, value: dir, cause });
+    });
   server.unref();
   return {
-    close: async () => {
-      const closed = new Promise<void>((resolve) => server.close(() => resolve()));
+    refuse: () => {
+      isRefusing = true;
       for (const socket of sockets) socket.destroy();
-      await closed;
+    },
+    close: async () => {
+      await channel.unlink?.().catch(() => undefined);
+      await new Promise((resolve) => server.close(resolve));
     },
   };
 }
@@ -89,23 +96,6 @@ export async function folderId(dir: string): Promise<string | undefined> {
   return found && `${found.ino}/${found.birthtimeMs}`;
 }
 
-async function listen(server: Server, path: string): Promise<void> {
-  const failed = (cause: Error): HearsayError =>
-    new HearsayError('HEARSAY_LISTEN_FAILED', {
-      field: 'control socket',
-      message: `Could not create the control socket: ${cause.message}.`,
-      value: path,
-      cause,
-    });
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', (cause) => reject(failed(cause)));
-    server.listen(path, resolve);
-  });
-  // Restrict the socket to its owner. Until this `chmod`, the folder's mode keeps other users out. A umask would make
-  // the socket private from its creation, but it affects all files of the process, and cannot be set in a worker.
-  await chmod(path, 0o600).catch(() => undefined);
-}
-
 function serve(socket: Socket, answer: (line: string) => Promise<string | Observable<() => string>>): void {
   let received = Buffer.alloc(0);
   const onData = (chunk: Buffer): void => {
@@ -119,7 +109,7 @@ function serve(socket: Socket, answer: (line: string) => Promise<string | Observ
       () => socket.destroy(),
     );
   };
-  socket.on('data', onData).setTimeout(REQUEST_TIMEOUT_MS, () => socket.destroy());
+  socket.on('data', onData);
 }
 
 /** Writes a stream of replies until it ends, the client leaves, or the client reads too slowly. */

@@ -1,6 +1,8 @@
-/** The path and the request size limit of a node's control socket, for both server and client. */
-import { join, relative } from 'node:path';
-import { expect } from '../../base/errors.ts';
+/** The local channel between the `hearsay` command and a running node, for both ends. */
+import type { Server, Socket } from 'node:net';
+import { join } from 'node:path';
+import { FolderSocket } from '../../store/database/folder-socket.ts';
+import { NamedPipe } from './named-pipe.ts';
 
 /**
  * The most bytes in one request on the control socket. A request's longest field, an invite, has at most 6,000
@@ -8,21 +10,17 @@ import { expect } from '../../base/errors.ts';
  */
 export const MAX_REQUEST_BYTES = 16_384;
 
-/** The longest path of a Unix socket. macOS allows the least: 104 bytes with the final zero. */
-const MAX_PATH_BYTES = 103;
+export interface ControlChannel {
+  /** @param accept gets only the connections of users who can read the database */
+  listen(server: Server, accept: (socket: Socket) => void): Promise<void>;
+  unlink?(): Promise<void>;
+  connect(signal?: AbortSignal): Promise<Socket>;
+}
 
-/**
- * The path of the control socket in a node's directory, absolute or relative, whichever is shorter. It is in the
- * database's folder, which only its owner can enter.
- * @throws HearsayError `HEARSAY_BAD_CONFIG` if both forms are too long for a socket
- */
-export function controlPath(dir: string): string {
-  const path = join(dir, 'db', 'control.sock');
-  const shorter = relative('', path);
-  const shortest = Buffer.byteLength(shorter) < Buffer.byteLength(path) ? shorter : path;
-  const rule = `to be a shorter path: that of its control socket may have ${MAX_PATH_BYTES} bytes`;
-  expect(Buffer.byteLength(shortest) <= MAX_PATH_BYTES, '--dir', rule, dir);
-  return shortest;
+export function controlChannel(dir: string): ControlChannel {
+  const folder = join(dir, 'db');
+  // The global `process`, since importing `node:process` opens the standard streams, which adds 8 ms to each start.
+  return process.platform === 'win32' ? new NamedPipe(folder) : new FolderSocket(folder);
 }
 
 /**

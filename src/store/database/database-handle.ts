@@ -14,7 +14,7 @@ export type Recover = (() => Promise<void>) | undefined;
 
 export interface DatabaseHandle {
   readonly db: Database;
-  /** LevelDB's message about unreadable entries that it dropped from its own write-ahead log while opening, if any. */
+  /** Describes the unreadable entries that LevelDB dropped from its own write-ahead log while opening, if any. */
   readonly dropped: string | undefined;
   /**
    * Creates the journal that belongs to this database.

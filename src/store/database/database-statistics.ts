@@ -2,7 +2,7 @@
  * Read-only statistics of a node's database. They come from a temporary copy, since LevelDB writes whenever it opens a
  * database.
  */
-import { copyFile, mkdtemp, readdir, rm, stat } from 'node:fs/promises';
+import { copyFile, mkdtemp, readdir, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { HearsayError } from '../../base/errors.ts';
@@ -13,6 +13,7 @@ import type { Database } from './abstract-level-operations.ts';
 import { agentOf, BUCKET_MS, hasChecksum, kindOf, LAST_KEY, logPosition, SCHEMA_KEY } from './key-layout.ts';
 import { loadLevel } from './leveldb-module-loader.ts';
 import { withoutChecksum } from './checksum.ts';
+import { rm } from '../../base/util/retry-while-held.ts';
 
 /** Statistics of a database. The sizes of entries count keys and values, before LevelDB compresses them. */
 export interface Inspection {

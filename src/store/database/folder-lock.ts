@@ -1,11 +1,12 @@
 /**
  * Locks a LevelDB folder for one node, in the cases that LevelDB's own lock misses. That lock is a per-process lock on
- * the file `LOCK`, and is released as soon as the process closes any descriptor of that file. So a second attempt to
- * open the folder from the same process would release LevelDB's lock.
+ * the file `LOCK`, and is released as soon as the process closes any descriptor of that file. A second attempt to
+ * open the folder does that, and so does an app that copies it. The node's socket outlasts both.
  */
 import { mkdtemp, open, readFile, realpath, rm, stat, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { FolderSocket } from './folder-socket.ts';
 import { loadLevel } from './leveldb-module-loader.ts';
 
 const LOCK_FILE = 'LOCK';
@@ -19,19 +20,20 @@ const HELD = Symbol.for('hearsay/held-folders');
 const held: Set<string> = ((globalThis as { [HELD]?: Set<string> })[HELD] ??= new Set());
 
 /**
- * Locks a folder against other nodes in this process, under any of its paths.
+ * Locks a folder against other nodes in this process, under any of its paths, unless a node listens there.
  * @returns a function that releases the lock
  * @throws an error with the code `LEVEL_LOCKED` if the folder is locked
  */
 export async function holdFolder(folder: string): Promise<() => void> {
   const name = await realpath(folder);
-  const taken = Object.assign(new Error('this process uses it already'), { code: 'LEVEL_LOCKED' });
+  const taken = Object.assign(new Error('a node uses it already'), { code: 'LEVEL_LOCKED' });
   if (held.has(name)) throw taken;
   held.add(name);
   const release = (): void => void held.delete(name);
   // Also ask the operating system, because the in-memory set of locked folders can miss a node of this process: a
   // worker thread has its own set, and a mounted folder has two real paths.
-  if (!(await isLockedHere(join(folder, LOCK_FILE)))) return release;
+  const isUsed = (await isLockedHere(join(folder, LOCK_FILE))) || (await new FolderSocket(folder).isListening());
+  if (!isUsed) return release;
   release();
   throw taken;
 }
@@ -46,7 +48,10 @@ export async function withLock<T>(folder: string, work: () => Promise<T>): Promi
   const lock = join(folder, LOCK_FILE);
   // While another process uses the folder, Windows refuses to open `LOCK`, and to move the folder's open files. So on
   // Windows this `open` is the whole check.
-  await (await open(lock, 'a')).close();
+  const file = await open(lock, 'a').catch((error: NodeJS.ErrnoException) => {
+    throw error.code === 'EBUSY' ? Object.assign(error, { code: 'LEVEL_LOCKED' }) : error;
+  });
+  await file.close();
   if (process.platform === 'win32') return work();
   // Node cannot lock a file, but LevelDB can. So the lock is taken by opening an empty database whose `LOCK` is a
   // symlink to the folder's `LOCK`.

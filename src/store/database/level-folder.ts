@@ -2,14 +2,16 @@
  * The database backend for Node: opens and repairs the LevelDB in a node's directory, and renames one that is beyond
  * repair. `#database` in package.json picks this file on Node and indexed-db.ts elsewhere.
  */
-import { chmod, readdir, readFile, rename, rm } from 'node:fs/promises';
+import { chmod, readdir, readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { makeDirectory } from '../../base/util/mkdir.ts';
+import { isHeld, rename, retryWhileHeld, rm } from '../../base/util/retry-while-held.ts';
 import { HearsayError } from '../../base/errors.ts';
 import { JournalFile } from '../journal/journal-file.ts';
 import { damage, DATABASE_FOLDER, rootCause, storeError } from './abstract-level-operations.ts';
 import type { Database } from './abstract-level-operations.ts';
+import { findLogDamage } from './find-log-damage.ts';
 import { holdFolder, withLock } from './folder-lock.ts';
 import type { DatabaseHandle, RepairedDatabase } from './database-handle.ts';
 import { loadLevel } from './leveldb-module-loader.ts';
@@ -23,8 +25,7 @@ const TABLE: RegExp = /\.(ldb|sst)$/;
 const NAMED_TABLE: RegExp = /[0-9]+\.(ldb|sst)/;
 /** The magic number in the last 8 bytes of every LevelDB table. */
 const TABLE_END = '57fb808b247547db';
-/** Matches LevelDB's message, in its file LOG, about corrupt entries that it dropped from its write-ahead log. */
-const DROPPED: RegExp = /[0-9]+\.log: dropping [0-9]+ bytes; .*/;
+const LOG: RegExp = /^[0-9]+\.log$/;
 /**
  * The size of LevelDB's block cache (our choice). It is small because a running node rarely reads the database. It
  * holds four of the seen-log's batches, which have up to 256 KiB each.
@@ -54,11 +55,11 @@ export function openDir(dir: string, wait: boolean): Promise<DatabaseHandle> {
     // An existing or copied folder may be readable by other users. On a file system without permission bits `chmod`
     // fails, which is harmless.
     await chmod(folder, 0o700).catch(() => undefined);
-    const { db, letGo } = await openFiles(folder, wait);
+    const { db, dropped, letGo } = await openFiles(folder, wait);
     const reopener = new Reopener(db, folder);
     return {
       db,
-      dropped: await droppedIn(folder),
+      dropped,
       makeJournal: (keptBytes, isSynced, secret) => new JournalFile(folder, keptBytes, isSynced, secret, reopener),
       recover: () => reopener.run(),
       release: () => db.close().finally(letGo),
@@ -66,8 +67,7 @@ export function openDir(dir: string, wait: boolean): Promise<DatabaseHandle> {
   });
 }
 
-interface Held {
-  readonly db: Database;
+interface Held extends Pick<DatabaseHandle, 'db' | 'dropped'> {
   /** Releases the folder's lock. Call it once the database is closed. */
   readonly letGo: () => void;
 }
@@ -75,7 +75,7 @@ interface Held {
 async function openFiles(folder: string, wait: boolean): Promise<Held> {
   for (;;) {
     try {
-      return await openHeld(folder);
+      return await retryWhileHeld(() => openHeld(folder), mayBeScanned);
     } catch (error) {
       const { code, message } = rootCause(error);
       if (!wait || code !== 'LEVEL_LOCKED' || NO_LOCKS.test(message)) throw error;
@@ -84,16 +84,26 @@ async function openFiles(folder: string, wait: boolean): Promise<Held> {
   }
 }
 
+/** LevelDB has no code for a sharing violation, and its message is in the language of the user's Windows. */
+function mayBeScanned(error: unknown): boolean {
+  const { code } = rootCause(error);
+  return isHeld(error) || (process.platform === 'win32' && (code === 'LEVEL_IO_ERROR' || code === 'LEVEL_LOCKED'));
+}
+
 async function openHeld(folder: string): Promise<Held> {
+  const { Level } = await loadLevel();
+  const inspect = async (): Promise<[boolean, string | undefined]> => [
+    await checkFiles(folder),
+    await damageInLogs(folder),
+  ];
   const letGo = await holdFolder(folder);
   try {
     // Files come and go while another process opens or writes the database, which can look like corruption. So if the
     // check for missing files fails, it is repeated under the folder's lock.
-    const isNew = await checkFiles(folder).catch(() => withLock(folder, () => checkFiles(folder)));
-    const { Level } = await loadLevel();
+    const [isNew, dropped] = await inspect().catch(() => withLock(folder, inspect));
     const db: Database = new Level<unknown, unknown>(folder, { cacheSize: CACHE_BYTES, createIfMissing: isNew });
     await db.open();
-    return { db, letGo };
+    return { db, dropped, letGo };
   } catch (error) {
     letGo();
     throw error;
@@ -205,9 +215,13 @@ async function checkFiles(folder: string): Promise<boolean> {
   return false;
 }
 
-async function droppedIn(folder: string): Promise<string | undefined> {
-  const text = await readFile(join(folder, 'LOG'), 'latin1').catch(() => '');
-  return DROPPED.exec(text)?.[0];
+/** Call it before the database opens, which deletes the logs. */
+async function damageInLogs(folder: string): Promise<string | undefined> {
+  for (const file of (await readdir(folder)).filter((name) => LOG.test(name))) {
+    const found = findLogDamage(await readFile(join(folder, file)));
+    if (found !== undefined) return `${file}: ${found}`;
+  }
+  return undefined;
 }
 
 async function filesIn(folder: string): Promise<string[]> {

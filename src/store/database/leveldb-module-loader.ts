@@ -8,8 +8,14 @@ export const loadLevel: () => Promise<typeof level> = lazily(async () => {
   try {
     return await import('level');
   } catch (cause) {
-    const message =
-      'LevelDB does not load. Its native code cannot be in a bundle: leave the packages out, as esbuild does with --packages=external.';
+    const message = explain(String((cause as Error).message));
     throw new HearsayError('HEARSAY_STORE_FAILED', { field: 'store', message, value: 'level', cause });
   }
 });
+
+function explain(reason: string): string {
+  // The loader names the folder that it searched. In a bundle, that is not the package's.
+  if (/No native build.*loaded from: .*classic-level/s.test(reason))
+    return `LevelDB has no native binary for ${process.platform}-${process.arch}. Install a C++ compiler and run "npm rebuild classic-level", use Node for another processor, or pass a database as \`store\`.`;
+  return `LevelDB does not load: ${reason.split('\n')[0]}. If this is a bundle, leave the packages out, as esbuild does with --packages=external. Otherwise run "npm rebuild classic-level".`;
+}

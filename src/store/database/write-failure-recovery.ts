@@ -3,11 +3,12 @@
  * append after the torn record, and its recovery may skip everything that follows that record.
  */
 import { randomBytes } from 'node:crypto';
-import { readFile, rm, statfs, writeFile } from 'node:fs/promises';
+import { readFile, statfs, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { LAST_KEY } from './key-layout.ts';
 import { VIEW } from './abstract-level-operations.ts';
 import type { Database } from './abstract-level-operations.ts';
+import { rm } from '../../base/util/retry-while-held.ts';
 
 /**
  * The free disk space that is required before the database is reopened after a failed write (our choice). On opening,

@@ -5,7 +5,6 @@ import {
   existsSync,
   fdatasync,
   fstatSync,
-  fsyncSync,
   ftruncateSync,
   openSync,
   read,
@@ -15,9 +14,11 @@ import {
   writev,
   writevSync,
 } from 'node:fs';
-import { open, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { concat } from '../../base/util/concat.ts';
+import { open, retryWhileHeld, rm } from '../../base/util/retry-while-held.ts';
+import { syncDirectory } from '../../base/util/sync-directory.ts';
 import { journalKey, journalPosition } from '../database/key-layout.ts';
 import { segmentPlanOf } from './journal-interface.ts';
 import type { Journal, SegmentPlan, Rewritten, Written } from './journal-interface.ts';
@@ -99,7 +100,7 @@ export class JournalFile implements Journal {
     let damaged = 0;
     for (const [i, start] of starts.entries()) {
       const name = this.#nameOf(start);
-      const fd = openSync(name, 'r+');
+      const fd = await retryWhileHeld(() => openSync(name, 'r+'));
       this.#files.push({ name, fd, from: start });
       if (starts[i + 1]! <= needed) continue;
       const { size } = fstatSync(fd);
@@ -227,8 +228,10 @@ export class JournalFile implements Journal {
 
   dropBefore(position: number): void {
     const count = this.#files.findLastIndex(({ from }) => from <= position);
-    for (const { name, fd } of this.#files.splice(0, Math.max(0, count))) {
+    for (const { name, fd } of this.#files.slice(0, Math.max(0, count))) {
+      // A segment that cannot be deleted now stays listed, for the next call.
       rmSync(name, { force: true });
+      this.#files.shift();
       // Closes the segment's file on the thread pool, after the reads that are queued there.
       close(fd, () => undefined);
     }
@@ -327,25 +330,5 @@ function cutOff(fd: number, length: number): void {
     ftruncateSync(fd, length);
   } catch {
     // If the truncation fails too, the next record overwrites the failed one.
-  }
-}
-
-/**
- * The error codes that are ignored when a directory is synced, because Windows and some file systems cannot open or
- * sync a directory.
- */
-const CANNOT_SYNC = /^(EACCES|EBADF|EINVAL|EISDIR|ENOSYS|ENOTSUP|EPERM)$/;
-
-/**
- * Syncs a directory, so that a new file's name survives a power cut. @throws NodeJS.ErrnoException if the sync fails
- */
-function syncDirectory(dir: string): void {
-  let fd: number | undefined;
-  try {
-    fsyncSync((fd = openSync(dir, 'r')));
-  } catch (error) {
-    if (!CANNOT_SYNC.test((error as NodeJS.ErrnoException).code ?? '')) throw error;
-  } finally {
-    if (fd !== undefined) closeSync(fd);
   }
 }

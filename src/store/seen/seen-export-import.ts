@@ -3,7 +3,7 @@
  * rumors again. Exported ids are lines of JSON: `{"id":"…","hops":2,"delivered":true,"relayed":true,"sinceMs":…}`.
  */
 import * as z from 'zod/mini';
-import { HearsayError } from '../../base/errors.ts';
+import { expect, HearsayError } from '../../base/errors.ts';
 import { isRumorId, MAX_SEEN_IDS } from '../../base/ids.ts';
 import type { RumorId } from '../../base/ids.ts';
 import { nodeLimits } from '../../base/limits.ts';
@@ -72,7 +72,7 @@ export async function restoreSeen(
  * Yields the entries of an agent's seen-set as lines of JSON.
  * @param dir a node's data directory, which no running node may be using
  * @param damaged called if the database was corrupt, and has been repaired or replaced
- * @throws HearsayError if {@link openStore} cannot open the directory
+ * @throws HearsayError `HEARSAY_BAD_CONFIG` if no such agent ever ran there, and as {@link openStore}
  */
 export async function* exportSeen(
   dir: string,
@@ -81,6 +81,13 @@ export async function* exportSeen(
 ): AsyncGenerator<string> {
   const store = await openWithoutEviction(dir, damaged);
   try {
+    const { agents } = store;
+    expect(
+      agents.includes(agent),
+      '--topic',
+      `to be an app that ran in ${dir} (${agents.join(', ') || 'none did'})`,
+      agent,
+    );
     for await (const entry of store.replay(agent)) yield JSON.stringify(entry);
   } finally {
     await store.close();
@@ -91,6 +98,7 @@ export async function* exportSeen(
  * Imports entries into an agent's seen-set, in the node's data directory `dir`. `lines` has one entry in JSON per line,
  * as written by {@link exportSeen}.
  * @param damaged called if the database was corrupt, and has been repaired or replaced
+ * @param isNew called if no such agent ever ran there, as before its first start on a new machine
  * @returns the number of entries read from `lines`
  * @throws HearsayError the errors of {@link restoreSeen}, as for an invalid entry, and those of {@link openStore}, if
  *   the database cannot be opened
@@ -100,10 +108,16 @@ export async function importSeen(
   agent: string,
   lines: AsyncIterable<string> | Iterable<string>,
   damaged?: StoreOptions['damaged'],
+  isNew?: () => void,
 ): Promise<number> {
+  // A wrong file creates nothing.
+  const entries = parsed(lines);
+  const first = await entries.next();
   const store = await openWithoutEviction(dir, damaged);
   try {
-    return await restoreSeen(store, agent, parsed(lines));
+    if (!store.agents.includes(agent)) isNew?.();
+    if (first.done === true) return 0;
+    return (await restoreSeen(store, agent, [first.value])) + (await restoreSeen(store, agent, entries));
   } finally {
     await store.close();
   }
@@ -120,24 +134,31 @@ function openWithoutEviction(dir: string, damaged: StoreOptions['damaged']): Pro
 }
 
 async function* parsed(lines: AsyncIterable<string> | Iterable<string>): AsyncGenerator<SeenEntry> {
+  let number = 0;
   for await (const text of lines) {
+    number += 1;
     if (text.trim() === '') continue;
     let value: unknown;
     try {
       value = JSON.parse(text);
     } catch (cause) {
-      throw new HearsayError('HEARSAY_BAD_DATA', { field: 'line', rule: 'to be JSON', value: text, cause });
+      throw new HearsayError('HEARSAY_BAD_DATA', {
+        field: 'line',
+        message: `Expected line ${number} to be JSON, as \`hearsay seen export\` prints it.`,
+        value: text,
+        cause,
+      });
     }
-    yield value as SeenEntry;
+    yield checked(value, `in line ${number} `);
   }
 }
 
-function checked(entry: SeenEntry): SeenEntry {
+function checked(entry: unknown, where = ''): SeenEntry {
   const result = line.safeParse(entry);
   if (result.success) return result.data;
   throw new HearsayError('HEARSAY_BAD_DATA', {
     field: 'entry',
-    rule: 'to be an entry of a seen-set',
+    rule: `${where}to be an entry of a seen-set`,
     value: result.error.issues[0]?.path.join('.') ?? '',
     cause: result.error,
   });

@@ -1,10 +1,10 @@
 /** The client of a running node's control socket, which speaks newline-delimited JSON. */
-import { connect } from 'node:net';
+import type { Socket } from 'node:net';
 import { firstValueFrom, Observable, throwError, timeout } from 'rxjs';
 import type { Subscriber } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
 import { HOME } from './shared-command-options.ts';
-import { controlPath, MAX_REQUEST_BYTES } from '../../node/control/socket-path.ts';
+import { controlChannel, MAX_REQUEST_BYTES } from '../../node/control/socket-path.ts';
 import type { ControlReply, ControlRequest } from '../../node/control/protocol.ts';
 
 /**
@@ -45,22 +45,32 @@ export function isRunning(dir: string): Promise<boolean> {
 /** Sends a request, and emits all its replies. Fails as {@link ask} does, and when the node stops. */
 export function follow(dir: string, request: ControlRequest): Observable<unknown> {
   return new Observable((subscriber) => {
-    const socket = connect(controlPath(dir), () => socket.write(`${JSON.stringify(request)}\n`)).setEncoding('utf8');
-    const line: string[] = [];
-    // Split lines by hand, because `readline` would also split at U+2028, which a peer's text may contain.
-    socket.on('data', (text: string) => {
-      for (const [i, part] of text.split('\n').entries()) {
-        if (i > 0) emitReply(subscriber, line.splice(0).join(''));
-        line.push(part);
-      }
-    });
-    socket.on('error', (cause) => subscriber.error(noNode(dir, cause)));
-    socket.on('close', () =>
-      subscriber.error(
-        new HearsayError('HEARSAY_CLOSED', { field: 'node', message: `The node in ${dir} has stopped.` }),
-      ),
-    );
-    return () => socket.destroy();
+    const left = new AbortController();
+    const send = (socket: Socket): void => {
+      subscriber.add(() => socket.destroy());
+      readReplies(socket, subscriber);
+      const stopped = (): void =>
+        subscriber.error(
+          new HearsayError('HEARSAY_CLOSED', { field: 'node', message: `The node in ${dir} has stopped.` }),
+        );
+      if (socket.destroyed) stopped();
+      else socket.on('close', stopped).write(`${JSON.stringify(request)}\n`);
+    };
+    controlChannel(dir)
+      .connect(left.signal)
+      .then(send, (cause: Error) => subscriber.error(noNode(dir, cause)));
+    return () => left.abort();
+  });
+}
+
+function readReplies(socket: Socket, subscriber: Subscriber<unknown>): void {
+  const line: string[] = [];
+  // Split lines by hand, because `readline` would also split at U+2028, which a peer's text may contain.
+  socket.setEncoding('utf8').on('data', (text: string) => {
+    for (const [i, part] of text.split('\n').entries()) {
+      if (i > 0) emitReply(subscriber, line.splice(0).join(''));
+      line.push(part);
+    }
   });
 }
 
@@ -73,7 +83,7 @@ function emitReply(subscriber: Subscriber<unknown>, line: string): void {
 
 function noNode(dir: string, cause: NodeJS.ErrnoException): HearsayError {
   const message =
-    cause.code === 'EACCES'
+    cause.code === 'EACCES' || cause.code === 'EPERM'
       ? `The node in ${dir} belongs to another user.`
       : `No node is running in ${dir}. Start one with \`${startCommandFor(dir)}\`, and leave it open.`;
   return new HearsayError('HEARSAY_UNREACHABLE', { field: '--dir', message, value: dir, cause });
@@ -81,5 +91,5 @@ function noNode(dir: string, cause: NodeJS.ErrnoException): HearsayError {
 
 /** Returns the command line that starts a node with its web page in `dir`. */
 export function startCommandFor(dir: string): string {
-  return dir === HOME ? 'hearsay' : `hearsay --dir ${dir}`;
+  return dir === HOME ? 'hearsay' : `hearsay --dir ${/[\s()&;']/.test(dir) ? `"${dir}"` : dir}`;
 }

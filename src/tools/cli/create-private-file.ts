@@ -1,6 +1,7 @@
 /** Creates a file exclusively (`O_EXCL`), readable only by its owner. */
-import { open, rm } from 'node:fs/promises';
+import { open } from 'node:fs/promises';
 import { HearsayError } from '../../base/errors.ts';
+import { rm } from '../../base/util/retry-while-held.ts';
 
 /**
  * @param make produces the content. It runs after the file is created, so that an unwritable path fails early

@@ -58,11 +58,11 @@ export function textStream(input: Readable): Readable {
  * Refuses a line of standard input that is over the length limit, and so may have been truncated while it was read.
  * @throws HearsayError `HEARSAY_TOO_LARGE`
  */
-export function expectWholeLine(text: string): void {
+export function expectWholeLine(text: string, which: string = 'A line'): void {
   if (text.length > MAX_LINE_CHARACTERS)
     throw new HearsayError('HEARSAY_TOO_LARGE', {
       field: 'line',
-      message: `A line on standard input may have at most ${MAX_LINE_CHARACTERS} characters.`,
+      message: `${which} on standard input may have at most ${MAX_LINE_CHARACTERS} characters.`,
     });
 }
 

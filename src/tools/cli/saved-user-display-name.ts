@@ -5,13 +5,14 @@
  * overrides it.
  */
 import { existsSync } from 'node:fs';
-import { readFile, rm, writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { readNameOption } from '../../node/control/last-name-option.ts';
 import type { NodeStatus } from '../../node/control/request-handler.ts';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
 import { ask, isRunning } from './control-client.ts';
+import { rm } from '../../base/util/retry-while-held.ts';
 
 /**
  * The name of an empty marker file, which means that the user changed their display name while the node was stopped. If

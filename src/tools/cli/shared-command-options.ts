@@ -2,6 +2,7 @@
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { InvalidArgumentError, Option } from 'commander';
+import { parsePath } from './parse-path.ts';
 
 /** The directory of the user's node, unless `--dir` or `HEARSAY_DIR` names another. */
 export const HOME: string = join(homedir(), '.hearsay');
@@ -53,7 +54,7 @@ export function groupProtocolOption(): Option {
 }
 
 export function dirOption(): Option {
-  return new Option('-d, --dir <directory>', "the node's directory").env('HEARSAY_DIR');
+  return new Option('-d, --dir <directory>', "the node's directory").env('HEARSAY_DIR').argParser(parsePath);
 }
 
 /** `--dir` with its default, for all commands but `up`, which by default persists nothing. */

@@ -3,19 +3,24 @@ import { note } from './terminal-output.ts';
 import type { Terminal } from './terminal-output.ts';
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+/** npm forwards the signal that the terminal also sends. A repeat within this time is that echo (our choice). */
+const ECHO_MS = 1_000;
 
 /**
  * Handles SIGINT, SIGTERM and SIGHUP for a long-running CLI command. The first such signal asks the command to shut
- * down gracefully. A signal during that shutdown exits the process immediately.
+ * down gracefully. Another one during that shutdown exits the process immediately.
  */
 export class Shutdown {
   #resolve: () => void = () => undefined;
   /** Resolves when the command must end. */
   readonly requested: Promise<void> = new Promise((resolve) => (this.#resolve = resolve));
-  readonly #onSignal = (): void => {
+  readonly #onSignal = (signal: NodeJS.Signals): void => {
+    if (signal === this.#echo) return;
     if (this.isRequested) process.exit(1);
+    this.#ignoreEcho(signal);
     this.request();
   };
+  #echo: NodeJS.Signals | undefined;
   #isRequested = false;
 
   /** @param terminal if its standard output breaks, the command ends, too */
@@ -40,5 +45,16 @@ export class Shutdown {
   /** Stops handling signals. */
   close(): void {
     for (const signal of SIGNALS) process.off(signal, this.#onSignal);
+  }
+
+  #ignoreEcho(signal: NodeJS.Signals): void {
+    this.#echo = signal;
+    // Outlasts `close`, since a signal without a listener kills the process.
+    const ignore = (): void => undefined;
+    process.on(signal, ignore);
+    setTimeout(() => {
+      this.#echo = undefined;
+      process.off(signal, ignore);
+    }, ECHO_MS).unref();
   }
 }

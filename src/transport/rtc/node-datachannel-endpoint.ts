@@ -19,8 +19,10 @@ export const loadNative: () => Promise<Library> = lazily(async () => {
   try {
     return (await import('node-datachannel')).default;
   } catch (cause) {
-    const message =
-      'Addresses that begin with rtc:// need the package node-datachannel. Install it with "npm install node-datachannel".';
+    const isBinaryMissing = /\.node\b|native/i.test(String((cause as Error).message));
+    const message = isBinaryMissing
+      ? `The package node-datachannel has no native binary that loads on ${process.platform}-${process.arch}, and rtc:// addresses need it. Install it again on this machine.`
+      : 'Addresses that begin with rtc:// need the package node-datachannel. Install it with "npm install node-datachannel".';
     throw new HearsayError('HEARSAY_NOT_SUPPORTED', { field: 'address', message, value: 'rtc:', cause });
   }
 });

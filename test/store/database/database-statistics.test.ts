@@ -86,7 +86,11 @@ describe('exporting and importing seen ids', () => {
     expect(lines.length).toBe(2_500);
     expect(JSON.parse(lines[7]!)).toEqual({ id: idOf(7), hops: 7, delivered: true, relayed: false, sinceMs: NOW });
     const other = join(dir, 'other');
-    expect(await run(['seen', 'import', '--dir', other, '--topic', AGENT], lines.join('\n'))).toEqual(['2500 ids']);
+    expect(await command(['seen', 'import', '--dir', other, '--topic', AGENT], lines.join('\n'))).toEqual({
+      code: 0,
+      output: ['2500 ids'],
+      errors: [expect.stringContaining('No app')],
+    });
     const there = await openStore({ dir: other }, nodeLimits(), Date.now);
     expect([there.seenCount, there.seen(idOf(2_499)), there.seen(idOf(9_999))]).toEqual([
       2_500,
@@ -94,7 +98,10 @@ describe('exporting and importing seen ids', () => {
       undefined,
     ]);
     await there.close();
-    expect(await run(['seen', 'export', '--dir', other, '--topic', 'never'])).toEqual([]);
+    expect(await command(['seen', 'export', '--dir', other, '--topic', 'never'])).toMatchObject({
+      code: 2,
+      output: [],
+    });
   });
 
   test.each(['export', 'import'])('%s retains ids that are older than the default limit allows', async (verb) => {
@@ -112,7 +119,9 @@ describe('exporting and importing seen ids', () => {
   });
 
   test.each(['export', 'import'])('%s reports that it has repaired a damaged database', async (verb) => {
-    await (await open()).close();
+    const store = await open();
+    await commit(store, event(1));
+    await store.close();
     writeFileSync(join(dir, 'db', 'CURRENT'), 'damaged');
     const { code, errors } = await command(['seen', verb, '--dir', dir, '--topic', AGENT], '');
     expect({ code, errors }).toEqual({ code: 0, errors: [expect.stringContaining('The database was damaged')] });

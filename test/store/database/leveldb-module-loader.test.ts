@@ -7,11 +7,15 @@ import { builtFile, spawnFixture } from '../../support/child.ts';
 const dir = mkdtempSync(join(tmpdir(), 'hearsay-load-level-'));
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
-test('where LevelDB does not load, as in a bundle, the error says what to do', async () => {
+test.each([
+  ['in a bundle', '/app', '--packages=external'],
+  ['on another processor', '/app/node_modules/classic-level', `no native binary for ${process.platform}`],
+])('where LevelDB does not load, as %s, the error says what to do', async (_, folder, advice) => {
   const file = builtFile('src/store/database/leveldb-module-loader.js');
-  writeFileSync(file, readFileSync(file, 'utf8').replace('"level"', '"not-installed"'));
+  writeFileSync(file, readFileSync(file, 'utf8').replace('"level"', '"./level.js"'));
+  writeFileSync(join(file, '../level.js'), `throw new Error('No native build was found\\n loaded from: ${folder}');`);
   expect(await spawnFixture('transport/rtc/fixtures/listen', [dir, 'ws://127.0.0.1:0']).next()).toEqual([
     'HEARSAY_STORE_FAILED',
-    expect.stringContaining('--packages=external'),
+    expect.stringContaining(advice),
   ]);
 });

@@ -1,5 +1,5 @@
 /** Tests commands to a node that an app started, and not `hearsay up`. */
-import { existsSync, statSync } from 'node:fs';
+import { existsSync, mkdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import * as z from 'zod';
@@ -8,7 +8,7 @@ import type { Agent, NodeEvent } from '../../../src/index.ts';
 import { gossiper } from '../../../src/node/topics/cli-text-message-agent.ts';
 import { befriend, next } from '../../support/nodes.ts';
 import { run } from './command.ts';
-import { directory, newDir } from './processes.ts';
+import { newDir } from './processes.ts';
 
 const marks = defineMarks({ line: z.string() });
 const LOCAL = 'ws://127.0.0.1:0';
@@ -104,11 +104,13 @@ test('only the owner can open the socket, and it is gone once the node has close
   expect(existsSync(socket)).toBe(false);
 });
 
-test('a node whose directory has too long a path runs, and says that it takes no commands', async () => {
-  await using node = await createNode({ dir: join(directory, 'd'.repeat(100)), listen: false });
+test('a node that cannot make its socket runs, and says that it takes no commands', async () => {
+  const dir = newDir();
+  mkdirSync(join(dir, 'db', 'control.sock'), { recursive: true });
+  await using node = await createNode({ dir, listen: false });
   const { error } = (await next(node.events$, ({ type }) => type === 'no-commands')) as Extract<
     NodeEvent,
     { type: 'no-commands' }
   >;
-  expect(error).toMatchObject({ code: 'HEARSAY_BAD_CONFIG', rule: expect.stringContaining('shorter path') });
+  expect(error).toMatchObject({ code: 'HEARSAY_LISTEN_FAILED', field: 'control socket' });
 });

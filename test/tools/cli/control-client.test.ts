@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, expect, test } from '@jest/globals';
 import { firstValueFrom, toArray, take } from 'rxjs';
 import { ask, follow } from '../../../src/tools/cli/control-client.ts';
-import { controlPath } from '../../../src/node/control/socket-path.ts';
+import { controlChannel } from '../../../src/node/control/socket-path.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'hearsay-client-'));
 mkdirSync(join(dir, 'db'));
@@ -17,13 +17,13 @@ afterEach(() => void server?.close());
 
 /** A node that answers each request with these pieces, and then ends the connection. */
 async function nodeSays(...pieces: readonly string[]): Promise<void> {
-  server = createServer((socket) =>
+  server = createServer();
+  await controlChannel(dir).listen(server, (socket) =>
     socket.once('data', () => {
       for (const piece of pieces) socket.write(piece);
       socket.end();
     }),
   );
-  await new Promise<void>((resolve) => server!.listen(controlPath(dir), resolve));
 }
 
 test('a friend may write any character, also those that end a line elsewhere', async () => {

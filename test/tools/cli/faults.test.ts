@@ -77,12 +77,12 @@ describe('the control socket', () => {
     expect(await run(['status', '-d', (await shared()).dir])).toMatchObject({ code: 0 });
   });
 
-  test('a directory whose path is too long for a socket is refused', async () => {
+  test('the command reaches a node whose path is too long for a socket', async () => {
     const dir = join(directory, 'd'.repeat(100));
-    expect(await run(['up', '-d', dir])).toMatchObject({
-      code: 2,
-      errors: [expect.stringMatching(/Expected `--dir` to be a shorter path/)],
-    });
+    const ann = await up('-d', dir);
+    expect(await run(['status', '-d', dir])).toMatchObject({ code: 0 });
+    await end(ann);
+    expect(existsSync(join(dir, 'db', 'control.sock'))).toBe(false);
   });
 });
 

@@ -97,6 +97,6 @@ test('hearsay seen import reads a list that Windows saved', async () => {
     expect(await run(['seen', 'import', '--topic', 'any', '--dir', join(dir, 'node')], saved)).toEqual({
       code: 0,
       output: ['1 ids'],
-      errors: [],
+      errors: saved === list ? [expect.stringContaining('No app "any" has run in')] : [],
     });
 });

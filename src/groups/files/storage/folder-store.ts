@@ -6,26 +6,15 @@
  * Apps get the path of a complete file, and could change it. So the file is read-only, and its modification time is
  * rounded down to a full hour. A file with another time was written to since, and is hashed again before it is used.
  */
-import { chmodSync, openAsBlob, readSync, utimesSync, writevSync } from 'node:fs';
-import {
-  access,
-  chmod,
-  constants,
-  copyFile,
-  open,
-  readdir,
-  readFile,
-  rename,
-  rm,
-  stat,
-  truncate,
-  writeFile,
-} from 'node:fs/promises';
+import { chmodSync, closeSync, fdatasync, openAsBlob, openSync, readSync, utimesSync, writevSync } from 'node:fs';
+import { access, chmod, constants, copyFile, readdir, readFile, stat, truncate, writeFile } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
 import { basename, extname, join } from 'node:path';
+import { promisify } from 'node:util';
 import { hash } from '#ciphers';
 import { concat } from '../../../base/util/concat.ts';
 import { makeDirectory } from '../../../base/util/mkdir.ts';
+import { open, rename, retryWhileHeld, rm } from '../../../base/util/retry-while-held.ts';
 import { HearsayError } from '../../../base/errors.ts';
 import { readHex, writeHex } from '../../../base/ids.ts';
 import { lend } from '../../../base/util/buffer-pool.ts';
@@ -193,8 +182,6 @@ class Folder implements FileStore {
     await this.#letGo(file);
     await rename(this.pathOf(name), this.pathOf(file));
     await this.#begin(file, US, hashes);
-    // Windows only syncs a file that is open for writing.
-    await this.#handle(file);
     await this.#finish(file);
   }
 
@@ -319,7 +306,7 @@ class Folder implements FileStore {
     if (!before.isWhole) this.#protect(file);
     this.files.set(file, { ...before, isWhole: true });
     try {
-      await (await this.#handle(file)).datasync();
+      await retryWhileHeld(() => syncReadOnly(this.pathOf(file)));
       await rename(`${this.pathOf(file)}.part`, `${this.pathOf(file)}.whole`);
     } catch (error) {
       if (this.files.has(file)) this.files.set(file, { ...before, isWhole: false });
@@ -331,11 +318,10 @@ class Folder implements FileStore {
     const hour = new Date(Date.now() - (Date.now() % HOUR_MS));
     try {
       utimesSync(this.pathOf(file), hour, hour);
-      chmodSync(this.pathOf(file), READ_ONLY);
     } catch {
-      // Some file systems cannot set a file's modification time or mode. The time then cannot show that the file is
-      // unchanged, so each integrity check hashes the file.
+      // Some file systems cannot set the time. Each integrity check then hashes the file.
     }
+    setMode(this.pathOf(file), READ_ONLY);
   }
 
   check(file: string): Promise<void> {
@@ -425,6 +411,26 @@ class Folder implements FileStore {
       (opened) => opened.close(),
       () => undefined,
     );
+  }
+}
+
+/** Windows syncs only a handle that is open for writing. The file is read-only again before the app's code runs. */
+async function syncReadOnly(path: string): Promise<void> {
+  let fd: number;
+  setMode(path, MODE);
+  try {
+    fd = openSync(path, 'r+');
+  } finally {
+    setMode(path, READ_ONLY);
+  }
+  await promisify(fdatasync)(fd).finally(() => closeSync(fd));
+}
+
+function setMode(path: string, mode: number): void {
+  try {
+    chmodSync(path, mode);
+  } catch {
+    // Some file systems have no modes.
   }
 }
 

@@ -25,6 +25,7 @@ import { MemberCommands } from './member-commands.ts';
 import { ROLE_COMMANDS, RoleCommands } from './role-commands.ts';
 import { LineEditor } from './line-editor.ts';
 import { formatTime } from './format-time.ts';
+import { parseTypedPath } from '../parse-path.ts';
 
 export interface ChatOptions extends CommonOptions {
   readonly port: number;
@@ -99,14 +100,6 @@ export async function chat(nameOrLink: string, options: ChatOptions, terminal: T
   } finally {
     await node.close();
   }
-}
-
-/** Removes the quotes and escapes that a terminal adds to the path of a file that is dragged into its window. */
-function unquoted(path: string): string {
-  return path
-    .trim()
-    .replace(/^(['"])(.*)\1$/, '$2')
-    .replace(/\\ /g, ' ');
 }
 
 /** Returns a proxy for a group of a node in another process, over the control socket. */
@@ -280,7 +273,7 @@ class ChatSession {
       const answer = (await Promise.all(answers)).find((one) => one !== undefined);
       if (answer === '') return;
       if (answer !== undefined) this.#note(answer);
-      else if (command === 'file' && about !== '') await this.#sendFile(resolve(unquoted(about)));
+      else if (command === 'file' && about !== '') await this.#sendFile(resolve(parseTypedPath(about)));
       else if (command === 'save')
         await this.#files.save('.', (line, isTrouble) => this.#note(line, isTrouble === true ? 'yellow' : undefined));
       else

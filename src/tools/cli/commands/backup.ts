@@ -22,7 +22,8 @@ import { line, note, print, printable } from '../terminal-output.ts';
 import type { Terminal } from '../terminal-output.ts';
 import { startTemporaryNode, WITHOUT_EVICTION } from '../temporary-node.ts';
 import { textStream } from '../input-text-decoding.ts';
-import { idOf } from './node-status-queries.ts';
+import { expectNodeIn, idOf } from './node-status-queries.ts';
+import { parsePath } from '../parse-path.ts';
 
 /** The number of words in a backup's passphrase. */
 const WORDS = 6;
@@ -40,7 +41,7 @@ export function addMe(program: Command, terminal: Terminal, failed: () => void):
   program
     .command('backup')
     .description('save your groups, messages, friends and own files in a file, and print the six words that open it')
-    .argument('[file]', 'its name (default: hearsay- and the date)')
+    .argument('[file]', 'its name (default: hearsay- and the date)', parsePath)
     .option('--list', 'list the backups that still work, instead of making one')
     .option('--revoke <id>', 'end the backup with this id, so that it gets nothing new')
     .addOption(homeDirOption())
@@ -60,7 +61,7 @@ export function addMe(program: Command, terminal: Terminal, failed: () => void):
   program
     .command('restore')
     .description('make this a new device of yours from a backup: it asks for the six words')
-    .argument('<file>', 'the backup')
+    .argument('<file>', 'the backup', parsePath)
     .addOption(homeDirOption())
     .action(async (file: string, { dir }: CommonOptions) => {
       const data = await readBackup(file);
@@ -76,6 +77,7 @@ export function addMe(program: Command, terminal: Terminal, failed: () => void):
     .argument('[name]', 'your new name')
     .addOption(homeDirOption())
     .action(async (name: string | undefined, { dir }: CommonOptions) => {
+      expectNodeIn(dir);
       if (name === undefined) return line(terminal, await currentName(dir));
       expectPersonName(name);
       await idOf(dir);

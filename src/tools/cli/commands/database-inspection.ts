@@ -2,9 +2,12 @@
  * `hearsay store` and `hearsay seen`: inspect a node's database, and export or import a seen-set. The database code is
  * loaded on demand.
  */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { pipeline } from 'node:stream/promises';
 import type { Command } from 'commander';
+import { expect } from '../../../base/errors.ts';
 import { homeDirOption } from '../shared-command-options.ts';
 import type { CommonOptions } from '../shared-command-options.ts';
 import { line, note, plainJson } from '../terminal-output.ts';
@@ -38,6 +41,7 @@ export function addStore(program: Command, terminal: Terminal): void {
   const damaged = ({ message }: Error): void => note(terminal, message, 'yellow');
   add('export', 'print the list as JSON, one id per line; the node must be stopped').action(
     async ({ dir, topic }: SeenOptions) => {
+      expect(existsSync(join(dir, 'db')), '--dir', 'to be the directory of a node', dir);
       const { exportSeen } = await import('../../../store/seen/seen-export-import.ts');
       // `pipeline` applies backpressure from a slow reader. There may be a million lines.
       await pipeline(exportSeen(dir, topic, damaged), withNewlines, terminal.output, { end: false });
@@ -46,7 +50,13 @@ export function addStore(program: Command, terminal: Terminal): void {
   add('import', 'add the output of `export`, read from standard input; the node must be stopped').action(
     async ({ dir, topic }: SeenOptions) => {
       const { importSeen } = await import('../../../store/seen/seen-export-import.ts');
-      line(terminal, `${await importSeen(dir, topic, linesOf(terminal), damaged)} ids`);
+      const isNew = (): void =>
+        note(
+          terminal,
+          `No app "${topic}" has run in ${dir} yet. If one should have, check --dir and --topic.`,
+          'yellow',
+        );
+      line(terminal, `${await importSeen(dir, topic, linesOf(terminal), damaged, isNew)} ids`);
     },
   );
 }
@@ -60,8 +70,9 @@ async function* withNewlines(entries: AsyncIterable<string>): AsyncGenerator<str
  * drops the lines that it reads before then.
  */
 async function* linesOf({ input }: Terminal): AsyncGenerator<string> {
-  for await (const text of createInterface({ input: textStream(input) })) {
-    expectWholeLine(text);
+  let number = 0;
+  for await (const text of createInterface({ input: textStream(input), crlfDelay: Infinity })) {
+    expectWholeLine(text, `Line ${(number += 1)}`);
     yield text;
   }
 }

@@ -21,6 +21,7 @@ import { note, print } from '../terminal-output.ts';
 import type { Terminal } from '../terminal-output.ts';
 import { textStream } from '../input-text-decoding.ts';
 import { newDeviceText } from './backup.ts';
+import { expectNodeIn } from './node-status-queries.ts';
 
 interface LinkOptions extends CommonOptions {
   readonly port: number;
@@ -60,6 +61,7 @@ async function join(link: string, { dir }: LinkOptions, terminal: Terminal): Pro
 }
 
 async function admitDevice({ dir, port, hostAlias, json }: LinkOptions, terminal: Terminal): Promise<void> {
+  expectNodeIn(dir);
   const shutdown = new Shutdown(terminal);
   const lines = createInterface({ input: textStream(terminal.input) });
   const asks = (linking: Linkable): Promise<boolean> => {

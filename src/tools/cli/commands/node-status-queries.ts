@@ -1,10 +1,11 @@
 /** `hearsay id`, `status` and `peers`: read-only queries about a node. */
+import { existsSync } from 'node:fs';
 import { access } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Command } from 'commander';
 import { HearsayError } from '../../../base/errors.ts';
 import { openIdentity } from '../../../transport/identity.ts';
-import { homeDirOption, jsonOption } from '../shared-command-options.ts';
+import { HOME, homeDirOption, jsonOption } from '../shared-command-options.ts';
 import type { CommonOptions } from '../shared-command-options.ts';
 import { ask, startCommandFor } from '../control-client.ts';
 import type { NodeStatus, PeerRow } from '../../../node/control/request-handler.ts';
@@ -37,12 +38,17 @@ export function addNode(program: Command, terminal: Terminal): void {
  */
 export async function idOf(dir: string): Promise<string> {
   await access(join(dir, 'identity')).catch((cause: unknown) => {
-    throw new HearsayError('HEARSAY_BAD_IDENTITY', {
-      field: '--dir',
-      message: `There is no node in ${dir}. Create one with \`${startCommandFor(dir)}\`.`,
-      value: dir,
-      cause,
-    });
+    throw noNodeIn(dir, cause);
   });
   return (await openIdentity(dir)).id;
+}
+
+/** Refuses a mistyped `--dir`. The default cannot be mistyped, and may be new. */
+export function expectNodeIn(dir: string): void {
+  if (dir !== HOME && !['db', 'identity', 'name'].some((name) => existsSync(join(dir, name)))) throw noNodeIn(dir);
+}
+
+function noNodeIn(dir: string, cause?: unknown): HearsayError {
+  const message = `There is no node in ${dir}. Create one with \`${startCommandFor(dir)}\`.`;
+  return new HearsayError('HEARSAY_BAD_IDENTITY', { field: '--dir', message, value: dir, cause });
 }

@@ -17,6 +17,7 @@ import { jsonOption, parseNumber, parseNumbers } from '../shared-command-options
 import { note, print, showsColours } from '../terminal-output.ts';
 import type { Terminal } from '../terminal-output.ts';
 import { textOf } from '../input-text-decoding.ts';
+import { parsePath } from '../parse-path.ts';
 
 /** Runs a scenario, in this thread or another. */
 export type Simulator = (scenario: Scenario, options: SimulateOptions) => SimulationResult | Promise<SimulationResult>;
@@ -104,8 +105,9 @@ function parseGraph(given: string, terminal: Terminal): SimulateOptions['graph']
   const name = GRAPH_NAMES.find((known) => known === given);
   if (name !== undefined) return name;
   try {
-    if (statSync(given).size > MAX_GRAPH_BYTES) throw new Error('This file is larger than 128 MiB.');
-    const graph = readEdgeList(textOf(readFileSync(given)));
+    const path = parsePath(given);
+    if (statSync(path).size > MAX_GRAPH_BYTES) throw new Error('This file is larger than 128 MiB.');
+    const graph = readEdgeList(textOf(readFileSync(path)));
     if (graph.length === 0) throw new Error('This file has no names.');
     const isApart = graph.length > 2 && graph[0]?.length === 1 && graph[1]?.length === 1 && graph[0][0] === 1;
     if (isApart)

@@ -11,6 +11,7 @@ import {
 } from '../shared-command-options.ts';
 import type { Terminal } from '../terminal-output.ts';
 import type { UpOptions } from '../up/options.ts';
+import { parsePath } from '../parse-path.ts';
 
 const AUDIENCES = ['anybody', 'pals', 'targets', 'mutuals'] as const;
 const RELAY_AUDIENCES = ['pals', 'anybody', 'nobody'] as const;
@@ -109,11 +110,11 @@ export function addUp(program: Command, terminal: Terminal, failed: () => void):
 
 function addSecurity(command: Command): Command {
   return command
-    .option('--tls-cert <file>', 'PEM certificate: use wss://, and trust peers with the same certificate')
-    .option('--tls-key <file>', 'PEM key of the certificate')
-    .option('--tls-ca <file>', 'PEM certificate of another authority to trust')
+    .option('--tls-cert <file>', 'PEM certificate: use wss://, and trust peers with the same certificate', parsePath)
+    .option('--tls-key <file>', 'PEM key of the certificate', parsePath)
+    .option('--tls-ca <file>', 'PEM certificate of another authority to trust', parsePath)
     .option('--origin <url...>', 'web pages that may connect, such as https://notes.example, or * for all')
-    .option('--password-file <file>', 'file with the network password; peers without it are refused')
+    .option('--password-file <file>', 'file with the network password; peers without it are refused', parsePath)
     .option('--admin <id...>', 'peers that may change the config of this node');
 }
 

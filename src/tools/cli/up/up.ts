@@ -1,5 +1,5 @@
 /** `hearsay up`: runs a node that sends and receives lines of text until it is interrupted. */
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -8,7 +8,6 @@ import { HearsayError } from '../../../base/errors.ts';
 import { implementationOf } from '../../../base/util/public-api-facade.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import type { GossipApp } from '../../../node/app-handle.ts';
-import { controlPath } from '../../../node/control/socket-path.ts';
 import { UP } from '../../../node/control/control-socket-node-interface.ts';
 import type { PageAddress } from '../../../node/control/control-socket-node-interface.ts';
 import { CONNECT_LIST, friendName } from '../../../node/control/friend-display-name.ts';
@@ -32,6 +31,7 @@ import { randomMessage } from './random-message-generator.ts';
 import { ConsoleOutput } from './console-output.ts';
 import { settingsAgent } from './live-command-options-agent.ts';
 import type { PeerLists, UpSettings } from './live-command-options-agent.ts';
+import { rm } from '../../../base/util/retry-while-held.ts';
 
 /** The default seconds between random messages, as in p2pgossip, the command that `hearsay up` replaces. */
 const DEFAULT_PERIOD_S = 5;
@@ -53,7 +53,6 @@ export async function up(given: UpOptions, terminal: Terminal): Promise<boolean>
   const dir = given.dir === undefined ? await mkdtemp(join(tmpdir(), 'hearsay-')) : resolve(given.dir);
   try {
     const options = await nodeOptions(given, dir);
-    controlPath(dir); // Throws if the path is too long, before the node creates the directory.
     const report = new ConsoleOutput(terminal, given.json, options.bootstrap ?? []);
     for (const text of await passwordWarnings(given.passwordFile, options.password)) report.warn(text);
     const node = await createNode({ ...options, ...(given.verbose === true && { logger: verboseLogger(terminal) }) });

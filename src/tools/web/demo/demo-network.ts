@@ -3,7 +3,7 @@
  * network in this process, so the demo shows hearsay's real behaviour. They post scripted messages, and answer the
  * user.
  */
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { keepNewest } from '../../../base/util/fifo-eviction.ts';
@@ -18,6 +18,7 @@ import { NodeBackend } from '../node-backend.ts';
 import { answerTo, RESPONDERS, SCRIPT, FRIENDSHIPS, YOU } from './demo-script.ts';
 import type { DemoName } from './demo-script.ts';
 import { textOf } from '../render-payload-as-text.ts';
+import { rm } from '../../../base/util/retry-while-held.ts';
 
 const HOPS = 3;
 /** The interval between two of the prewritten messages that the demo's pretend friends post. */

@@ -98,7 +98,8 @@ export async function showPage(node: HearsayNode, options: PageOptions = {}): Pr
     const key = keyStore.peek(KEY) as string;
     await source.ready();
     const served = await serve(port ?? USUAL_PORT, key, files, shown).catch((error: HearsayError) => {
-      if (port !== undefined || error.code !== 'HEARSAY_PORT_IN_USE') throw error;
+      // The usual port may also be reserved, as Hyper-V does with whole ranges.
+      if (port !== undefined) throw error;
       return serve(0, key, files, shown);
     });
     const close = async (): Promise<void> => {
