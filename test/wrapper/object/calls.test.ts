@@ -62,4 +62,23 @@ describe.each(PLACES)('%s', (place) => {
     await expect(run(ann, taking(31_000))).rejects.toMatchObject({ code: 'HEARSAY_TIMEOUT' });
     await run(ann, taking(20_000));
   });
+
+  test.each([-40, 40])('a clock that was %i years off loses no call, and keeps causal order', async (years) => {
+    const { world, ann, bob, run } = await pairIn(place);
+    await ann.stop();
+    const clock = world.time.clockOf(0);
+    await ann.start({ clock: { ...clock, now: () => clock.now() + years * 365 * 86_400_000 } });
+    await world.until((await run(ann, share(new List()))).call.add('a'));
+    // A handshake refuses such a clock, so the call travels once the clock is corrected.
+    await ann.stop();
+    await ann.start();
+    const lists = [new List(), new List()] as const;
+    const apps = [await run(ann, share(lists[0])), await run(bob, share(lists[1]))];
+    await world.settle();
+    for (const [at, item] of [...'bcd'].entries()) {
+      await world.until(apps[(at + 1) % 2]!.call.add(item));
+      await world.settle();
+    }
+    expect(lists.map(({ items }) => items.join(''))).toEqual(['abcd', 'abcd']);
+  });
 });

@@ -36,9 +36,9 @@ describe.each(PLACES)('%s', (place) => {
     expect(lists.map(({ items }) => items.join())).toEqual(['a,b', 'a,b', 'a,b']);
   });
 
-  test('`adopt` takes 16 MB', async () => {
+  test('`adopt` takes more than 16 MiB', async () => {
     const { world, ann, bob, run } = await pairIn(place);
-    const items = Array.from({ length: 270 }, (_, n) => String(n).padEnd(60_000));
+    const items = Array.from({ length: 290 }, (_, n) => String(n).padEnd(60_000));
     const [atAnn, atBob] = [listOf(items, adopting), listOf([])];
     await run(bob, atBob.shared);
     await run(ann, atAnn.shared);
