@@ -27,7 +27,9 @@ import type { HeldRoute } from '../wrapper/core/held-rumors.ts';
 import type { GossipConfig } from '../wrapper/config.ts';
 import { CONFIG_PEEK, HELD_PEEKS, REFUSAL_PEEKS } from '../wrapper/saved/peek-paths.ts';
 import type { Calls } from '../wrapper/object/options.ts';
-import type { GossipObject, SchemasOf } from '../wrapper/with-gossip.ts';
+import type { InPlaceCalls, ShownMarks } from '../wrapper/in-place/args.ts';
+import type { StatePart } from '../wrapper/state/changes.ts';
+import type { GossipInPlace, GossipObject, GossipStore, SchemasOf } from '../wrapper/with-gossip.ts';
 import { callsOf } from './replicated-method-stubs.ts';
 import { copyPlain } from '../marks/deep-copy.ts';
 
@@ -124,13 +126,31 @@ export interface ObjectApp<M> extends Omit<GossipApp<M extends MarkSchemas ? M :
   readonly call: Calls<M>;
 }
 
+/** A running store under `withGossip`. */
+export interface StateApp extends Omit<ObjectApp<{ '~state': (value: unknown) => StatePart }>, 'call'> {
+  /**
+   * Resolves once the changes so far are on disk.
+   * @throws HearsayError why the latest change, or one that was still unsaved, was refused and undone
+   */
+  saved(): Promise<void>;
+}
+
+/** A running object under `inPlace`. In its streams, `data` is a method's argument, or the list of its `args`. */
+export interface InPlaceApp<M> extends Omit<ObjectApp<ShownMarks<M>>, 'call'>, Pick<StateApp, 'saved'> {
+  /** Calls a method of the object, and awaits {@link saved}. */
+  readonly call: InPlaceCalls<M>;
+}
+
 /** The type of app that `node.run` returns for an agent. */
-export type AppOf<A extends Agent> =
-  A extends GossipObject<infer M>
-    ? ObjectApp<M>
-    : A extends DeclaredAgent<infer P, infer R>
-      ? Omit<UndeclaredAppOf<A>, 'poke' | 'peek'> & DeclaredApp<P, R>
-      : UndeclaredAppOf<A>;
+export type AppOf<A extends Agent> = A extends GossipStore
+  ? StateApp
+  : A extends GossipInPlace<infer M>
+    ? InPlaceApp<M>
+    : A extends GossipObject<infer M>
+      ? ObjectApp<M>
+      : A extends DeclaredAgent<infer P, infer R>
+        ? Omit<UndeclaredAppOf<A>, 'poke' | 'peek'> & DeclaredApp<P, R>
+        : UndeclaredAppOf<A>;
 type UndeclaredAppOf<A extends Agent> = SchemasOf<A> extends infer S extends MarkSchemas ? GossipApp<S> : App;
 
 /**

@@ -70,7 +70,15 @@ export function logNode(given: Logger, clock: Clock, events$: Observable<NodeEve
 export function logApp(given: Logger, clock: Clock, app: LoggedApp): void {
   const logger = bounded(given, clock);
   const topic = app.name;
-  app.events$.subscribe(({ name, peer, reason, count, error }) => {
+  logEvents(given, clock, topic, app.events$);
+  for (const event of ['published', 'received', 'relayed'] as const) {
+    app[`${event}$`].subscribe(({ mark, hops, src }) => logger.debug({ topic, mark, hops, peer: src }, event));
+  }
+}
+
+export function logEvents(given: Logger, clock: Clock, topic: string, events$: LoggedApp['events$']): void {
+  const logger = bounded(given, clock);
+  events$.subscribe(({ name, peer, reason, count, error }) => {
     if (name.startsWith('pal-') || name in NODE_LEVELS) return; // The node logs these.
     // Omit a reason that comes from an error of a handler or a schema, because it may quote the message's data.
     const safeReason = error !== undefined || name === 'invalid-data' ? undefined : reason;
@@ -79,9 +87,6 @@ export function logApp(given: Logger, clock: Clock, app: LoggedApp): void {
       name,
     );
   });
-  for (const event of ['published', 'received', 'relayed'] as const) {
-    app[`${event}$`].subscribe(({ mark, hops, src }) => logger.debug({ topic, mark, hops, peer: src }, event));
-  }
 }
 
 /**

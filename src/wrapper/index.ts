@@ -1,3 +1,4 @@
 /** The values that the package exports for `withGossip`. */
 export { configure, readConfig } from './gossip-config-accessors.ts';
+export { args } from './in-place/args.ts';
 export { withGossip } from './with-gossip.ts';

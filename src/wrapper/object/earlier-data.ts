@@ -3,6 +3,7 @@ import { forget, save } from '../../base/agent.ts';
 import type { Bowl, Effect, MarkedData } from '../../base/agent.ts';
 import { expect } from '../../base/errors.ts';
 import { kindOf } from '../../marks/payload-cbor-encoder.ts';
+import type { Erasable } from './layer.ts';
 import { andThen } from './maybe-promise.ts';
 import type { MaybePromise } from './maybe-promise.ts';
 import { eventEffect } from './object-events.ts';
@@ -31,16 +32,18 @@ export function adoptedCalls({ adopt, methods }: CheckedObject): readonly Marked
 
 /** Without `adopt`, a first start saves the state, resets the object, and reports the state if that has changed it. */
 export function rescueState(target: CheckedObject, isFirst: boolean, bowl: Bowl): MaybePromise<readonly Effect[]> {
+  const erased = target.layer === undefined ? target : target.layer.erases;
+  if (erased === undefined) return [];
   const compare = (before: Uint8Array): MaybePromise<readonly Effect[]> =>
-    andThen(target.reset?.(), () => {
-      const after = stateOf(target);
+    andThen(erased.reset?.(), () => {
+      const after = stateOf(erased);
       if (after?.length === before.length && after.every((byte, at) => byte === before[at]))
         return [forget(UNCOMPARED)];
       const event = { name: 'state-replaced', reason: REPLACED, previous: decodeState(before) };
       return [forget(UNCOMPARED), save(PREVIOUS, before), eventEffect(event)];
     });
   if (bowl.saved.has(UNCOMPARED)) return compare(bowl.saved.get(UNCOMPARED) as Uint8Array);
-  const state = isFirst && target.adopt === undefined && target.layer === undefined ? stateOf(target) : undefined;
+  const state = isFirst && (erased !== target || target.adopt === undefined) ? stateOf(erased) : undefined;
   return state === undefined ? [] : andThen(bowl.commit?.([save(UNCOMPARED, state)]), () => compare(state));
 }
 
@@ -48,7 +51,7 @@ export function peekPrevious(path: string, { saved }: Bowl): unknown {
   return path === '/previous' && saved.has(PREVIOUS) ? decodeState(saved.get(PREVIOUS) as Uint8Array) : undefined;
 }
 
-function stateOf({ snapshot }: CheckedObject): Uint8Array | undefined {
+function stateOf({ snapshot }: Erasable): Uint8Array | undefined {
   try {
     return snapshot && encodeState(snapshot.save());
   } catch {

@@ -2,7 +2,7 @@
  * Every node and every replay parses a call's argument anew. So a value that a schema generates, such as a default id,
  * has to travel with the call, or the replicas diverge.
  */
-import type { Effect } from '../../base/agent.ts';
+import type { AgentEvent, Effect } from '../../base/agent.ts';
 import { copyPlain } from '../../marks/deep-copy.ts';
 import { compareOutputs } from '../../marks/deep-equality-of-parsed-values.ts';
 import { encodePayload } from '../../marks/payload-cbor-codec.ts';
@@ -18,10 +18,15 @@ export class GeneratedValues {
   /** Each method's first argument that its schema changed. Parsing it again later exposes a schema that reads a clock. */
   readonly #samples = new Map<string, { readonly input: unknown; readonly output: unknown }>();
   readonly #unstable = new Set<string>();
-  readonly #warnings: Effect[] = [];
+  readonly #warnings: AgentEvent[] = [];
+  readonly #encode: (data: unknown) => unknown;
 
   /** A layer's own schemas generate nothing. */
-  constructor({ schemas, layer }: Pick<CheckedObject, 'schemas' | 'layer'>) {
+  constructor(
+    { schemas, layer }: Pick<CheckedObject, 'schemas' | 'layer'>,
+    encode = (data: unknown): unknown => encodePayload(data, Infinity),
+  ) {
+    this.#encode = encode;
     this.#schemas = layer === undefined ? schemas : new Map();
   }
 
@@ -32,7 +37,9 @@ export class GeneratedValues {
     if (schema === undefined || parsed?.ok !== true || isSame(parsed.value, given)) return given;
     const output = parsed.value;
     const inputs = [withAdditions(given, output), given, output];
-    const at = inputs.findIndex((input) => (input === given || isSendable(input)) && yields(schema, input, output));
+    const at = inputs.findIndex(
+      (input) => (input === given || isSendable(input, this.#encode)) && yields(schema, input, output),
+    );
     const sample = this.#samples.get(method);
     if (at === -1 || (sample !== undefined && !yields(schema, sample.input, sample.output))) this.#warn(method);
     else if (sample === undefined) this.#samples.set(method, { input: copyPlain(inputs[at]), output });
@@ -40,15 +47,19 @@ export class GeneratedValues {
   }
 
   /** Takes the `unstable-schema` events that are due: one for each method, once. */
-  warnings(): readonly Effect[] {
+  events(): readonly AgentEvent[] {
     return this.#warnings.splice(0);
+  }
+
+  warnings(): readonly Effect[] {
+    return this.events().map(eventEffect);
   }
 
   #warn(method: string): void {
     if (this.#unstable.has(method)) return;
     this.#unstable.add(method);
     const reason = `The schema of \`${method}\` gives different outputs for one input, so the nodes diverge. Generate ids and times in the caller.`;
-    this.#warnings.push(eventEffect({ name: 'unstable-schema', method, reason }));
+    this.#warnings.push({ name: 'unstable-schema', method, reason });
   }
 }
 
@@ -75,9 +86,9 @@ function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null && !Array.isArray(value) && isPlain(value);
 }
 
-function isSendable(data: unknown): boolean {
+function isSendable(data: unknown, encode: (data: unknown) => unknown): boolean {
   try {
-    encodePayload(data, Infinity);
+    encode(data);
     return true;
   } catch {
     return false;

@@ -12,10 +12,17 @@ export interface CallContext {
   readonly isMine: boolean;
 }
 
+export interface Erasable {
+  readonly reset: (() => unknown) | undefined;
+  readonly snapshot: { save(): unknown } | undefined;
+}
+
 /** A layer's calls are ordered by a hybrid logical clock in milliseconds, and by a Lamport clock under `pass`. */
 export interface Layer {
   /** Whether the app's code names `pass`. Otherwise unsigned calls are invalid, and `configure` refuses `pass`. */
   readonly allowsPass: boolean;
+  /** The app's own object, if its first `reset` may erase data. */
+  readonly erases?: Erasable | undefined;
   /** Runs first at each start of the agent. */
   start(bowl: Bowl): void;
   /** Whether a saved checkpoint still holds. If not, the replay begins at an earlier one. */

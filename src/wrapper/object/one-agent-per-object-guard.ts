@@ -11,7 +11,7 @@ export const owners: WeakMap<object, object> = new WeakMap();
  * Makes an agent the owner of a wrapped object, until the agent stops or restarts.
  * @throws HearsayError `HEARSAY_ALREADY_RUNNING` if the object already has an owner
  */
-export function claim(object: object, { run, agent }: Bowl): void {
+export function claim(object: object, { run, agent }: Pick<Bowl, 'run' | 'agent'>): void {
   if (owners.has(object))
     throw new HearsayError('HEARSAY_ALREADY_RUNNING', {
       field: 'object',

@@ -8,7 +8,7 @@ import { isSchema } from '../../marks/schema-validation.ts';
 import type { InputOf, Schema } from '../../marks/schema-validation.ts';
 import type { Layer } from './layer.ts';
 
-type SchemaFor<Data> = StandardSchemaV1<unknown, Data> | ((value: unknown) => Data);
+export type SchemaFor<Data> = StandardSchemaV1<unknown, Data> | ((value: unknown) => Data);
 type AuthorIf<By> = By extends true ? [by: PeerId] : [];
 
 /**
@@ -104,8 +104,7 @@ export interface CheckedObject {
  * @throws HearsayError `HEARSAY_BAD_CONFIG`
  */
 export function targetOf(object: object, given: unknown, rules: ObjectRules): CheckedObject {
-  const isMap = typeof given === 'object' && given !== null && !Array.isArray(given) && Object.keys(given).length > 0;
-  expect(isMap, 'methods', 'to give the schema of each shared method, as in { add: z.string() }', given);
+  expectMethodMap(given);
   const schemas = new Map(Object.entries(given as Readonly<Record<string, Schema>>));
   const methods = new Map([...schemas].map(([name, schema]) => [name, methodOf(object, name, schema)]));
   const { reset, snapshot, adopt, replay = true, by = false } = rules;
@@ -129,11 +128,17 @@ function methodOf(object: object, name: string, schema: unknown): (...given: rea
   const method: unknown = Reflect.get(object, name);
   expect(isMark(name), field, 'to have a name of 1 to 64 bytes that does not start with gossip-', name);
   expect(typeof method === 'function', field, 'to name a method of the object', typeof method);
+  expect(!('argumentSchemas' in Object(schema)), 'inPlace', `to be true for the \`args\` of \`${name}\``, undefined);
   expect(isSchema(schema), field, 'to be a Standard Schema or a function', typeof schema);
   return (...given): unknown => Reflect.apply(method, object, given);
 }
 
-function expectSnapshot(snapshot: SnapshotOptions, reset: unknown): void {
+export function expectMethodMap(given: unknown): asserts given is object {
+  const isMap = typeof given === 'object' && given !== null && !Array.isArray(given) && Object.keys(given).length > 0;
+  expect(isMap, 'methods', 'to give the schema of each shared method, as in { add: z.string() }', given);
+}
+
+export function expectSnapshot(snapshot: SnapshotOptions, reset: unknown): void {
   const isWhole = typeof snapshot?.save === 'function' && typeof snapshot.load === 'function';
   expect(isWhole, 'snapshot', 'to have the functions `save` and `load`', snapshot);
   const { version = '' } = snapshot;

@@ -1,0 +1,5 @@
+/** `hearsay/stores`: adapters for the option `state` of `withGossip`. They import none of the libraries. */
+export type { Fields } from './selection.ts';
+export { piniaState } from './pinia-state.ts';
+export { reduxState } from './redux-state.ts';
+export { zustandState } from './zustand-state.ts';

@@ -1,0 +1,80 @@
+/** The adapter for Pinia. Components hold on to a store's reactive objects, so it updates those in place. */
+import { expectMethods } from '../../base/argument-checks.ts';
+import { idOf, kindOf } from '../../wrapper/layer/values.ts';
+import type { StateAccess } from '../../wrapper/state/shared-store.ts';
+import { Selection, valueAt } from './selection.ts';
+import type { Data, Fields } from './selection.ts';
+
+interface PiniaStore<State> {
+  readonly $state: State;
+  $subscribe(listener: () => void, options: { detached: true }): () => void;
+}
+
+/**
+ * Shares fields of a Pinia store. Pinia keeps no initial state, so `fields` gives their values in a new installation.
+ * @param ready resolves once an asynchronous plugin has loaded the store
+ * @example withGossip(useCart(), { state: piniaState({ items: [] }), existing: 'share' });
+ */
+export function piniaState<State>(
+  fields: NoInfer<Exclude<Fields<State>, readonly unknown[]>>,
+  ready?: PromiseLike<unknown>,
+): (store: PiniaStore<State>) => StateAccess<Data> {
+  const selection = new Selection(fields);
+  return (store) => {
+    expectMethods('store', store, 'a Pinia store, as `useStore()` returns it', '$subscribe');
+    return {
+      get: () => selection.pick(store.$state),
+      set(next) {
+        for (const path of selection.paths) {
+          const [parent, key] = [valueAt(store.$state, path.slice(0, -1)) as Data, path.at(-1)!];
+          // The actions of a setup store close over its `reactive()` fields, which therefore cannot be replaced.
+          const isFixed = valueAt(parent, ['__v_raw', key, '__v_isReactive']) === true && isSetupField(store, path);
+          parent[key] = updated(parent[key], valueAt(next, path), isFixed);
+        }
+      },
+      subscribe: (listener) => store.$subscribe(listener, { detached: true }),
+      initial: selection.initial(store.$state, undefined),
+      ready,
+    };
+  };
+}
+
+function isSetupField(store: object, path: readonly string[]): boolean {
+  return path.length === 1 && valueAt(store, ['__v_raw', ...path, '__v_isRef']) !== true;
+}
+
+/** Keeps each object that keeps its `id`. Others are replaced, since two fields may refer to one of them. */
+function updated(old: unknown, next: unknown, isFixed = false): unknown {
+  const kind = kindOf(next);
+  if (old === next || kind !== kindOf(old)) return next;
+  if (kind === 'list') return updatedList(old as unknown[], next as unknown[], isFixed);
+  if (kind === 'object') return updatedObject(old as Data, next as Data, isFixed);
+  if (!isFixed || (kind !== 'map' && kind !== 'set')) return next;
+  (old as Set<unknown>).clear();
+  for (const [key, value] of (next as Map<unknown, unknown>).entries())
+    if (kind === 'map') (old as Map<unknown, unknown>).set(key, value);
+    else (old as Set<unknown>).add(key);
+  return old;
+}
+
+function updatedList(old: unknown[], next: readonly unknown[], isFixed: boolean): unknown[] {
+  const [kept, had] = [new Set(next), new Set(old)];
+  const free = new Map(
+    old.filter((item) => !kept.has(item) && idOf(item) !== undefined).map((item) => [idOf(item), item]),
+  );
+  const items = next.map((item) => {
+    const before = had.has(item) ? undefined : free.get(idOf(item));
+    return before !== undefined && free.delete(idOf(item)) ? updated(before, item) : item;
+  });
+  return isFixed ? Object.assign(old, items, { length: items.length }) : items;
+}
+
+function updatedObject(old: Data, next: Data, isFixed: boolean): Data {
+  if (!isFixed && idOf(old) !== idOf(next)) return next;
+  const fields = Object.fromEntries(Object.entries(next).map(([key, value]) => [key, updated(old[key], value)]));
+  if (!isFixed && (idOf(old) === undefined || valueAt(old, ['__v_isReactive']) !== true)) return fields;
+  const [keys, wanted] = [Object.keys(old), Object.keys(next)];
+  const differs = keys.findIndex((key, at) => key !== wanted[at]);
+  for (const key of differs < 0 ? [] : keys.slice(differs)) delete old[key];
+  return Object.assign(old, fields);
+}

@@ -1,0 +1,149 @@
+/** `node.run` for the forms `state` and `inPlace`: the handle of the private object, adapted to the app's own. */
+import { map, merge, Observable, Subject } from 'rxjs';
+import { nextTurn } from '#platform';
+import type { AgentEvent, Rumor } from '../base/agent.ts';
+import { HearsayError } from '../base/errors.ts';
+import { copyPlain } from '../marks/deep-copy.ts';
+import { GOSSIP_CONFIG_MARK } from '../marks/reserved-paths.ts';
+import type { LayeredObject } from '../wrapper/layer/layered-object.ts';
+import type { Session, SessionPort } from '../wrapper/layer/session.ts';
+import { MAX_START_EVENTS } from './app-handle.ts';
+import type { GossipApp } from './app-handle.ts';
+
+/** Emissions that wait for a rollback. Beyond this they go out before the app shows their calls. */
+const MAX_HELD = 16_384;
+
+export interface LayeredPort extends Omit<SessionPort, 'updated'> {
+  /** The node awaits these before it closes. */
+  readonly finishers: Set<() => Promise<void>>;
+  log(events$: Observable<AgentEvent>): void;
+}
+
+export class LayeredApp {
+  readonly #layered: LayeredObject;
+  readonly #port: LayeredPort;
+  readonly #events = new Subject<AgentEvent>();
+  readonly #changed = new Subject<void>();
+  readonly #startEvents: AgentEvent[] = [];
+  readonly #held: (() => void)[] = [];
+  #session!: Session;
+  #isStarting = true;
+
+  constructor(layered: LayeredObject, port: LayeredPort) {
+    this.#layered = layered;
+    this.#port = port;
+  }
+
+  async run(name: string, start: () => Promise<GossipApp>): Promise<GossipApp> {
+    const [layered, port] = [this.#layered, this.#port];
+    if (layered.form.ready !== undefined) await this.#hydrated(layered.form.ready);
+    const session = (this.#session = layered.open(name, { ...port, updated: (events) => this.#updated(events) }));
+    const finish = (): Promise<void> => session.finish();
+    const end = (): void => {
+      port.finishers.delete(finish);
+      layered.release(session);
+      this.#release();
+      this.#events.complete();
+      this.#changed.complete();
+    };
+    port.log(this.#events);
+    let app: GossipApp | undefined;
+    try {
+      app = await start();
+      port.finishers.add(finish);
+      app.config$.subscribe((config) => (session.config = JSON.stringify(config)));
+      app.changed$.subscribe({ complete: end });
+      const { poke, configure } = app;
+      session.attach((mark, data) => (mark === GOSSIP_CONFIG_MARK ? configure(data as object) : poke(mark, data)));
+    } catch (error) {
+      await app?.close();
+      end();
+      throw error;
+    }
+    nextTurn(() => (this.#isStarting = false));
+    return this.#adapt(app);
+  }
+
+  #hydrated(ready: Promise<void>): Promise<void> {
+    const { clock, limits, finishers } = this.#port;
+    return new Promise((resolve, reject) => {
+      const end = (error?: unknown): void => {
+        cancel();
+        finishers.delete(abort);
+        if (error === undefined) resolve();
+        else reject(error as Error);
+      };
+      const message = 'The store has not loaded its persisted data. Start its hydration before you await `node.run`.';
+      const cancel = clock.after(limits.handlerTimeoutMs, () =>
+        end(new HearsayError('HEARSAY_TIMEOUT', { field: 'state.ready', message })),
+      );
+      const abort = async (): Promise<void> =>
+        end(new HearsayError('HEARSAY_CLOSED', { field: 'node', message: 'The node is closed.' }));
+      finishers.add(abort);
+      ready.then(end, (error: unknown) => end(error ?? new Error('`state.ready` was rejected.')));
+    });
+  }
+
+  /** Changes the handle itself, since a group closes its apps through it. */
+  #adapt(app: GossipApp): GossipApp {
+    const [session, { form, object }, stop] = [this.#session, this.#layered, app.close];
+    const shown = (rumors$: Observable<Rumor>): Observable<Rumor> =>
+      rumors$.pipe(
+        map((rumor) => {
+          const [mark, data] = form.shown?.(rumor.mark, rumor.data) ?? [rumor.mark, rumor.data];
+          return { ...rumor, mark, data };
+        }),
+      );
+    const callOf =
+      (method: string) =>
+      async (...given: unknown[]) => {
+        session.expectOpen();
+        const result: unknown = Reflect.apply(Reflect.get(object, method) as () => unknown, object, given);
+        await session.saved();
+        return result;
+      };
+    let closing: Promise<void> | undefined;
+    const close = (): Promise<void> => (closing ??= session.finish().then(stop));
+    const members = {
+      events$: merge(this.#events, this.#startEvents, app.events$),
+      changed$: this.#changed.asObservable(),
+      published$: shown(app.published$),
+      received$: this.#afterUpdate(shown(app.received$)),
+      relayed$: shown(app.relayed$),
+      ...(form.methods && { call: Object.freeze(Object.fromEntries(form.methods.map((one) => [one, callOf(one)]))) }),
+      configure: (change: unknown) => session.configure(copyPlain(change)),
+      saved: () => session.saved(),
+      close,
+      [Symbol.asyncDispose]: close,
+    };
+    Reflect.deleteProperty(app, 'call');
+    return Object.defineProperties(app, Object.getOwnPropertyDescriptors(members));
+  }
+
+  /** Emits once the app's object shows the calls so far. */
+  #afterUpdate<T>(values$: Observable<T>): Observable<T> {
+    return new Observable((subscriber) =>
+      values$.subscribe({
+        next: (value) => {
+          this.#held.push(() => subscriber.next(value));
+          this.#session.schedule();
+        },
+        complete: () => (this.#release(), subscriber.complete()),
+      }),
+    );
+  }
+
+  #updated(events: readonly AgentEvent[]): void {
+    for (const event of events) {
+      if (this.#isStarting && this.#startEvents.length < MAX_START_EVENTS) this.#startEvents.push(event);
+      this.#events.next(event);
+    }
+    this.#changed.next();
+    const { staged, settled } = this.#session.replica.log;
+    if (staged.history === settled.history || this.#held.length > MAX_HELD) this.#release();
+  }
+
+  #release(): void {
+    for (const emit of this.#held.splice(0)) emit();
+  }
+}

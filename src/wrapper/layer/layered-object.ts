@@ -1,0 +1,100 @@
+/** Runs a form as a private object on the call log, so that trust, groups, keepers and backups need nothing new. */
+import { save } from '../../base/agent.ts';
+import type { Agent, WrappedObject } from '../../base/agent.ts';
+import { HearsayError } from '../../base/errors.ts';
+import type { CallContext } from '../object/layer.ts';
+import { claim, owners } from '../object/one-agent-per-object-guard.ts';
+import type { CheckedObject } from '../object/options.ts';
+import type { Form } from './replica.ts';
+import { SAVE_MARK, Session } from './session.ts';
+import type { SessionPort } from './session.ts';
+
+/** A long replay takes a checkpoint in memory after this many calls, so that it never holds the whole log. */
+const MAX_CHAIN = 8_192;
+
+export interface LayeredWrappedObject extends WrappedObject {
+  readonly layered?: LayeredObject;
+}
+
+export class LayeredObject {
+  readonly object: object;
+  readonly form: Form;
+  readonly target: CheckedObject;
+  #current: Session | undefined;
+  #chainLength = 0;
+
+  constructor(object: object, form: Form, allowsPass: boolean) {
+    const { schemas, version } = form;
+    const methodOf = (mark: string) => (data: unknown, context: unknown) =>
+      this.#append(mark, data, context as CallContext);
+    const snapshot = { save: () => this.#save(), load: (state: unknown) => this.#rewind(state) };
+    this.object = object;
+    this.form = form;
+    this.target = {
+      object: this,
+      schemas,
+      methods: new Map(Array.from(schemas.keys(), (mark) => [mark, methodOf(mark)])),
+      reset: () => this.#rewind(),
+      snapshot: version === undefined ? undefined : { ...snapshot, version },
+      replay: true,
+      by: false,
+      adopt: () => this.#session.replica.adopt(),
+      layer: {
+        allowsPass,
+        erases: form.erases,
+        start: (bowl) => this.#session.start(bowl),
+        accepts: (state) => this.#session.replica.accepts(state),
+        settle: () => (this.#session.settle(), []),
+      },
+    };
+  }
+
+  /** Adds to the agent of {@link target} what `node.run` and the session need. */
+  extend(agent: Agent): Agent {
+    const wrapped: LayeredWrappedObject = { ...agent.wrapped!, layered: this };
+    const onPoke: Agent['onPoke'] = (command, bowl) =>
+      command.mark === SAVE_MARK && bowl.src === bowl.our
+        ? (command.data as [string, unknown][]).map(([key, value]) => save(key, value))
+        : agent.onPoke?.(command, bowl);
+    return { ...agent, wrapped, onPoke };
+  }
+
+  /** @throws HearsayError `HEARSAY_ALREADY_RUNNING` */
+  open(name: string, port: SessionPort): Session {
+    claim(this.object, { run: this, agent: name });
+    return (this.#current = new Session(this.form, this.target.layer!.allowsPass, port));
+  }
+
+  /** The agent has stopped, or has failed to start. */
+  release(session: Session): void {
+    session.close();
+    if (this.#current !== session) return;
+    this.#current = undefined;
+    owners.delete(this.object);
+  }
+
+  get #session(): Session {
+    if (this.#current !== undefined) return this.#current;
+    throw new HearsayError('HEARSAY_BAD_CONFIG', {
+      field: 'agent',
+      message: 'A wrapper around `withGossip` must keep its field `wrapped`, which `state` and `inPlace` need.',
+    });
+  }
+
+  #append(mark: string, data: unknown, context: CallContext): void {
+    this.#session.replica.append(mark, data, context);
+    this.#chainLength += 1;
+    if (this.#chainLength === MAX_CHAIN && this.form.version !== undefined) this.#save();
+  }
+
+  #save(): unknown {
+    const state = this.#session.replica.save();
+    this.#rewind(state);
+    return state;
+  }
+
+  #rewind(state?: unknown): void {
+    this.#session.replica.rewind(state);
+    this.#chainLength = 0;
+  }
+}

@@ -1,0 +1,71 @@
+/** Hands own changes to the call log in order, a window at a time, so that a burst cannot overflow the agent's queue. */
+import { HearsayError } from '../../base/errors.ts';
+import type { LogCall } from './replica.ts';
+
+export const MAX_UNSAVED_CALLS = 100_000;
+const WINDOW = 128;
+
+interface Batch {
+  left: number;
+  error?: Error;
+  readonly done: (error?: Error) => void;
+}
+
+export class Outbox {
+  /** The number of calls that have been written or refused. */
+  progress = 0;
+  readonly #waiting: (readonly [LogCall, Batch])[] = [];
+  #write: ((...call: LogCall) => Promise<unknown>) | undefined;
+  #inFlight = 0;
+  /** Resolves when all changes so far are done, with the first error since the outbox was last empty. */
+  #drained: Promise<Error | undefined> = Promise.resolve(undefined);
+
+  get size(): number {
+    return this.#waiting.length + this.#inFlight;
+  }
+
+  get drained(): Promise<Error | undefined> {
+    return this.size === 0 ? Promise.resolve(undefined) : this.#drained;
+  }
+
+  open(write: (...call: LogCall) => Promise<unknown>): void {
+    this.#write = write;
+    this.#pump();
+  }
+
+  expectRoom(): void {
+    if (this.size >= MAX_UNSAVED_CALLS)
+      throw new HearsayError('HEARSAY_OVERLOADED', {
+        field: 'app',
+        message: `${MAX_UNSAVED_CALLS} changes are not saved yet. Await \`app.saved()\` before you make more.`,
+      });
+  }
+
+  add(calls: readonly LogCall[], done?: (error?: Error) => void): void {
+    const earlier = this.drained;
+    const own = new Promise<Error | undefined>((resolve) => {
+      const batch: Batch = { left: calls.length, done: (error) => (done?.(error), resolve(error)) };
+      for (const call of calls) this.#waiting.push([call, batch]);
+    });
+    this.#drained = Promise.all([earlier, own]).then(([first, second]) => first ?? second);
+    // Not at once: the agent may be in the middle of an event.
+    queueMicrotask(() => this.#pump());
+  }
+
+  #pump(): void {
+    if (this.#write === undefined || this.#inFlight > WINDOW / 2) return;
+    for (const [call, batch] of this.#waiting.splice(0, WINDOW - this.#inFlight)) {
+      this.#inFlight += 1;
+      const written = batch.error === undefined ? this.#write(...call) : Promise.resolve();
+      void written.catch((error: Error) => (batch.error ??= error)).then(() => this.#finish(batch));
+    }
+  }
+
+  #finish(batch: Batch): void {
+    this.#inFlight -= 1;
+    this.progress += 1;
+    batch.left -= 1;
+    if (batch.left === 0) batch.done(batch.error);
+    this.#pump();
+  }
+}

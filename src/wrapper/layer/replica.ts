@@ -1,0 +1,75 @@
+/** The contract between a session and its form, `state` or `inPlace`. A replica has no clock, disk or network. */
+import type { AgentEvent } from '../../base/agent.ts';
+import { HearsayError } from '../../base/errors.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { Schema } from '../../marks/schema-validation.ts';
+import type { CallContext, Layer } from '../object/layer.ts';
+import { errorOf } from '../object/object-events.ts';
+import type { Change, ChangeLog } from './change-log.ts';
+import { Invalid } from './values.ts';
+
+export type LogCall = readonly [mark: string, data: unknown];
+
+export interface Form {
+  /** The marks of its calls. */
+  readonly schemas: ReadonlyMap<string, Schema>;
+  /** The version of its checkpoints. `undefined` if it cannot take any. */
+  readonly version: string | undefined;
+  /** Settles when the app's data are loaded. */
+  readonly ready?: Promise<void> | undefined;
+  readonly erases?: Layer['erases'];
+  /** The methods of `app.call`. */
+  readonly methods?: readonly string[];
+  /** A call as the streams of rumors show it. */
+  shown?(mark: string, data: unknown): LogCall;
+  open(port: ReplicaPort): Replica;
+}
+
+export interface ReplicaPort {
+  /** The room for a call's text. */
+  readonly maxTextBytes: number;
+  /** The author of own calls, as others see it. */
+  me(): PeerId;
+  /** Changes when own calls may reach somebody whom earlier ones did not. */
+  audience(): string;
+  newId(): string;
+  /** Whether `newId` made this id. Under `pass`, nothing else tells an own call. */
+  isOwn(id: string): boolean;
+  /** @throws HearsayError `HEARSAY_OVERLOADED` */
+  expectRoom(): void;
+  /** Logs the calls of one change, in order. */
+  send(calls: readonly LogCall[], done: (error?: Error) => void): void;
+  /** Reports an own change that will never be logged, and fails `app.saved()`. */
+  refuse(event: Omit<AgentEvent, 'name'> & { readonly error: Error }): void;
+  /** @param key events with the same name and key are reported once */
+  report(event: AgentEvent, key?: string): void;
+  /** Asks for an `update` in a microtask. */
+  schedule(): void;
+  read(key: string): unknown;
+  write(key: string, value: unknown): void;
+}
+
+export interface Replica<Snapshot = unknown> {
+  readonly log: ChangeLog<Change>;
+  /** At a device's first start: the calls that stand for the app's earlier data. Touches nothing. */
+  adopt(): readonly LogCall[];
+  /** These four act on the staged end of the log. */
+  append(mark: string, data: unknown, context: CallContext): void;
+  rewind(snapshot?: Snapshot): void;
+  save(): Snapshot;
+  accepts(snapshot: Snapshot): boolean;
+  /** Runs when the stored log has been read. Touches nothing, and throws if the app must not start. */
+  check?(): void;
+  attach(): void;
+  /** Takes the app's changes, and shows it the log. */
+  update(): void;
+  detach(): void;
+}
+
+/** The error for the app, which names the path. */
+export function publicError(thrown: unknown, field: string): Error {
+  if (!(thrown instanceof Invalid)) return errorOf(thrown);
+  const at = [field, ...thrown.path].join('.');
+  const code = thrown.reason === 'too-large' ? 'HEARSAY_TOO_LARGE' : 'HEARSAY_BAD_DATA';
+  return new HearsayError(code, { field: at, message: `\`${at}\`: ${thrown.message}` });
+}

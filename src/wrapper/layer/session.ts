@@ -1,0 +1,221 @@
+/** I/O adapter. Connects a replica to a running app, from `node.run` until the app closes. */
+import type { AgentEvent, Bowl } from '../../base/agent.ts';
+import type { Clock } from '../../base/clock.ts';
+import { HearsayError } from '../../base/errors.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { Limits } from '../../base/limits.ts';
+import type { Random } from '../../base/random.ts';
+import { keepNewest } from '../../base/util/fifo-eviction.ts';
+import { GOSSIP_CONFIG_MARK } from '../../marks/reserved-paths.ts';
+import { errorOf } from '../object/object-events.ts';
+import { Outbox } from './outbox.ts';
+import type { Form, LogCall, Replica, ReplicaPort } from './replica.ts';
+import { hash } from './values.ts';
+
+/** A local poke that saves a replica's values. */
+export const SAVE_MARK = 'gossip-layer-save';
+const SAVED = '/object/layer/';
+/** The signature and the fields around a call's text. */
+const CALL_OVERHEAD_BYTES = 512;
+const MAX_REPORTED = 1_024;
+const MAX_OWN_IDS = 16_384;
+
+export interface SessionPort {
+  readonly our: PeerId;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly limits: Limits;
+  /** The app has seen all changes so far. */
+  updated(events: readonly AgentEvent[]): void;
+}
+
+export class Session implements ReplicaPort {
+  readonly maxTextBytes: number;
+  readonly replica: Replica;
+  /** The gossip config, as text. */
+  config = '';
+  readonly #port: SessionPort;
+  readonly #hidesAuthor: boolean;
+  readonly #outbox = new Outbox();
+  readonly #events: AgentEvent[] = [];
+  readonly #ownIds = new Set<string>();
+  readonly #unwritten = new Map<string, unknown>();
+  #reported = new Set<string>();
+  #bowl: Pick<Bowl, 'saved' | 'group'> | undefined;
+  #phase: 'starting' | 'checked' | 'attached' | 'closed' = 'starting';
+  #isDue = false;
+  #isUpdating = false;
+  /** Why the latest own change was refused, until `saved` has said so. */
+  #refusal: Error | undefined;
+
+  constructor(form: Form, hidesAuthor: boolean, port: SessionPort) {
+    this.#port = port;
+    this.#hidesAuthor = hidesAuthor;
+    this.maxTextBytes = port.limits.maxPayloadBytes - CALL_OVERHEAD_BYTES;
+    this.replica = form.open(this);
+  }
+
+  start({ saved, group }: Bowl): void {
+    this.#bowl = { saved, ...(group && { group }) };
+    this.#reported = new Set(this.read('reported') as string[] | undefined);
+  }
+
+  settle(): void {
+    this.replica.log.settle();
+    if (this.#phase === 'starting') {
+      this.replica.check?.();
+      this.#phase = 'checked';
+    }
+    this.schedule();
+  }
+
+  attach(poke: (...call: LogCall) => Promise<unknown>): void {
+    this.expectOpen();
+    this.#outbox.open(poke);
+    this.replica.attach();
+    this.#phase = 'attached';
+    this.update();
+  }
+
+  update(): void {
+    if (this.#phase !== 'attached' || this.#isUpdating) return;
+    [this.#isDue, this.#isUpdating] = [false, true];
+    try {
+      this.replica.update();
+    } catch (thrown) {
+      this.report({ name: 'failed', error: errorOf(thrown) });
+    }
+    this.#isUpdating = false;
+    if (this.#unwritten.size > 0) this.#outbox.add([this.#takeWrites()]);
+    this.#port.updated(this.#events.splice(0));
+  }
+
+  /** Queues behind the changes so far, so that each goes to the audience under which it was made. */
+  configure(change: unknown): Promise<void> {
+    this.update();
+    this.config = this.newId();
+    return new Promise((resolve, reject) =>
+      this.#outbox.add([[GOSSIP_CONFIG_MARK, change]], (error) => (error ? reject(error) : resolve())),
+    );
+  }
+
+  expectOpen(): void {
+    if (this.#phase === 'closed')
+      throw new HearsayError('HEARSAY_CLOSED', {
+        field: 'app',
+        message: 'The app is closed, and saves no more changes.',
+      });
+  }
+
+  async saved(): Promise<void> {
+    this.expectOpen();
+    await Promise.resolve(); // The caller may be inside an action, or a subscriber of one.
+    this.update();
+    const refusal = this.#refusal;
+    const error = (await this.#drain()) ?? refusal;
+    if (error === this.#refusal) this.#refusal = undefined;
+    if (error !== undefined) throw error;
+  }
+
+  /** Saves what is unsaved, and gives up only if nothing moves for `limits.closeTimeoutMs`. */
+  async finish(): Promise<void> {
+    const { clock, limits } = this.#port;
+    await Promise.resolve();
+    this.update();
+    const drained = this.#drain().then(() => true);
+    for (let before = -1; this.#phase === 'attached' && before !== this.#outbox.progress;) {
+      before = this.#outbox.progress;
+      let cancel = (): void => undefined;
+      const isDone = await Promise.race([
+        drained,
+        new Promise<void>((end) => (cancel = clock.after(limits.closeTimeoutMs, end))),
+      ]);
+      cancel();
+      if (isDone === true) break;
+    }
+    this.close();
+  }
+
+  close(): void {
+    if (this.#phase === 'closed') return;
+    this.#phase = 'closed';
+    this.replica.detach();
+  }
+
+  me(): PeerId {
+    return this.#bowl?.group?.me() ?? this.#port.our;
+  }
+
+  audience(): string {
+    return this.#port.our + this.config;
+  }
+
+  newId(): string {
+    const id = hash(Array.from({ length: 3 }, () => this.#port.random.below(2 ** 32)).join());
+    if (this.#hidesAuthor) keepNewest(this.#ownIds.add(id), MAX_OWN_IDS);
+    return id;
+  }
+
+  isOwn(id: string): boolean {
+    return this.#ownIds.has(id);
+  }
+
+  expectRoom(): void {
+    this.#outbox.expectRoom();
+  }
+
+  send(calls: readonly LogCall[], done: (error?: Error) => void): void {
+    this.#refusal = undefined;
+    this.#outbox.add(calls, done);
+  }
+
+  refuse(event: Parameters<ReplicaPort['refuse']>[0]): void {
+    this.#refusal = event.error;
+    this.report({ name: 'call-rejected', ...event });
+  }
+
+  report(event: AgentEvent, key?: string): void {
+    if (key !== undefined) {
+      const known = hash(`${event.name} ${key}`);
+      if (this.#reported.has(known)) return;
+      keepNewest(this.#reported.add(known), MAX_REPORTED);
+      if (!this.#hidesAuthor) this.write('reported', this.#reported);
+    }
+    if (this.#events.length < MAX_REPORTED) this.#events.push(event);
+    if (!this.#isUpdating) this.schedule();
+  }
+
+  schedule(): void {
+    if (this.#isDue) return;
+    this.#isDue = true;
+    queueMicrotask(() => this.flush());
+  }
+
+  /** Runs a scheduled update now. */
+  flush(): void {
+    if (this.#isDue) this.update();
+  }
+
+  read(key: string): unknown {
+    return this.#bowl?.saved.get(SAVED + key);
+  }
+
+  write(key: string, value: unknown): void {
+    this.#unwritten.set(SAVED + key, value);
+    if (!this.#isUpdating) this.schedule();
+  }
+
+  #takeWrites(): LogCall {
+    const values = Array.from(this.#unwritten, ([key, value]) => [key, value instanceof Set ? [...value] : value]);
+    this.#unwritten.clear();
+    return [SAVE_MARK, values];
+  }
+
+  /** Waits for the changes so far, and then for the values that record them as applied. */
+  async #drain(): Promise<Error | undefined> {
+    const error = await this.#outbox.drained;
+    this.flush();
+    await this.#outbox.drained;
+    return error;
+  }
+}

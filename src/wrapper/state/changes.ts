@@ -1,0 +1,111 @@
+/** The text of a change: how it is written, applied, and cut into calls. See docs/protocol/state.md. */
+import { build, encode, hash, idOf, isBranch, kindOf, need, parse } from '../layer/values.ts';
+import type { Member } from '../layer/values.ts';
+import type { StateSchemas } from './state-schemas.ts';
+import { addressOf, keyedMembers, Rank } from './tree-node.ts';
+import type { Note, Step, Tree } from './tree.ts';
+
+export const STATE_MARK = '~state';
+export const MAX_PARTS = 2_048;
+/** In UTF-16 code units. */
+export const MAX_PART_LENGTH = 8_000;
+/** Parts of unfinished changes that a replica retains: two changes of the greatest size. */
+const MAX_WAITING_PARTS = 2 * MAX_PARTS;
+
+/** A change of a store, or a part of a large one, as the streams of rumors show it. */
+export interface StatePart {
+  /** The same for all parts of a change. */
+  readonly id: string;
+  /** The part's number, from 0. */
+  readonly at: number;
+  /** The number of parts. */
+  readonly of: number;
+  readonly text: string;
+}
+
+export function changeText(rank: Rank, steps: readonly Step[]): string {
+  return JSON.stringify([1, rank, steps]);
+}
+
+/** Applies a change whole, or throws and leaves the tree as it was. */
+export function applyChange(tree: Tree, schemas: StateSchemas | undefined, text: string): readonly Note[] {
+  const mark = tree.journal.length;
+  try {
+    const change = parse(text);
+    need(Array.isArray(change) && change[0] === 1, 'The change has an unknown version.', 'unknown-format');
+    const [, rank, steps] = change as [1, Rank, unknown];
+    need(Object.values(Rank).includes(rank) && Array.isArray(steps), 'The change is malformed.');
+    tree.begin(rank);
+    for (const step of steps) tree.step(step);
+    schemas?.check(tree, tree.writes);
+    return tree.notes;
+  } catch (error) {
+    tree.undo(mark);
+    throw error;
+  }
+}
+
+export interface Defaults {
+  readonly text: string;
+  /** A hash of the addresses. */
+  readonly shape: string;
+  readonly hasDroppedItems: boolean;
+}
+
+/** `initial` as a change. It adds no item or entity to a collection that the tree has already. */
+export function defaultsFor({ nodes }: Tree, initial: unknown): Defaults {
+  const addresses: string[] = [];
+  let hasDroppedItems = false;
+  const prune = (value: unknown, address: string): unknown => {
+    addresses.push(address);
+    if (!isBranch(kindOf(value))) return value;
+    const kept = keyedMembers(value).flatMap(([key, member]): Member[] => {
+      const [below, isItem] = [
+        addressOf(address, key),
+        Array.isArray(value) || idOf(member)?.toString() === String(key),
+      ];
+      if (!isItem || !nodes.has(address) || nodes.has(below)) return [[key, prune(member, below)]];
+      hasDroppedItems = true;
+      return [];
+    });
+    return build(kindOf(value), kept);
+  };
+  const text = changeText(Rank.default, [['put', '', 'state', encode(prune(initial, addressOf('', 'state'))), 'end']]);
+  return { text, shape: hash(addresses.join()), hasDroppedItems };
+}
+
+export function partsOf(id: string, text: string, maxBytes: number): StatePart[] {
+  const [texts, length] = [[] as string[], Math.max(2, Math.min(MAX_PART_LENGTH, Math.floor(maxBytes / 3)))];
+  for (let from = 0; from < text.length; from += texts.at(-1)!.length) {
+    need(texts.length < MAX_PARTS, `The change has more than ${MAX_PARTS * length} characters.`, 'too-large');
+    const splitsPair = text.codePointAt(from + length - 1)! > 0xffff;
+    texts.push(text.slice(from, from + length - Number(splitsPair)));
+  }
+  return texts.map((part, at) => ({ id, at, of: texts.length, text: part }));
+}
+
+export function checkPart(data: unknown): StatePart {
+  const { id, at, of, text } = Object(data) as StatePart;
+  const isNumbered = Number.isInteger(at) && Number.isInteger(of) && at >= 0 && at < of && of <= MAX_PARTS;
+  const isText = typeof text === 'string' && text.length <= MAX_PART_LENGTH;
+  need(isNumbered && isText && typeof id === 'string' && /^\S{1,32}$/.test(id), 'not a part of a change');
+  return { id, at, of, text };
+}
+
+/**
+ * Adds a part to the unfinished changes, which are kept by author and id.
+ * @returns the whole text, at its last part
+ */
+export function joinPart(waiting: Map<string, string[]>, { id, at, of, text }: StatePart, by = ''): string | undefined {
+  if (of === 1) return text;
+  const key = `${by} ${id} ${of}`;
+  const texts = waiting.get(key) ?? [];
+  if (at !== texts.length) return undefined;
+  waiting.delete(key);
+  if (texts.push(text) === of) return texts.join('');
+  waiting.set(key, texts);
+  let count = 0;
+  for (const { length } of waiting.values()) count += length;
+  if (count > MAX_WAITING_PARTS) waiting.delete(waiting.keys().next().value!);
+  return undefined;
+}

@@ -1,0 +1,214 @@
+/** Finds the steps from a tree to a store's value. Only the author guesses, so the guesses can change in any release. */
+import { encode, hash, idOf, Invalid, isKey, kindOf, membersOf, need, textOf } from '../layer/values.ts';
+import type { Key } from '../layer/values.ts';
+import { addTo, labelOf, labelOfNode, likeness, MAX_RIVALS, middleOf, pairsOf, stayersOf } from './matching.ts';
+import type { Middle } from './matching.ts';
+import { agrees, continues, isAlive, isGone, isSame, nameOf, numbering, pathOf, Rank, segmentOf } from './tree-node.ts';
+import type { TreeNode } from './tree-node.ts';
+import type { Step, Tree } from './tree.ts';
+
+/** A string id of this length is taken to be unique across lists. */
+const LONG_ID = 8;
+
+export interface DiffOptions {
+  readonly counters?: readonly (readonly string[])[];
+  /** Absent for adopted data, whose keys derive from their content, so that two copies merge. */
+  readonly newKey?: () => string;
+}
+
+interface Plan extends Middle {
+  readonly pairs: (TreeNode | undefined)[];
+}
+
+/** Brings the tree to `value`, and returns the steps that did it. @throws Invalid */
+export function diff(tree: Tree, value: unknown, options: DiffOptions): Step[] {
+  need(kindOf(value) === tree.root!.kind, 'The state must keep the type of `initial`.');
+  tree.begin(Rank.edit, Infinity);
+  return new Diff(tree, options).run(value);
+}
+
+/** Whether steps change more than the order of an object's keys. */
+export function changesData(tree: Tree, steps: readonly Step[]): boolean {
+  return steps.some(([verb, , parent]) => verb !== 'move' || tree.nodes.get(parent as string)?.kind !== 'object');
+}
+
+class Diff {
+  readonly #tree: Tree;
+  readonly #options: DiffOptions;
+  readonly #isAdopting: boolean;
+  readonly #steps: Step[] = [];
+  readonly #plans = new Map<TreeNode, Plan>();
+  /** Nodes that left their branch, the list items in or among them by label, and those that found a new list. */
+  readonly #freed = new Set<TreeNode>();
+  readonly #leavers = new Map<string, TreeNode[]>();
+  readonly #moved = new Set<TreeNode>();
+  readonly #newFields = new Set<string>();
+
+  constructor(tree: Tree, options: DiffOptions) {
+    this.#tree = tree;
+    this.#options = options;
+    this.#isAdopting = options.newKey === undefined;
+  }
+
+  run(value: unknown): Step[] {
+    this.#rewrite(this.#tree.root!, value);
+    // From the end, where a removal shifts nothing.
+    for (const old of [...this.#freed].reverse()) if (!this.#moved.has(old)) this.#emit('remove', old.address);
+    return this.#steps;
+  }
+
+  #emit(...step: Step): void {
+    this.#steps.push(step);
+    this.#tree.step(step);
+  }
+
+  #rewrite(node: TreeNode, value: unknown): void {
+    const waiting: [TreeNode, unknown][] = [[node, value]];
+    for (const [branch, next] of waiting) this.#survey(branch, next, waiting);
+    this.#write(node);
+  }
+
+  /** The first pass finds what left a list, and which fields are new. Lists wait for the objects beside them. */
+  #survey(node: TreeNode, value: unknown, lists: [TreeNode, unknown][]): void {
+    const { members, pairs } = this.#plan(node, value);
+    for (const [at, old] of pairs.entries()) {
+      const next = members[at]![1];
+      if (!old || !continues(old, next, this.#isAdopting) || (node.kind === 'list' && isSame(old, next))) continue;
+      if (old.kind === 'list') lists.push([old, next]);
+      else this.#survey(old, next, lists);
+    }
+  }
+
+  #plan(node: TreeNode, value: unknown): Plan {
+    const middle = middleOf(node, value);
+    let plan = { ...middle, pairs: pairsOf(node.kind, middle) };
+    if (Array.isArray(value) && this.#isGrid(node.kids!, value, plan)) plan = { ...middle, pairs: [...middle.olds] };
+    const paired = new Set(plan.pairs);
+    const left = middle.olds.filter((old) => !paired.has(old));
+    for (const [at, [key, member]] of middle.members.entries()) {
+      if (plan.pairs[at]) continue;
+      if (node.kind !== 'list') this.#newFields.add(String(key));
+      else if (!this.#isAdopting && idOf(member) === undefined) {
+        // An item without an id was edited.
+        const scores = left.slice(0, MAX_RIVALS).map((old) => likeness(old, member));
+        const best = scores.indexOf(Math.max(1, ...scores));
+        if (best >= 0) [plan.pairs[at]] = left.splice(best, 1);
+      }
+    }
+    for (const old of left) {
+      this.#freed.add(old);
+      this.#noteLeavers(old);
+    }
+    this.#plans.set(node, plan);
+    return plan;
+  }
+
+  /** A game board or a tuple: its length stays, and its cells are known by position. */
+  #isGrid(kids: readonly TreeNode[], items: readonly unknown[], { members, pairs }: Plan): boolean {
+    if (kids.length !== items.length || members.some(([, item]) => this.#namesNewField(item))) return false;
+    if (members.every(([, item]) => kindOf(item) === 'object') && kids.every(({ kind }) => kind === 'object'))
+      return false;
+    if (items.some((item) => typeof item !== 'string') && pairs.includes(undefined)) return true;
+    return (
+      new Set(kids.map(labelOfNode)).size < items.length || kids.some(({ value }) => value === null || value === '')
+    );
+  }
+
+  /** As an item of `ids` does beside `entities`. */
+  #namesNewField(item: unknown): boolean {
+    return isKey(item) && this.#newFields.has(String(item));
+  }
+
+  #noteLeavers(node: TreeNode): void {
+    if (node.parent!.kind === 'list') addTo(this.#leavers, labelOfNode(node), node);
+    for (const kid of node.kids ?? []) this.#noteLeavers(kid);
+  }
+
+  #isFree(node: TreeNode | undefined): boolean {
+    return !!node && !isGone(node) && !this.#moved.has(node) && (this.#freed.has(node) || this.#isFree(node.parent));
+  }
+
+  #leaverFor(item: unknown): TreeNode | undefined {
+    if (this.#leavers.size === 0) return undefined;
+    const id = idOf(item);
+    const isUnique = typeof id === 'string' && id.length >= LONG_ID;
+    const rivals = this.#leavers.get(labelOf(item)) ?? [];
+    while (rivals.length > 0 && !this.#isFree(rivals[0])) rivals.shift();
+    return rivals
+      .slice(0, MAX_RIVALS)
+      .find((old) => this.#isFree(old) && (isUnique || isSame(old, item) || likeness(old, item) > 0));
+  }
+
+  #holdsLeaver(value: unknown): boolean {
+    return membersOf(value).some(([, one]) => (Array.isArray(value) && this.#leaverFor(one)) || this.#holdsLeaver(one));
+  }
+
+  #write(node: TreeNode): void {
+    const { head, tail, olds, members, pairs } = this.#plans.get(node)!;
+    const [staying, isList] = [stayersOf(olds, pairs), node.kind === 'list'];
+    const appendsFrom = tail > 0 ? Infinity : pairs.findLastIndex((old) => staying.has(old)) + 1;
+    const keyFor = numbering((key) => isAlive(this.#tree.child(node, key)));
+    let previous = node.kids![head - 1]?.address ?? 'start';
+    for (const [at, [key, member]] of members.entries()) {
+      const old = pairs[at] ?? (isList ? this.#leaverFor(member) : undefined);
+      const after = at >= appendsFrom ? 'end' : previous;
+      if (old === undefined) {
+        const code = encodeAt(node, key, member);
+        previous = this.#insert(node, isList ? keyFor(this.#newName(member)) : key, member, code, after);
+        continue;
+      }
+      if (pairs[at] === undefined) this.#moved.add(old);
+      if (!staying.has(old)) this.#emit('move', old.address, node.address, after);
+      this.#update(old, member);
+      previous = old.address;
+    }
+  }
+
+  #newName(item: unknown): string {
+    const id = idOf(item);
+    if (typeof id === 'number') return `${nameOf(item)}=${hash(textOf(item))}`; // Two people may take one "next id".
+    const isNamed = this.#isAdopting || id !== undefined || this.#namesNewField(item);
+    return isNamed ? nameOf(item) : `~${this.#options.newKey!()}`;
+  }
+
+  #insert(parent: TreeNode, key: Key, value: unknown, code: unknown, after: string): string {
+    // A new column for an old card is put empty, so that the card can move in.
+    const isShell = this.#leavers.size > 0 && this.#holdsLeaver(value);
+    const shell = [kindOf(value), ...(idOf(value) === undefined ? [] : ['id', idOf(value)])];
+    if (parent.kind !== 'list' && this.#isCounter(parent, key, value))
+      this.#emit('add', parent.address, key, value, after);
+    else this.#emit('put', parent.address, key, isShell ? shell : code, after);
+    const node = this.#tree.child(parent, key)!;
+    if (isShell) this.#rewrite(node, value);
+    return node.address;
+  }
+
+  #update(old: TreeNode, value: unknown): void {
+    if (this.#plans.has(old)) return this.#write(old);
+    if (isSame(old, value)) return;
+    if (continues(old, value, this.#isAdopting)) return this.#rewrite(old, value);
+    const parent = old.parent!;
+    const [slot, code] = [parent.kind === 'list' ? old.address : old.key, encodeAt(parent, old.key, value)];
+    if (this.#isAdopting && parent.kind !== 'list') this.#emit('put', parent.address, slot, code, 'end');
+    else if (!Number.isFinite(old.value) || !this.#isCounter(parent, old.key, value))
+      this.#emit('set', parent.address, slot, code);
+    else if (value === 0) this.#emit('zero', parent.address, slot, old.value, 'end');
+    else this.#emit('add', parent.address, slot, (value as number) - (old.value as number), 'end');
+  }
+
+  #isCounter(parent: TreeNode, key: Key, value: unknown): boolean {
+    const { counters = [] } = this.#options;
+    if (counters.length === 0 || !Number.isFinite(value)) return false;
+    const path = [...pathOf(parent), segmentOf(parent, key)];
+    return counters.some((pattern) => pattern.length === path.length && agrees(pattern, path));
+  }
+}
+
+function encodeAt(parent: TreeNode, key: Key, value: unknown): unknown {
+  try {
+    return encode(value);
+  } catch (error) {
+    if (error instanceof Invalid) error.path = [...pathOf(parent), segmentOf(parent, key), ...error.path];
+    throw error;
+  }
+}

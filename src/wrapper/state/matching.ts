@@ -1,0 +1,99 @@
+/** Matches the kids of a branch with the members of a store's value. These are guesses, and no part of the format. */
+import { idOf, membersOf, textOf } from '../layer/values.ts';
+import type { Key, Kind, Member } from '../layer/values.ts';
+import { continues, idOfNode, isSame, valueOf } from './tree-node.ts';
+import type { TreeNode } from './tree-node.ts';
+
+/** Bounds the search among items that are alike, which would be quadratic. */
+export const MAX_RIVALS = 16;
+
+export interface Middle {
+  /** The numbers of equal members at the start and at the end. */
+  readonly head: number;
+  readonly tail: number;
+  readonly olds: readonly TreeNode[];
+  readonly members: readonly Member[];
+}
+
+export function middleOf(node: TreeNode, value: unknown): Middle {
+  const [kids, isList] = [node.kids!, Array.isArray(value)];
+  const all: readonly unknown[] = isList ? (value as unknown[]) : membersOf(value);
+  const fits = (kid: TreeNode, one: unknown): boolean =>
+    isList ? isSame(kid, one) : kid.key === (one as Member)[0] && isSame(kid, (one as Member)[1]);
+  const most = Math.min(kids.length, all.length);
+  let [head, tail] = [0, 0];
+  while (head < most && fits(kids[head]!, all[head])) head += 1;
+  while (head + tail < most && fits(kids[kids.length - 1 - tail]!, all[all.length - 1 - tail])) tail += 1;
+  const middle = all.slice(head, all.length - tail);
+  return {
+    head,
+    tail,
+    olds: kids.slice(head, kids.length - tail),
+    members: isList ? membersOf(middle) : (middle as Member[]),
+  };
+}
+
+/** Like an item's name, without the cost of a hash. */
+export function labelOf(item: unknown): string {
+  const id = idOf(item);
+  if (id !== undefined) return `#${JSON.stringify(id)}`;
+  try {
+    return textOf(item);
+  } catch {
+    return ''; // It matches nothing, and is refused where it is written.
+  }
+}
+
+export function labelOfNode(node: TreeNode): string {
+  const id = idOfNode(node);
+  return labelOf(id === undefined ? valueOf(node) : { id });
+}
+
+/** The number of equal fields, beside an equal or absent `id`. */
+export function likeness(node: TreeNode, value: unknown): number {
+  if (node.kind !== 'object' || !continues(node, value)) return 0;
+  return node.kids!.filter((kid) => kid.key !== 'id' && isSame(kid, (value as Record<Key, unknown>)[kid.key])).length;
+}
+
+export function addTo<K, V>(groups: Map<K, V[]>, key: K, member: V): void {
+  if (groups.has(key)) groups.get(key)!.push(member);
+  else groups.set(key, [member]);
+}
+
+/** For each member, the old node of its key or label. Among several, one with equal or similar content comes first. */
+export function pairsOf(kind: Kind, { olds, members }: Middle): (TreeNode | undefined)[] {
+  const groups = new Map<Key, TreeNode[]>();
+  for (const old of olds) addTo(groups, kind === 'list' ? labelOfNode(old) : old.key, old);
+  const rivals = members.map(([key, member]) => groups.get(kind === 'list' ? labelOf(member) : key) ?? []);
+  const pairs = members.map((): TreeNode | undefined => undefined);
+  for (const test of kind === 'list' ? [isSame, likeness, () => true] : [() => true])
+    for (const [at, [, member]] of members.entries()) {
+      const found = pairs[at] ? -1 : rivals[at]!.slice(0, MAX_RIVALS).findIndex((old) => test(old, member));
+      if (found >= 0) [pairs[at]] = rivals[at]!.splice(found, 1);
+    }
+  return pairs;
+}
+
+/** The most nodes that are in order already: a longest increasing subsequence. The others move. */
+export function stayersOf(
+  olds: readonly TreeNode[],
+  pairs: readonly (TreeNode | undefined)[],
+): Set<TreeNode | undefined> {
+  interface Run {
+    readonly node: TreeNode;
+    readonly before: Run | undefined;
+  }
+  const [places, ends, staying] = [new Map(olds.map((old, at) => [old, at])), [] as Run[], new Set<TreeNode>()];
+  for (const node of pairs) {
+    if (node === undefined) continue;
+    let [low, high] = [0, ends.length];
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      if (places.get(ends[middle]!.node)! < places.get(node)!) low = middle + 1;
+      else high = middle;
+    }
+    ends[low] = { node, before: ends[low - 1] };
+  }
+  for (let run = ends.at(-1); run !== undefined; run = run.before) staying.add(run.node);
+  return staying;
+}

@@ -1,0 +1,36 @@
+/** Builds a store's next value, with structural sharing: unchanged objects and function fields stay the store's own. */
+import { build, idOf, isKey, kindOf, membersOf } from '../layer/values.ts';
+import type { Member } from '../layer/values.ts';
+import { middleOf, pairsOf } from './matching.ts';
+import { isSame, pathOf, valueOf } from './tree-node.ts';
+import type { TreeNode } from './tree-node.ts';
+
+/** @param onDuplicate gets each id that a new item shares with another item of its list */
+export function present(node: TreeNode, old: unknown, onDuplicate: (path: string, id: unknown) => void): unknown {
+  if (node.kids === undefined || node.kind !== kindOf(old)) return isSame(node, old) ? old : valueOf(node);
+  const middle = middleOf(node, old);
+  const { head, tail, olds, members } = middle;
+  if (olds.length + members.length === 0) return old;
+  const held = new Map(pairsOf(node.kind, middle).map((kid, at) => [kid, members[at]![1]]));
+  const changed = olds.map((kid): Member => [kid.key, present(kid, held.get(kid), onDuplicate)]);
+  const around = <T>(all: readonly T[], inner: readonly T[]): T[] => [
+    ...all.slice(0, head),
+    ...inner,
+    ...all.slice(all.length - tail),
+  ];
+  if (!Array.isArray(old)) {
+    const fields = node.kind === 'object' ? Object.entries(old as object) : [];
+    return build(node.kind, [
+      ...around(membersOf(old), changed),
+      ...fields.filter(([, one]) => typeof one === 'function'),
+    ]);
+  }
+  const items = around(old, build('list', changed) as unknown[]);
+  const newIds = new Set(changed.flatMap(([, item], at) => (held.has(olds[at]) ? [] : (idOf(item) ?? []))));
+  const seen = new Set<unknown>();
+  for (const id of newIds.size > 0 ? items.map(idOf) : []) {
+    if (seen.has(id)) onDuplicate(pathOf(node).join('.'), id);
+    if (isKey(id) && newIds.has(id)) seen.add(id);
+  }
+  return items;
+}

@@ -1,0 +1,158 @@
+/** The option `state` and its companions: their types, their checks, and the access to the store. */
+import { expect } from '../../base/errors.ts';
+import { isSchema } from '../../marks/schema-validation.ts';
+import type { Schema } from '../../marks/schema-validation.ts';
+import { publicError } from '../layer/replica.ts';
+import { copyOf, isBranch, kindOf, membersOf } from '../layer/values.ts';
+import { applyChange, defaultsFor } from './changes.ts';
+import { beforeRehydration, hydrationOf } from './hydration.ts';
+import { StateSchemas } from './state-schemas.ts';
+import { patternOf } from './tree-node.ts';
+import { Tree } from './tree.ts';
+
+/** How hearsay reads and writes the shared part of a store. */
+export interface StateAccess<State = unknown> {
+  /** Returns the shared data: an object, an array, a Map or a Set. Function fields stay local. */
+  get(): State;
+  /** Replaces them synchronously. Whatever is unchanged is the object that `get` returned. */
+  set(state: NoInfer<State>): unknown;
+  /** Calls `listener` after each change, and returns the means to stop. */
+  subscribe(listener: () => void): (() => unknown) | { unsubscribe(): unknown };
+  /** The data of a new installation. They must not come from the app's storage. */
+  readonly initial: NoInfer<State>;
+  /** Resolves once the store has loaded its persisted data. Zustand's `persist` is awaited without it. */
+  readonly ready?: PromiseLike<unknown> | undefined;
+  /**
+   * Promises that the store never changes an object in place, so that unchanged ones are skipped by identity. Frozen
+   * objects are skipped without it. @defaultValue false
+   */
+  readonly immutable?: boolean;
+}
+
+/** The options of `withGossip` that say which data of a store are shared, and how they merge. */
+export interface StateRules<Store, State = unknown> {
+  /** The access to the shared data, or an adapter from `hearsay/stores`. */
+  readonly state: StateAccess<State> | ((store: Store) => StateAccess<State>);
+  /** Schemas by path, such as `'columns.*.cards.*'`. They validate, and their output is ignored. */
+  readonly schemas?: Readonly<Record<string, Schema>>;
+  /** The paths of numbers whose concurrent changes add up. */
+  readonly counters?: readonly string[];
+  /** What becomes of the data that the store has at a device's first start. Without it, such a start fails. */
+  readonly existing?: 'share' | 'discard';
+  /** What happens if `schemas` refuse changes that this device had applied. @defaultValue 'fail' */
+  readonly narrowed?: 'fail' | 'hide';
+}
+
+export class SharedStore {
+  readonly initial: unknown;
+  readonly schemas: StateSchemas;
+  readonly counters: readonly (readonly string[])[];
+  readonly existing: StateRules<object>['existing'];
+  readonly narrowed: StateRules<object>['narrowed'];
+  readonly isImmutable: boolean;
+  /** The paths of `schemas` and `counters` that begin with no field of `initial`. */
+  readonly unknownPaths: readonly string[];
+  readonly ready: Promise<void> | undefined;
+  /** The store's value when it was wrapped, had loaded, or was last shared. Later changes are edits. */
+  cache: unknown;
+  readonly #store: object;
+  readonly #access: StateAccess;
+  /** The value from before a rehydration, which stands for the store's until it is put back. */
+  #displaced: unknown;
+
+  constructor(store: object, rules: StateRules<object>) {
+    const { state, schemas = {}, counters = [], existing, narrowed } = rules;
+    checkRules({ ...rules, schemas, counters });
+    const access = checkedAccess(typeof state === 'function' ? state(store) : state);
+    [this.#store, this.#access, this.existing, this.narrowed] = [store, access, existing, narrowed];
+    this.isImmutable = access.immutable === true;
+    this.counters = counters.map(patternOf);
+    this.initial = naming('state.initial', () => copyOf(access.initial));
+    this.schemas = new StateSchemas(schemas, this.initial);
+    naming('state.initial', () => applyChange(new Tree(), this.schemas, defaultsFor(new Tree(), this.initial).text));
+    const fields = kindOf(access.initial) === 'object' ? Object.keys(access.initial as object) : [];
+    const isKnown = (path: string): boolean =>
+      fields.length === 0 || ['', '*', ...fields].includes(path.split('.')[0]!);
+    this.unknownPaths = [...Object.keys(schemas), ...counters].filter((path) => !isKnown(path));
+    const loading = access.ready ?? hydrationOf(store);
+    const keep = (): void => void (this.cache = naming('state', () => copyOf(access.get())));
+    this.ready = loading && Promise.resolve(loading).then(keep);
+    if (this.ready === undefined) keep();
+    else this.ready.catch(() => undefined); // `node.run` rejects with it.
+  }
+
+  get(): unknown {
+    return this.#displaced ?? this.#access.get();
+  }
+
+  set(next: unknown, old: unknown): void {
+    const removed =
+      kindOf(next) === 'object' ? membersOf(old).filter(([key]) => !Object.hasOwn(next as object, key)) : [];
+    this.#access.set(next);
+    // A store that merges, as Zustand does, has to be told of a removed field.
+    const stuck = removed.filter(([key]) => (this.get() as Record<string, unknown>)[key] !== undefined);
+    if (stuck.length > 0)
+      this.#access.set({ ...(next as object), ...Object.fromEntries(stuck.map(([key]) => [key, undefined])) });
+  }
+
+  subscribe(listener: () => void): () => void {
+    const restore = (): void => {
+      const value = this.#displaced;
+      this.#displaced = undefined;
+      if (value !== undefined) this.set(value, this.get());
+    };
+    const stopGuard = beforeRehydration(this.#store, () => {
+      this.#displaced = this.get();
+      queueMicrotask(restore); // A store that notifies at once has been restored by then.
+    });
+    const subscription = this.#access.subscribe(() => (restore(), listener()));
+    return () => {
+      stopGuard();
+      if (typeof subscription === 'function') subscription();
+      else subscription?.unsubscribe?.();
+    };
+  }
+}
+
+function naming<T>(field: string, run: () => T): T {
+  try {
+    return run();
+  } catch (error) {
+    throw publicError(error, field);
+  }
+}
+
+function checkedAccess(access: StateAccess): StateAccess {
+  expect(
+    Object(access) === access,
+    'state',
+    'to have `get`, `set`, `subscribe` and `initial`, or to be an adapter',
+    access,
+  );
+  for (const name of ['get', 'set', 'subscribe'] as const)
+    expect(typeof access[name] === 'function', `state.${name}`, 'to be a function', typeof access[name]);
+  const { initial, ready, immutable = false } = access;
+  expect(isBranch(kindOf(initial)), 'state.initial', 'to be a plain object, an array, a Map or a Set', typeof initial);
+  expect(ready === undefined || typeof ready?.then === 'function', 'state.ready', 'to be a promise', ready);
+  expect(typeof immutable === 'boolean', 'state.immutable', 'to be true or false', immutable);
+  return access;
+}
+
+function checkRules({ schemas, counters, existing = 'share', narrowed = 'fail' }: StateRules<object>): void {
+  const isPath = (path: unknown): boolean =>
+    typeof path === 'string' && patternOf(path).every((key) => /^(\*|[^*[\]]+)$/.test(key));
+  const rule = "to give schemas by path, as in { 'todos.*': todo }";
+  expect(kindOf(schemas) === 'object' && !isSchema(schemas), 'schemas', rule, typeof schemas);
+  for (const [path, schema] of Object.entries(schemas!)) {
+    expect(isPath(path), 'schemas', rule, path);
+    expect(isSchema(schema), `schemas.${path}`, 'to be a Standard Schema or a function', typeof schema);
+  }
+  expect(
+    Array.isArray(counters) && counters.every(isPath),
+    'counters',
+    "to list paths, as in ['posts.*.likes']",
+    counters,
+  );
+  expect(['share', 'discard'].includes(existing), 'existing', "to be 'share' or 'discard'", existing);
+  expect(['fail', 'hide'].includes(narrowed), 'narrowed', "to be 'fail' or 'hide'", narrowed);
+}

@@ -1,0 +1,293 @@
+/**
+ * Keeps a store equal to its change log. Between updates the tree equals the store: it is the log, then the pending
+ * changes, then this version's defaults, then whatever the store dropped or added in `set`. So a diff finds only edits.
+ */
+import { HearsayError } from '../../base/errors.ts';
+import { ChangeLog, ORIGIN } from '../layer/change-log.ts';
+import { publicError } from '../layer/replica.ts';
+import type { LogCall, Replica, ReplicaPort } from '../layer/replica.ts';
+import { copyOf, hash, Invalid, textOf } from '../layer/values.ts';
+import type { CallContext } from '../object/layer.ts';
+import { errorOf } from '../object/object-events.ts';
+import { applyChange, changeText, defaultsFor, joinPart, partsOf, STATE_MARK } from './changes.ts';
+import type { Defaults, StatePart } from './changes.ts';
+import { changesData, diff } from './diff.ts';
+import { present } from './present.ts';
+import type { SharedStore } from './shared-store.ts';
+import { MAX_REFUSALS, TreeFollower } from './tree-follower.ts';
+import type { Refusal, StateChange, TreeSnapshot } from './tree-follower.ts';
+import { isSame, Rank, valueOf } from './tree-node.ts';
+import { Tree } from './tree.ts';
+import type { Note, Step } from './tree.ts';
+
+interface Snapshot extends TreeSnapshot {
+  readonly history: string;
+  readonly count: number;
+  readonly waiting: readonly (readonly [string, readonly string[]])[];
+  /** The session that saved it, under the same schemas. */
+  readonly session: string;
+}
+
+/** Saved: how far this device has applied the log, and under which schemas. */
+type Progress = readonly [history: string, count: number, fingerprint: string];
+
+export class StateReplica implements Replica<Snapshot> {
+  readonly log: ChangeLog<StateChange> = new ChangeLog();
+  readonly #store: SharedStore;
+  readonly #port: ReplicaPort;
+  readonly #follower: TreeFollower;
+  readonly #session: string;
+  readonly #accepted = new Set<string>();
+  #waiting = new Map<string, string[]>();
+  /** Set while the tree does not equal the store: the store's value, before any edits that are not captured yet. */
+  #baseline: unknown;
+  /** The entry that the store shows. */
+  #shown: string | undefined;
+  /** The defaults that the store shows, and an entry whose tree has them all. */
+  #defaults: Defaults | undefined;
+  #defaultsHeldAt: string | undefined;
+  #loggedDefaults: unknown;
+  #recorded: { readonly history: string; readonly refusals: readonly Refusal[] } | undefined;
+  #hasPassedProgress = false;
+  #isFirstStart = false;
+  #unsubscribe: (() => void) | undefined;
+
+  constructor(store: SharedStore, port: ReplicaPort) {
+    this.#store = store;
+    this.#port = port;
+    this.#session = port.newId();
+    this.#baseline = store.cache;
+    this.#follower = new TreeFollower(store.schemas, (change, problem) => this.#report(change, problem));
+  }
+
+  adopt(): readonly LogCall[] {
+    const { initial, existing, schemas } = this.#store;
+    this.#isFirstStart = true;
+    if (existing === 'discard') return [];
+    try {
+      const tree = new Tree();
+      const defaults = defaultsFor(tree, initial).text;
+      applyChange(tree, schemas, defaults);
+      tree.journal = [];
+      const steps = diff(tree, this.#baseline, {});
+      if (existing === undefined && changesData(tree, steps)) throw hasData();
+      if (existing === undefined || steps.length === 0) return [];
+      tree.undo();
+      const text = changeText(Rank.adopted, steps);
+      applyChange(tree, schemas, text);
+      return this.#callsOf({ id: this.#port.newId(), text: `${defaults}\n${text}` });
+    } catch (error) {
+      throw publicError(error, 'state');
+    }
+  }
+
+  append(_mark: string, data: unknown, context: CallContext): void {
+    const text = joinPart(this.#waiting, data as StatePart, context.by);
+    if (text !== undefined) this.log.append({ id: (data as StatePart).id, text, context });
+    this.#watchProgress();
+  }
+
+  rewind(snapshot?: Snapshot): void {
+    this.#waiting = new Map(snapshot?.waiting.map(([key, texts]) => [key, [...texts]]));
+    this.log.rewind(snapshot ? { history: snapshot.history, snapshot } : ORIGIN);
+    this.#watchProgress();
+  }
+
+  save(): Snapshot {
+    const { staged } = this.log;
+    this.#baseline ??= valueOf(this.#follower.tree.root!);
+    const [waiting, count] = [[...this.#waiting], countOf(staged)];
+    return { ...this.#follower.save(staged), history: staged.history, count, waiting, session: this.#session };
+  }
+
+  accepts(snapshot: Snapshot): boolean {
+    if (snapshot.session === this.#session || this.#accepted.has(snapshot.history)) return true;
+    return this.#follower.accepts(snapshot) && !!this.#accepted.add(snapshot.history);
+  }
+
+  /** Refuses to start if the schemas now hide a change that this device had applied. */
+  check(): void {
+    const { schemas, narrowed } = this.#store;
+    this.#follower.follow(this.log.settled);
+    const [, through = -1, fingerprint] = (this.#port.read('progress') ?? []) as Partial<Progress>;
+    // Under the same schemas, a change that arrived while the app was closed can invalidate a later one.
+    if (narrowed === 'hide' || (fingerprint === schemas.fingerprint && !this.#hasPassedProgress)) return;
+    const known = (this.#port.read('refusals') ?? []) as readonly (readonly [id: string, count: number])[];
+    const after = known.length === MAX_REFUSALS ? known[0]![1] : -1;
+    const isNew = ({ id, count }: Refusal): boolean =>
+      after < count && count <= through && !known.some(([one]) => one === id);
+    const hidden = this.#follower.refusalsAt(this.log.settled.history)!.find(isNew);
+    if (hidden !== undefined) throw wouldHide(hidden);
+  }
+
+  attach(): void {
+    const previous = this.#baseline;
+    this.#loggedDefaults = this.#port.read('defaults');
+    const tree = this.#rebase();
+    const isStale = changesData(tree, this.#diff(previous));
+    this.#baseline = undefined;
+    if (isStale && !this.#isFirstStart && textOf(previous) !== textOf(this.#store.initial))
+      this.#port.report({ name: 'state-replaced', previous });
+    for (const path of this.#store.unknownPaths) this.#port.report({ name: 'unknown-path', path });
+    this.#unsubscribe = this.#store.subscribe(() => this.#port.schedule());
+  }
+
+  update(): void {
+    this.#capture();
+    if (this.#shown !== this.log.tip.history) this.#show();
+    this.#record();
+  }
+
+  detach(): void {
+    if (this.#unsubscribe === undefined) return;
+    this.#unsubscribe();
+    this.#store.cache = this.#baseline ?? valueOf(this.#follower.tree.root!);
+  }
+
+  #capture(): void {
+    if (this.#baseline !== undefined) {
+      this.#rebase();
+      this.#diff(this.#baseline);
+      [this.#baseline, this.#shown] = [undefined, undefined];
+    }
+    try {
+      const steps = this.#diff(this.#store.get());
+      if (steps.length > 0) this.#publish(changeText(Rank.edit, steps));
+    } catch (thrown) {
+      this.#shown = undefined;
+      const error = publicError(thrown, 'state');
+      this.#port.refuse({ error, reason: 'not-saved', ...(thrown instanceof Invalid && detailsOf(thrown)) });
+    }
+  }
+
+  #publish(edit: string): void {
+    const [port, defaults] = [this.#port, this.#defaults!];
+    port.expectRoom();
+    const tree = this.#follower.follow(this.log.tip);
+    // Each device logs its own defaults, since a friend may hear nobody else.
+    const key = hash(defaults.shape + port.audience());
+    const hasDefaults = key !== this.#loggedDefaults || !this.#holdsDefaults;
+    if (hasDefaults) this.#applyDefaults(tree);
+    applyChange(tree, this.#store.schemas, edit);
+    const change = { id: port.newId(), text: hasDefaults ? `${defaults.text}\n${edit}` : edit };
+    const calls = this.#callsOf(change);
+    this.log.propose(change);
+    this.#loggedDefaults = key;
+    port.send(calls, (error) => {
+      if (error === undefined) return hasDefaults ? port.write('defaults', key) : undefined;
+      this.log.withdraw(change);
+      this.#loggedDefaults = undefined;
+      port.refuse({ reason: 'not-saved', error });
+    });
+  }
+
+  #show(): void {
+    const store = this.#store;
+    const old = store.get();
+    this.#shown = undefined;
+    try {
+      const root = this.#rebase().root!;
+      this.#shown = this.log.tip.history;
+      if (isSame(root, old, store.isImmutable)) return;
+      const duplicate = (path: string, value: unknown): void =>
+        this.#port.report({ name: 'duplicate-id', path, value }, `${path} ${String(value)}`);
+      store.set(present(root, old, duplicate), old);
+    } catch (thrown) {
+      this.#port.report({ name: 'call-failed', reason: 'set-failed', error: errorOf(thrown) });
+    }
+    // If this throws, the baseline stays, and no later diff can mistake the difference for an edit.
+    this.#baseline = store.get();
+    this.#diff(this.#baseline);
+    this.#baseline = undefined;
+  }
+
+  #diff(value: unknown): Step[] {
+    const { tree } = this.#follower;
+    if (isSame(tree.root!, value, this.#store.isImmutable)) return [];
+    return diff(tree, value, { counters: this.#store.counters, newKey: () => this.#port.newId() });
+  }
+
+  /** Makes the tree the log, the pending changes and this version's defaults. */
+  #rebase(): Tree {
+    const { initial } = this.#store;
+    const tree = this.#follower.follow(this.log.tip);
+    if (this.#holdsDefaults) return tree;
+    this.#defaults = defaultsFor(tree, initial);
+    // An app that reads its storage into `initial` has its user's data there.
+    if (this.#defaults.hasDroppedItems && this.#loggedDefaults === undefined)
+      this.#port.report({ name: 'state-replaced', reason: 'defaults', previous: copyOf(initial) }, 'defaults');
+    if (this.#applyDefaults(tree) && tree.journal.length === 0) this.#defaultsHeldAt = this.log.tip.history;
+    return tree;
+  }
+
+  get #holdsDefaults(): boolean {
+    return this.#defaultsHeldAt !== undefined && this.#follower.refusalsAt(this.#defaultsHeldAt) !== undefined;
+  }
+
+  /** Defaults are valid alone, but may not be on top of the log. */
+  #applyDefaults(tree: Tree): boolean {
+    try {
+      applyChange(tree, this.#store.schemas, this.#defaults!.text);
+      return true;
+    } catch (error) {
+      if (error instanceof Invalid) return false;
+      throw error;
+    }
+  }
+
+  #callsOf({ id, text }: StateChange): LogCall[] {
+    return partsOf(id, text, this.#port.maxTextBytes).map((part) => [STATE_MARK, part]);
+  }
+
+  #watchProgress(): void {
+    if (this.#unsubscribe === undefined)
+      this.#hasPassedProgress ||=
+        this.log.staged.history === (this.#port.read('progress') as Progress | undefined)?.[0];
+  }
+
+  #record(): void {
+    const { settled } = this.log;
+    const [{ history }, refusals] = [settled, this.#follower.refusalsAt(settled.history)];
+    if (refusals === undefined || history === this.#recorded?.history) return;
+    this.#port.write('progress', [history, countOf(settled), this.#store.schemas.fingerprint] satisfies Progress);
+    if (refusals !== this.#recorded?.refusals)
+      this.#port.write(
+        'refusals',
+        refusals.map(({ id, count }) => [id, count]),
+      );
+    this.#recorded = { history, refusals };
+  }
+
+  #report({ id, context }: StateChange, problem: Note | Invalid): void {
+    const isMine = context === undefined || context.isMine || this.#port.isOwn(id);
+    const peer = context?.by && { peer: context.by };
+    if (problem instanceof Invalid) {
+      const name = isMine ? 'call-rejected' : 'call-failed';
+      this.#port.report({ name, ...peer, ...detailsOf(problem), error: publicError(problem, 'state') }, id);
+    } else if (problem.reason === 'duplicate-id') this.#port.report({ name: 'duplicate-id', ...problem }, id);
+    else if (isMine) this.#port.report({ name: 'call-rejected', ...problem }, id);
+  }
+}
+
+function countOf({ change, snapshot }: StateReplica['log']['settled']): number {
+  return change?.context?.count ?? (snapshot as Snapshot | undefined)?.count ?? 0;
+}
+
+function detailsOf({ reason, path }: Invalid): { reason: string; path: string } {
+  return { reason, path: path.join('.') };
+}
+
+function hasData(): HearsayError {
+  return new HearsayError('HEARSAY_BAD_CONFIG', {
+    field: 'existing',
+    message:
+      "The store already has data. Set `existing` to 'share' to send them to your friends, or to 'discard' to delete them.",
+  });
+}
+
+function wouldHide({ path, message }: Refusal): HearsayError {
+  return new HearsayError('HEARSAY_BAD_CONFIG', {
+    field: `schemas.${path}`,
+    message: `The schema of \`${path}\` refuses a change that this device had applied (${message}). Widen the schema, or set \`narrowed\` to 'hide' to go on without such changes.`,
+  });
+}

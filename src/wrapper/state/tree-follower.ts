@@ -1,0 +1,136 @@
+/** Keeps a tree at an entry of the change log. A recent change is undone; further back, a checkpoint is loaded. */
+import { pathTo } from '../layer/change-log.ts';
+import type { Change, Entry } from '../layer/change-log.ts';
+import { decode, Invalid, need, textOf } from '../layer/values.ts';
+import type { CallContext } from '../object/layer.ts';
+import { applyChange } from './changes.ts';
+import { Mismatch } from './state-schemas.ts';
+import type { StateSchemas } from './state-schemas.ts';
+import { decodeTree, encodeTree } from './tree-codec.ts';
+import { Tree } from './tree.ts';
+import type { Note, Undo } from './tree.ts';
+
+export const MAX_REFUSALS = 256;
+const MAX_WITNESS_LENGTH = 4_096;
+const MAX_UNDOABLE_CHANGES = 2_048;
+const MAX_UNDO_RECORDS = 65_536;
+
+export interface StateChange extends Change {
+  /** Absent while the change is pending. */
+  readonly context?: CallContext;
+}
+
+/** A change that the schemas refused. */
+export interface Refusal {
+  readonly id: string;
+  readonly count: number;
+  readonly path: string;
+  readonly message: string;
+  /** The refused value, by which a later start notices a wider schema. */
+  readonly witness: string | undefined;
+}
+
+export interface TreeSnapshot {
+  readonly tree: Uint8Array;
+  readonly refusals: readonly Refusal[];
+}
+
+interface Applied {
+  readonly history: string;
+  readonly journal: Undo[];
+  /** The newest refusals up to here. */
+  readonly refusals: readonly Refusal[];
+}
+
+export class TreeFollower {
+  /** Its journal holds only what the caller has put on top, which the next `follow` undoes. */
+  tree: Tree = new Tree();
+  readonly #schemas: StateSchemas;
+  readonly #report: (change: StateChange, problem: Note | Invalid) => void;
+  readonly #applied: Applied[] = [];
+  readonly #byHistory = new Map<string, Applied>();
+  #records = 0;
+
+  constructor(schemas: StateSchemas, report: (change: StateChange, problem: Note | Invalid) => void) {
+    this.#schemas = schemas;
+    this.#report = report;
+  }
+
+  /** `undefined` unless the tree has passed that entry lately. */
+  refusalsAt(history: string): readonly Refusal[] | undefined {
+    return this.#byHistory.get(history)?.refusals;
+  }
+
+  follow(end: Entry<StateChange>): Tree {
+    const { from, rest } = pathTo(end, (history) => this.#byHistory.has(history));
+    this.tree.undo();
+    if (!this.#byHistory.has(from.history)) this.#load(from);
+    while (this.#applied.at(-1)!.history !== from.history) {
+      this.tree.journal = this.#drop(this.#applied.pop()!);
+      this.tree.undo();
+    }
+    for (const { history, change } of rest) this.#push(history, this.#apply(change!));
+    return this.tree;
+  }
+
+  save(end: Entry<StateChange>): TreeSnapshot {
+    return { tree: encodeTree(this.follow(end)), refusals: this.refusalsAt(end.history)! };
+  }
+
+  /** Whether the schemas still accept a checkpoint's state, and still refuse what they refused before it. */
+  accepts({ tree: bytes, refusals }: TreeSnapshot): boolean {
+    if (refusals.some(({ path, witness }) => witness && this.#schemas.accepts(path, decode(JSON.parse(witness)))))
+      return false;
+    const tree = decodeTree(bytes);
+    try {
+      if (tree.root) this.#schemas.check(tree, [{ node: tree.root }]);
+      return true;
+    } catch (error) {
+      if (error instanceof Mismatch) return false;
+      throw error;
+    }
+  }
+
+  #load({ history, snapshot }: Entry<StateChange>): void {
+    const saved = snapshot as TreeSnapshot | undefined;
+    for (const applied of this.#applied.splice(0)) this.#drop(applied);
+    this.tree = saved ? decodeTree(saved.tree) : new Tree();
+    this.#push(history, saved?.refusals ?? []);
+  }
+
+  #apply(change: StateChange): readonly Refusal[] {
+    let { refusals } = this.#applied.at(-1)!;
+    const lines = change.text.split('\n', 3);
+    for (const line of lines)
+      try {
+        need(lines.length <= 2, 'The call has more than two changes.', 'unknown-format');
+        for (const note of applyChange(this.tree, this.#schemas, line)) this.#report(change, note);
+      } catch (error) {
+        if (!(error instanceof Invalid)) throw error;
+        if (error instanceof Mismatch) refusals = [...refusals, refusalOf(change, error)].slice(-MAX_REFUSALS);
+        this.#report(change, error);
+      }
+    return refusals;
+  }
+
+  #push(history: string, refusals: readonly Refusal[]): void {
+    const applied = { history, refusals, journal: this.tree.journal.splice(0) };
+    this.#applied.push(applied);
+    this.#byHistory.set(history, applied);
+    this.#records += applied.journal.length;
+    while (this.#applied.length > (this.#records > MAX_UNDO_RECORDS ? 2 : MAX_UNDOABLE_CHANGES))
+      this.#drop(this.#applied.shift()!);
+  }
+
+  #drop({ history, journal }: Applied): Undo[] {
+    this.#byHistory.delete(history);
+    this.#records -= journal.length;
+    return journal;
+  }
+}
+
+function refusalOf({ id, context }: StateChange, { path, message, refused }: Mismatch): Refusal {
+  const text = refused && textOf(refused.value);
+  const witness = text !== undefined && text.length <= MAX_WITNESS_LENGTH ? text : undefined;
+  return { id, count: context?.count ?? 0, path: path.join('.'), message, witness };
+}

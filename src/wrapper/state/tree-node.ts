@@ -1,0 +1,155 @@
+/** A node of the replicated tree, and how it relates to a store's values. */
+import { build, copyOf, hash, idOf, isKey, isShared, kindOf, membersOf, textOf } from '../layer/values.ts';
+import type { Key, Kind, Member } from '../layer/values.ts';
+
+export const Rank = { default: 0, adopted: 1, edit: 2 } as const;
+export type Rank = (typeof Rank)[keyof typeof Rank];
+
+export interface TreeNode {
+  /** Derived from the first parent and the key, so it survives moves. */
+  readonly address: string;
+  readonly key: Key;
+  readonly kind: Kind;
+  parent: TreeNode | undefined;
+  kids: TreeNode[] | undefined;
+  value: unknown;
+  rank: Rank;
+  /** The rank of the change that chose its position. */
+  placeRank: Rank;
+  /** The sum of a counter's increments. */
+  added: number;
+  /** Set on a tombstone: the sibling that it stood after. */
+  goneAfter: string | undefined;
+  /** A default that only adopted data lacked returns when somebody writes in it. */
+  mayReturn: boolean;
+  /** An immutable object of the store that equals this branch. Any change below clears it. */
+  twin: unknown;
+}
+
+export function newNode(address: string, key: Key, kind: Kind, rank: Rank, parent?: TreeNode): TreeNode {
+  return {
+    address,
+    key,
+    kind,
+    parent,
+    kids: undefined,
+    value: undefined,
+    rank,
+    placeRank: rank,
+    added: 0,
+    goneAfter: undefined,
+    mayReturn: false,
+    twin: undefined,
+  };
+}
+
+export function addressOf(parent: string, key: Key): string {
+  return hash(JSON.stringify([parent, key]));
+}
+
+export function isGone(node: TreeNode): boolean {
+  return node.goneAfter !== undefined;
+}
+
+export function isAlive(node: TreeNode | undefined): boolean {
+  for (let at = node; at !== undefined; at = at.parent) if (isGone(at)) return false;
+  return node !== undefined;
+}
+
+/** From the root down to the node. */
+export function lineOf(node: TreeNode): TreeNode[] {
+  const line = [];
+  for (let at = node; at.parent !== undefined; at = at.parent) line.push(at);
+  return line.reverse();
+}
+
+export function pathOf(node: TreeNode): string[] {
+  return lineOf(node)
+    .slice(1)
+    .map(({ parent, key }) => segmentOf(parent!, key));
+}
+
+export function segmentOf(parent: TreeNode, key: Key): string {
+  return parent.kind === 'list' ? '*' : String(key);
+}
+
+export function patternOf(text: string): string[] {
+  return text === '' ? [] : text.split('.');
+}
+
+/** Whether a pattern and a path agree as far as both go. */
+export function agrees(pattern: readonly string[], path: readonly string[]): boolean {
+  return path.every((key, at) => at >= pattern.length || pattern[at] === '*' || pattern[at] === key);
+}
+
+/** A fresh copy. */
+export function valueOf({ kind, kids, value }: TreeNode): unknown {
+  if (kids === undefined) return kind === 'scalar' ? value : copyOf(value);
+  const members = kids.map((kid): Member => [kid.key, valueOf(kid)]);
+  return build(kind, members);
+}
+
+export function idOfNode({ kind, kids }: TreeNode): Key | undefined {
+  const id = kind === 'object' ? kids!.find(({ key }) => key === 'id')?.value : undefined;
+  return isKey(id) ? id : undefined;
+}
+
+/** Whether a value is a version of this branch, and not something else in its place. */
+export function continues(node: TreeNode, value: unknown, ignoresIds = false): boolean {
+  return node.kids !== undefined && node.kind === kindOf(value) && (ignoresIds || idOfNode(node) === idOf(value));
+}
+
+/** An item of a list is known by its `id`, or else by its content. */
+export function nameOf(item: unknown): string {
+  const id = idOf(item);
+  return id === undefined ? `=${hash(textOf(item))}` : `#${JSON.stringify(id)}`;
+}
+
+/** Makes keys of names: `0#"a"` for the first of a name, then `1#"a"`. */
+export function numbering(isTaken?: (key: string) => boolean): (name: string) => string {
+  const counts = new Map<string, number>();
+  return (name) => {
+    let count = counts.get(name) ?? 0;
+    while (isTaken?.(count + name) === true) count += 1;
+    counts.set(name, count + 1);
+    return count + name;
+  };
+}
+
+export function keyedMembers(value: unknown, isTaken?: (key: string) => boolean): Member[] {
+  if (!Array.isArray(value)) return membersOf(value);
+  const keyFor = numbering(isTaken);
+  return value.map((item) => [keyFor(nameOf(item)), item]);
+}
+
+/**
+ * Compares in depth and in order. A deeply frozen value is known by identity from then on.
+ * @param isImmutable treats every value as frozen
+ */
+export function isSame(node: TreeNode, value: unknown, isImmutable = false): boolean {
+  const { kind, kids } = node;
+  if (kind === 'scalar') return node.value === value || Object.is(node.value, value);
+  if (node.twin === value && value !== undefined) return true;
+  if (kind !== kindOf(value)) return false;
+  if (kids === undefined)
+    return kind === 'date' ? Object.is(Number(node.value), Number(value)) : textOf(node.value) === textOf(value);
+  if (!hasSameKids(kind, kids, value, isImmutable)) return false;
+  const isFixed = isImmutable || (Object.isFrozen(value) && kids.every((kid) => !kid.kids || kid.twin !== undefined));
+  node.twin = isFixed ? value : undefined;
+  return true;
+}
+
+function hasSameKids(kind: Kind, kids: readonly TreeNode[], value: unknown, isImmutable: boolean): boolean {
+  if (Array.isArray(value))
+    return kids.length === value.length && kids.every((kid, at) => isSame(kid, value[at], isImmutable));
+  let at = 0;
+  if (kind === 'object')
+    for (const key in value as object) {
+      const field = (value as Record<string, unknown>)[key];
+      if (isShared(field) && (kids[at]?.key !== key || !isSame(kids[at++]!, field, isImmutable))) return false;
+    }
+  else
+    for (const [key, field] of membersOf(value))
+      if (kids[at]?.key !== key || !isSame(kids[at++]!, field, isImmutable)) return false;
+  return at === kids.length;
+}
