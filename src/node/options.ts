@@ -11,6 +11,7 @@ import type { PeerId } from '../base/ids.ts';
 import { limits, nodeLimits } from '../base/limits.ts';
 import type { Limits, NodeLimits } from '../base/limits.ts';
 import { isPersonName } from '../marks/name-validation.ts';
+import { readsSynchronously } from '../store/cold-values.ts';
 import { formatAddress, isDialable, parseAddress, readAddress } from '../transport/address/address.ts';
 import type { Identity } from '../transport/identity.ts';
 import type { Transport } from '../transport/transport.ts';
@@ -316,11 +317,20 @@ export async function checkOptions(given: NodeOptions, fixed: Partial<NodeLimits
     discover,
     overlay: overlayIn(given),
     admins: adminsIn(given),
-    limits: nodeLimits({ ...limits(given.limits), ...fixed }),
+    limits: nodeLimits({
+      ...limits(given.limits, logsStayInRam(given)),
+      ...(fixed?.maxSavedBytes !== undefined && { maxLogBytes: fixed.maxSavedBytes }),
+      ...fixed,
+    }),
     network,
     networkKey: password === undefined ? undefined : await networkKeyOf(password, network),
     ignored,
   };
+}
+
+function logsStayInRam({ store }: NodeOptions): boolean {
+  if (store === undefined) return !hasDurableStorage;
+  return !readsSynchronously(store) || !('permanence' in store.supports && store.supports.permanence === true);
 }
 
 function overlayIn({ overlay = {} }: NodeOptions): OverlayOptions {

@@ -8,7 +8,7 @@ import type { Store } from './store.ts';
  */
 export async function eraseAgent(store: Store, agent: string): Promise<void> {
   await store.flush();
-  const state = await store.readAgent(agent);
+  const state = await store.readAgent(agent, 'stubs');
   if (state === undefined) return;
   const saves = [...state.saved.keys()].map((key) => ({ key, value: undefined }));
   const timers = [...state.timers.keys()].map((wire) => ({ wire, atMs: undefined }));

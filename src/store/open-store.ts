@@ -110,6 +110,7 @@ async function loadStore(
     throw storeError(error);
   }
   if (database.dropped !== undefined) repaired(database.dropped, 'perhaps some of the last commits');
+  store.damaged = (cause) => options.damaged?.(awaitsRepair(cause));
   return store;
 }
 
@@ -117,6 +118,15 @@ function refusedBy(cause: unknown): HearsayError {
   return new HearsayError('HEARSAY_STORE_FAILED', {
     field: 'store',
     message: `The database takes nothing now: ${rootCause(cause).message}. Until it does, new data wait in the journal. Is the disk full?`,
+    cause,
+  });
+}
+
+/** Not `HEARSAY_STORE_DAMAGED`, whose `value` in this report is a {@link Rescue}. */
+function awaitsRepair(cause: HearsayError): HearsayError {
+  return new HearsayError('HEARSAY_STORE_FAILED', {
+    field: 'store',
+    message: `${cause.message}. Restart the node, which repairs its directory.`,
     cause,
   });
 }

@@ -108,7 +108,7 @@ export async function writeOwnFiles(dir: string, files: BackedUpFiles): Promise<
 
 function candidatesIn({ name, credentials, values, members }: GroupOnDisk, store: FileStore, our: PeerId): Candidate[] {
   const protocol = protocolOf(credentials);
-  const saved = new SavedValuesView(new Map(Object.entries(values)), Infinity);
+  const saved = new SavedValuesView(new Map(Object.entries(values)));
   const log = new MessageLog((author) => members.members.get(author)?.upTo ?? 0);
   restore(
     saved,

@@ -181,6 +181,7 @@ export class FileIndex {
   }
 
   #add(entry: Entry): boolean {
+    if (entry.isUnloaded === true) return false;
     const changes = changeIn(entry);
     const attachments = attachmentsIn(
       entry.takeBack ? this.#erasedFilesOf(idOf(entry.author, entry.number)) : entry.data,

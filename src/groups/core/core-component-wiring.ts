@@ -47,7 +47,7 @@ export interface OwnDevice {
   readonly our: PeerId;
   /** A live view of the group's saved values. */
   readonly saved: SavedValues;
-  readonly limits: Pick<NodeLimits, 'maxPayloadBytes' | 'maxSavedBytes'>;
+  readonly limits: Pick<NodeLimits, 'maxPayloadBytes' | 'maxLogBytes'>;
   /** Signs with this device's identity key. */
   readonly sign: (message: Uint8Array) => Uint8Array;
 }

@@ -3,12 +3,13 @@ import type { PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { isOfApp } from '../messages/app-entry-log.ts';
 import type { ClosedBlock } from '../messages/app-entry-log.ts';
-import { BLOCK, indexOf, messageKey, savedMessage } from '../messages/on-disk-layout.ts';
+import { BLOCK, indexOf, messageKey } from '../messages/on-disk-layout.ts';
 import type { Blocks } from '../messages/on-disk-layout.ts';
 import type { Entry, MessageLog } from '../messages/message-log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
-import { LazilyDecodedEntry } from '../messages/lazily-decoded-entry.ts';
+import { isPlain, LazilyDecodedEntry } from '../messages/lazily-decoded-entry.ts';
 import type { SavedRun } from '../messages/lazily-decoded-entry.ts';
+import { SavedEntryReader } from '../messages/saved-entry-reader.ts';
 import type { Keyring } from '../keys/group-crypto.ts';
 import type { MessageCodec } from '../messages/wire-format-codecs.ts';
 
@@ -45,10 +46,7 @@ export const KEY_ROTATION = 'renewal';
  */
 export const HAS_EXTENDED = 'later';
 
-/**
- * The database key that lists which of an author's blocks (saved batches of consecutive log entries) hold only entries
- * of apps, and no chat. It exists for each author who has written an entry of an app.
- */
+/** A key that exists for each author who has written an entry of an app. */
 export const appBlocksKey = (author: PeerId): string => `app-blocks/${author}`;
 
 /**
@@ -56,6 +54,9 @@ export const appBlocksKey = (author: PeerId): string => `app-blocks/${author}`;
  * closed if apps wrote all of them and none has an attachment, so that opening the group need not decode it.
  */
 export const closedBlocksKey = (author: PeerId): string => `closed-blocks/${author}`;
+
+/** The key that lists a block's chat messages and entries with files, by number, if the block has others, too. */
+export const mixedBlockKey = (author: PeerId, index: number): string => `mixed-block/${author}/${index}`;
 
 type Found = Entry | ClosedBlock<Entry>;
 
@@ -65,7 +66,9 @@ type Found = Entry | ClosedBlock<Entry>;
  */
 interface StoredRun extends SavedRun {
   readonly first: number;
-  readonly count: number;
+  readonly key: string;
+  /** The mean size of the entries, so that none has to be decoded to be measured. */
+  readonly size: number;
 }
 
 /**
@@ -80,6 +83,8 @@ interface AuthorRuns {
 /** A group's saved values, by key. `lengths` gives their sizes in bytes without decoding them. */
 export interface SavedValues extends ReadonlyMap<string, unknown> {
   lengths?(): Iterable<readonly [key: string, length: number]>;
+  /** Keeps a value in RAM. */
+  pin?(key: string): void;
 }
 
 /**
@@ -99,12 +104,7 @@ export function restore(
   members.merge(list('roll'));
   for (const secret of list('secrets')) ring.add(secret);
   ring.use(members.secrets);
-  const read = (author: PeerId, number: number): Entry => {
-    const [seenAt, signed] = savedMessage(saved, author, number);
-    const entry = codec.entryOf(signed);
-    if (entry !== undefined) return Object.assign(entry, { seenAt });
-    return { author, number, at: 0, order: 0, seenAt, data: undefined, link: '', signed, isUnreadable: true };
-  };
+  const { read } = new SavedEntryReader(saved, codec);
   const authors = new Map<string, AuthorRuns>();
   const lineOf = (by: string): AuthorRuns =>
     authors.get(by) ?? authors.set(by, { author: by as PeerId, runs: [] }).get(by)!;
@@ -120,7 +120,14 @@ export function restore(
       if (kind === 'block') {
         const { author, runs } = lineOf(name);
         blocks.foundBlock(author, Number(index));
-        runs.push({ author, size: Math.ceil(length / BLOCK), read, first: Number(index) * BLOCK + 1, count: BLOCK });
+        runs.push({
+          key,
+          author,
+          size: Math.ceil(length / BLOCK),
+          read,
+          first: Number(index) * BLOCK + 1,
+          count: BLOCK,
+        });
       }
       if (kind !== 'm') continue;
       line = lineOf(name);
@@ -128,52 +135,64 @@ export function restore(
     }
     const first = Number(key.slice(prefix.length));
     blocks.found(line.author, first, length);
-    line.runs.push({ author: line.author, size: length, read, first, count: 1 });
+    line.runs.push({ key, author: line.author, size: length, read, first, count: 1 });
   }
   for (const { author, runs } of authors.values()) {
-    const closed = new Set(saved.get(closedBlocksKey(author)) as readonly number[] | undefined);
-    const all = foundIn(runs, closed, members.members.get(author)?.upTo ?? 0);
-    log.restore(author, all, saved.has(HAS_EXTENDED), appTestOf(saved, author, all.at(-1)!));
+    runs.sort((a, b) => a.first - b.first);
+    const upTo = members.members.get(author)?.upTo ?? 0;
+    if (hasAppEntries(saved, runs.at(-1)!))
+      log.restore(author, withAppEntries(saved, runs, upTo), saved.has(HAS_EXTENDED), isAppEntry);
+    else log.restore(author, chatIn(saved, runs), saved.has(HAS_EXTENDED));
   }
   return map;
 }
 
-/**
- * Lists an author's saved log entries in order of sequence number.
- * @param runs one element for each database value, which holds either one entry or a block of 256 consecutive entries.
- *   Sorting these is cheaper than sorting the entries: 10,000 entries fill only 40 blocks
- * @param closed the indexes of the blocks that need not be decoded when the group opens, because they hold only app
- *   entries without attachments. Such a block is listed as a single element, unless it extends past `upTo`
- * @param upTo the sequence number of the author's last entry that the membership rules accept
- */
-function foundIn(runs: StoredRun[], closed: ReadonlySet<number>, upTo: number): readonly Found[] {
-  const all: Found[] = [];
-  for (const run of runs.sort((a, b) => a.first - b.first)) {
-    const { first, count, size } = run;
-    if (count === BLOCK && closed.has(indexOf(first)) && first + BLOCK - 1 <= upTo)
-      all.push({ number: first, size: size * BLOCK, open: () => openInto<Entry[]>([], run) });
-    else openInto(all, run);
+/** @param last an author's last run. It decides if release 9ff840f wrote the log, which noted no such authors */
+function hasAppEntries(saved: SavedValues, last: StoredRun): boolean {
+  if (saved.has(appBlocksKey(last.author))) return true;
+  const entry = last.read(last, last.first + last.count - 1);
+  return entry.previousApp !== undefined || isOfApp(entry);
+}
+
+/** Decodes an entry that is not plain, which so stays readable without the disk. */
+function isAppEntry(entry: Entry): boolean {
+  return entry.isUnloaded === true || isOfApp(entry);
+}
+
+/** The chat stays in RAM, because the app may read its history at any time, also after `close`. */
+function chatIn(saved: SavedValues, runs: readonly StoredRun[]): readonly Entry[] {
+  const all: Entry[] = [];
+  for (const run of runs) {
+    saved.pin?.(run.key);
+    openInto(all, run, () => false);
   }
   return all;
 }
 
-function openInto<List extends Found[]>(list: List, run: StoredRun): List {
-  for (let i = 0; i < run.count; i += 1) list.push(new LazilyDecodedEntry(run, run.first + i));
-  return list;
+/**
+ * Lists one author's entries, with each closed block as one element. It decodes only those of incomplete blocks.
+ * @param upTo the sequence number of the author's last entry that the membership rules accept
+ */
+function withAppEntries(saved: SavedValues, runs: readonly StoredRun[], upTo: number): readonly Found[] {
+  const closed = new Set(saved.get(closedBlocksKey(runs[0]!.author)) as readonly number[] | undefined);
+  const all: Found[] = [];
+  for (const run of runs) {
+    const { author, first, count, size } = run;
+    const isClosed = closed.has(indexOf(first));
+    const others = isClosed ? [] : (saved.get(mixedBlockKey(author, indexOf(first))) as readonly number[] | undefined);
+    const isUnloaded = (number: number): boolean =>
+      others ? !others.includes(number) : isPlain(run.read(run, number));
+    if (count === BLOCK && isClosed && first + BLOCK - 1 <= upTo)
+      all.push({ number: first, size: size * BLOCK, open: () => openInto<Entry[]>([], run, isUnloaded) });
+    else openInto(all, run, isUnloaded);
+  }
+  return all;
 }
 
-/**
- * Makes a predicate that says whether a log entry of this author is an app entry, and not a chat message. To decode as
- * few entries as it can, it uses the saved list of the blocks that hold only app entries. Release 9ff840f saved no such
- * list.
- * @param last the author's last entry
- * @returns `undefined` if the author has no app entries
- */
-function appTestOf(saved: SavedValues, author: PeerId, last: Found): ((entry: Entry) => boolean) | undefined {
-  const indexes = saved.get(appBlocksKey(author)) as readonly number[] | undefined;
-  if (indexes === undefined && !('open' in last) && last.previousApp === undefined && !isOfApp(last)) return undefined;
-  const pure = new Set(indexes);
-  return (entry) => pure.has(indexOf(entry.number)) || isOfApp(entry);
+function openInto<List extends Found[]>(list: List, run: StoredRun, isUnloaded: (number: number) => boolean): List {
+  for (let number = run.first; number < run.first + run.count; number += 1)
+    list.push(new LazilyDecodedEntry(run, number, run.size, isUnloaded(number)));
+  return list;
 }
 
 function* lengthsIn(saved: ReadonlyMap<string, unknown>): Iterable<readonly [string, number]> {

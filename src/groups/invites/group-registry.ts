@@ -9,7 +9,6 @@ import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { SavedInvite } from '../../pals/invite-table.ts';
 import type { Invites } from '../../pals/invites.ts';
-import { isAboveV2 } from '../keys/group-credentials.ts';
 import { ANSWERS_PATH, directoryAgent, GROUPS } from './group-registry-agent.ts';
 import type {
   DirectoryAnswer,
@@ -24,17 +23,11 @@ import type { RunningAgent } from './running-agent-interface.ts';
 
 export interface DirectoryHost {
   readonly invites: Invites;
-  /**
-   * The version of the database's format. Raising it keeps release 9ff840f from opening a database with v3 groups,
-   * which it would misread.
-   */
-  readonly schema: { readonly hasNewestSchema: boolean; raiseSchema(): Promise<void> };
   run(name: string, agent: Agent): Promise<RunningAgent>;
 }
 
 export class GroupRegistry {
   #app!: RunningAgent;
-  #schema!: DirectoryHost['schema'];
   /**
    * The local names of new groups that have not been written to disk yet. The agent that stores this node's list of
    * groups shows a new group before its write has finished, and for a while after a failed write. So this class filters
@@ -53,16 +46,11 @@ export class GroupRegistry {
 
   /** @param folder the id of the node's data directory, if it has one */
   async start(
-    { invites, schema, run }: DirectoryHost,
+    { invites, run }: DirectoryHost,
     newcomers: Omit<DirectoryPort, 'invite'>,
     folder: string | undefined,
   ): Promise<void> {
-    this.#schema = schema;
     this.#app = await run(GROUPS, directoryAgent({ invite: (token) => invites.of(token), ...newcomers }));
-    // A database that holds a group of protocol v3 needs the newest format version. {@link save} normally raises the
-    // version, but restoring a backup writes its groups without calling that method. So look for v3 groups at each
-    // start.
-    if ([...this.groups.values()].some(this.#needsNewestSchema)) await schema.raiseSchema();
     const earlier = this.#app.peek('/invites') as Readonly<Record<string, SavedInvite>>;
     if (Object.keys(earlier).length > 0) {
       await invites.add(earlier);
@@ -105,14 +93,11 @@ export class GroupRegistry {
    * @param group `undefined` deletes the record, after leaving
    */
   async save(name: string, group: SavedGroup | undefined): Promise<void> {
-    if (group !== undefined && this.#needsNewestSchema(group)) await this.#schema.raiseSchema();
     if (!this.groups.has(name)) this.#unsaved.add(name);
     await this.command({ type: 'group', name, group });
     this.#unsaved.delete(name);
     this.#changes.next();
   }
-
-  readonly #needsNewestSchema = (group: SavedGroup): boolean => isAboveV2(group) && !this.#schema.hasNewestSchema;
 
   /** Changes some fields of a saved group, if it still exists. Concurrent changes of other fields are preserved. */
   change(name: string, change: GroupChange): Promise<void> {

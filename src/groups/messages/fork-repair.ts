@@ -11,6 +11,7 @@ import { isPeerId } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { forkedIdOf, forkOrigin, partsOfOrigin } from './re-signed-copy-deduplication.ts';
+import { isOfApp } from './app-entry-log.ts';
 import { idOf } from './message-log.ts';
 import type { Entry, MessageLog, MessageFields } from './message-log.ts';
 import { isLinkTo, shortHashOfMessage } from '../keys/group-crypto.ts';
@@ -35,6 +36,8 @@ export const brokenKey = (author: PeerId): string => `broken/${author}`;
  * from the one that differs (our choice). The hashes of this many fit into one anti-entropy message.
  */
 const MAX_COMPARED = 512;
+/** The tips above this device's log that it remembers (our choice): two from each of 32 neighbours. */
+const MAX_TIPS_AHEAD = 64;
 
 /**
  * The sequence number and short hash of a message that a neighbour wrote, as stored here. The neighbour compares them
@@ -71,6 +74,8 @@ export class ForkRepair implements AskedReplica {
    */
   #upTo = 0;
   #isReported = false;
+  /** Tips above this device's log. It may reuse their numbers before it has fetched their messages. */
+  #ahead: readonly ForkTip[] = [];
   /**
    * True if the current event suggests that this device's log has forked: the device has signed two different messages
    * under one sequence number. At the end of the event, it then asks its neighbours for the conflicting messages.
@@ -109,15 +114,26 @@ export class ForkRepair implements AskedReplica {
    *   member has them
    */
   compare(tips: unknown): void {
+    this.#check([...this.#ahead, ...(Array.isArray(tips) ? tips.slice(0, 2).filter(isTip) : [])]);
+  }
+
+  #check(tips: readonly ForkTip[]): void {
     const { our, log } = this.#port;
-    const forked = (Array.isArray(tips) ? (tips as readonly unknown[]).slice(0, 2) : []).flatMap((tip) => {
-      const [number, hash] = Array.isArray(tip) ? (tip as readonly unknown[]) : [];
-      const ours = typeof number === 'number' ? log.get(our, number) : undefined;
-      if (ours === undefined || hash === shortHashOfMessage(ours.signed)) return [];
-      return this.#copied.includes(hash as string) ? [] : ours.number;
-    });
-    this.#upTo = Math.max(this.#upTo, ...forked);
-    this.#isDue ||= forked.length > 0;
+    this.#ahead = tips.filter(([number]) => number > log.high(our)).slice(-MAX_TIPS_AHEAD);
+    for (const [number, hash] of tips) {
+      const ours = log.get(our, number);
+      if (ours === undefined || hash === shortHashOfMessage(ours.signed) || this.#hasCopy(number, hash)) continue;
+      this.#upTo = Math.max(this.#upTo, number);
+      this.#isDue = true;
+    }
+  }
+
+  /** Members name a repaired fork in each `hello` for good, so this reads the log only as far as the copy. */
+  #hasCopy(number: number, hash: string): boolean {
+    const { our, log } = this.#port;
+    let entry = log.next(our, number);
+    while (entry !== undefined && copiedHash(entry) !== hash) entry = log.next(our, entry.number);
+    return entry !== undefined;
   }
 
   /**
@@ -129,7 +145,7 @@ export class ForkRepair implements AskedReplica {
   returned(entry: Entry): void {
     const { our, log } = this.#port;
     if (entry.author !== our) return;
-    this.#hasChanges ||= entry.changes !== undefined;
+    this.#hasChanges ||= entry.changes !== undefined && !isOfApp(entry);
     const before = log.get(our, entry.number - 1);
     if (before === undefined || entry.link === '' || isLinkTo(entry.link, before.signed)) return;
     this.#upTo = Math.max(this.#upTo, before.number);
@@ -143,6 +159,7 @@ export class ForkRepair implements AskedReplica {
    * a message's old id, this also signs that entry again with the new id.
    */
   act(): void {
+    if (this.#ahead.length > 0) this.#check(this.#ahead);
     if (this.#hasChanges) this.#copyChanges();
     if (this.#isDue) this.#port.ask();
     this.#hasChanges = this.#isDue = false;
@@ -254,8 +271,14 @@ export class ForkRepair implements AskedReplica {
    * that to repair its log after it has accidentally signed two different messages with the same number.
    */
   get #copied(): readonly string[] {
-    return this.#ours.flatMap((entry) =>
-      forkedIdOf(entry) === undefined ? [] : (partsOfOrigin(entry.origin!)[1]?.slice(0, 32) ?? []),
-    );
+    return this.#ours.flatMap((entry) => copiedHash(entry) ?? []);
   }
+}
+
+function copiedHash(entry: Entry): string | undefined {
+  return forkedIdOf(entry) === undefined ? undefined : partsOfOrigin(entry.origin!)[1]?.slice(0, 32);
+}
+
+function isTip(tip: unknown): tip is ForkTip {
+  return Array.isArray(tip) && typeof tip[0] === 'number' && typeof tip[1] === 'string' && tip[1].length <= 64;
 }

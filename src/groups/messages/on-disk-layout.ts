@@ -4,7 +4,7 @@
  */
 import type { PeerId } from '../../base/ids.ts';
 
-type SavedMessage = readonly [seenAt: number, signed: Uint8Array];
+export type SavedMessage = readonly [seenAt: number, signed: Uint8Array];
 
 /**
  * The number of messages in one block on disk (our choice). Reading one message means decoding its whole block, which
@@ -30,7 +30,7 @@ const AT_ONCE = 8;
 export interface BlocksPort {
   get(author: PeerId, number: number): { readonly seenAt?: number; readonly signed: Uint8Array } | undefined;
   save(key: string, value: unknown): void;
-  /** Called after 256 singly saved messages of an author were combined into one database value, a block. */
+  /** Called when all messages of a block are there, whether or not they fit into one value. */
   joined?(author: PeerId, index: number): void;
 }
 
@@ -65,11 +65,7 @@ export class Blocks {
   #last: Singles | undefined;
   readonly #unsaved = new Set<Singles>();
   readonly #blocks = new Set<string>();
-  /**
-   * The queue of blocks that are ready for {@link join} to build. A block is one database value with 256 consecutive
-   * messages of one author. It is ready once all 256 have arrived, provided that their total size is within the limit
-   * for a block. Until it is built, each message is saved under a database key of its own.
-   */
+  /** The blocks whose messages have all arrived, and that await {@link join}. */
   readonly #whole: Singles[] = [];
 
   constructor(port: BlocksPort) {
@@ -81,11 +77,7 @@ export class Blocks {
     return this.#unsaved.size > 0;
   }
 
-  /**
-   * Records a message that is saved under a database key of its own, by adding it to the count and the total size of
-   * its future block. Once all 256 messages of that block are present, and fit the size limit for a block, they are
-   * queued to be combined into one database value.
-   */
+  /** Counts a message that is saved under a key of its own towards its future block. */
   found(author: PeerId, number: number, bytes: number): void {
     const index = indexOf(number);
     if (this.#last?.index !== index || this.#last.author !== author) {
@@ -96,7 +88,7 @@ export class Blocks {
     const singles = this.#last;
     singles.count += 1;
     singles.bytes += bytes;
-    if (singles.count === BLOCK && singles.bytes <= MAX_BYTES) this.#whole.push(singles);
+    if (singles.count === BLOCK) this.#whole.push(singles);
   }
 
   /** Notes that a block, one database value with 256 messages of an author, was on disk when the group opened. */
@@ -137,9 +129,11 @@ export class Blocks {
   join(): void {
     if (this.#whole.length === 0) return;
     this.#last = undefined;
-    for (const { author, index, unsaved } of this.#whole.splice(0, AT_ONCE)) {
+    for (const { author, index, bytes, unsaved } of this.#whole.splice(0, AT_ONCE)) {
       const [key, numbers] = [blockKey(author, index), numbersOf(index)];
       this.#singles.delete(key);
+      this.#port.joined?.(author, index);
+      if (bytes > MAX_BYTES) continue;
       const messages = numbers.map((number) => this.#port.get(author, number));
       if (messages.includes(undefined)) continue;
       const saved = messages.map((message) => [message!.seenAt, message!.signed]);
@@ -147,7 +141,6 @@ export class Blocks {
       unsaved.clear();
       this.#port.save(key, saved);
       this.#blocks.add(key);
-      this.#port.joined?.(author, index);
     }
   }
 
@@ -222,6 +215,14 @@ export function indexOf(number: number): number {
 export function savedMessage(saved: ReadonlyMap<string, unknown>, author: PeerId, number: number): SavedMessage {
   const single = saved.get(messageKey(author, number)) as SavedMessage | undefined;
   if (single !== undefined) return single;
-  const block = saved.get(blockKey(author, indexOf(number))) as readonly SavedMessage[];
-  return block[(number - 1) % BLOCK]!;
+  return savedBlock(saved, author, number)![(number - 1) % BLOCK]!;
+}
+
+/** Reads the block that has a message, if there is one. */
+export function savedBlock(
+  saved: ReadonlyMap<string, unknown>,
+  author: PeerId,
+  number: number,
+): readonly SavedMessage[] | undefined {
+  return saved.get(blockKey(author, indexOf(number))) as readonly SavedMessage[] | undefined;
 }

@@ -7,6 +7,7 @@
 import type { PeerId } from '../../base/ids.ts';
 import { isUpgradeNotice } from '../lifecycle/protocol-upgrade-chat-message.ts';
 import { isOfApp } from '../messages/app-entry-log.ts';
+import { loaded } from '../messages/lazily-decoded-entry.ts';
 import type { Entry, MessageLog } from '../messages/message-log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import type { GroupUpdate } from '../core/group-update-types.ts';
@@ -71,7 +72,10 @@ export class VoidEntryFilter {
       const high = this.#log.high(device);
       if (before.versionUpTo(device, high) === now.versionUpTo(device, high)) return [];
       const after = Math.min(...[before, now].map(({ ranges }) => ranges.get(device)?.[0]?.[0] ?? Infinity));
-      return this.#log.entriesBy(device, after).filter((entry) => before.hides(entry) !== now.hides(entry));
+      return this.#log
+        .entriesBy(device, after)
+        .filter((entry) => before.hides(entry) !== now.hides(entry))
+        .map(loaded);
     });
   }
 

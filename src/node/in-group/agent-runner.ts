@@ -6,6 +6,7 @@
 import { refuse, save } from '../../base/agent.ts';
 import type { Agent, AgentEvent, Bowl, Effect, Effects, FactEffect, MarkedData, Report } from '../../base/agent.ts';
 import type { Path, Sign, Wire } from '../../base/agent.ts';
+import { loaded } from '../../groups/messages/lazily-decoded-entry.ts';
 import type { Entry } from '../../groups/messages/message-log.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
 import type { RuledMark } from '../../marks/define-marks.ts';
@@ -133,7 +134,7 @@ export class GroupAgentRunner implements GroupRun {
    */
   #reconcile(): readonly Task[] {
     const channel = this.#channel;
-    const { entries } = channel.log;
+    const entries = channel.log.entries.map(loaded);
     const waiting = channel.waiting();
     const logged = [...entries.flatMap((entry) => channel.read(entry) ?? []), ...waiting];
     const unsent = this.outbox.review(logged).map((message) => ({ ...message, by: channel.me }));

@@ -184,7 +184,7 @@ export class AppLogView {
     if (apps.log.bytes + bytes + ENTRY_OVERHEAD_BYTES <= apps.maxBytes) return;
     throw new HearsayError('HEARSAY_TOO_LARGE', {
       field: 'in',
-      message: `The apps in "${group.name}" have used their ${apps.maxBytes} bytes, and hearsay evicts none of their messages. Go on in a new group, or raise limits.maxSavedBytes at every member: apps get a quarter of it.`,
+      message: `The apps in "${group.name}" have used their ${apps.maxBytes} bytes, and hearsay evicts none of their messages. Go on in a new group, or raise limits.maxLogBytes (or limits.maxSavedBytes, if you set only that) at every member: apps get a quarter of it.`,
       value: apps.log.bytes,
     });
   }

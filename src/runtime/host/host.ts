@@ -120,7 +120,7 @@ export class Host {
     try {
       const { store } = this.#port;
       const code = agent.onRumor === undefined ? undefined : await loadRumors();
-      const state = await store.readAgent(name);
+      const state = await store.readAgent(name, 'stubs');
       const hosted = new HostedAgent(name, agent, open, state, this.#port, this.#agentHost, code?.AgentRumors);
       await hosted.rumors?.load(name, state);
       if (this.#starting.get(name) !== start) throw notRunning(name);

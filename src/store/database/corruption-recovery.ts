@@ -3,11 +3,21 @@
  * are deleted. If no valid database is left, the whole folder is set aside under a dated name.
  */
 import { moveAside, moveBack, repairFiles } from '#database';
+import { stubbedLength } from '../cold-values.ts';
 import { CHECKPOINT_KEY } from '../journal/write-behind.ts';
 import { isPackedIds } from '../seen/id-record.ts';
 import { isDamage, storeError, VIEW } from './abstract-level-operations.ts';
 import type { Database } from './abstract-level-operations.ts';
-import { hasChecksum, kindOf, LAST_KEY, logPosition, NEWEST_SCHEMA, SCHEMA_KEY } from './key-layout.ts';
+import {
+  coldKey,
+  hasChecksum,
+  kindOf,
+  LAST_KEY,
+  logPosition,
+  SCHEMA_KEY,
+  SCHEMA_VERSION,
+  stubKey,
+} from './key-layout.ts';
 import { withoutChecksum } from './checksum.ts';
 import type { Rescue } from './corruption-report.ts';
 
@@ -60,7 +70,7 @@ async function salvage(db: Database): Promise<string[] | undefined> {
   if (!/^[1-9][0-9]*$/.test(number)) return undefined;
   // Nothing can be verified: database schema 1 has no checksums, and schemas newer than this release may have different
   // ones.
-  if (Number(number) === 1 || Number(number) > NEWEST_SCHEMA) return [];
+  if (Number(number) === 1 || Number(number) > SCHEMA_VERSION) return [];
   // Delete the checkpoint, which records how much of the journal the database already has. The node then replays the
   // whole journal at its next start, which restores any changes in the journal that the damaged database has lost.
   await db.del<Uint8Array>(CHECKPOINT_KEY, { keyEncoding: VIEW.keyEncoding });
@@ -70,16 +80,28 @@ async function salvage(db: Database): Promise<string[] | undefined> {
 async function deleteUnsound(db: Database): Promise<string[]> {
   const counts = new Map<string, number>();
   for await (const [key, value] of db.iterator<Uint8Array, Uint8Array>({ lt: LAST_KEY, ...VIEW })) {
-    if (!hasChecksum(key) || isSound(key, value)) continue;
+    if (!hasChecksum(key) || (await isSound(db, key, value))) continue;
     await db.del<Uint8Array>(key, { keyEncoding: VIEW.keyEncoding });
     const kind = kindOf(key) ?? 'unknown';
-    counts.set(kind, (counts.get(kind) ?? 0) + 1);
+    // A cold value counts with its stub.
+    if (kind !== 'cold') counts.set(kind, (counts.get(kind) ?? 0) + 1);
   }
   return [...counts].map(([kind, count]) => `${count} entries of ${kind}`);
 }
 
-function isSound(key: Uint8Array, stored: Uint8Array): boolean {
+async function isSound(db: Database, key: Uint8Array, stored: Uint8Array): Promise<boolean> {
   const value = withoutChecksum(key, stored);
   if (value === undefined) return false;
+  if (kindOf(key) === 'cold') return stubbedLength(await soundValue(db, stubKey(key))) === value.length;
+  const length = kindOf(key) === 'agents' ? stubbedLength(value) : undefined;
+  if (length !== undefined) return (await soundValue(db, coldKey(key)))?.length === length;
   return kindOf(key) !== 'ids' || (logPosition(key) !== undefined && isPackedIds(value));
+}
+
+async function soundValue(db: Database, key: Uint8Array): Promise<Uint8Array | undefined> {
+  const stored = await db.get<Uint8Array, Uint8Array>(key, VIEW).catch((error: unknown) => {
+    if (!isDamage(storeError(error))) throw error;
+    return undefined;
+  });
+  return stored && withoutChecksum(key, stored);
 }

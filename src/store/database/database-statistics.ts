@@ -160,10 +160,15 @@ async function read(db: Database): Promise<Omit<Inspection, 'diskBytes'>> {
       case 'journal':
         journalBytes += bytes;
         break;
+      case 'cold':
       case 'agents': {
         const name = agentOf(key);
         const agent = agents.get(name) ?? { name, entries: 0, bytes: 0 };
-        agents.set(name, { name, entries: agent.entries + 1, bytes: agent.bytes + bytes });
+        agents.set(name, {
+          name,
+          entries: agent.entries + Number(kindOf(key) === 'agents'),
+          bytes: agent.bytes + bytes,
+        });
         break;
       }
       case 'values':

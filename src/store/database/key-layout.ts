@@ -7,9 +7,10 @@
  *     h bringers                         a secret of 8 bytes, see below
  *     m <key>                            a node-wide value
  *     a <length> <agent> ran             the one-byte number by which the seen-log refers to the agent
- *     a <length> <agent> saved <key>     a saved value
+ *     a <length> <agent> saved <key>     a saved value, or the stub of a cold one: 0xff, and its length in 4 bytes
  *     a <length> <agent> timer <wire>    a timer's deadline, ms since 1970 as a double
  *     a <length> <agent> handed          the agent has processed its rumors up to this number, a double
+ *     c <length> <agent> saved <key>     a cold value, see cold-values.ts
  *     s <bucket> <sequence>              a batch of the seen-log, see seen/id-record.ts
  *     j <position>                       a journal record, only in IndexedDB or a database that the app supplied
  *
@@ -23,13 +24,7 @@
  * The schema version of a new database. Raise it when the format of any key or value changes, and add a step to
  * migrations.ts.
  */
-export const SCHEMA_VERSION = 5;
-/**
- * The newest database schema that this code reads. Schema 6 has the key layout of schema 5, and may hold groups of
- * protocol v3, which release 9ff840f would run as v2. A database moves to schema 6 only with its first v3 group, so
- * other databases can still be downgraded to that release.
- */
-export const NEWEST_SCHEMA = 6;
+export const SCHEMA_VERSION = 7;
 
 /** Encodes the database's schema version as it is stored: in ASCII digits. */
 export function schemaBytes(version: number): Uint8Array {
@@ -57,7 +52,7 @@ export const LOG_START: LogPosition = { bucket: 0, sequence: 0 };
  */
 export const AgentPart = { ran: 0, saved: 1, timer: 2, handed: 3 } as const;
 
-const PREFIX = { header: 0x68, journal: 0x6a, values: 0x6d, agents: 0x61, ids: 0x73 } as const;
+const PREFIX = { header: 0x68, journal: 0x6a, values: 0x6d, agents: 0x61, cold: 0x63, ids: 0x73 } as const;
 const KINDS = Object.keys(PREFIX) as readonly (keyof typeof PREFIX)[];
 const LOG_KEY_BYTES = 13;
 const TWO_TO_32 = 0x1_0000_0000;
@@ -83,6 +78,16 @@ interface KeyRange {
  * version, id and secret), and the values of the node itself.
  */
 export const VALUES_RANGES: readonly KeyRange[] = [PREFIX.agents, PREFIX.header, PREFIX.values].map(rangeOf);
+
+/** The key of the cold value whose stub has this key. */
+export function coldKey(key: Uint8Array): Uint8Array {
+  return new Uint8Array(key).fill(PREFIX.cold, 0, 1);
+}
+
+/** The reverse of {@link coldKey}. */
+export function stubKey(key: Uint8Array): Uint8Array {
+  return new Uint8Array(key).fill(PREFIX.agents, 0, 1);
+}
 
 /** The key range of a journal that is stored in the database. */
 export const JOURNAL_RANGE: KeyRange = rangeOf(PREFIX.journal);

@@ -4,6 +4,7 @@
  * half-migrated database.
  */
 import { ID_BYTES } from '../../base/ids.ts';
+import { readsSynchronously, separated } from '../cold-values.ts';
 import { ID_RECORD_BYTES } from '../seen/id-record.ts';
 import { damage, VIEW } from './abstract-level-operations.ts';
 import type { Database, Operation } from './abstract-level-operations.ts';
@@ -19,11 +20,11 @@ import {
 } from './key-layout.ts';
 import { withChecksum } from './checksum.ts';
 
-/** Converts one database value to the next schema version. Returning `undefined` deletes the entry. */
-type Step = (key: Uint8Array, value: Uint8Array) => Uint8Array | undefined;
+/** Converts one database value to the next schema. `undefined` deletes the entry, and operations replace it. */
+type Step = (key: Uint8Array, value: Uint8Array) => Uint8Array | Operation[] | undefined;
 
 /** `STEPS[n]` migrates from schema n + 1 to n + 2. Never change a step that was released. */
-const STEPS: readonly Step[] = [addChecksumsAndWiden, dropLogs, keepAll, keepAll];
+const STEPS: readonly Step[] = [addChecksumsAndWiden, dropLogs, keepAll, keepAll, keepAll, separateCold];
 /**
  * The most entries and bytes that a migration rewrites in one atomic write (our choice). The bytes leave room for a few
  * of the seen-log's batches, which have up to 256 KiB each.
@@ -60,7 +61,8 @@ export async function migrate(db: Database, version: number): Promise<void> {
 async function finish(db: Database, from: number, after: Uint8Array): Promise<void> {
   const step = STEPS[from - 1];
   if (step === undefined) throw damage(`it notes an unknown migration from schema ${from}`);
-  if (step !== keepAll) await rewrite(db, step, after);
+  const changesNothing = step === keepAll || (step === separateCold && !readsSynchronously(db));
+  if (!changesNothing) await rewrite(db, step, after);
   await db.del<Uint8Array>(MIGRATING_KEY, { keyEncoding: VIEW.keyEncoding });
 }
 
@@ -84,7 +86,8 @@ async function rewrite(db: Database, step: Step, after: Uint8Array): Promise<voi
   }
 }
 
-function changed(key: Uint8Array, before: Uint8Array, value: Uint8Array | undefined): Operation[] {
+function changed(key: Uint8Array, before: Uint8Array, value: ReturnType<Step>): Operation[] {
+  if (Array.isArray(value)) return value;
   if (value === before) return [];
   return [value === undefined ? { type: 'del', key } : { type: 'put', key, value }];
 }
@@ -96,9 +99,15 @@ function changed(key: Uint8Array, before: Uint8Array, value: Uint8Array | undefi
  *
  * Schema 3 to 4: a group's documents are stored as hash-linked chains (src/groups/keepers/client/chain-format.ts).
  * Schema 4 to 5: a group's older messages are stored in blocks (src/groups/messages/on-disk-layout.ts).
+ * Schema 5 to 6: groups may have protocol v3.
  */
 function keepAll(_key: Uint8Array, value: Uint8Array): Uint8Array {
   return value;
+}
+
+/** Schema 6 to 7: the large values of logs become cold. An object converts its own keys when it starts. */
+function separateCold(key: Uint8Array, value: Uint8Array): Uint8Array | Operation[] {
+  return separated(key, value) ?? value;
 }
 
 /**

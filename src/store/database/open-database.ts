@@ -12,15 +12,7 @@ import { SOURCES_SECRET_BYTES } from '../seen/sender-hashes-for-fair-eviction.ts
 import { damage, readChecked, rootCause, put, storeError, VIEW } from './abstract-level-operations.ts';
 import type { AnyLevel, Database } from './abstract-level-operations.ts';
 import type { DatabaseHandle } from './database-handle.ts';
-import {
-  SOURCES_KEY,
-  INCARNATION_KEY,
-  MIGRATING_KEY,
-  NEWEST_SCHEMA,
-  SCHEMA_KEY,
-  SCHEMA_VERSION,
-  schemaBytes,
-} from './key-layout.ts';
+import { SOURCES_KEY, INCARNATION_KEY, MIGRATING_KEY, SCHEMA_KEY, SCHEMA_VERSION, schemaBytes } from './key-layout.ts';
 
 /**
  * The location of a store: a directory for this node alone, or a database that the app supplies, and itself opens and
@@ -41,11 +33,6 @@ export interface OpenedDatabase extends DatabaseHandle {
    */
   readonly sourcesSecret: Uint8Array;
   /**
-   * The schema version in the database's header. Update this field after writing a new version, since
-   * {@link restoreHeader} writes this value.
-   */
-  schema: number;
-  /**
    * Rewrites the database's header entries (schema version, random id, and secret for keyed hashes) if the database was
    * wiped while it was open, as when a user clears a browser's site data.
    * @returns whether it was wiped
@@ -53,7 +40,7 @@ export interface OpenedDatabase extends DatabaseHandle {
   readonly restoreHeader: () => Promise<boolean>;
 }
 
-type Header = Pick<OpenedDatabase, 'incarnation' | 'sourcesSecret' | 'schema'>;
+type Header = Pick<OpenedDatabase, 'incarnation' | 'sourcesSecret'>;
 
 const INCARNATION_BYTES = 16;
 
@@ -75,8 +62,7 @@ export async function openDatabase(location: StoreLocation): Promise<OpenedDatab
     'dir' in location ? await openDir(location.dir, location.wait ?? false) : await openGiven(location.level);
   try {
     const header = await readHeader(handle.db, 'dir' in location ? location.dir : 'the database given');
-    const opened: OpenedDatabase = { ...handle, ...header, restoreHeader: () => restoreHeader(handle.db, opened) };
-    return opened;
+    return { ...handle, ...header, restoreHeader: () => restoreHeader(handle.db, header) };
   } catch (error) {
     await handle.release();
     // Only version 1 of `abstract-level`, which is not supported, throws `LEVEL_NOT_FOUND` for a missing key.
@@ -140,7 +126,6 @@ async function readHeader(db: Database, where: string): Promise<Header> {
   return {
     incarnation: readHex(incarnation, 0, INCARNATION_BYTES),
     sourcesSecret: await readSourcesSecret(db),
-    schema: Math.max(version, SCHEMA_VERSION),
   };
 }
 
@@ -149,28 +134,28 @@ function versionOf(schema: Uint8Array): number {
   const text = String.fromCharCode(...schema.subarray(0, 16));
   if (!/^[1-9][0-9]{0,8}$/.test(text)) throw damage('the schema version is not a number');
   const version = Number(text);
-  if (version <= NEWEST_SCHEMA) return version;
-  const message = `The database has schema ${version}, and this version of hearsay knows ${NEWEST_SCHEMA} at most. Update hearsay.`;
+  if (version <= SCHEMA_VERSION) return version;
+  const message = `The database has schema ${version}, and this version of hearsay knows ${SCHEMA_VERSION} at most. Update hearsay.`;
   throw new HearsayError('HEARSAY_NEWER_SCHEMA', { field: 'store', message, value: version });
 }
 
 async function makeHeader(db: Database, where: string): Promise<void> {
   const [first] = await db.keys<Uint8Array>({ limit: 1, keyEncoding: VIEW.keyEncoding }).all();
   expect(first === undefined, 'store', 'to be empty or a database of hearsay', where);
-  await writeHeader(db, randomBytes(INCARNATION_BYTES), SCHEMA_VERSION);
+  await writeHeader(db, randomBytes(INCARNATION_BYTES));
 }
 
-function writeHeader(db: Database, incarnation: Uint8Array, version: number): Promise<void> {
-  const schema = { type: 'put' as const, key: SCHEMA_KEY, value: schemaBytes(version) };
+function writeHeader(db: Database, incarnation: Uint8Array): Promise<void> {
+  const schema = { type: 'put' as const, key: SCHEMA_KEY, value: schemaBytes(SCHEMA_VERSION) };
   return db.batch<Uint8Array, Uint8Array>([schema, put(INCARNATION_KEY, incarnation)], VIEW);
 }
 
-async function restoreHeader(db: Database, { incarnation, sourcesSecret, schema }: Header): Promise<boolean> {
+async function restoreHeader(db: Database, { incarnation, sourcesSecret }: Header): Promise<boolean> {
   if ((await db.get<Uint8Array, Uint8Array>(SCHEMA_KEY, VIEW)) !== undefined) return false;
   const bytes = new Uint8Array(INCARNATION_BYTES);
   writeHex(incarnation, bytes, 0, INCARNATION_BYTES);
   await db.batch<Uint8Array, Uint8Array>([put(SOURCES_KEY, sourcesSecret)], VIEW);
-  await writeHeader(db, bytes, schema);
+  await writeHeader(db, bytes);
   return true;
 }
 

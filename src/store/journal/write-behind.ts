@@ -3,6 +3,7 @@
  * checkpoint. Until then, the changes exist only in RAM and in the journal.
  */
 import { Buffer, unref } from '#platform';
+import type { ColdValues } from '../cold-values.ts';
 import { double, isDamage, put, putInPlace, storeError, VIEW } from '../database/abstract-level-operations.ts';
 import type { Database, Operation } from '../database/abstract-level-operations.ts';
 import type { Recover } from '../database/database-handle.ts';
@@ -35,6 +36,7 @@ export const RUMORS_KEY: Uint8Array = valueKey('~rumors');
 
 export interface WriteBehindPort {
   readonly db: Database;
+  readonly cold: ColdValues;
   /** Whether every write must survive a power cut. */
   readonly isSynced: boolean;
   readonly sequence: BatchSequenceNumberAllocator;
@@ -54,6 +56,8 @@ export class WriteBehind {
   readonly #port: WriteBehindPort;
   /** The last change of each database key that is in the journal, but not yet in the database. */
   #operations = new Map<string, Operation>();
+  /** The changes that the database is writing now. */
+  #writing: ReadonlyMap<string, Operation> | undefined;
   readonly #ids = new GrowableBuffer();
   #bytes = 0;
   /**
@@ -110,18 +114,10 @@ export class WriteBehind {
     );
   }
 
-  /** Writes one entry to the database at once, bypassing the journal. Rejects if that write fails. */
-  writeNow(operation: Operation): Promise<void> {
-    const { db, recover, isSynced } = this.#port;
-    return this.#exclusively(async () => {
-      try {
-        if (this.#hasFailed) await recover?.();
-        await db.batch<Uint8Array, Uint8Array>([operation], { ...VIEW, sync: isSynced } as typeof VIEW);
-      } catch (error) {
-        this.#hasFailed = true;
-        throw storeError(error);
-      }
-    });
+  /** The last change of a key, unless the database has confirmed it. */
+  pending(key: Uint8Array): Operation | undefined {
+    const name = nameOf(key);
+    return this.#operations.get(name) ?? this.#writing?.get(name);
   }
 
   /** Resolves when all pending changes are in the database, or the write has failed. */
@@ -199,15 +195,16 @@ export class WriteBehind {
 
   async #write(isSynced = false): Promise<void> {
     if (this.#isStopped || (this.#checkpoint === this.#end && !isSynced)) return;
-    const { db, sequence, recover, rumorsFrom, wroteIds } = this.#port;
-    const taken = this.#operations;
+    const { db, cold, sequence, recover, rumorsFrom, wroteIds } = this.#port;
+    const taken = (this.#writing = this.#operations);
     const end = this.#end;
     const idBytes = this.#ids.length;
     const ids = idBytes === 0 ? undefined : this.#ids.take();
     this.#operations = new Map();
     this.#bytes = 0;
     const rumorsAt = Math.min(end, rumorsFrom());
-    const operations = [...taken.values(), put(CHECKPOINT_KEY, double(end)), put(RUMORS_KEY, double(rumorsAt))];
+    const operations = cold.operationsFor(taken);
+    operations.push(put(CHECKPOINT_KEY, double(end)), put(RUMORS_KEY, double(rumorsAt)));
     if (ids !== undefined) operations.push(putInPlace(logKey(sequence.take()), ids));
     const options = { ...VIEW, sync: isSynced || this.#port.isSynced };
     try {
@@ -222,6 +219,8 @@ export class WriteBehind {
       this.#operations = taken;
       if (ids !== undefined) this.#addIds(ids.subarray(0, idBytes));
       return this.#scheduleFlush();
+    } finally {
+      this.#writing = undefined;
     }
     this.#checkpoint = end;
     this.#hasReported = false;

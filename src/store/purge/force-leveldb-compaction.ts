@@ -5,7 +5,7 @@
  */
 import { double, put, VIEW } from '../database/abstract-level-operations.ts';
 import type { Database, Operation } from '../database/abstract-level-operations.ts';
-import { AgentPart, agentEnd, agentKey, JOURNAL_RANGE, LAST_KEY } from '../database/key-layout.ts';
+import { AgentPart, agentEnd, agentKey, coldKey, JOURNAL_RANGE, LAST_KEY } from '../database/key-layout.ts';
 import type { WriteBehind } from '../journal/write-behind.ts';
 import { compactable, KEYS } from '../database/disk-space-reclaimer.ts';
 import type { SeenLog } from '../seen-log/seen-log.ts';
@@ -26,13 +26,19 @@ export async function compactAgents(port: AgentCompactionPort, agents: readonly 
   if (level === undefined) return;
   await awaitIterators(port);
   for (const agent of agents) {
-    const range = [agentKey(agent, 0), agentEnd(agent), KEYS] as const;
-    await level.compactRange(...range);
+    const [first, last] = [agentKey(agent, 0), agentEnd(agent)];
+    const coldBounds = [coldKey(first), coldKey(last)] as const;
+    const compact = async (): Promise<void> => {
+      await level.compactRange(first, last, KEYS);
+      await level.compactRange(...coldBounds, KEYS);
+    };
+    await compact();
     // Old values can survive one compaction: a table file flushed from the memtable has every version of a key, and
     // LevelDB rewrites a bottom-level table only to merge another into it. Writing the agent's first and last key again
     // creates a table that spans all its keys, so the second compaction must do that merge.
-    await write(port, () => boundsOf(db, agent));
-    await level.compactRange(...range);
+    await write(port, async () => [...(await boundsOf(db, agent)), ...coldBounds.map((key) => put(key, double(0)))]);
+    await compact();
+    await write(port, () => Promise.resolve(coldBounds.map((key) => ({ type: 'del', key }))));
   }
   // If the app supplied the database, the journal is stored inside it, not in files. The journal's overwritten records
   // must be compacted away too.

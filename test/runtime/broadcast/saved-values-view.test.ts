@@ -3,7 +3,10 @@ import { SavedValuesView } from '../../../src/runtime/broadcast/saved-values-vie
 import { encodePayload } from '../../../src/marks/payload-cbor-codec.ts';
 
 const view = (values: Record<string, unknown>, maxBytes = 1_000): SavedValuesView =>
-  new SavedValuesView(new Map(Object.entries(values).map(([key, value]) => [key, encodePayload(value)])), maxBytes);
+  new SavedValuesView(new Map(Object.entries(values).map(([key, value]) => [key, encodePayload(value)])), {
+    maxSavedBytes: maxBytes,
+    maxLogBytes: maxBytes,
+  });
 
 describe('saved values', () => {
   test('saved values read like a map', () => {

@@ -68,7 +68,7 @@ async function expectAll(level: MemoryLevel): Promise<void> {
   for (const n of [0, 1, 999, 1_000, GROUPS - 1])
     expect(store.seen(idOf(n))).toEqual({ hops: n % 16, delivered: true, relayed: false });
   await store.close();
-  expect(await schemaOf(level)).toBe(5);
+  expect(await schemaOf(level)).toBe(7);
   expect(await level.get<Uint8Array, Uint8Array>(MIGRATING_KEY, VIEW)).toBeUndefined();
 }
 

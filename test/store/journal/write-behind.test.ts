@@ -1,5 +1,6 @@
 import { expect, jest, test } from '@jest/globals';
 import { readDouble } from '../../../src/store/database/abstract-level-operations.ts';
+import { ColdValues } from '../../../src/store/cold-values.ts';
 import type { Database, Operation } from '../../../src/store/database/abstract-level-operations.ts';
 import { withoutChecksum } from '../../../src/store/database/checksum.ts';
 import { RUMORS_KEY, WriteBehind } from '../../../src/store/journal/write-behind.ts';
@@ -34,6 +35,7 @@ function slowDatabase(refused: (error: unknown) => void = () => undefined): {
   };
   const port = {
     db: { batch } as unknown as Database,
+    cold: new ColdValues({ supports: {} } as unknown as Database),
     isSynced: false,
     sequence: new BatchSequenceNumberAllocator(() => 0),
     recover: () => Promise.resolve(),

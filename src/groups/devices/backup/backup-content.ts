@@ -189,13 +189,13 @@ export async function readGroups(store: Store): Promise<BackupContent['saved']> 
 async function inOneTopic(group: SavedGroup, store: Store): Promise<SavedGroup> {
   const { before, ...rest } = group;
   if (before === undefined || idOfGroup(before) !== idOfGroup(group)) return group;
-  const hasMoved = (await store.readAgent(topicOf(group)))?.saved.has('roll') === true;
+  const hasMoved = (await store.readAgent(topicOf(group), 'stubs'))?.saved.has('roll') === true;
   return hasMoved ? rest : { ...rest, ...credentialsOf(before) };
 }
 
 /** The peers that the user added. */
 export async function readFriends(store: Store): Promise<readonly Friend[]> {
-  const saved = new SavedValuesView((await store.readAgent(PALS))?.saved ?? new Map(), Infinity);
+  const saved = new SavedValuesView((await store.readAgent(PALS))?.saved ?? new Map());
   return Array.from(savedPals(saved)).flatMap(([id, { lists }]) => (lists === null ? [] : [{ id, lists }]));
 }
 

@@ -410,6 +410,12 @@ export class AgentRunner {
 
   /** Completes a failed event: its effects are dropped, and a rumor that it delivered is not delivered again. */
   #finishFailed(event: AgentInput, error: unknown): void {
+    // As after a failed write, the agent restarts, and gets the rumor that it was handling again.
+    if (this.#state.isFailedRead(error)) {
+      this.write();
+      this.#restart(error);
+      return event.answer?.('failed', error);
+    }
     const failure = agentFailed(this.name, handlerOf(event), error);
     const isFull = (error as Partial<HearsayError> | undefined)?.code === 'HEARSAY_TOO_LARGE';
     // An object under `withGossip` is rebuilt by replaying a log of its method calls, so no call may be lost. If that
@@ -475,7 +481,7 @@ export class AgentRunner {
         ),
       );
     const end = this.#pause.begin(limits.handlerTimeoutMs, { late, abandoned: () => undefined });
-    store.readAgent(this.name).then(
+    store.readAgent(this.name, 'stubs').then(
       (state) => end(() => this.#load(state)),
       // Reading the agent's saved state from disk has failed. Try again after an I/O error, which may be transient.
       // Give up after any other error, such as corrupt data, which is permanent.

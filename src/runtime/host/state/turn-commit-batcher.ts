@@ -36,7 +36,7 @@ const COUNTS = ['published', 'received', 'relayed'] as const;
 
 export class TurnCommitBatcher {
   readonly #agent: string;
-  readonly #store: Store;
+  readonly #store: Pick<Store, 'append'>;
   readonly #limits: NodeLimits;
   readonly #keepsRumors: boolean;
   readonly #ended: (event: EndedEvent, error: Error | undefined) => void;
@@ -64,7 +64,7 @@ export class TurnCommitBatcher {
    */
   constructor(
     agent: string,
-    store: Store,
+    store: Pick<Store, 'append'>,
     limits: NodeLimits,
     keepsRumors: boolean,
     ended: (event: EndedEvent, error: Error | undefined) => void,

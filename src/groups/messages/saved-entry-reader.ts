@@ -1,0 +1,45 @@
+/** Decodes the entries of a group's log from its saved values. Sans-I/O. */
+import type { PeerId } from '../../base/ids.ts';
+import type { SavedRun } from './lazily-decoded-entry.ts';
+import type { Entry } from './message-log.ts';
+import { BLOCK, savedBlock, savedMessage } from './on-disk-layout.ts';
+import type { SavedMessage } from './on-disk-layout.ts';
+import type { MessageCodec } from './wire-format-codecs.ts';
+
+interface OpenRun {
+  readonly run: SavedRun;
+  readonly block: readonly SavedMessage[] | undefined;
+  readonly entries: Map<number, Entry>;
+}
+
+export class SavedEntryReader {
+  readonly #saved: ReadonlyMap<string, unknown>;
+  readonly #codec: MessageCodec;
+  /** One for each author, so that a pass in timestamp order reads each block once. */
+  readonly #open = new Map<PeerId, OpenRun>();
+
+  constructor(saved: ReadonlyMap<string, unknown>, codec: MessageCodec) {
+    [this.#saved, this.#codec] = [saved, codec];
+  }
+
+  readonly read = (run: SavedRun, number: number): Entry => {
+    const { author } = run;
+    if (this.#open.get(author)?.run !== run) {
+      const block = run.count === BLOCK ? savedBlock(this.#saved, author, number) : undefined;
+      this.#open.set(author, { run, block, entries: new Map() });
+    }
+    const { block, entries } = this.#open.get(author)!;
+    const known = entries.get(number);
+    if (known !== undefined) return known;
+    // Entries outside a block may be large.
+    if (block === undefined) entries.clear();
+    const [seenAt, signed] = block?.[(number - 1) % BLOCK] ?? savedMessage(this.#saved, author, number);
+    const entry = Object.assign(this.#codec.entryOf(signed) ?? unreadable(author, number, signed), { seenAt });
+    entries.set(number, entry);
+    return entry;
+  };
+}
+
+function unreadable(author: PeerId, number: number, signed: Uint8Array): Entry {
+  return { author, number, at: 0, order: 0, data: undefined, link: '', signed, isUnreadable: true };
+}
