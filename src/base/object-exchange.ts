@@ -23,6 +23,9 @@ export interface ExchangeFor<Task> {
   hears(peer: PeerId): boolean;
   /** Rumors that the object has turned down so far count as new when they come again. */
   readmit(): void;
+  /** @returns whether delivery had stopped at a call that did not fit the log */
+  retryDelivery(): boolean;
+  later(task: Task): void;
   /** Waits for the current event's effects, then until at most `bytes` of a subscriber's answers are unacknowledged. */
   afterAcks(peer: PeerId, bytes: number, task: Task): void;
   /** Waits until the object has handled all rumors that have arrived. Replaces a waiting task of the same name. */

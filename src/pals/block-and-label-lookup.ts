@@ -19,6 +19,9 @@ export function trustOf(peek: (path: string) => unknown, known: Pick<PeopleLooku
   // change their answer.
   return {
     isBlocked: (peer) => devicesOf(peer).some((device) => peek(`/blocked/${device}`) !== false) && !known.isOurs(peer),
+    isForgotten: (peer) =>
+      devicesOf(peer).some((device) => peek(`/blocked/${device}`) === true && peek(`/forgotten/${device}`) === true) &&
+      !known.isOurs(peer),
     hasLabel: (peer, label) => devicesOf(peer).some((device) => labelsOf(device).includes(label)) || known.isOurs(peer),
   };
 }

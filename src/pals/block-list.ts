@@ -6,29 +6,42 @@ import { forget, refuse, save } from '../base/agent.ts';
 import type { Bowl, Effect } from '../base/agent.ts';
 import type { PeerId } from '../base/ids.ts';
 
-const PREFIX = '/blocked/';
+/** `forgotten` has the devices whose calls are also taken out of objects, as long as they are blocked. */
+export type BlockList = 'blocked' | 'forgotten';
+
 /**
  * The maximum number of devices that the user can block (our choice). It equals the number of pals that a node may have
  * by default.
  */
 export const MAX_BLOCKED = 10_000;
 
-export function isBlockedIn(saved: Bowl['saved'], device: PeerId): boolean {
-  return saved.has(PREFIX + device);
+export function isBlockedIn(saved: Bowl['saved'], device: PeerId, list: BlockList = 'blocked'): boolean {
+  return saved.has(`/${list}/${device}`);
 }
 
-/** All blocked devices, sorted. */
-export function blockedIn(saved: Bowl['saved']): readonly PeerId[] {
-  const keys = [...saved.keys()].filter((key) => key.startsWith(PREFIX));
-  return keys.map((key) => key.slice(PREFIX.length) as PeerId).sort();
+/** All devices on a list, sorted. */
+export function blockedIn(saved: Bowl['saved'], list: BlockList = 'blocked'): readonly PeerId[] {
+  const prefix = `/${list}/`;
+  const keys = [...saved.keys()].filter((key) => key.startsWith(prefix));
+  return keys.map((key) => key.slice(prefix.length) as PeerId).sort();
 }
 
-export function block(saved: Bowl['saved'], devices: readonly PeerId[]): readonly Effect[] {
-  const added = devices.filter((device) => !isBlockedIn(saved, device));
-  const isFull = saved.size + added.length > MAX_BLOCKED && blockedIn(saved).length + added.length > MAX_BLOCKED;
-  return isFull ? [refuse('too-many-blocked')] : added.map((device) => save(PREFIX + device, true));
+export function block(
+  saved: Bowl['saved'],
+  devices: readonly PeerId[],
+  list: BlockList = 'blocked',
+): readonly Effect[] {
+  const added = devices.filter((device) => !isBlockedIn(saved, device, list));
+  const isFull = saved.size + added.length > MAX_BLOCKED && blockedIn(saved, list).length + added.length > MAX_BLOCKED;
+  return isFull ? [refuse('too-many-blocked')] : added.map((device) => save(`/${list}/${device}`, true));
 }
 
-export function unblock(saved: Bowl['saved'], devices: readonly PeerId[]): readonly Effect[] {
-  return devices.filter((device) => isBlockedIn(saved, device)).map((device) => forget(PREFIX + device));
+/** The end of a block also ends the forgetting. */
+export function unblock(
+  saved: Bowl['saved'],
+  devices: readonly PeerId[],
+  list: BlockList = 'blocked',
+): readonly Effect[] {
+  const keys = new Set(devices.flatMap((device) => [`/${list}/${device}`, `/forgotten/${device}`]));
+  return [...keys].filter((key) => saved.has(key)).map(forget);
 }

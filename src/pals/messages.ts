@@ -43,7 +43,11 @@ export interface RedeemAnswer {
 
 export type PalsCommand =
   | { readonly type: 'meet' | 'part'; readonly peer: PeerId; readonly lists: readonly string[] }
-  | { readonly type: 'block' | 'unblock'; readonly devices: readonly PeerId[] }
+  | {
+      readonly type: 'block' | 'unblock';
+      readonly devices: readonly PeerId[];
+      readonly list?: 'blocked' | 'forgotten' | undefined;
+    }
   /** Ends the friendship with the people who own `devices`, by dropping every device of theirs. */
   | { readonly type: 'unfriend'; readonly devices: readonly PeerId[] }
   /** Saves new invites, by the hashes of their tokens. */
@@ -77,7 +81,12 @@ const redeem = z.object({ token });
 const invites = z.custom<Record<string, SavedInvite>>((value) => typeof value === 'object' && value !== null);
 const command = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal(['meet', 'part']), peer, lists }),
-  z.strictObject({ type: z.literal(['block', 'unblock', 'unfriend']), devices: z.array(peer) }),
+  z.strictObject({
+    type: z.literal(['block', 'unblock']),
+    devices: z.array(peer),
+    list: z.optional(z.literal(['blocked', 'forgotten'])),
+  }),
+  z.strictObject({ type: z.literal('unfriend'), devices: z.array(peer) }),
   z.strictObject({ type: z.literal('invite'), invites }),
   z.strictObject({ type: z.literal('end'), which: z.custom<InviteFilter>(), isLeft: z.boolean() }),
   z.strictObject({ type: z.literal(['redeem', 'redeem-as-guest']), peer, token }),

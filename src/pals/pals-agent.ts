@@ -146,7 +146,8 @@ export class PalsAgent implements Agent {
       case 'labels':
         return core.friends.labelsOf(list as PeerId);
       case 'blocked':
-        return list === undefined ? blockedIn(bowl.saved) : isBlockedIn(bowl.saved, list as PeerId);
+      case 'forgotten':
+        return list === undefined ? blockedIn(bowl.saved, what) : isBlockedIn(bowl.saved, list as PeerId, what);
       case 'receipts':
         return core.friends.receipts();
       case 'invites':
@@ -174,9 +175,9 @@ export class PalsAgent implements Agent {
       case 'part':
         return this.#step({ type: 'Part', peer: command.peer, lists: command.lists }, bowl);
       case 'block':
-        return command.devices.includes(bowl.our) ? [refuse('self')] : block(bowl.saved, command.devices);
+        return command.devices.includes(bowl.our) ? [refuse('self')] : block(bowl.saved, command.devices, command.list);
       case 'unblock':
-        return unblock(bowl.saved, command.devices);
+        return unblock(bowl.saved, command.devices, command.list);
       case 'unfriend':
         return command.devices
           .flatMap((device) => [device, ...(this.#options.devicesOf?.(device) ?? [])])

@@ -1,6 +1,6 @@
 /** `node.pals`: the API of the friend graph, on top of the pals agent. */
 import { concat, map, merge, Observable, Subject } from 'rxjs';
-import { expectText, optionsOf } from '../base/argument-checks.ts';
+import { expectText, optionsOf, flagsOf } from '../base/argument-checks.ts';
 import { HearsayError } from '../base/errors.ts';
 import { peerId } from '../base/ids.ts';
 import type { PeerId } from '../base/ids.ts';
@@ -25,6 +25,7 @@ export interface Friend {
 
 export interface BlockChange {
   readonly type: 'block' | 'unblock';
+  readonly list?: 'forgotten';
   readonly devices: readonly PeerId[];
 }
 
@@ -135,10 +136,12 @@ export class PalsHandle {
    * Friendship and groups stay as they are. Resolves once that is saved.
    * @param peer any of a friend's devices, or the `person` of a message that you received. If the peer is a stranger,
    *   only that one device is blocked
+   * @param options with `forget`, your objects among friends also drop that person's signed calls, and emit `forgotten`
    * @throws HearsayError `HEARSAY_BAD_PEER_ID`, `HEARSAY_REFUSED` for a device of your own, `HEARSAY_OVERLOADED` past
    *   10,000 blocked devices
    */
-  async block(peer: PeerId): Promise<void> {
+  async block(peer: PeerId, options?: { readonly forget?: boolean }): Promise<void> {
+    const { forget } = flagsOf(options, { forget: false });
     const devices = this.#devicesOf(peer);
     if (devices.some((device) => this.#known.isOurs(device)))
       throw new HearsayError('HEARSAY_REFUSED', {
@@ -146,11 +149,12 @@ export class PalsHandle {
         message: 'This is a device of your own. To end its access, remove it with `node.me`.',
       });
     await this.#change({ type: 'block', devices });
+    if (forget) await this.#change({ type: 'block', devices, list: 'forgotten' });
   }
 
   /**
-   * Ends the block of a person. Messages signed by that person that the node dropped during the block are not delivered
-   * afterwards.
+   * Ends the block of a person. Objects fetch that person's calls again, as far as friends have them. Agents do not get
+   * the signed messages that the node dropped meanwhile.
    * @throws HearsayError `HEARSAY_BAD_PEER_ID`
    */
   async unblock(peer: PeerId): Promise<void> {
@@ -166,6 +170,11 @@ export class PalsHandle {
   /** The devices that blocked people had when you blocked them. Sorted. */
   blocked(): readonly PeerId[] {
     return this.#app.peek('/blocked') as readonly PeerId[];
+  }
+
+  /** The devices that you blocked with `forget`. Sorted. */
+  forgotten(): readonly PeerId[] {
+    return this.#app.peek('/forgotten') as readonly PeerId[];
   }
 
   #devicesOf(peer: PeerId): readonly PeerId[] {

@@ -253,7 +253,8 @@ export const OBJECTS: Readonly<Record<string, Subject>> = {
   'node.pals': async ({ node, bob }) => [
     node.pals,
     {
-      block: [required(bob)],
+      block: [required(bob), openOptions({ forget: flag })],
+      forgotten: [],
       blocked: [],
       invite: [openOptions({ people: optional(), ttlMs: optional() })],
       leeches: [],

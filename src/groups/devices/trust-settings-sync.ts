@@ -12,6 +12,7 @@ import type { PeerId } from '../../base/ids.ts';
 import { choicesIn, configPermissiveness, VERSIONS_KEY } from '../../marks/saved-gossip-config.ts';
 import { CONFIG_PATH } from '../../marks/reserved-paths.ts';
 import { dataIn, encodePayload } from '../../marks/payload-cbor-codec.ts';
+import type { BlockList } from '../../pals/block-list.ts';
 import type { Invites } from '../../pals/invites.ts';
 import type { BlockChange, PalsHandle } from '../../pals/pals-handle.ts';
 import { mergeRegisters, nextVersion } from '../../base/trust-settings-crdt.ts';
@@ -54,10 +55,12 @@ export interface MyTrustPort {
 export type AllTrust = Readonly<Record<string, Registers>>;
 
 /**
- * The key prefix of the list of blocked peers. The list is sharded into 256 entries by the first byte of the peer id,
- * so that a change rewrites little of it.
+ * The lists of peers. Each is sharded into 256 entries by the first byte of the peer id, so that a change rewrites
+ * little of it.
  */
-const BLOCKS = `${TRUST}blocked/`;
+const LISTS: readonly BlockList[] = ['blocked', 'forgotten'];
+const shardOf = (list: BlockList, id: string): string => `${TRUST}${list}/${id.slice(0, 2)}`;
+const listAt = (key: string): BlockList | undefined => LISTS.find((list) => key.startsWith(shardOf(list, '')));
 /**
  * The list of blocked peers that the user's devices share is divided into 256 shards, and has a tombstone for each peer
  * that was unblocked. This is the most tombstones in one shard (our choice). Once a tombstone is dropped, a device that
@@ -158,11 +161,11 @@ export class TrustSettingsSync {
     const map = devices()?.map;
     let isShared = false;
     try {
-      const local = { ...(await this.#configs()), ...this.#blocks() };
+      const local = { ...(await this.#configs()), ...this.#blocks('blocked'), ...this.#blocks('forgotten') };
       const noted = [...(map?.all(TRUST).keys() ?? [])].map((key) => TRUST + key);
       const keys = new Set([...this.#savedKeys, ...noted, ...Object.keys({ ...local, ...given })]);
       const all: Record<string, Registers> = {};
-      for (const key of [...keys].filter((one) => one.startsWith(APP_TRUST) || one.startsWith(BLOCKS)))
+      for (const key of [...keys].filter((one) => one.startsWith(APP_TRUST) || listAt(one) !== undefined))
         all[key] = mergedAt(key, [this.#saved(key), local[key], map?.get(key), given[key]]);
       await this.#apply(all);
       const isIn = devices()?.inside.includes(our) === true;
@@ -190,25 +193,27 @@ export class TrustSettingsSync {
    */
   async #apply(all: AllTrust): Promise<void> {
     const { our, pals, invites, save, trustChanged } = this.#port;
-    const blocked = new Set<string>(pals.blocked());
-    const changes = Object.entries(all).flatMap(([key, registers]) => {
-      if (!key.startsWith(BLOCKS)) return [];
-      return Object.entries(registers).filter(([id, [isOn]]) => id !== our && isOn !== blocked.has(id));
+    const changes = LISTS.flatMap((list) => {
+      const listed = new Set<string>(pals[list]());
+      const changed = Object.entries(all)
+        .flatMap(([key, registers]) => (listAt(key) === list ? Object.entries(registers) : []))
+        .filter(([id, [isOn]]) => id !== our && isOn !== listed.has(id));
+      return (['unblock', 'block'] as const).flatMap((type) => {
+        const devices = changed.flatMap(([id, [isOn]]) => (isOn === (type === 'block') ? (id as PeerId) : []));
+        return devices.length > 0 ? { type, devices, list } : [];
+      });
     });
     const news = Object.entries(all).filter(([key, registers]) => !isEqual(registers, this.#saved(key)));
     if (changes.length + news.length === 0) return;
     try {
-      for (const type of ['unblock', 'block'] as const) {
-        const devices = changes.flatMap(([id, [isOn]]) => (isOn === (type === 'block') ? (id as PeerId) : []));
-        if (devices.length > 0) await invites.command({ type, devices });
-      }
+      for (const change of changes) await invites.command(change);
     } finally {
       // Save the apps' gossip settings (such as `hear` and `tell`) that were merged from the user's other devices, even
       // if blocking a peer has just failed, as it does when the list of blocked peers is full.
       const configs = news.filter(([key]) => key.startsWith(APP_TRUST));
       await Promise.all(configs.map((entry) => save(...entry))).finally(trustChanged);
     }
-    await Promise.all(news.filter(([key]) => key.startsWith(BLOCKS)).map((entry) => save(...entry)));
+    await Promise.all(news.filter(([key]) => listAt(key) !== undefined).map((entry) => save(...entry)));
   }
 
   /**
@@ -235,16 +240,17 @@ export class TrustSettingsSync {
    * by peer id.
    * @returns the changed shards, in which each newly blocked or unblocked peer has a new version vector
    */
-  #blocks(): AllTrust {
+  #blocks(list: BlockList): AllTrust {
     const { our, pals, clock } = this.#port;
-    const blocked = new Set([...pals.blocked(), ...this.#justBlocked]);
-    const known = this.#savedKeys.flatMap((key) => (key.startsWith(BLOCKS) ? Object.keys(this.#saved(key)) : []));
+    const fresh = list === 'blocked' ? this.#justBlocked : new Set<string>();
+    const blocked = new Set([...pals[list](), ...fresh]);
+    const known = this.#savedKeys.flatMap((key) => (listAt(key) === list ? Object.keys(this.#saved(key)) : []));
     const found: Record<string, Registers> = {};
     for (const id of new Set([...blocked, ...known])) {
-      const key = BLOCKS + id.slice(0, 2);
+      const key = shardOf(list, id);
       const entry = found[key] ?? this.#saved(key);
       const [wasOn = false, version] = entry[id] ?? [];
-      if (this.#justBlocked.delete(id) || wasOn !== blocked.has(id))
+      if (fresh.delete(id) || wasOn !== blocked.has(id))
         found[key] = { ...entry, [id]: [blocked.has(id), nextVersion(version, our, clock.now())] };
     }
     return found;
@@ -279,10 +285,11 @@ export class TrustSettingsSync {
  * syncing.
  */
 function mergedAt(key: string, copies: readonly unknown[]): Registers {
-  const isBlocks = key.startsWith(BLOCKS);
+  const list = listAt(key);
+  const isBlocks = list !== undefined;
   const isValid = ([name, register]: readonly [string, unknown]): boolean =>
     isRegister(register) &&
-    (!isBlocks || (isPeerId(name) && key === BLOCKS + name.slice(0, 2) && typeof register[0] === 'boolean'));
+    (!isBlocks || (isPeerId(name) && key === shardOf(list, name) && typeof register[0] === 'boolean'));
   const all = copies
     .map((copy) => Object.fromEntries(Object.entries(isRecord(copy) ? copy : {}).filter(isValid)) as Registers)
     .reduce((a, b) => mergeRegisters(a, b, isBlocks ? (_id, isOn) => Number(isOn === false) : configPermissiveness));

@@ -10,6 +10,7 @@ import { CURSOR_KEYS, HEAR_WIRES, TURNED_DOWN_KEY } from '../saved/reserved-wire
 import type { CallLog } from './call-log.ts';
 import { RESUME } from './catch-up-pokes.ts';
 import type { Position } from './catch-up-pokes.ts';
+import { hasRoomForStrangers } from './stranger-share.ts';
 
 /** As many as the exchange has peers. */
 const MAX_CURSORS = 1_024;
@@ -17,8 +18,11 @@ const MAX_CURSORS = 1_024;
 /** `size` is that of the log, which is smaller only after a loss. */
 type SavedCursor = readonly [cursor: string, size: number, terms: string];
 
-/** Why calls were turned down: their blocked author, or `gap` for a reason that the next start may not have. */
-export type Obstacle = PeerId | 'gap';
+/**
+ * Why calls were turned down: their blocked author, `crowded` for the bound on strangers, or `gap` for any reason that
+ * the next start may not have.
+ */
+export type Obstacle = PeerId | 'crowded' | 'gap';
 
 interface Subscription {
   readonly round: number;
@@ -47,7 +51,11 @@ export class CatchUpReceiver {
   }
 
   get isLacking(): boolean {
-    return this.#isRefetching || this.#obstacles.has('gap');
+    return this.#isRefetching || this.#obstacles.has('gap') || this.isCrowded;
+  }
+
+  get isCrowded(): boolean {
+    return this.#obstacles.has('crowded');
   }
 
   /** Whether the pages of a long log are arriving. */
@@ -111,8 +119,11 @@ export class CatchUpReceiver {
   }
 
   /** Asks again for calls whose obstacle has gone. */
-  review({ trust }: Bowl, retriesGaps = false): readonly Effect[] {
-    const gone = [...this.#obstacles].filter((one) => (one === 'gap' ? retriesGaps : trust?.isBlocked(one) !== true));
+  review(bowl: Bowl, isRetry = false): readonly Effect[] {
+    const gone = [...this.#obstacles].filter((one) => {
+      if (one === 'gap') return isRetry;
+      return one === 'crowded' ? isRetry && hasRoomForStrangers(bowl) : bowl.trust?.isBlocked(one) !== true;
+    });
     for (const one of gone) this.#obstacles.delete(one);
     return gone.length === 0 ? [] : [save(TURNED_DOWN_KEY, [...this.#obstacles]), ...this.refetch()];
   }

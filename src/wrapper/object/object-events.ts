@@ -1,5 +1,5 @@
 /** The effects that tell an app's `events$` what went wrong in its object. */
-import type { AgentEvent, Effect } from '../../base/agent.ts';
+import type { AgentEvent, Bowl, Effect, Wire } from '../../base/agent.ts';
 
 export function eventEffect(event: AgentEvent): Effect {
   return { type: 'report', report: { type: 'event', event } };
@@ -8,6 +8,11 @@ export function eventEffect(event: AgentEvent): Effect {
 export function failure(name: string, thrown: unknown, details?: Partial<AgentEvent>): Effect {
   const error = errorOf(thrown);
   return eventEffect({ name, reason: error.message, error, count: 1, ...details });
+}
+
+/** Queues an event of the object's own agent. */
+export function laterOn(wire: Wire, { our }: Bowl, data: unknown = null): Effect {
+  return { type: 'deliver', wire, sign: { type: 'fact', mark: 'later', data }, src: our, bytes: 0 };
 }
 
 export function errorOf(thrown: unknown): Error {

@@ -31,7 +31,7 @@ export class OfferPolicy {
   /** Changes whenever the offers from a segment would, and needs only its head. */
   versionOf({ version, head }: Segment): string {
     const audiences = head.audiences.map((key) => inAudience(key, this.#to, this.#bowl));
-    return [version, ...head.authors.flatMap(([by]) => this.#boundsOf(by)), ...audiences].join();
+    return [version, ...head.authors.flatMap((by) => this.#boundsOf(by)), ...audiences].join();
   }
 
   #boundsOf(by: PeerId | null): Bounds {

@@ -125,6 +125,14 @@ export class Segments {
     this.#all[index] = segment;
   }
 
+  /** Replaces each key by its value, or removes it. */
+  rewrite(changes: ReadonlyMap<Segment, Segment | undefined>): void {
+    for (const { name } of changes.keys()) this.#decoded.delete(name);
+    this.#all = this.#all.flatMap((segment) => (changes.has(segment) ? (changes.get(segment) ?? []) : segment));
+    this.#size = this.#all.reduce((sum, { length }) => sum + length, 0);
+    this.#reindex();
+  }
+
   #cache(name: string, calls: readonly Call[]): void {
     this.#decoded.set(name, calls);
     keepNewest(this.#decoded, this.#maxDecoded);

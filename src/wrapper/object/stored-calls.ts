@@ -30,8 +30,8 @@ export interface Head {
   /** The first half of each id, as in the exchange's Offers. */
   readonly ids: Uint8Array;
   readonly hops: Uint8Array;
-  /** The bytes that each author takes. `null` stands for unsigned calls. */
-  readonly authors: readonly (readonly [by: PeerId | null, bytes: number])[];
+  /** `null` stands for unsigned calls. */
+  readonly authors: readonly (PeerId | null)[];
   readonly audiences: readonly string[];
 }
 
@@ -62,17 +62,13 @@ export function fromStored([method, payload, count, scope]: StoredCall, id: Rumo
 /** @param logged in order, and at least one */
 export function headOf(logged: readonly LoggedCall[]): Head {
   const ids = new Uint8Array(logged.length * HALF_ID_BYTES);
-  const authors = new Map<PeerId | null, number>();
-  for (const [at, { call }] of logged.entries()) {
-    writeHex(call.id, ids, at * HALF_ID_BYTES, HALF_ID_BYTES);
-    authors.set(call.by ?? null, (authors.get(call.by ?? null) ?? 0) + bytesOf(call));
-  }
+  for (const [at, { call }] of logged.entries()) writeHex(call.id, ids, at * HALF_ID_BYTES, HALF_ID_BYTES);
   return {
     low: logged[0]!.call.count,
     high: logged.at(-1)!.call.count,
     ids,
     hops: Uint8Array.from(logged, ({ hops }) => hops),
-    authors: [...authors],
+    authors: [...new Set(logged.map(({ call }) => call.by ?? null))],
     audiences: [...new Set(logged.flatMap(({ call }) => call.audience ?? []))],
   };
 }

@@ -18,6 +18,7 @@ export interface ObjectExchangePort {
 export class ObjectExchangeAdapter implements ObjectExchange {
   readonly #port: ObjectExchangePort;
   readonly #exchange: Exchange<RelayTerms>;
+  readonly #delivery: { isStuck: boolean };
   #log: ObjectLog<ObjectTask> | undefined;
   readonly #acks = new Map<PeerId, { readonly bytes: number; readonly task: ObjectTask; isNudged: boolean }>();
   readonly #deliveries = new Map<string, { readonly number: number; readonly task: ObjectTask }>();
@@ -26,7 +27,8 @@ export class ObjectExchangeAdapter implements ObjectExchange {
   /** Rumors that crashed the process, and must not be fetched again. */
   readonly #poison = new Set<string>();
 
-  constructor(port: ObjectExchangePort, exchange: Exchange<RelayTerms>) {
+  constructor(port: ObjectExchangePort, exchange: Exchange<RelayTerms>, delivery: { isStuck: boolean }) {
+    this.#delivery = delivery;
     this.#port = port;
     this.#exchange = exchange;
   }
@@ -55,6 +57,14 @@ export class ObjectExchangeAdapter implements ObjectExchange {
     this.#exchange.readmit();
   }
 
+  retryDelivery(): boolean {
+    if (!this.#delivery.isStuck) return false;
+    this.#delivery.isStuck = false;
+    this.#exchange.rewind(this.#exchange.handed);
+    this.#port.scheduleTurn();
+    return true;
+  }
+
   afterAcks(peer: PeerId, bytes: number, task: ObjectTask): void {
     const log = this.#log;
     const answer = (): void => {
@@ -70,7 +80,7 @@ export class ObjectExchangeAdapter implements ObjectExchange {
   }
 
   lost(peer?: PeerId): void {
-    if (this.#log !== undefined) this.#run(this.#log.lost(peer));
+    if (this.#log !== undefined) this.later(this.#log.lost(peer));
   }
 
   poisoned(id: RumorId): void {
@@ -84,20 +94,20 @@ export class ObjectExchangeAdapter implements ObjectExchange {
       if (peer?.isSubscriber !== true) this.#acks.delete(id);
       else if (peer.answerBytes <= waiting.bytes) {
         this.#acks.delete(id);
-        this.#run(waiting.task);
+        this.later(waiting.task);
       } else if (!waiting.isNudged && peer.answers.length === 0) {
         waiting.isNudged = true;
         this.#port.nudge(id);
       }
     }
     for (const [name, { number, task }] of this.#deliveries)
-      if (this.#exchange.isHanded(number) && this.#deliveries.delete(name)) this.#run(task);
+      if (this.#exchange.isHanded(number) && this.#deliveries.delete(name)) this.later(task);
   }
 
   #raise(log: ObjectLog<ObjectTask>, id: string, reach: number, isAnnounced: boolean): void {
     if (this.#raised === undefined) {
       const raised = (this.#raised = { copies: new Map<string, number>(), areAnnounced: true });
-      this.#run((bowl) => {
+      this.later((bowl) => {
         this.#raised = undefined;
         return log.raised(raised.copies, raised.areAnnounced)(bowl);
       });
@@ -106,7 +116,7 @@ export class ObjectExchangeAdapter implements ObjectExchange {
     this.#raised.areAnnounced &&= isAnnounced;
   }
 
-  #run(task: ObjectTask): void {
+  later(task: ObjectTask): void {
     const log = this.#log;
     // A restart of the agent attaches another log.
     const data: ObjectTask = (bowl) => (log === this.#log ? task(bowl) : []);

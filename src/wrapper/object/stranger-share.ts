@@ -1,0 +1,17 @@
+/** Reserves the end of an object's quota for the user and the user's friends. */
+import type { Bowl } from '../../base/agent.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { isOwnDevice } from './audience.ts';
+
+/** Calls from beyond the friends are logged only below this share of `limits.maxLogBytes` (our choice). */
+const STRANGER_SHARE = 0.75;
+
+export function hasRoomForStrangers({ logBytes, limits }: Bowl, bytes = 0): boolean {
+  return (logBytes?.() ?? 0) + bytes < STRANGER_SHARE * (limits.maxLogBytes ?? Infinity);
+}
+
+/** An unsigned call may be anybody's. */
+export function isStranger(author: PeerId | undefined, bowl: Bowl): boolean {
+  if (author === undefined) return true;
+  return !isOwnDevice(author, bowl) && bowl.trust?.listed?.('targets')?.includes(author) !== true;
+}

@@ -1,0 +1,103 @@
+/** Friends with a wrapped list each, on a virtual clock. */
+import { withGossip } from '../../../src/index.ts';
+import type { AgentEvent, NodeOptions, ObjectApp, PeerId, Schema, SharingOptions } from '../../../src/index.ts';
+import { startNode } from '../../../src/node/node.ts';
+import { versionOf } from '../../support/version.ts';
+import type { Device, Timed } from '../../groups/support/timed.ts';
+import { List } from './shared.ts';
+
+export interface Setup extends SharingOptions {
+  readonly methods?: { readonly add: Schema; readonly addOnce?: Schema };
+  readonly hasSnapshot?: boolean;
+  readonly node?: Partial<NodeOptions>;
+  /** The commit of an earlier release. */
+  readonly release?: string | undefined;
+}
+
+const text = (item: unknown): string => String(item);
+const METHODS = { add: text, addOnce: text, tick: text };
+
+class Checklist extends List {
+  tick(item: string): void {
+    if (!this.items.includes(item)) throw new Error(`${item} is not there`);
+  }
+}
+
+export const numbered = (prefix: string, length: number, bytes = 0): string[] =>
+  Array.from({ length }, (_, i) => `${prefix}${i}`.padEnd(bytes));
+
+export class Friend {
+  device!: Device;
+  list = new List();
+  app!: ObjectApp<typeof METHODS>;
+  events: AgentEvent[] = [];
+  readonly #world: Timed;
+  #setup: Setup = {};
+  #startNode = startNode;
+
+  constructor(world: Timed) {
+    this.#world = world;
+  }
+
+  get id(): PeerId {
+    return this.device.id;
+  }
+
+  get items(): readonly string[] {
+    return this.list.items;
+  }
+
+  get pals(): Device['node']['pals'] {
+    return this.device.node.pals;
+  }
+
+  /** Starts or restarts the node, with changes to its setup. */
+  async start(change: Setup = {}): Promise<this> {
+    const { release, node, hasSnapshot = false, methods = METHODS, ...sharing } = Object.assign(this.#setup, change);
+    const wrap = release === undefined ? withGossip : (await versionOf(release)).withGossip;
+    this.#startNode = release === undefined ? startNode : (await versionOf(release, 'node/node')).startNode;
+    const before = this.device as Device | undefined;
+    await before?.stop();
+    this.device = await (before?.start(node) ?? this.#world.device('a', node, (given) => this.#startNode(given)));
+    const list = (this.list = new Checklist());
+    const snapshot = { save: () => list.items, load: (items: readonly string[]) => list.load(items) };
+    const rules = { methods: methods as typeof METHODS, reset: () => list.load([]), ...(hasSnapshot && { snapshot }) };
+    const events: AgentEvent[] = (this.events = []);
+    const running = this.device.node.run('list', wrap(list, { ...rules, ...sharing })).then((app) => {
+      this.app = app;
+      app.events$.subscribe((event) => events.push(event));
+    });
+    // An earlier release loads code now, which takes real time.
+    if (release !== undefined) await running;
+    await this.do(running);
+    return this;
+  }
+
+  /** Waits for a command, and for what follows from it. */
+  async do(command: Promise<unknown>): Promise<void> {
+    await this.#world.until(command);
+    await this.#world.settle(20_000);
+  }
+
+  add(...items: string[]): Promise<void> {
+    return this.do(Promise.all(items.map((item) => this.app.call.add(item))));
+  }
+
+  async befriend(...others: Friend[]): Promise<void> {
+    for (const other of others) await this.device.befriend(other.device);
+    await this.#world.settle(20_000);
+  }
+
+  eventsNamed(name: string): AgentEvent[] {
+    return this.events.filter((event) => event.name === name);
+  }
+}
+
+export async function friends<const Setups extends readonly Setup[]>(
+  world: Timed,
+  ...setups: Setups
+): Promise<{ -readonly [I in keyof Setups]: Friend }> {
+  const all: Friend[] = [];
+  for (const setup of setups) all.push(await new Friend(world).start(setup));
+  return all as { -readonly [I in keyof Setups]: Friend };
+}
