@@ -81,6 +81,7 @@ export interface BackupContent {
    */
   readonly apps?: readonly BackedUpApp[] | undefined;
   readonly blocked?: readonly PeerId[] | undefined;
+  readonly forgotten?: readonly PeerId[] | undefined;
   /**
    * The blocked peers and app configs that `node.me` replicates between the user's devices, as versioned registers.
    * They have a field of their own, which release 9ff840f ignores. If they were stored with the other saved values,
@@ -118,6 +119,7 @@ const content = z.object({
   ),
   trust: z.optional(recordOf(bytes)),
   blocked: z.optional(z.array(z.custom<PeerId>(isPeerId))),
+  forgotten: z.optional(z.array(z.custom<PeerId>(isPeerId))),
 }) satisfies z.ZodMiniType<BackupContent, unknown>;
 
 const withNewerGroups = z.object({ groupProtocol: z.number().check(z.lte(NEWEST_PROTOCOL)), content });
@@ -199,8 +201,10 @@ export async function readFriends(store: Store): Promise<readonly Friend[]> {
   return Array.from(savedPals(saved)).flatMap(([id, { lists }]) => (lists === null ? [] : [{ id, lists }]));
 }
 
-export async function readBlocked(store: Store): Promise<readonly PeerId[]> {
-  return blockedIn((await store.readAgent(PALS))?.saved ?? new Map());
+export async function readBlocked(store: Store): Promise<Pick<BackupContent, 'blocked' | 'forgotten'>> {
+  const saved = (await store.readAgent(PALS))?.saved ?? new Map<string, unknown>();
+  const forgotten = blockedIn(saved, 'forgotten');
+  return { blocked: blockedIn(saved), ...(forgotten.length > 0 && { forgotten }) };
 }
 
 /**
@@ -246,12 +250,12 @@ export async function readAddressBook(
 /** Writes restored content to the node's database, in one commit. */
 export async function writeContent(
   device: NodeOnDisk,
-  { saved, pals, book, blocked = [] }: Omit<BackupContent, 'name' | 'spare' | 'files' | 'apps'>,
+  { saved, pals, book, blocked = [], forgotten = [] }: Omit<BackupContent, 'name' | 'spare' | 'files' | 'apps'>,
   apps: readonly EventChanges[] = [],
 ): Promise<void> {
   const { store } = device;
   store.writeMeta(BOOK_KEY, book);
-  const own = Object.entries({ ...saved, [PALS]: palsOf(device, pals, blocked) }).map(([agent, values]) => ({
+  const own = Object.entries({ ...saved, [PALS]: palsOf(device, pals, blocked, forgotten) }).map(([agent, values]) => ({
     agent,
     saves: Object.entries(values).map(([key, value]) => ({ key, value })),
   }));
@@ -272,6 +276,7 @@ function palsOf(
   { store, identity, limits, nowMs }: NodeOnDisk,
   pals: readonly Friend[],
   blocked: readonly PeerId[],
+  forgotten: readonly PeerId[],
 ): EncodedValues {
   const random = seededRandom(store.incarnation);
   // A node keeps the friends that it has when `maxPals` is lowered, so a restore drops none either.
@@ -284,7 +289,7 @@ function palsOf(
   });
   const effects = pals.flatMap(({ id, lists }) => core.step({ type: 'Meet', peer: id, lists }, nowMs)).map(toEffect);
   return Object.fromEntries(
-    [...effects, ...block(new Map(), blocked)].flatMap((effect) =>
+    [...effects, ...block(new Map(), blocked), ...block(new Map(), forgotten, 'forgotten')].flatMap((effect) =>
       effect.type === 'save' ? [[effect.key, encodePayload(effect.value)]] : [],
     ),
   );
