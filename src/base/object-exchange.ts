@@ -16,8 +16,31 @@ export interface ObjectLog<Task> {
   lost(peer?: PeerId): Task;
 }
 
+/** The state of a running object from which the node derives `app.status`. */
+export interface ObjectProgress<Task> {
+  readonly unconfirmed: number;
+  /** Whether an Ack could change the saved count of unconfirmed calls. */
+  readonly awaitsAcks: boolean;
+  /** False while a rollback is due. */
+  readonly isInOrder: boolean;
+  readonly isLacking: boolean;
+  readonly hearsNobody: boolean;
+  /** `undefined` for a sender that does not say when it has offered its whole log. */
+  pagingOf(sender: PeerId): 'paging' | 'done' | undefined;
+  /** Whether a subscriber has acknowledged every page of the log. */
+  isServed(subscriber: PeerId): boolean;
+  /**
+   * A task that counts as confirmed the calls so far that are meant for a subscriber; `undefined` if there are none.
+   * @param since the rumor number after which its subscription began
+   * @param isHolding whether a call may still be on its random walk
+   */
+  confirmationBy(subscriber: PeerId, since: number, isHolding: boolean): Task | undefined;
+}
+
 /** Each task runs as an event of its own. */
 export interface ExchangeFor<Task> {
+  /** The rumor number after which the newest subscription began, counting those of offline pals; -1 without any. */
+  readonly newestSubscription: number;
   attach(log: ObjectLog<Task>): void;
   /** Whether a subscription to the peer is open. */
   hears(peer: PeerId): boolean;

@@ -4,16 +4,20 @@ import type { Observable } from 'rxjs';
 import { expectFunction, expectMethods } from '../base/argument-checks.ts';
 import type { Attachment } from '../groups/files/attachment.ts';
 import type { Group, Message, Person } from '../groups/group-types.ts';
+import type { OnlineStatus, StatusSource } from '../node/status/status-stream.ts';
+import { MutationTracker } from './mutation-tracker.ts';
 
 /**
  * Reads from an app, or from the object that it wraps. The component renders again whenever the app has handled events.
  * @param read runs at every render, so it may return a new array each time, and use props
+ * @returns the result of `read`, in which data that were mutated in place are copies, so that memoisation sees changes
  * @example const films = useApp(app, () => tips.list());
  */
 export function useApp<V>(app: { readonly changed$: Observable<void> }, read: () => V): V {
   expectMethods('app', app?.changed$, 'an app from `node.run`', 'subscribe');
   expectFunction('read', read);
-  const [, render] = useReducer((count: number) => count + 1, 0);
+  const [version, render] = useReducer((count: number) => count + 1, 0);
+  const [tracker] = useState(() => new MutationTracker());
   useEffect(() => {
     const subscription = app.changed$.subscribe(() => render());
     // Render once more, since the hearsay app's state may have changed after the last render and before this
@@ -21,7 +25,16 @@ export function useApp<V>(app: { readonly changed$: Observable<void> }, read: ()
     render();
     return () => subscription.unsubscribe();
   }, [app]);
-  return read();
+  return tracker.viewOf(read(), version);
+}
+
+/**
+ * The status of an app from `withGossip`. The component renders again whenever it changes.
+ * @example const { online, unconfirmed, isCaughtUp } = useStatus(app);
+ */
+export function useStatus<A extends StatusSource<OnlineStatus>>(app: A): A['status'] {
+  expectMethods('app', app?.status$, 'a running app from `withGossip`', 'subscribe');
+  return useLatest(app.status$, () => app.status);
 }
 
 /**

@@ -54,4 +54,6 @@ export const HELD_PATH = '/~/gossip/held/';
  * into numbered segments.
  */
 export const CALLS_PATH = '/object/call/';
+/** The key of an object's count of unconfirmed calls, and the wire on which confirmations arrive. */
+export const UNCONFIRMED_PATH = '/object/unconfirmed';
 export const SEGMENTS_PATH = '/object/segment/';

@@ -32,6 +32,8 @@ import type { StatePart } from '../wrapper/state/changes.ts';
 import type { GossipInPlace, GossipObject, GossipStore, SchemasOf } from '../wrapper/with-gossip.ts';
 import { callsOf } from './replicated-method-stubs.ts';
 import { copyPlain } from '../marks/deep-copy.ts';
+import type { FriendsStatus } from './status/friends-status.ts';
+import type { OnlineStatus, StatusSource } from './status/status-stream.ts';
 
 /** A running agent. `close()` stops it and keeps what it saved. `await using` closes it too. */
 export interface App extends AsyncDisposable {
@@ -76,7 +78,7 @@ export type PublishedRumor<S extends MarkSchemas> = {
 /**
  * A running agent under `withGossip`. Its streams of rumors are hot Observables: a subscriber gets no earlier rumors.
  */
-export interface GossipApp<S extends MarkSchemas = MarkSchemas> extends App {
+export interface GossipApp<S extends MarkSchemas = MarkSchemas> extends App, StatusSource<OnlineStatus> {
   /**
    * Publishes a message, as `marks.invent` does in a handler. The agent's own handlers do not get it. Resolves once it
    * is on disk, and `published$` says who got it.
@@ -116,7 +118,8 @@ export interface GossipApp<S extends MarkSchemas = MarkSchemas> extends App {
 }
 
 /** A running object under `withGossip`. In its streams, `mark` is the name of a method and `data` its argument. */
-export interface ObjectApp<M> extends Omit<GossipApp<M extends MarkSchemas ? M : never>, 'publish'> {
+export interface ObjectApp<M>
+  extends Omit<GossipApp<M extends MarkSchemas ? M : never>, 'publish' | keyof StatusSource>, StatusSource {
   /**
    * The object's replicated methods. Each applies its call to the local object, stores the call, and publishes it to
    * other nodes. If the method throws, nothing is stored or published.
@@ -176,6 +179,8 @@ const SHARING_APP: Readonly<Record<Exclude<keyof GossipApp, 'publish'>, true>> =
   config$: true,
   trace$: true,
   explain: true,
+  status: true,
+  status$: true,
 };
 const GOSSIP_APP: Readonly<Record<keyof GossipApp, true>> = { ...SHARING_APP, publish: true };
 const OBJECT_APP: Readonly<Record<keyof ObjectApp<unknown>, true>> = { ...SHARING_APP, call: true };
@@ -239,6 +244,8 @@ export class RunningApp implements App {
    * `node.join` starts for topics.
    */
   isOfUser = false;
+  /** Set for an app of the user that gossips among friends. */
+  friendsStatus: FriendsStatus | undefined;
   /** True while `published$`, `received$` or `relayed$` has a subscriber. */
   isFollowed = false;
   readonly config$: Observable<GossipConfig> = this.#config.asObservable();
@@ -349,6 +356,14 @@ export class RunningApp implements App {
     return this.metrics !== undefined;
   }
 
+  get status(): OnlineStatus | undefined {
+    return this.friendsStatus?.stream.status;
+  }
+
+  get status$(): Observable<OnlineStatus> | undefined {
+    return this.friendsStatus?.stream.status$;
+  }
+
   get metrics(): AppMetrics | undefined {
     const topic = this.#host.broadcast(this.name);
     const peers = (this.#host.rumors(this.name) ?? topic)?.metrics;
@@ -455,6 +470,7 @@ export class RunningApp implements App {
     for (const subject of [this.#startEvents, this.#events, this.#config, this.#traces, ...Object.values(this.#rumors)])
       subject.complete();
     this.#changed.complete();
+    this.friendsStatus?.end();
   }
 
   close(): Promise<void> {

@@ -1,6 +1,7 @@
 /** The arguments of `node.run`, and their checks. */
 import { expect, HearsayError } from '../base/errors.ts';
 import type { Group } from '../groups/group-types.ts';
+import type { StatusSource } from './status/status-stream.ts';
 
 /** The options of `node.run`. Any other is refused. */
 export interface RunOptions {
@@ -11,8 +12,8 @@ export interface RunOptions {
   readonly in?: Pick<Group, 'name' | 'leave' | 'people'>;
 }
 
-/** The additional properties of an app that runs in a group. Their values are the same for all apps of that group. */
-export interface InGroup {
+/** The additional properties of an app that runs in a group. All but the status are the same for its other apps. */
+export interface InGroup extends StatusSource {
   /**
    * `false` while this device knows of messages that it is missing, so the app's state may differ from that of other
    * members. `events$` emits `incomplete` and `complete` for each change.

@@ -6,6 +6,7 @@ import * as z from 'zod/mini';
 import { isPeerId } from '../base/ids.ts';
 import { isBytes } from '../base/util/is-bytes.ts';
 import type { PeerId } from '../base/ids.ts';
+import { isPersonName } from '../marks/name-validation.ts';
 import type { Gesture, Hello, SentGesture } from './core/add-and-drop-messages.ts';
 import type { SavedInvite, InviteFilter } from './invite-table.ts';
 
@@ -14,6 +15,7 @@ export const PALS = 'pals';
 export const GESTURE = 'pals-gesture';
 export const HELLO = 'pals-hello';
 export const REDEEM = 'pals-redeem';
+export const NAME = 'pals-name';
 export const COMMAND = 'pals-command';
 /**
  * The mark of the facts that report changes of the friend graph (`PalsEvent`) to local subscribers of the pals agent's
@@ -50,6 +52,8 @@ export type PalsCommand =
     }
   /** Ends the friendship with the people who own `devices`, by dropping every device of theirs. */
   | { readonly type: 'unfriend'; readonly devices: readonly PeerId[] }
+  /** Sends the user's name to the connected friends who lack it. */
+  | { readonly type: 'announce' }
   /** Saves new invites, by the hashes of their tokens. */
   | { readonly type: 'invite'; readonly invites: Readonly<Record<string, SavedInvite>> }
   /**
@@ -73,6 +77,7 @@ const hello = z.object({
   held: z.nullable(natural),
 }) satisfies z.ZodMiniType<Hello, unknown>;
 const redeem = z.object({ token });
+const named = z.object({ name: z.custom<string>(isPersonName) });
 /**
  * The schema of the invites in a command to save them. The command comes from this process, so the schema checks only
  * for an object. Zod's `z.record` is avoided, since no other schema in the browser bundle needs it, and it costs 0.7 KB
@@ -87,6 +92,7 @@ const command = z.discriminatedUnion('type', [
     list: z.optional(z.literal(['blocked', 'forgotten'])),
   }),
   z.strictObject({ type: z.literal('unfriend'), devices: z.array(peer) }),
+  z.strictObject({ type: z.literal('announce') }),
   z.strictObject({ type: z.literal('invite'), invites }),
   z.strictObject({ type: z.literal('end'), which: z.custom<InviteFilter>(), isLeft: z.boolean() }),
   z.strictObject({ type: z.literal(['redeem', 'redeem-as-guest']), peer, token }),
@@ -102,6 +108,10 @@ export function readHello(data: unknown): Hello | undefined {
 
 export function readRedeem(data: unknown): { readonly token: Uint8Array } | undefined {
   return redeem.safeParse(data).data;
+}
+
+export function readName(data: unknown): string | undefined {
+  return named.safeParse(data).data?.name;
 }
 
 export function readCommand(data: unknown): PalsCommand | undefined {

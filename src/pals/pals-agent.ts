@@ -1,7 +1,7 @@
 /**
  * The `pals` agent, after Urbit's `%pals`, which runs the friend graph on every node. Peers reach it only with pokes:
- * gestures (`hey` and `bye`), hellos and redemptions of invites. Local agents can also watch it and peek into it. The
- * wire format is in docs/protocol/friends.md.
+ * gestures (`hey` and `bye`), hellos, names and redemptions of invites. Local agents can also watch it and peek into
+ * it. The wire format is in docs/protocol/friends.md.
  */
 import { Buffer } from '#platform';
 import { fact, leave, poke, refuse, wait, watch } from '../base/agent.ts';
@@ -20,6 +20,7 @@ import {
   EFFECT,
   GESTURE,
   HELLO,
+  NAME,
   PALS,
   readCommand,
   readGesture,
@@ -29,6 +30,7 @@ import {
   REDEEM_ANSWER,
 } from './messages.ts';
 import type { PalsCommand, RedeemAnswer } from './messages.ts';
+import { forgetName, NameExchange, nameIn } from './name-exchange.ts';
 import { savedPals, toEffect } from './core-to-agent-effects.ts';
 
 export interface PalsAgentOptions {
@@ -38,6 +40,8 @@ export interface PalsAgentOptions {
   readonly limits: NodeLimits;
   /** Returns all devices of the person who owns a device. */
   readonly devicesOf?: (peer: PeerId) => readonly PeerId[];
+  /** Returns the user's display name, if there is one. */
+  readonly name?: () => string | undefined;
 }
 
 const LINKS = '/links';
@@ -58,19 +62,22 @@ const NO_ANSWER: readonly string[] = ['unreachable', 'overloaded'];
  * `peek` reads sorted arrays from `/targets`, `/targets/<list>`, `/leeches`, `/mutuals`, `/mutuals/<list>`, `/lists`,
  * `/labels/<peer>` and `/blocked`, a boolean from `/blocked/<peer>`, this node's invites from `/invites`, and one of
  * them from `/invite/<token in hex>`. `/receipts` has a map from each peer that has answered this node's `hey` to
- * whether it acknowledged (`true`) or refused (`false`) it.
+ * whether it acknowledged (`true`) or refused (`false`) it. `/name/<peer>` has the name that a pal has sent.
  */
 export class PalsAgent implements Agent {
-  readonly open: Required<Agent>['open'] = { pokes: [GESTURE, HELLO, REDEEM] };
+  readonly open: Required<Agent>['open'] = { pokes: [GESTURE, HELLO, NAME, REDEEM] };
   readonly #options: PalsAgentOptions;
   #core: PalsCore | undefined;
   #run: object | undefined;
+  readonly #names: NameExchange;
 
   constructor(options: PalsAgentOptions) {
     this.#options = options;
+    this.#names = new NameExchange(() => options.name?.());
   }
 
   onInit({ our }: Bowl): readonly Effect[] {
+    for (const peer of this.#names.linked) this.#names.linkChanged(peer, false);
     return [watch(LINKS, our, 'links', '/peers')];
   }
 
@@ -99,6 +106,8 @@ export class PalsAgent implements Agent {
       const redeem = readRedeem(data);
       return redeem === undefined ? [refuse('bad-form')] : this.#onRedeem(redeem.token, bowl);
     }
+    if (mark === NAME)
+      return this.#graph(bowl).friends.isAdded(from) ? this.#names.receive(data, bowl) : [refuse('forbidden')];
     return [refuse('not-open')];
   }
 
@@ -148,6 +157,8 @@ export class PalsAgent implements Agent {
       case 'blocked':
       case 'forgotten':
         return list === undefined ? blockedIn(bowl.saved, what) : isBlockedIn(bowl.saved, list as PeerId, what);
+      case 'name':
+        return nameIn(bowl.saved, list as PeerId);
       case 'receipts':
         return core.friends.receipts();
       case 'invites':
@@ -177,7 +188,12 @@ export class PalsAgent implements Agent {
       case 'block':
         return command.devices.includes(bowl.our) ? [refuse('self')] : block(bowl.saved, command.devices, command.list);
       case 'unblock':
-        return unblock(bowl.saved, command.devices, command.list);
+        return [
+          ...unblock(bowl.saved, command.devices, command.list),
+          poke('/announce', bowl.our, PALS, COMMAND, { type: 'announce' }),
+        ];
+      case 'announce':
+        return this.#names.linked.flatMap((peer) => this.#reviewName(peer, bowl));
       case 'unfriend':
         return command.devices
           .flatMap((device) => [device, ...(this.#options.devicesOf?.(device) ?? [])])
@@ -236,6 +252,7 @@ export class PalsAgent implements Agent {
     switch (sign.type) {
       case 'fact': {
         const { type, peer } = sign.data as { readonly type: 'up' | 'down'; readonly peer: PeerId };
+        this.#names.linkChanged(peer, type === 'up');
         return this.#step({ type: type === 'up' ? 'LinkUp' : 'LinkDown', peer }, bowl);
       }
       case 'kick':
@@ -267,7 +284,15 @@ export class PalsAgent implements Agent {
   }
 
   #step(input: PalsInput, bowl: Bowl): readonly Effect[] {
-    return this.#graph(bowl).step(input, bowl.now).map(toEffect);
+    const effects = this.#graph(bowl).step(input, bowl.now).map(toEffect);
+    if (isRefusal(effects)) return effects;
+    return [...effects, ...this.#reviewName('from' in input ? input.from : input.peer, bowl)];
+  }
+
+  #reviewName(peer: PeerId, bowl: Bowl): readonly Effect[] {
+    const { friends } = this.#graph(bowl);
+    const isFriend = friends.isMutual(peer) && bowl.trust?.isBlocked(peer) !== true;
+    return [...this.#names.announce(peer, isFriend), ...(friends.isAdded(peer) ? [] : forgetName(bowl.saved, peer))];
   }
 }
 

@@ -14,7 +14,7 @@ import type { PalsCommandPort } from './send-poke-to-pals-agent.ts';
 export interface Friend {
   /** The id of one of the friend's devices, the same at each call. */
   readonly id: PeerId;
-  /** The friend's display name in a group that is open on this node. */
+  /** The friend's own display name, which nobody verifies. */
   readonly name: string | undefined;
   readonly devices: readonly PeerId[];
   /** Your labels for this friend. */

@@ -190,6 +190,7 @@ export const ENTRY_POINTS: Readonly<Record<string, Subject>> = {
       useApp: hook(required(await node.run('plain', {})), callback),
       useFile: hook(required(group), required(await group.attach(Uint8Array.of(1)), 'nothing')),
       useGroup: hook(required(group)),
+      useStatus: hook(required(undefined)),
       useShared: hook(required(undefined)),
     },
   ],

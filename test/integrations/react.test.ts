@@ -1,12 +1,12 @@
 /** The hooks for apps and for shared values. Those for groups and files are tested in their folders. */
 import { expect, test } from '@jest/globals';
-import { createElement, useLayoutEffect } from 'react';
+import { createElement, useLayoutEffect, useMemo } from 'react';
 import type { ReactElement } from 'react';
 import { act, create } from 'react-test-renderer';
 import type { ReactTestRenderer } from 'react-test-renderer';
 import * as Y from 'yjs';
 import { withGossip } from '../../src/index.ts';
-import { useApp, useShared } from '../../src/integrations/react.ts';
+import { useApp, useShared, useStatus } from '../../src/integrations/react.ts';
 import { befriend, next, TestNetwork } from '../support/nodes.ts';
 import { List } from '../wrapper/object/shared.ts';
 
@@ -29,6 +29,31 @@ test('`useApp` shows our calls and those of a friend, although each read makes a
   expect(page.toJSON()).toBe('milk');
   await act(async () => void (await Promise.all([next(atAnn.received$), atBob.call.add('eggs')])));
   expect(page.toJSON()).toBe('milk,eggs');
+  await act(async () => page.unmount());
+});
+
+test('a component that memoises on the result of `useApp` shows data that were mutated in place', async () => {
+  const board = { columns: [{ cards: ['milk'] }], add: (card: string) => board.columns[0]!.cards.push(card) };
+  const app = await (await new TestNetwork().node('ann')).run('board', withGossip(board, { methods: { add: String } }));
+  const Cards = (): string => {
+    const { cards } = useApp(app, () => board.columns)[0]!;
+    return useMemo(() => cards.join(), [cards]);
+  };
+  const page = await render(createElement(Cards));
+  await act(() => app.call.add('eggs'));
+  expect(page.toJSON()).toBe('milk,eggs');
+  await act(async () => page.unmount());
+});
+
+test('`useStatus` follows the status of an app', async () => {
+  const ann = await new TestNetwork().node('ann');
+  const app = await ann.run('list', withGossip(new List(), { methods: { add: String } }));
+  const page = await render(createElement(() => String(useStatus(app).unconfirmed)));
+  expect(page.toJSON()).toBe('0');
+  await act(
+    async () => void (await Promise.all([next(app.status$, (now) => now.unconfirmed > 0), app.call.add('milk')])),
+  );
+  expect(page.toJSON()).toBe('1');
   await act(async () => page.unmount());
 });
 

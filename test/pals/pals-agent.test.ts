@@ -52,7 +52,7 @@ describe('watches', () => {
   });
 
   test('peers can only poke, and an unknown path is refused', () => {
-    expect(make().open).toEqual({ pokes: ['pals-gesture', 'pals-hello', 'pals-redeem'] });
+    expect(make().open).toEqual({ pokes: ['pals-gesture', 'pals-hello', 'pals-name', 'pals-redeem'] });
     expect(make().onWatch('/else', bowl(ANN, saved))).toEqual([refuse('no-such-path')]);
   });
 });

@@ -17,6 +17,7 @@ import type { Entry, MessageLog, MessageFields } from '../messages/message-log.t
 import type { Tombstones } from '../messages/tombstones.ts';
 import type { MembershipLog, PastMembership } from '../membership/membership-log.ts';
 import { UPGRADE_TEXT, UPGRADE_NOTICE } from '../lifecycle/protocol-upgrade-chat-message.ts';
+import { LogProgress } from '../sync/log-progress.ts';
 import type { NeighbourSync } from '../sync/neighbour-sync.ts';
 import type { GroupUpdate } from './group-update-types.ts';
 import type { GossipMark, EventOutcome } from './event-outcome.ts';
@@ -50,6 +51,7 @@ export class GroupCore {
   readonly tombstones: Pick<Tombstones, 'entries'>;
   readonly map: SharedMapWiring;
   readonly apps: AppEntryManager;
+  readonly logProgress: LogProgress;
   readonly broadcasts: BroadcastReceiver;
   /** `undefined` if the group's protocol version has no roles. */
   readonly roles: RoleEnforcement | undefined;
@@ -66,6 +68,7 @@ export class GroupCore {
     this.tombstones = parts.kept.tombstones;
     this.map = parts.map;
     this.apps = parts.kept.apps;
+    this.logProgress = new LogProgress(parts);
     this.broadcasts = parts.broadcasts;
     this.roles = parts.protocol.roles && new parts.protocol.roles.RoleEnforcement(parts);
   }

@@ -73,6 +73,9 @@ export class ReceiptSender {
       if (one.type === 'messages')
         for (const { author } of one.entries)
           if (author !== this.#port.our && !due.has(author)) due.set(author, this.#port.lineFor(author));
+    // Apps write at a high rate, so their entries get a gathered receipt, which needs no line now.
+    for (const { author } of updates.flatMap((one) => (one.type === 'apps' ? one.added : [])))
+      if (author !== this.#port.our && !due.has(author)) due.set(author, undefined);
     return due;
   }
 

@@ -12,7 +12,7 @@ import type { InGroup } from '../run-agent-options.ts';
  */
 const NEARLY_FULL_SHARE = 0.8;
 
-export class AppLogStatus implements InGroup {
+export class AppLogStatus {
   readonly #group: GroupHandle;
   /**
    * The warnings (`incomplete`: app messages are missing; `nearly-full`: they take most of their storage quota) that

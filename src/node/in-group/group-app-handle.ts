@@ -12,6 +12,7 @@ import type { App, RunningApp } from '../app-handle.ts';
 import { callsOf } from '../replicated-method-stubs.ts';
 import { copyPlain } from '../../marks/deep-copy.ts';
 import type { InGroup } from '../run-agent-options.ts';
+import type { StatusSource } from '../status/status-stream.ts';
 import { noConfig } from './app-log-view.ts';
 import { Poke } from './in-group-app-host.ts';
 import type { InGroupAppHost } from './in-group-app-host.ts';
@@ -22,11 +23,12 @@ interface Parts {
   readonly wrapped: WrappedObject | undefined;
   readonly group: GroupHandle;
   readonly host: InGroupAppHost;
-  readonly status: InGroup;
+  readonly log: Pick<InGroup, 'isComplete' | 'storage'>;
+  readonly status: StatusSource;
   readonly events$: Observable<AgentEvent>;
 }
 
-export function facadeInGroup({ name, running, wrapped, group, host, status, events$ }: Parts): App & InGroup {
+export function facadeInGroup({ name, running, wrapped, group, host, log, status, events$ }: Parts): App & InGroup {
   /** Pending while this device joins the group. All pokes await the same promise, which preserves their order. */
   let admission: Promise<void> | undefined;
   const poke = async (mark: string, data?: unknown): Promise<void> => {
@@ -57,11 +59,15 @@ export function facadeInGroup({ name, running, wrapped, group, host, status, eve
       ? { publish }
       : { call: callsOf({ ...wrapped, isInside }, { poke, report: (report) => running.report(report) }) }),
     get isComplete() {
-      return status.isComplete;
+      return log.isComplete;
     },
     get storage() {
-      return status.storage;
+      return log.storage;
     },
+    get status() {
+      return status.status;
+    },
+    status$: status.status$,
     poke,
     peek: (path: string) => running.peek(path),
     watch: (path: string) => running.watch(path),

@@ -100,6 +100,11 @@ export class InGroupAppHost {
     };
   }
 
+  /** The number of this device's stored messages that have yet to enter the group's log. */
+  get unlogged(): number {
+    return this.#channel.waiting().length + (this.run instanceof GroupAgentRunner ? this.run.outbox.size : 0);
+  }
+
   onUpdate(news: GroupUpdate): void {
     const { run } = this;
     if (run === undefined) return;

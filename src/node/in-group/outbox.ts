@@ -55,6 +55,10 @@ export class TransactionalOutbox {
     return this.#bytes;
   }
 
+  get size(): number {
+    return this.#sizes.size;
+  }
+
   /**
    * Returns the effects that save a message, and append it to the group's log after the commit.
    * @param bytes the size of the message's data

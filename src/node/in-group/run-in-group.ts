@@ -3,6 +3,7 @@ import { concat, defer, filter, from, Subject } from 'rxjs';
 import { nextTurn } from '#platform';
 import type { Agent, AgentEvent } from '../../base/agent.ts';
 import { signAs } from '../../base/agent-ed25519-signatures.ts';
+import type { Clock } from '../../base/clock.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
 import { implementationOf } from '../../base/util/public-api-facade.ts';
 import { GroupHandle } from '../../groups/api/group-handle.ts';
@@ -18,6 +19,7 @@ import type { App, RunningApp } from '../app-handle.ts';
 import type { InGroup } from '../run-agent-options.ts';
 import { notInGroups } from './app-log-view.ts';
 import { facadeInGroup } from './group-app-handle.ts';
+import { GroupStatus } from './group-status.ts';
 import { InGroupAppHost } from './in-group-app-host.ts';
 import { AppLogStatus } from './app-log-completeness-and-quota.ts';
 import { newSession } from './app-message-codec.ts';
@@ -26,6 +28,7 @@ export interface InGroupPort {
   readonly identity: Pick<Identity, 'id' | 'sign'>;
   readonly host: Pick<Host, 'after' | 'deliver'>;
   readonly random: Random;
+  readonly clock: Clock;
   run(name: string, agent: Agent): Promise<RunningApp>;
 }
 
@@ -87,12 +90,13 @@ async function start(
     news.unsubscribe();
     throw error;
   });
-  const status = new AppLogStatus(group);
+  const log = new AppLogStatus(group);
+  const status = new GroupStatus(group, name, host, port.clock);
   const [events, early] = [new Subject<AgentEvent>(), [] as AgentEvent[]];
   let isEarly = true;
   news.add(
     news$.subscribe(() => {
-      const changes = status.changes();
+      const changes = log.changes();
       for (const event of changes) events.next(event);
       if (changes.length > 0) running.changed();
     }),
@@ -101,20 +105,23 @@ async function start(
     next(event) {
       if (isEarly && early.length < MAX_START_EVENTS) early.push(event);
       events.next(event);
+      status.stream.review();
     },
     complete() {
       news.unsubscribe();
       events.complete();
+      status.end();
       closed();
     },
   });
   await host.caughtUp();
+  await status.start();
   // The app emits events while it starts, before the caller of this function can subscribe to `events$`. So those
   // events are buffered, and replayed to each subscriber. Keep buffering until the next turn of the event loop, by
   // which time the caller has had a chance to subscribe.
   nextTurn(() => (isEarly = false));
-  const events$ = defer(() => concat(from([...early, ...status.warnings]), events));
-  return facadeInGroup({ name, running, wrapped: agent.wrapped, group, host, status, events$ });
+  const events$ = defer(() => concat(from([...early, ...log.warnings]), events));
+  return facadeInGroup({ name, running, wrapped: agent.wrapped, group, host, log, status: status.stream, events$ });
 }
 
 /**

@@ -4,7 +4,10 @@ import { hasAddedUs, oldestEvictable, STRANGER } from './pal-record-predicates.t
 import type { PalRecord } from './types.ts';
 
 /** A read-only view of the friend graph. All arrays are sorted. */
-export type Friends = Pick<PalTable, 'added' | 'addedUs' | 'mutuals' | 'isAdded' | 'labelsOf' | 'lists' | 'receipts'>;
+export type Friends = Pick<
+  PalTable,
+  'added' | 'addedUs' | 'mutuals' | 'isAdded' | 'isMutual' | 'labelsOf' | 'lists' | 'receipts'
+>;
 
 /**
  * The table of pals is limited to a number of people, but has one record for each device. So the records are bounded
@@ -42,6 +45,10 @@ export class PalTable {
 
   isAdded(peer: PeerId): boolean {
     return this.of(peer).lists !== null;
+  }
+
+  isMutual(peer: PeerId): boolean {
+    return this.isAdded(peer) && hasAddedUs(this.of(peer));
   }
 
   labelsOf(peer: PeerId): readonly string[] {

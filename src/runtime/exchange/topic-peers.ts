@@ -177,6 +177,19 @@ export class TopicPeers {
     return count;
   }
 
+  /** The first rumor from number `from` on that is due to a subscriber, and unacknowledged. `Infinity` if none is. */
+  firstUnacknowledged(peer: Peer, from: number): number {
+    const rumors = this.#rumors;
+    const first = Math.max(from, peer.cursor + 1);
+    for (let number = rumors.from(first); number <= rumors.last; number = rumors.from(number + 1)) {
+      const slot = rumors.slotOf(number);
+      // The sender has skipped for good the unsent rumors before `next`, except those that wait.
+      const isDue = number >= peer.next || rumors.hold[slot] === Hold.waits;
+      if ((isDue && this.#isUnsent(peer, slot)) || !rumors.isSettled(slot, peer.column)) return number;
+    }
+    return Infinity;
+  }
+
   #lacks(peer: Peer, slot: number): boolean {
     return peer.isDurable && this.#rumors.numbers[slot]! > peer.cursor && this.#isUnsent(peer, slot);
   }

@@ -44,7 +44,7 @@ export function inAudience(key: string, peer: PeerId, bowl: People & Pick<Bowl, 
 }
 
 /** Reads the friend graph itself, since the gossip core's copy is still empty just after a start. */
-function selected(tell: Whos, { our, trust }: People): readonly PeerId[] {
+export function selected(tell: Whos, { our, trust }: People): readonly PeerId[] {
   const policy = new HearTellPeerPolicy(our, trust);
   for (const peer of trust?.listed?.('targets') ?? []) policy.apply('meet', peer);
   for (const peer of trust?.listed?.('leeches') ?? []) policy.apply('near', peer);

@@ -46,10 +46,9 @@ export class CatchUpSender {
     this.#maxHops = maxHops;
   }
 
-  /** The subscribers that have acknowledged every page. */
-  get served(): readonly PeerId[] {
-    if (this.#core.config.hops === 0) return [];
-    return [...this.#sessions.values()].flatMap(({ peer, state }) => (state === 'done' ? peer : []));
+  /** Whether a subscriber has acknowledged every page. */
+  isServed(peer: PeerId): boolean {
+    return this.#core.config.hops > 0 && this.#sessions.get(peer)?.state === 'done';
   }
 
   policyFor(peer: PeerId, bowl: Bowl): OfferPolicy {

@@ -11,6 +11,8 @@ import { PrefixedNames } from './saved-key-and-wire-namespacing.ts';
 
 /** The path at which a read-only query to the agent (a peek) returns the gossip config in effect. */
 export const CONFIG_PEEK: Path = `/x${CONFIG_PATH}`;
+/** Whether proxy passing holds any rumor. */
+export const HOLDING_PEEK: Path = '/x/~/gossip/holding';
 /**
  * The paths, one for each peer, at which a read-only query to the agent (a peek) returns why the `tell` policy forbids
  * forwarding rumors to that peer, for example because the peer is blocked or is not a pal.

@@ -2,7 +2,14 @@
 import { ID_BYTES, isRumorId, readHex, writeHex } from '../../../base/ids.ts';
 import type { PeerId, RumorId } from '../../../base/ids.ts';
 import { choicesIn, VERSIONS_KEY, versionsOf } from '../../../marks/saved-gossip-config.ts';
-import { CALLS_PATH, CONFIG_PATH, HELD_PATH, isReserved, SEGMENTS_PATH } from '../../../marks/reserved-paths.ts';
+import {
+  CALLS_PATH,
+  CONFIG_PATH,
+  HELD_PATH,
+  isReserved,
+  SEGMENTS_PATH,
+  UNCONFIRMED_PATH,
+} from '../../../marks/reserved-paths.ts';
 import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';
 import { packSeen, unpackSeen } from '../../../store/seen/id-record.ts';
 import type { EventChanges, Remembered, ValueChange, SavedAgent, Store } from '../../../store/store.ts';
@@ -67,6 +74,8 @@ async function seenBy(store: Store, name: string): Promise<readonly Remembered[]
  */
 function backedUp(name: string, state: SavedAgent, remembered: readonly Remembered[], our: PeerId): BackedUpApp {
   const saved = new Map(state.saved);
+  // The count is this device's, and must not replace that of the device which restores the backup.
+  saved.delete(UNCONFIRMED_PATH);
   const all = [...remembered];
   for (const [key, value] of state.saved) {
     const id = key.slice(HELD_PATH.length);

@@ -97,6 +97,14 @@ const MAX_STATES = 1_024;
 
 const NOTHING = new Uint8Array(0);
 
+/** A connected keeper's copy of the message log. */
+export interface LogCopy {
+  /** Its version vector, if this device knows it. */
+  readonly summary: unknown;
+  readonly isReading: boolean;
+  readonly isRead: boolean;
+}
+
 export class KeeperSync {
   readonly #port: KeeperSyncPort;
   readonly #first: readonly string[];
@@ -141,6 +149,15 @@ export class KeeperSync {
    */
   get answering(): readonly PeerId[] {
     return this.#inUse.flatMap(({ keeper, states }) => (states ? keeper : []));
+  }
+
+  get logCopies(): readonly LogCopy[] {
+    return this.#inUse.filter(hasSomething).flatMap((store) => {
+      const chain = store.chains.get('log');
+      if (chain === undefined) return [];
+      const isRead = isFinished(store, chain) && !store.isClosed;
+      return { summary: chain.summary, isReading: chain.job?.type === 'read', isRead };
+    });
   }
 
   /**

@@ -33,6 +33,11 @@ export class ObjectExchangeAdapter implements ObjectExchange {
     this.#exchange = exchange;
   }
 
+  get newestSubscription(): number {
+    const subscribers = [...this.#exchange.peers.all()].filter((peer) => peer.isSubscriber || peer.isDurable);
+    return Math.max(-1, ...subscribers.map(({ since }) => since));
+  }
+
   attach(log: ObjectLog<ObjectTask>): void {
     this.#log = log;
     this.#raised = undefined;

@@ -6,6 +6,7 @@
 import type { Device, Open } from './device.ts';
 import { ERASED } from './erasure.ts';
 import { appsConverge } from './group-apps.ts';
+import { statusHolds } from './status-checker.ts';
 import type { Act, Bar, Violation } from './model.ts';
 import { ROLE_CHECKERS } from './role-checkers.ts';
 import { about, at, differences, labelsOf, mayStall, membersByGroup, messagesIn, showsAll, untoldIn } from './views.ts';
@@ -312,6 +313,7 @@ export const CHECKERS = {
     },
   },
   'apps-converge': appsConverge(membersByGroup),
+  status: statusHolds(membersByGroup),
   'keepers-deliver': { promise: 'Members who only ever meet at a keeper get each other’s messages, after any absence' },
   'files-arrive': {
     promise: 'A file arrives unchanged from a member who has it, or from a keeper who was said to have all',

@@ -139,6 +139,10 @@ export class GossipModel {
     return tip;
   }
 
+  get hasBlocks(): boolean {
+    return this.#blockers.size > 0;
+  }
+
   blockedBy(device: Device): Set<Device> {
     return this.#pastOf(device).blocked;
   }

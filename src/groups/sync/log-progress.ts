@@ -1,0 +1,59 @@
+/** Compares this device's message log with those of its neighbours and keepers, for the status of apps. */
+import type { PeerId } from '../../base/ids.ts';
+import type { KeeperSelection } from '../keepers/client/keeper-selection.ts';
+import type { MembershipLog } from '../membership/membership-log.ts';
+import type { MessageLog } from '../messages/message-log.ts';
+import { receiptIn } from '../messages/receipts-from-version-vectors.ts';
+import type { AntiEntropy } from './anti-entropy.ts';
+
+interface LogProgressPort {
+  readonly our: PeerId;
+  readonly members: MembershipLog;
+  readonly log: MessageLog;
+  readonly sync: AntiEntropy;
+  readonly keepers: Pick<KeeperSelection, 'logCopies'>;
+}
+
+export class LogProgress {
+  readonly #port: LogProgressPort;
+
+  constructor(port: LogProgressPort) {
+    this.#port = port;
+  }
+
+  /** The sequence number up to which a connected member or keeper has this device's entries. */
+  get confirmed(): number {
+    const { our, members, log, keepers } = this.#port;
+    const vectors = [...this.#vectors, ...keepers.logCopies.map(({ summary }) => summary)];
+    return Math.max(0, ...vectors.map((vector) => receiptIn(vector, our, members, log)?.[our] ?? 0));
+  }
+
+  /** Whether a connected member or keeper has nothing more for this device. */
+  get hasFetched(): boolean {
+    const { sync, keepers } = this.#port;
+    if (this.#members.length > 0) return sync.isCaughtUp;
+    return keepers.logCopies.some(({ isRead }) => isRead);
+  }
+
+  /** Whether this device is fetching entries that it knows it lacks. */
+  get isFetching(): boolean {
+    const { sync, log, keepers } = this.#port;
+    if (!sync.isCaughtUp && this.#vectors.some((vector) => log.lacks(vector))) return true;
+    // While a member is connected, a keeper mostly repeats what has arrived already.
+    return this.#members.length === 0 && keepers.logCopies.some(({ isReading }) => isReading);
+  }
+
+  /** Repeats the `hello` at the next tick, which makes a member of any release show its version vector. */
+  askNeighbours(): void {
+    for (const peer of this.#members) this.#port.sync.refused(peer);
+  }
+
+  get #members(): readonly PeerId[] {
+    const { sync, members } = this.#port;
+    return sync.neighbours.filter((peer) => members.isIn(peer));
+  }
+
+  get #vectors(): readonly unknown[] {
+    return this.#members.map((peer) => this.#port.sync.summaryAt(peer, 'log')).filter((vector) => vector !== undefined);
+  }
+}

@@ -1,0 +1,104 @@
+/** Derives the status of an app in a group from presence, receipts, anti-entropy and keepers. I/O adapter. */
+import { Subscription } from 'rxjs';
+import type { Clock } from '../../base/clock.ts';
+import type { GroupHandle } from '../../groups/api/group-handle.ts';
+import type { GroupUpdate } from '../../groups/core/group-update-types.ts';
+import { numbersOf } from '../../groups/messages/receipts.ts';
+import { TICK_MS } from '../../groups/presence/failure-detector.ts';
+import { StatusStream } from '../status/status-stream.ts';
+import type { AppStatus } from '../status/status-stream.ts';
+import type { InGroupAppHost } from './in-group-app-host.ts';
+import { UnconfirmedEntries } from './unconfirmed-entries.ts';
+
+export class GroupStatus {
+  readonly stream: StatusStream<AppStatus> = new StatusStream(() => this.#read());
+  readonly #group: GroupHandle;
+  readonly #app: string;
+  readonly #host: InGroupAppHost;
+  readonly #clock: Clock;
+  readonly #subscription = new Subscription();
+  #entries: UnconfirmedEntries;
+  /** Set once the group has all that a peer had, and unset when it turns out to lack something. */
+  #fetched: { isApplied: boolean } | undefined;
+  /** The newest sequence number for which a neighbour was asked for its version vector. */
+  #askedFor: number | undefined;
+  #cancelTick = (): void => undefined;
+
+  constructor(group: GroupHandle, app: string, host: InGroupAppHost, clock: Clock) {
+    [this.#group, this.#app, this.#host, this.#clock] = [group, app, host, clock];
+    this.#entries = new UnconfirmedEntries(group, app);
+  }
+
+  /** Resolves once the status reflects what the group has now. */
+  start(): Promise<void> {
+    if (this.#subscription.closed) return Promise.resolve();
+    const group = this.#group;
+    for (const receipt of Object.values(group.personal.state.got)) this.#onReceipt(receipt);
+    this.#subscription.add(group.updates$.subscribe((update) => this.#onUpdate(update)));
+    this.#subscription.add(group.people$.subscribe(() => this.stream.review()));
+    return this.#tick(undefined);
+  }
+
+  end(): void {
+    this.#subscription.unsubscribe();
+    this.#cancelTick();
+    this.stream.end();
+  }
+
+  #read(): AppStatus {
+    const { people, shell, isJoining } = this.#group;
+    const isAlone = people.every(({ me, devices }) => me && devices.length === 1);
+    const hasAll = (isAlone || this.#fetched?.isApplied === true) && shell!.apps.isComplete;
+    return {
+      online: people.filter(({ me, online }) => online && !me).map(({ id, name }) => ({ id, name })),
+      unconfirmed: this.#entries.count + this.#host.unlogged,
+      isCaughtUp: hasAll && !isJoining && people.some(({ me }) => me),
+    };
+  }
+
+  #onUpdate(update: GroupUpdate): void {
+    if (update.type === 'now') {
+      const { kind, author, data } = update.message;
+      if (kind !== 'got' || author === this.#group.shell!.our) return;
+      this.#onReceipt(data);
+    }
+    if (update.type === 'keepers') this.#entries.confirm(this.#group.shell!.logProgress.confirmed);
+    if (update.type === 'all') this.#fetched = undefined;
+    if (update.type === 'all' || (update.type === 'apps' && update.revoked.length > 0))
+      this.#entries = new UnconfirmedEntries(this.#group, this.#app);
+    void this.#review();
+  }
+
+  #onReceipt(receipt: unknown): void {
+    this.#entries.confirm(numbersOf(receipt)[this.#group.shell!.our] ?? 0);
+  }
+
+  /** Members before 0.4, and those of a large group, send no receipts for app entries, so they have to be asked. */
+  #tick(awaitedBefore: number | undefined): Promise<void> {
+    const [shell, { awaited }] = [this.#group.shell!, this.#entries];
+    this.#cancelTick = this.#clock.after(TICK_MS, () => void this.#tick(awaited));
+    this.#entries.confirm(shell.logProgress.confirmed);
+    if (awaitedBefore !== undefined && !this.#entries.isConfirmed(awaitedBefore) && this.#askedFor !== awaited) {
+      this.#askedFor = awaited;
+      shell.logProgress.askNeighbours();
+    }
+    return this.#review();
+  }
+
+  async #review(): Promise<void> {
+    const { logProgress, apps } = this.#group.shell!;
+    this.stream.review();
+    if (!apps.isComplete || logProgress.isFetching) this.#fetched = undefined;
+    else if (this.#fetched === undefined && logProgress.hasFetched) await this.#apply();
+  }
+
+  async #apply(): Promise<void> {
+    const fetched = { isApplied: false };
+    this.#fetched = fetched;
+    // The core is ahead of its updates, which wait for the disk. A failed write restarts it, with the update `all`.
+    await this.#group.command(() => undefined, true).catch(() => undefined);
+    await this.#host.caughtUp();
+    fetched.isApplied = true;
+    this.stream.review();
+  }
+}

@@ -1,0 +1,64 @@
+/** Turns the Acks of an object's subscribers into confirmations of its own calls, with one fence for each subscriber. */
+import type { ObjectTask } from '../../base/agent.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { ObjectProgress } from '../../base/object-exchange.ts';
+import type { Peer } from '../../runtime/exchange/peer-cursor-and-windows.ts';
+import type { ExchangeProgress } from '../../runtime/host/rumors/exchange-progress.ts';
+
+export interface ConfirmationPort {
+  /** Whether proxy passing holds a rumor, which is then neither in a page nor in the exchange. */
+  isHolding(): boolean;
+  /** Runs a task as an event of the object. Resolves once that has ended. */
+  run(task: ObjectTask): Promise<void>;
+}
+
+/** `confirm` is due once the subscriber has acknowledged the rumors from `next` to `last`. */
+interface Fence {
+  readonly confirm: ObjectTask;
+  readonly last: number;
+  next: number;
+}
+
+export class ConfirmationTracker {
+  /** Set while a confirmation is on its way to the disk. */
+  saving: Promise<void> | undefined;
+  readonly #object: ObjectProgress<ObjectTask>;
+  readonly #exchange: ExchangeProgress;
+  readonly #port: ConfirmationPort;
+  readonly #fences = new WeakMap<object, Fence>();
+
+  constructor(object: ObjectProgress<ObjectTask>, exchange: ExchangeProgress, port: ConfirmationPort) {
+    [this.#object, this.#exchange, this.#port] = [object, exchange, port];
+  }
+
+  review(): void {
+    if (this.saving !== undefined || !this.#object.awaitsAcks) return;
+    for (const [subscriber, token] of this.#exchange.subscribers) {
+      if (!this.#object.isServed(subscriber.id as PeerId)) continue;
+      const fence = this.#fences.get(token) ?? this.#place(subscriber, token);
+      if (fence === undefined) continue;
+      fence.next = this.#exchange.firstUnacknowledged(subscriber, fence.next);
+      if (fence.next <= fence.last) continue;
+      this.#fences.delete(token);
+      this.saving = this.#save(fence, subscriber);
+      return;
+    }
+  }
+
+  #place({ id, since }: Peer, token: object): Fence | undefined {
+    const confirm = this.#object.confirmationBy(id as PeerId, since, this.#port.isHolding());
+    if (confirm !== undefined) this.#fences.set(token, { confirm, last: this.#exchange.last, next: 0 });
+    return this.#fences.get(token);
+  }
+
+  async #save({ confirm }: Fence, { id }: Peer): Promise<void> {
+    const outcome = { isDone: false };
+    await this.#port.run((bowl) => {
+      outcome.isDone = true;
+      // An event ahead of this one may have found that the exchange dropped rumors for the subscriber.
+      return this.#object.isServed(id as PeerId) ? confirm(bowl) : [];
+    });
+    this.saving = undefined;
+    if (outcome.isDone) this.review();
+  }
+}

@@ -1,0 +1,89 @@
+/** Derives the status of an app among friends from its exchange and, if it is an object, its call log. I/O adapter. */
+import type { WrappedObject } from '../../base/agent.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { UNCONFIRMED_PATH } from '../../marks/reserved-paths.ts';
+import type { Host } from '../../runtime/host/host.ts';
+import type { ExchangeProgress } from '../../runtime/host/rumors/exchange-progress.ts';
+import { HOLDING_PEEK } from '../../wrapper/saved/peek-paths.ts';
+import { CatchUpTracker } from './catch-up-tracker.ts';
+import type { CatchUpPort } from './catch-up-tracker.ts';
+import { ConfirmationTracker } from './confirmation-tracker.ts';
+import { StatusStream } from './status-stream.ts';
+import type { AppStatus, OnlineStatus } from './status-stream.ts';
+
+export interface FriendsStatusPort extends Pick<CatchUpPort, 'barrier'> {
+  readonly our: PeerId;
+  readonly host: Pick<Host, 'after' | 'deliver' | 'peek'>;
+  personOf(device: PeerId): PeerId;
+  nameOf(device: PeerId): string | undefined;
+}
+
+interface Trackers {
+  readonly object: NonNullable<ReturnType<WrappedObject['progress']>>;
+  readonly catchUp: CatchUpTracker;
+  readonly confirmations: ConfirmationTracker;
+}
+
+export class FriendsStatus {
+  readonly stream: StatusStream<OnlineStatus | AppStatus> = new StatusStream(() => this.#read());
+  readonly #app: string;
+  readonly #wrapped: WrappedObject | undefined;
+  readonly #exchange: ExchangeProgress;
+  readonly #port: FriendsStatusPort;
+  /** Replaced when the object restarts after a failed write. */
+  #trackers: Trackers | undefined;
+  #isEnded = false;
+
+  constructor(app: string, wrapped: WrappedObject | undefined, exchange: ExchangeProgress, port: FriendsStatusPort) {
+    [this.#app, this.#wrapped, this.#exchange, this.#port] = [app, wrapped, exchange, port];
+    exchange.onTurn = () => this.#review();
+    this.#review();
+  }
+
+  /** Calls `done` once the confirmations that have arrived are saved. */
+  afterSaving(done: () => void): void {
+    const saving = this.#trackers?.confirmations.saving;
+    if (saving === undefined) done();
+    else void saving.then(() => this.afterSaving(done));
+  }
+
+  end(): void {
+    this.#isEnded = true;
+    this.stream.end();
+  }
+
+  #read(): OnlineStatus | AppStatus {
+    const [port, names] = [this.#port, new Map<PeerId, string | undefined>()];
+    for (const device of new Set(this.#exchange.online)) {
+      const person = port.personOf(device);
+      names.set(person, names.get(person) ?? port.nameOf(device));
+    }
+    names.delete(port.personOf(port.our));
+    const online = [...names].map(([id, name = id.slice(0, 8)]) => ({ id, name }));
+    if (this.#trackers === undefined) return { online };
+    return { online, unconfirmed: this.#trackers.object.unconfirmed, isCaughtUp: this.#trackers.catchUp.isCaughtUp };
+  }
+
+  #review(): void {
+    this.stream.review();
+    const object = this.#isEnded ? undefined : this.#wrapped?.progress();
+    if (object === undefined) return;
+    if (this.#trackers?.object !== object) this.#trackers = this.#track(object);
+    this.#trackers.catchUp.review();
+    this.#trackers.confirmations.review();
+  }
+
+  #track(object: Trackers['object']): Trackers {
+    const [app, { host, barrier }] = [this.#app, this.#port];
+    const catchUp = new CatchUpTracker(object, this.#exchange, {
+      barrier,
+      settle: (done) => host.after(app, () => queueMicrotask(done)),
+      review: () => this.#review(),
+    });
+    const confirmations = new ConfirmationTracker(object, this.#exchange, {
+      isHolding: () => host.peek(app, HOLDING_PEEK) === true,
+      run: (task) => new Promise((resolve) => host.deliver(app, UNCONFIRMED_PATH, 'task', task, resolve)),
+    });
+    return { object, catchUp, confirmations };
+  }
+}

@@ -1,0 +1,62 @@
+/** `app.status` and `app.status$`. The value is computed on demand, so an app that never reads it does not pay. */
+import { distinctUntilChanged, map, merge, of, Subject } from 'rxjs';
+import type { Observable } from 'rxjs';
+import type { PeerId } from '../../base/ids.ts';
+
+/** The part of the status that every app under `withGossip` has. */
+export interface OnlineStatus {
+  /** The other people who are online, sorted by id. Nobody verifies a name. */
+  readonly online: readonly { readonly id: PeerId; readonly name: string }[];
+}
+
+/** The status of a wrapped object, and of any app in a group. */
+export interface AppStatus extends OnlineStatus {
+  /** This device's stored calls of which no other device or keeper has confirmed a copy. */
+  readonly unconfirmed: number;
+  /** Since its start, the app has applied all that some peer had for it, and it knows of nothing that it lacks. */
+  readonly isCaughtUp: boolean;
+}
+
+export interface StatusSource<S extends OnlineStatus = AppStatus> {
+  /** The same object until something changes. */
+  readonly status: S;
+  /** Emits the status at once, and then each change. Completes when the app closes. */
+  readonly status$: Observable<S>;
+}
+
+export class StatusStream<S extends OnlineStatus> implements StatusSource<S> {
+  readonly #read: () => S;
+  readonly #reviews = new Subject<void>();
+  #last: S | undefined;
+  #isReviewDue = false;
+  readonly status$: Observable<S> = merge(this.#reviews, of(undefined)).pipe(
+    map(() => this.status),
+    distinctUntilChanged(),
+  );
+
+  constructor(read: () => S) {
+    this.#read = read;
+  }
+
+  get status(): S {
+    const read = this.#read();
+    const now = { ...read, online: read.online.toSorted((a, b) => (a.id < b.id ? -1 : 1)) };
+    if (this.#last === undefined || JSON.stringify(now) !== JSON.stringify(this.#last)) this.#last = now;
+    return this.#last;
+  }
+
+  /** Call it whenever the status may have changed. */
+  review(): void {
+    if (this.#isReviewDue || !this.#reviews.observed) return;
+    this.#isReviewDue = true;
+    queueMicrotask(() => {
+      this.#isReviewDue = false;
+      this.#reviews.next();
+    });
+  }
+
+  end(): void {
+    this.#reviews.next();
+    this.#reviews.complete();
+  }
+}

@@ -1,0 +1,47 @@
+/** A read-only view of an agent's exchange, from which the node derives `app.status`. */
+import type { PeerId } from '../../../base/ids.ts';
+import type { Peer } from '../../exchange/peer-cursor-and-windows.ts';
+import type { ExchangeIoAdapter } from './exchange-io-adapter.ts';
+
+export class ExchangeProgress {
+  /** Called at the end of each turn in which the agent or its exchange had work. */
+  onTurn: (() => void) | undefined;
+  readonly #io: ExchangeIoAdapter;
+
+  constructor(io: ExchangeIoAdapter) {
+    this.#io = io;
+  }
+
+  /** The peers that this node is subscribed to, each with a token for that subscription. */
+  get senders(): ReadonlyMap<Peer, object> {
+    return this.#io.watches;
+  }
+
+  /** Likewise, the peers that are subscribed to this node. */
+  get subscribers(): ReadonlyMap<Peer, object> {
+    return this.#io.subscribers;
+  }
+
+  get online(): readonly PeerId[] {
+    return [...this.senders.keys(), ...this.subscribers.keys()].map(({ id }) => id as PeerId);
+  }
+
+  /** The number of the newest rumor. */
+  get last(): number {
+    return this.#io.exchange.last;
+  }
+
+  /** Whether rumors wait because the object's log is full. */
+  get isStuck(): boolean {
+    return this.#io.isStuck;
+  }
+
+  /** Whether the agent has handled all that a sender has sent or offered. */
+  hasHandled(sender: Peer): boolean {
+    return sender.openCount === 0 && this.#io.exchange.isHanded(this.last);
+  }
+
+  firstUnacknowledged(subscriber: Peer, from: number): number {
+    return this.#io.exchange.peers.firstUnacknowledged(subscriber, from);
+  }
+}

@@ -1,0 +1,103 @@
+import { expect, test } from '@jest/globals';
+import { defineMarks, withGossip } from '../../../src/index.ts';
+import type { SharingOptions } from '../../../src/index.ts';
+import { crashed } from '../../groups/support/friends.ts';
+import { befriend, next } from '../../support/nodes.ts';
+import { List } from '../../wrapper/object/shared.ts';
+import { People, runList } from './lists.ts';
+
+async function friends(options: SharingOptions = {}) {
+  const people = new People();
+  const [ann, bob] = [await people.node('Ann'), await people.node('Bob')];
+  await people.until(befriend(ann, bob));
+  return { people, ann, bob, ...(await runList(ann, undefined, options)) };
+}
+
+test('somebody without friends is caught up, until there is a friend to wait for', async () => {
+  const people = new People();
+  const [ann, bob] = [await people.node('Ann'), await people.node('Bob')];
+  const { app } = await runList(ann);
+  expect(app.status).toEqual({ online: [], unconfirmed: 0, isCaughtUp: true });
+  expect(await next(app.status$)).toBe(app.status);
+  await Promise.all([people.reaches(app, { isCaughtUp: false }), befriend(ann, bob)]);
+  await runList(bob);
+  await people.reaches(app, { online: [{ id: bob.id, name: 'Bob' }], isCaughtUp: true });
+  await Promise.all([people.reaches(app, { online: [{ id: bob.id, name: 'Rob' }] }), bob.rename('Rob')]);
+  await Promise.all([people.reaches(app, { online: [], isCaughtUp: true }), bob.close()]);
+});
+
+test.each([3, 1_000])('a newcomer is caught up only once the view shows all %i calls', async (count) => {
+  const { people, bob, app, add } = await friends();
+  await add(count);
+  expect(app.status.unconfirmed).toBe(count);
+  const newcomer = await runList(bob);
+  const shown = newcomer.shownWhenCaughtUp();
+  await newcomer.add(1);
+  expect(await people.until(shown)).toBe(count + 1);
+  await people.reaches(app, { unconfirmed: 0 });
+});
+
+test.each<SharingOptions>([{}, { hops: 2, pass: true }, { hops: 2, pass: 'stem' }])(
+  'with %j, the count of unconfirmed calls survives a crash, and ends when a friend has them',
+  async (options) => {
+    const { people, ann, bob, app, add } = await friends(options);
+    const first = await runList(bob, undefined, options);
+    await Promise.all([add(2), first.add(1)]);
+    await people.reaches(first.app, { unconfirmed: 0 });
+    await people.reaches(app, { unconfirmed: 0 });
+    expect(first.list.items).toHaveLength(3);
+    await people.pass(5_000);
+    await first.app.close();
+    await add(4);
+    const later = await runList(await people.node('Ann', await people.until(crashed(ann))), undefined, options);
+    expect(later.app.status).toEqual({ online: [], unconfirmed: 4, isCaughtUp: false });
+    const { list } = await runList(bob, undefined, options);
+    await people.reaches(later.app, { unconfirmed: 0 });
+    expect(list.items).toHaveLength(7);
+  },
+);
+
+test('a node saves the confirmations that arrive while it closes', async () => {
+  const { people, ann, bob, app, add } = await friends();
+  await people.reaches((await runList(bob)).app, { isCaughtUp: true });
+  await add(1);
+  await add(1);
+  expect(app.status.unconfirmed).toBe(2);
+  await ann.close();
+  await bob.close();
+  expect((await runList(await people.node('Ann', ann.remains))).app.status.unconfirmed).toBe(0);
+});
+
+test('a friend confirms no call that was made under `hops: 0`, or pinned to others', async () => {
+  const { people, ann, bob, app, add } = await friends({ pinAudience: true, tell: { label: 'family' } });
+  const cat = await people.node('Cat');
+  await people.until(befriend(ann, cat));
+  await ann.pals.meet(cat.id, ['family']);
+  await add(2);
+  await app.configure({ tell: 'mutuals', hops: 0 });
+  await add(1);
+  await app.configure({ hops: 1 });
+  await add(4);
+  await runList(bob);
+  await people.reaches(app, { unconfirmed: 3 });
+  await runList(cat);
+  await people.reaches(app, { unconfirmed: 1 });
+});
+
+test('with `replay: false`, a friend confirms only the calls since its subscription', async () => {
+  const { people, ann, bob } = await friends();
+  const run = (node: typeof ann) =>
+    node.run('own', withGossip(new List(), { methods: { add: String }, replay: false }));
+  const app = await run(ann);
+  await app.call.add('before');
+  await people.reaches(await run(bob), { isCaughtUp: true });
+  await app.call.add('after');
+  await people.reaches(app, { unconfirmed: 1 });
+});
+
+test('the status of an agent among friends says only who is online', async () => {
+  const { ann, bob } = await friends();
+  const feed = withGossip({}, { marks: defineMarks({ note: String }) });
+  const [app] = [await ann.run('feed', feed), await bob.run('feed', feed)];
+  expect(await next(app.status$, ({ online }) => online.length > 0)).toEqual({ online: [{ id: bob.id, name: 'Bob' }] });
+});
