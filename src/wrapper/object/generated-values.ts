@@ -15,7 +15,7 @@ import type { CheckedObject } from './options.ts';
 
 export class GeneratedValues {
   readonly #schemas: ReadonlyMap<string, Schema>;
-  /** Each method's first argument that its schema changed. Parsing it again later exposes a schema that reads a clock. */
+  /** Each method's first argument that its schema changed. Parsing it later exposes a schema that reads a clock. */
   readonly #samples = new Map<string, { readonly input: unknown; readonly output: unknown }>();
   readonly #unstable = new Set<string>();
   readonly #warnings: AgentEvent[] = [];
