@@ -28,7 +28,7 @@ export function piniaState<State>(
         for (const path of selection.paths) {
           const [parent, key] = [valueAt(store.$state, path.slice(0, -1)) as Data, path.at(-1)!];
           // The actions of a setup store close over its `reactive()` fields, which therefore cannot be replaced.
-          const isFixed = valueAt(parent, ['__v_raw', key, '__v_isReactive']) === true && isSetupField(store, path);
+          const isFixed = path.length === 1 && valueAt(store, ['__v_raw', key, '__v_isRef']) !== true;
           parent[key] = updated(parent[key], valueAt(next, path), isFixed);
         }
       },
@@ -37,10 +37,6 @@ export function piniaState<State>(
       ready,
     };
   };
-}
-
-function isSetupField(store: object, path: readonly string[]): boolean {
-  return path.length === 1 && valueAt(store, ['__v_raw', ...path, '__v_isRef']) !== true;
 }
 
 /** Keeps each object that keeps its `id`. Others are replaced, since two fields may refer to one of them. */

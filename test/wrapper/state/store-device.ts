@@ -1,0 +1,56 @@
+/** A mutable store under `state`, without a node. */
+import { expect } from '@jest/globals';
+import { copyOf, textOf } from '../../../src/wrapper/layer/values.ts';
+import type { StateRules } from '../../../src/wrapper/state/shared-store.ts';
+import { stateForm } from '../../../src/wrapper/state/state-form.ts';
+import { exchange, OfflineDevice } from '../layer/offline-device.ts';
+import type { Disk } from '../layer/offline-device.ts';
+
+/** Data of any shape. */
+export type Loose = ReturnType<typeof JSON.parse>;
+export type Edit = (state: Loose) => unknown;
+
+export interface Options extends Omit<StateRules<object>, 'state'> {
+  /** The store's data when it is wrapped, and an edit before the start. */
+  readonly held?: unknown;
+  readonly early?: Edit;
+  /** What the store keeps of a value that it is given. */
+  readonly filter?: Edit;
+  readonly disk?: Disk;
+  readonly clock?: number;
+  readonly immutable?: boolean;
+}
+
+export class StoreDevice extends OfflineDevice {
+  readonly store: { value: Loose; sets: number };
+
+  constructor(name: string, initial: unknown, options: Options = {}) {
+    const { held = initial, early, filter = (value) => value, disk, clock, immutable = false, ...rules } = options;
+    const store = { value: copyOf(held), sets: 0 };
+    const set = (value: unknown) => Object.assign(store, { value: filter(value), sets: store.sets + 1 });
+    const state = { get: () => store.value, set, subscribe: () => () => undefined, initial, immutable };
+    const form = stateForm(store, { state, existing: 'share', ...rules });
+    early?.(store.value);
+    super(name, form, disk, clock);
+    this.store = store;
+  }
+
+  get value(): Loose {
+    return this.store.value;
+  }
+
+  edit(change: Edit): this {
+    change(this.value);
+    return this.save();
+  }
+}
+
+/** Returns the value on which the devices agree, in the order of keys, too. */
+export function merged(...all: StoreDevice[]): Loose {
+  exchange(...all);
+  for (const one of all) expect(textOf(one.value)).toBe(textOf(all[0]!.value));
+  return all[0]!.value;
+}
+
+export const card = (id: string, more?: object) => ({ id, title: id, likes: 0, ...more });
+export const BOARD = { a: [card('x'), card('y')], b: [], c: [] };
