@@ -1,1 +1,0 @@
-export { copyPlain } from '../marks/deep-copy.ts';
