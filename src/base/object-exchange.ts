@@ -6,7 +6,7 @@ export interface ObjectLog<Task> {
   /** The hops that a call has left; -1 if the log lacks it; `undefined` leaves the answer to the seen-set. */
   hopsOf(id: string): number | undefined;
   /** The hops, at most `hops`, with which a rumor from before a peer's subscription may leave for that peer. */
-  reachFor(peer: PeerId, id: string, hops: number): number;
+  reachFor(peer: PeerId, id: string, hops: number, isHandled: boolean): number;
   /**
    * Copies with more hops have come.
    * @param areAnnounced whether the exchange tells the subscribers of them all

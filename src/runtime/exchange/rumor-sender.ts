@@ -49,7 +49,7 @@ export interface AppLog {
   /** The hops with which the app has stored a rumor; -1 if it has not; `undefined` if the seen-set must decide. */
   hopsOf(bytes: Uint8Array, idAt: number): number | undefined;
   /** Limits the reach of a rumor from before a subscription, since trust may have changed. 0 withholds it. */
-  reachFor(to: Peer, id: Uint8Array, reach: number): number;
+  reachFor(to: Peer, id: Uint8Array, reach: number, number: number): number;
   /** @param isAnnounced whether the exchange offers the longer reach to the subscribers */
   raise(id: Uint8Array, reach: number, isAnnounced: boolean): void;
 }
@@ -256,7 +256,7 @@ export class RumorSender {
 
   #reachFor(to: Peer, number: number, slot: number): number {
     const reach = this.#rumors.reach[slot]!;
-    return number > to.openedAt ? reach : (this.appLog?.reachFor(to, this.#rumors.idOf(slot), reach) ?? reach);
+    return number > to.openedAt ? reach : (this.appLog?.reachFor(to, this.#rumors.idOf(slot), reach, number) ?? reach);
   }
 
   /** The hops of a record. A rumor that was offered is sent even if it has been withheld since. */

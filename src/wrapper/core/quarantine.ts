@@ -33,6 +33,10 @@ export class Quarantine {
     }
   }
 
+  get ids(): readonly RumorId[] {
+    return [...this.#sizes.keys()];
+  }
+
   has(id: RumorId): boolean {
     return this.#sizes.has(id);
   }

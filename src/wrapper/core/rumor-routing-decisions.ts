@@ -145,6 +145,10 @@ export class RumorRoutingDecisions<Body> {
     }
   }
 
+  isQuarantined(idStart: string): boolean {
+    return this.#quarantine.ids.some((id) => id.startsWith(idStart));
+  }
+
   quarantineRead({ id }: In<Body, 'QuarantineRead'>): void {
     this.#quarantine.delete(id);
     this.#context.emit({ type: 'ForgetQuarantined', id });

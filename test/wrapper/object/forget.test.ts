@@ -45,6 +45,28 @@ test('forgetting reaches an app that was closed, and the other devices', async (
   expect([ann.items, phone.items, ann.pals.forgotten()]).toEqual([['advert'], ['advert'], []]);
 });
 
+test('a friend who was offline gets no forgotten call, but one that this version cannot read', async () => {
+  const [ann, bob, cat, dan] = await friends(new Timed(), { methods: { add: String } }, {}, { hops: 2 }, { hops: 2 });
+  await ann.befriend(bob, cat, dan);
+  await bob.device.stop();
+  await cat.add('advert');
+  await dan.do(dan.app.call.addOnce('newer'));
+  await ann.do(ann.pals.block(cat.id, FORGET));
+  expect((await bob.start()).items).toEqual(['newer']);
+});
+
+test('a restored device goes on forgetting', async () => {
+  const world = new Timed();
+  const [ann, bob] = await friends(world, {}, {});
+  await ann.befriend(bob);
+  await bob.add('advert');
+  await ann.add('mine');
+  await ann.do(ann.app.close());
+  await ann.do(ann.pals.block(bob.id, FORGET));
+  const [restored] = await friends(world, { node: { backup: await world.until(ann.device.node.me.backup()) } });
+  expect([restored.items, ann.pals.forgotten()]).toEqual([['mine'], [bob.id]]);
+});
+
 test('forgetting a friend who filled the log lets the waiting calls in', async () => {
   const [ann, bob, cat] = await friends(new Timed(), SMALL, {}, {});
   await ann.befriend(bob, cat);

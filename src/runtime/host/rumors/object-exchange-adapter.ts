@@ -48,7 +48,8 @@ export class ObjectExchangeAdapter implements ObjectExchange {
         const id = readHex(bytes, at, HALF_ID_BYTES);
         return this.#poison.has(id) ? Infinity : log.hopsOf(id);
       },
-      reachFor: (to, id, reach) => log.reachFor(to.id as PeerId, readHex(id, 0, HALF_ID_BYTES), reach),
+      reachFor: (to, id, reach, number) =>
+        log.reachFor(to.id as PeerId, readHex(id, 0, HALF_ID_BYTES), reach, number <= this.#exchange.handed),
       raise: (id, reach, isAnnounced) => this.#raise(log, readHex(id, 0, HALF_ID_BYTES), reach, isAnnounced),
     };
     this.readmit();

@@ -97,10 +97,12 @@ export const FRIENDS = {
       const [{ gossip }, other, { pals }] = [world.model, world.find(whom), by.node!];
       if (other === undefined) return false;
       gossip.beforeBlock(by, other);
-      if ((await world.try(by, () => (on ? pals.block(other.id) : pals.unblock(other.id)))).is !== 'done')
+      const forget = other.index % 2 === 0;
+      if ((await world.try(by, () => (on ? pals.block(other.id, { forget }) : pals.unblock(other.id)))).is !== 'done')
         return undefined;
       if (on) gossip.blockedBy(by).add(other);
       expectEffect(world, by, 'block', () => pals.blocked().includes(other.id) === on);
+      if (forget) expectEffect(world, by, 'block', () => pals.forgotten().includes(other.id) === on);
       return undefined;
     },
   ),
