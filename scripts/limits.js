@@ -149,6 +149,14 @@ const ELSEWHERE = {
     'Fewest calls between two checkpoints in memory': 'wrapper/object/checkpoint-ladder.ts FINEST_SPACING',
     'Own calls that `call-failed` lists, and as many of others': 'wrapper/object/failed-calls.ts MAX_LISTED',
   },
+  'Stores and inPlace': {
+    'Parts of one change of a store': 'wrapper/state/changes.ts MAX_PARTS',
+    'Characters of a part, or a third of `maxPayloadBytes` if that is less': 'wrapper/state/changes.ts MAX_PART_LENGTH',
+    'Work of one change, roughly in values': 'wrapper/state/tree.ts MAX_CHANGE_WORK',
+    'Levels of a state or of arguments': 'wrapper/layer/values.ts MAX_VALUE_DEPTH',
+    'Own calls that are not saved yet': 'wrapper/layer/outbox.ts MAX_UNSAVED_CALLS',
+    'Refused changes that a start compares with its schemas': 'wrapper/state/tree-follower.ts MAX_REFUSALS',
+  },
   Keepers: {
     'Everything that a keeper stores, except sealed boxes. Past it, the person who takes most loses the oldest files, then the oldest messages.':
       'groups/keepers/server/keeper-agent.ts KEEPER_STORE_LIMITS.maxBytes',

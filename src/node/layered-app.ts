@@ -1,5 +1,5 @@
 /** `node.run` for the forms `state` and `inPlace`: the handle of the private object, adapted to the app's own. */
-import { map, merge, Observable, Subject } from 'rxjs';
+import { distinctUntilChanged, map, merge, Observable, Subject } from 'rxjs';
 import { nextTurn } from '#platform';
 import type { AgentEvent, Rumor } from '../base/agent.ts';
 import { HearsayError } from '../base/errors.ts';
@@ -9,6 +9,8 @@ import type { LayeredObject } from '../wrapper/layer/layered-object.ts';
 import type { Session, SessionPort } from '../wrapper/layer/session.ts';
 import { MAX_START_EVENTS } from './app-handle.ts';
 import type { GossipApp } from './app-handle.ts';
+import { StatusStream } from './status/status-stream.ts';
+import type { StatusSource } from './status/status-stream.ts';
 
 /** Emissions that wait for a rollback. Beyond this they go out before the app shows their calls. */
 const MAX_HELD = 16_384;
@@ -102,6 +104,7 @@ export class LayeredApp {
         await session.saved();
         return result;
       };
+    const status = this.#statusOf(app as unknown as StatusSource);
     let closing: Promise<void> | undefined;
     const close = (): Promise<void> => (closing ??= session.finish().then(stop));
     const members = {
@@ -112,12 +115,34 @@ export class LayeredApp {
       relayed$: shown(app.relayed$),
       ...(form.methods && { call: Object.freeze(Object.fromEntries(form.methods.map((one) => [one, callOf(one)]))) }),
       configure: (change: unknown) => session.configure(copyPlain(change)),
+      get status() {
+        return status.status;
+      },
+      status$: status.status$,
       saved: () => session.saved(),
       close,
       [Symbol.asyncDispose]: close,
     };
     Reflect.deleteProperty(app, 'call');
     return Object.defineProperties(app, Object.getOwnPropertyDescriptors(members));
+  }
+
+  /** Also counts the changes that are not in the log yet. */
+  #statusOf(app: StatusSource): StatusSource {
+    const logged = Object.defineProperties({}, Object.getOwnPropertyDescriptors(app)) as StatusSource;
+    const stream = new StatusStream(() => {
+      const [{ status }, { replica, unsaved }] = [logged, this.#session];
+      return { ...status, unconfirmed: Math.max(status.unconfirmed + replica.log.pendingCount, unsaved) };
+    });
+    return {
+      get status() {
+        return stream.status;
+      },
+      status$: merge(logged.status$, this.#changed).pipe(
+        map(() => stream.status),
+        distinctUntilChanged(),
+      ),
+    };
   }
 
   /** Emits once the app's object shows the calls so far. */

@@ -13,6 +13,7 @@ import * as hearsay from '../../src/index.ts';
 import type { Effect, Group, HearsayNode } from '../../src/index.ts';
 import * as libp2p from '../../src/integrations/libp2p/index.ts';
 import * as react from '../../src/integrations/react.ts';
+import * as stores from '../../src/integrations/stores/index.ts';
 import * as sim from '../../src/tools/sim/index.ts';
 import * as testing from '../../src/tools/testing/index.ts';
 import * as web from '../../src/tools/web/index.ts';
@@ -139,6 +140,7 @@ const main: Subject = async ({ node, bob, dir }) => {
     verifyAgent: asks(false, peer, name, bytes, required(new Uint8Array(64))),
     wait: effect(path, required(1)),
     watch: effect(path, peer, name, path),
+    args: [required(z.string(), 'function')],
     withGossip: [
       agent,
       options({ marks: required(marks), ...config, durable: flag, keep: flag, maxHops: optional(), pinConfig: flag }),
@@ -192,6 +194,14 @@ export const ENTRY_POINTS: Readonly<Record<string, Subject>> = {
       useGroup: hook(required(group)),
       useStatus: hook(required(undefined)),
       useShared: hook(required(undefined)),
+    },
+  ],
+  './stores': async () => [
+    stores,
+    {
+      zustandState: [required(['notes'])],
+      reduxState: [callback, required(['notes'])],
+      piniaState: [required({ notes: [] }), optional('promise')],
     },
   ],
   './libp2p': async ({ node }) => [
@@ -288,6 +298,13 @@ export const OBJECTS: Readonly<Record<string, Subject>> = {
   'a wrapped object': async ({ node }) => [
     await node.run('set', hearsay.withGossip(new Set<string>(), { methods: { add: String } })),
     sharingApp,
+  ],
+  'an object in place': async ({ node }) => [
+    await node.run(
+      'set',
+      hearsay.withGossip(new Set<string>(), { methods: { add: z.string() }, reset: () => 0, inPlace: true }),
+    ),
+    { ...sharingApp, saved: [] },
   ],
   'an app in a group': async ({ node, group }) => [
     await node.run('notes', hearsay.withGossip({ onPoke: () => undefined }, { marks }), { in: group }),

@@ -46,9 +46,10 @@ const CONTEXT = `
     "import('hearsay/yjs').HearsayProvider": 'provider',
     "import('yjs').Doc": 'doc',
     "import('hearsay').Marks<any>": 'marks',
+    "import('hearsay').GossipStore": 'shared',
     string: 'link',
     // These belong to the reader's own app, or to an editor.
-    any: 'tips films methods show showNames showQuestions user element editor schema EditorState EditorView CollaborationPlugin useCreateBlockNote',
+    any: 'store machine tips films methods show showNames showQuestions user element editor schema EditorState EditorView CollaborationPlugin useCreateBlockNote',
   })
     .flatMap(([type, names]) => names.split(' ').map((name) => `declare const ${name}: ${type};`))
     .join('\n')}

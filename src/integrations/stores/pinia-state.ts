@@ -1,5 +1,6 @@
 /** The adapter for Pinia. Components hold on to a store's reactive objects, so it updates those in place. */
 import { expectMethods } from '../../base/argument-checks.ts';
+import { expect } from '../../base/errors.ts';
 import { idOf, kindOf } from '../../wrapper/layer/values.ts';
 import type { StateAccess } from '../../wrapper/state/shared-store.ts';
 import { Selection, valueAt } from './selection.ts';
@@ -19,6 +20,7 @@ export function piniaState<State>(
   fields: NoInfer<Exclude<Fields<State>, readonly unknown[]>>,
   ready?: PromiseLike<unknown>,
 ): (store: PiniaStore<State>) => StateAccess<Data> {
+  expect(ready === undefined || typeof ready?.then === 'function', 'ready', 'to be a promise', ready);
   const selection = new Selection(fields);
   return (store) => {
     expectMethods('store', store, 'a Pinia store, as `useStore()` returns it', '$subscribe');

@@ -34,6 +34,8 @@ export class Session implements ReplicaPort {
   readonly replica: Replica;
   /** The gossip config, as text. */
   config = '';
+  /** Own changes that are not on disk yet. */
+  unsaved = 0;
   readonly #port: SessionPort;
   readonly #hidesAuthor: boolean;
   readonly #outbox = new Outbox();
@@ -166,7 +168,12 @@ export class Session implements ReplicaPort {
 
   send(calls: readonly LogCall[], done: (error?: Error) => void): void {
     this.#refusal = undefined;
-    this.#outbox.add(calls, done);
+    this.unsaved += 1;
+    this.#outbox.add(calls, (error) => {
+      this.unsaved -= 1;
+      done(error);
+      if (this.unsaved === 0) this.schedule();
+    });
   }
 
   refuse(event: Parameters<ReplicaPort['refuse']>[0]): void {
