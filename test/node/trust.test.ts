@@ -9,7 +9,7 @@ import { trustOf } from '../../src/pals/block-and-label-lookup.ts';
 import { ManualClock } from '../support/clock.ts';
 import { befriend, newRemains, next, TestNetwork } from '../support/nodes.ts';
 import type { Remains } from '../support/nodes.ts';
-import { SECOND, versionOf } from '../support/version.ts';
+import { SECOND, THIRD, versionOf } from '../support/version.ts';
 import { inTime } from '../wrapper/object/shared.ts';
 
 const schemas = { line: z.string(), signed: { schema: z.string(), signed: true } } as const;
@@ -217,12 +217,14 @@ describe('a label', () => {
   });
 
   test.each([[{}], [{ hops: 3 }]])(
-    'with %j makes a node of 9ff840f silent, and is back after the upgrade',
+    'that 0.3 saved with %j makes a node of 9ff840f silent, and is back after the upgrade',
     async (more) => {
       const [network, remains] = [new TestNetwork(), newRemains('ann')];
-      const first = await person(network, { hops: 2 }, remains);
-      await first.app.configure({ tell: { label: 'family' }, ...more });
-      await first.node.close();
+      const third = await versionOf(THIRD);
+      const first = await third.createNode({ store: remains.store, identity: remains.identity, listen: false });
+      const lines = await first.run('lines', third.withGossip({}, { marks: third.defineMarks({}), hops: 2 }));
+      await lines.configure({ tell: { label: 'family' }, ...more });
+      await first.close();
 
       const old = await versionOf(SECOND);
       const node = await old.createNode({ store: remains.store, identity: remains.identity, listen: false });

@@ -10,7 +10,7 @@ import * as today from '../../src/index.ts';
 import type { Agent, AppOf, Attachment, Group, HearsayNode, NodeEvent, NodeOptions } from '../../src/index.ts';
 import { openDoc } from '../../src/integrations/yjs/index.ts';
 import { next } from '../support/nodes.ts';
-import { BEFORE_FIRST, FIRST, SECOND, versionOf } from '../support/version.ts';
+import { BEFORE_FIRST, FIRST, SECOND, THIRD, versionOf } from '../support/version.ts';
 
 type Library = typeof today;
 
@@ -178,28 +178,13 @@ async function contentOf(name: string): Promise<unknown> {
   return [entries, await readFile(join(dir, name, 'db/journal-0'), 'hex')];
 }
 
-test.each<[string, (friend: HearsayNode) => Promise<unknown>]>([
-  ['created', async () => (await start(today, 'ann')).group('trip')],
-  ['joined', async (friend) => (await start(today, 'ann')).accept(await (await friend.group('trip')).invite())],
-  ['got by a link', async ({ me }) => start(today, 'ann', { link: await me.link({ confirm: () => true }) })],
-  ['restored', async ({ me }) => start(today, 'ann', { backup: await me.backup() })],
-])(`${SECOND} refuses a directory that has %s a group of protocol v3, and changes nothing`, async (_, getGroup) => {
-  const friend = await start(today, 'friend');
-  await (await friend.group('trip')).send('hello');
-  await getGroup(friend);
-  await closeAll();
-  const before = await contentOf('ann');
-  await expect(start(await versionOf(SECOND), 'ann')).rejects.toMatchObject({
-    code: 'HEARSAY_NEWER_SCHEMA',
-    message: expect.stringContaining('Update hearsay'),
-  });
-  expect(await contentOf('ann')).toEqual(before);
-  expect((await start(today, 'ann')).groups).toEqual(['trip']);
-});
-
-test(`${SECOND} opens a directory whose groups have protocol v2`, async () => {
+test.each([SECOND, THIRD])('%s refuses a new directory, and changes nothing', async (release) => {
   await (await (await start(today, 'ann', { groupProtocol: 2 })).group('trip')).send('hello');
   await closeAll();
-  const { history } = await (await start(await versionOf(SECOND), 'ann')).group('trip');
-  expect(history).toMatchObject([{ data: 'hello' }]);
+  const before = await contentOf('ann');
+  await expect(start(await versionOf(release), 'ann')).rejects.toMatchObject({
+    code: 'HEARSAY_NEWER_SCHEMA',
+    message: expect.stringMatching(/schema 7.*Update hearsay/),
+  });
+  expect(await contentOf('ann')).toEqual(before);
 });

@@ -1,5 +1,5 @@
 /** Blocks of app entries that a start leaves closed, and all that needs them later. */
-import { expect, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
 import { updatesForFiles } from '../../../src/groups/attachments/app-entry-message-adapter.ts';
 import { appBlocksKey, closedBlocksKey } from '../../../src/groups/core/storage-keys-and-loader.ts';
 import { entryContentOf } from '../../../src/node/in-group/app-message-codec.ts';
@@ -73,4 +73,53 @@ test('a gap before a closed block is a hole, and a member fills it', () => {
   expect([...bob.core.apps.log.holes]).toEqual([[ann.creator, new Set([512])]]);
   bob.connect();
   expect([numbersAt(bob), bob.core.apps.isComplete]).toEqual([ALL, true]);
+});
+
+const blocksRead = (member: Member, work: () => void): number => {
+  const get = jest.spyOn(member.saved, 'get');
+  work();
+  const { length } = get.mock.calls.filter(([key]) => key.startsWith('block/'));
+  get.mockRestore();
+  return length;
+};
+
+function call(member: Member, data: unknown, count = 1): void {
+  const said = entryContentOf('list', { session: '0'.repeat(12), number: 1, count: 1, mark: 'add', data });
+  member.publish('said', (core) => Array.from({ length: count }, () => core.append(said)));
+}
+
+test.each([10, 2_000])('calls of %i bytes leave RAM with their block, and a start reads only the last', (bytes) => {
+  const ann = new LaterCircle('Ann').members[0]!;
+  call(ann, 'x'.repeat(bytes), 512);
+  call(ann, 'last');
+  expect(ann.core.apps.log.entries.filter(({ isUnloaded }) => !isUnloaded)).toMatchObject([{ number: 513 }]);
+  const get = jest.spyOn(ann.saved, 'get');
+  ann.restart();
+  ann.circle.pass(10_000);
+  expect(new Set(get.mock.calls.flat().filter((key) => /^(m|block)\//.test(key)))).toEqual(
+    new Set([`m/${ann.creator}/513`]),
+  );
+  expect(numbersAt(ann.circle.join('Bob'))).toEqual(ALL.slice(0, 513));
+});
+
+test('the chat and the files of a mixed block need no read after the start', () => {
+  const ann = written({ 100: 'photo', 300: 'chat', 600: 'chat' });
+  const contents = (): void => {
+    expect([ann.texts, ann.core.apps.log.get(ann.creator, 100)?.data]).toEqual([
+      ['hello', 'hello'],
+      ['add', 100, { photo: PHOTO }],
+    ]);
+  };
+  expect(blocksRead(ann, contents)).toBe(0);
+});
+
+test('a newcomer gets the entries of all authors in timestamp order, and each block is read about once', () => {
+  const [ann, bob] = new LaterCircle('Ann', 'Bob').members as [Member, Member];
+  for (let turn = 0; turn < 16; turn += 1) call(turn % 2 === 0 ? ann : bob, 'x'.repeat(700), 64);
+  bob.disconnect();
+  expect(blocksRead(ann, () => ann.circle.join('Cat'))).toBeLessThanOrEqual(8);
+  const deltas = ann.circle.members[2]!.news.flatMap((one) => (one.type === 'apps' ? [one.added] : []));
+  const orders = deltas.flatMap((entries) => entries.map(({ order }) => order).sort((a, b) => a - b));
+  expect(deltas.length).toBeGreaterThan(2);
+  expect(orders).toEqual(ALL.slice(0, 1_024));
 });

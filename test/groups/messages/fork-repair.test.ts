@@ -1,5 +1,7 @@
 /** A node runs on an old copy of its data, and cannot tell. */
 import { expect, test } from '@jest/globals';
+import { LaterCircle } from '../support/circle.ts';
+import type { Member } from '../support/circle.ts';
 import { Timed } from '../support/timed.ts';
 import type { Device } from '../support/timed.ts';
 
@@ -75,4 +77,22 @@ test('a take-back by another device hides only the version that it had', async (
     ['first', 'kept'],
     ['first', 'kept'],
   ]);
+});
+
+test("a number that is reused between a member's hello and its delta is repaired", () => {
+  const circle = new LaterCircle('Ann', 'Bob');
+  const [ann, bob] = circle.members as [Member, Member];
+  ann.say('a');
+  const copy = new Map(ann.saved);
+  ann.say('b');
+  ann.disconnect();
+  ann.saved = copy;
+  ann.start();
+  ann.isOnline = true;
+  ann.act((core) => core.met(bob.identity.id));
+  bob.act((core) => core.met(ann.identity.id));
+  circle.later(() => ann.say('c'));
+  circle.settle();
+  circle.pass(10_000);
+  for (const { texts } of [ann, bob]) expect(new Set(texts)).toEqual(new Set(['a', 'b', 'c']));
 });

@@ -1,5 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { SavedValuesView } from '../../../src/runtime/broadcast/saved-values-view.ts';
+import { limits } from '../../../src/base/limits.ts';
 import { encodePayload } from '../../../src/marks/payload-cbor-codec.ts';
 
 const view = (values: Record<string, unknown>, maxBytes = 1_000): SavedValuesView =>
@@ -42,5 +43,35 @@ describe('saved values', () => {
     expect(() => saved.check([...bigger, { key: 'b', value: encodePayload('z') }])).toThrow(
       expect.objectContaining({ code: 'HEARSAY_TOO_LARGE', value: expect.any(Number) }),
     );
+  });
+});
+
+describe('the values of logs', () => {
+  const SEGMENT = '/object/segment/0';
+  const change = (key: string, text: string) => ({ key, value: encodePayload(text, Infinity) });
+
+  test('a value leaves RAM when its last write is confirmed', () => {
+    const store = { hasColdValues: true, readCold: () => encodePayload('from disk') };
+    const saved = new SavedValuesView(new Map(), limits(), { store, agent: 'app', failed: () => undefined });
+    const [first, second] = [change(SEGMENT, '1'.repeat(2_000)), change(SEGMENT, '2'.repeat(2_000))];
+    saved.apply([first, second]);
+    saved.written([first]);
+    expect(saved.changes).toEqual([second]);
+    saved.written([second]);
+    expect(saved.get(SEGMENT)).toBe('from disk');
+  });
+
+  test.each([
+    [{ maxSavedBytes: 1_000 }, 600, 600, 'maxSavedBytes'],
+    [{ maxSavedBytes: 1_000, maxLogBytes: 9_000 }, 8_000, 600, undefined],
+    [{ maxSavedBytes: 1_000, maxLogBytes: 9_000 }, 9_000, 0, 'maxLogBytes'],
+    [{ maxSavedBytes: 1_000, maxLogBytes: 9_000 }, 0, 1_000, 'maxSavedBytes'],
+    [{ maxLogBytes: 1_000 }, 600, 9_000, undefined],
+    [{ maxLogBytes: 1_000 }, 1_000, 0, 'maxLogBytes'],
+  ])('under %j, a log of %i bytes and %i other bytes exceed %s', (given, log, other, quota) => {
+    const changes = [change(SEGMENT, 'x'.repeat(log)), change('other', 'x'.repeat(other))];
+    const check = (): void => new SavedValuesView(new Map(), limits(given)).check(changes);
+    if (quota === undefined) expect(check).not.toThrow();
+    else expect(check).toThrow(`limits.${quota}`);
   });
 });

@@ -18,8 +18,10 @@ import { isRecord } from '../../group-chunk.ts';
 import { isPeerId } from '../../../base/ids.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
+import { DEFAULT_LIMITS } from '../../../base/limits.ts';
 import type { NodeLimits } from '../../../base/limits.ts';
 import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';
+import { CALLS_PATH, SEGMENTS_PATH } from '../../../marks/reserved-paths.ts';
 import { block, blockedIn } from '../../../pals/block-list.ts';
 import { PalsCore } from '../../../pals/core/pals-core.ts';
 import { PALS } from '../../../pals/messages.ts';
@@ -123,15 +125,29 @@ const content = z.object({
 }) satisfies z.ZodMiniType<BackupContent, unknown>;
 
 const withNewerGroups = z.object({ groupProtocol: z.number().check(z.lte(NEWEST_PROTOCOL)), content });
+const LOG_FORMAT = 7;
+const withNewerLogs = z.object({ dataFormat: z.literal(LOG_FORMAT), backup: withNewerGroups });
 
 /**
  * Encodes a backup's content. Release 9ff840f would run a v3 group as v2, and leaving the group out would lose it
  * silently. So content with such a group is wrapped in an envelope that this old release cannot read, which makes it
- * ask for an update.
+ * ask for an update. A second envelope does the same for 0.3.
  */
 export function payloadOf(all: BackupContent): Uint8Array {
-  const groupProtocol = Math.max(...groupsIn(all.saved[GROUPS]).map(([, group]) => versionOf(group)));
+  const groupProtocol = Math.max(1, ...groupsIn(all.saved[GROUPS]).map(([, group]) => versionOf(group)));
+  if (hasNewerLogs(all))
+    return encodePayload({ dataFormat: LOG_FORMAT, backup: { groupProtocol, content: all } }, Infinity);
   return encodePayload(isAboveV2({ rules: groupProtocol }) ? { groupProtocol, content: all } : all, Infinity);
+}
+
+/** Whether 0.3 would misread an object's calls, or could not write to a group because of its size. */
+function hasNewerLogs({ saved, apps = [] }: BackupContent): boolean {
+  const bytesOf = (values: EncodedValues): number =>
+    Object.entries(values).reduce((sum, [key, { length }]) => sum + key.length + length, 0);
+  return (
+    apps.some((app) => app.saved.some(([key]) => key.startsWith(CALLS_PATH) || key.startsWith(SEGMENTS_PATH))) ||
+    Object.values(saved).some((values) => bytesOf(values) > DEFAULT_LIMITS.maxSavedBytes)
+  );
 }
 
 /**
@@ -140,7 +156,8 @@ export function payloadOf(all: BackupContent): Uint8Array {
  */
 export function contentOf(payload: Uint8Array): BackupContent | undefined {
   const data = dataIn(payload);
-  return withNewerGroups.safeParse(data).data?.content ?? content.safeParse(data).data;
+  const envelope = withNewerLogs.safeParse(data).data?.backup ?? withNewerGroups.safeParse(data).data;
+  return envelope?.content ?? content.safeParse(data).data;
 }
 
 /**

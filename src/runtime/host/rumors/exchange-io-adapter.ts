@@ -146,7 +146,7 @@ export class ExchangeIoAdapter implements ExchangeIo<ReadRumor> {
     // so that a rumor that keeps crashing the process is eventually skipped. Clear that counter, since this delivery
     // caused no crash. It failed only because the rumor is a method call on a replicated object whose call log is full.
     this.#port.replay.end();
-    const reason = 'calls of others wait until a start with a higher limits.maxSavedBytes';
+    const reason = 'calls of others wait until a start with a higher limits.maxLogBytes or limits.maxSavedBytes';
     this.#port.report({ type: 'event', event: { name: 'incomplete', reason } });
     this.#port.scheduleTurn();
   }

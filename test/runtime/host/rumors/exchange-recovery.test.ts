@@ -12,7 +12,7 @@ import type { Agent, GossipApp, HearsayNode } from '../../../../src/index.ts';
 import type { NodeLimits } from '../../../../src/base/limits.ts';
 import { loneHost } from '../../../support/lone-host.ts';
 import type { LoneHost } from '../../../support/lone-host.ts';
-import { SECOND, versionOf } from '../../../support/version.ts';
+import { SECOND, THIRD, versionOf } from '../../../support/version.ts';
 
 type Library = typeof today;
 
@@ -136,8 +136,8 @@ describe('a friend who was away gets from a directory with a checkpoint', () => 
   }
 
   /** Ann says each list in a write of its own, while her friend Bob is away. */
-  async function apart(...lists: readonly (readonly string[])[]): Promise<void> {
-    const [ann, bob] = [await start(today, 'ann'), await start(today, 'bob')];
+  async function apart(library: Library, ...lists: readonly (readonly string[])[]): Promise<void> {
+    const [ann, bob] = [await start(library, 'ann'), await start(today, 'bob')];
     await bob.node.pals.redeem(await ann.node.pals.invite());
     const heard = firstValueFrom(bob.app.received$);
     await ann.app.poke('say', ['hello']);
@@ -148,7 +148,7 @@ describe('a friend who was away gets from a directory with a checkpoint', () => 
     expect((await readFile(join(dir, 'ann/db/journal-0'))).includes(Buffer.of(2, 0x40, 0, 0))).toBe(true);
   }
 
-  async function heardByBob(library: Library, count: number): Promise<Set<unknown>> {
+  async function heardByBob(count: number): Promise<Set<unknown>> {
     const bob = await start(today, 'bob');
     const heard = firstValueFrom(
       bob.app.received$.pipe(
@@ -157,39 +157,37 @@ describe('a friend who was away gets from a directory with a checkpoint', () => 
         toArray(),
       ),
     );
-    const ann = await start(library, 'ann');
+    const ann = await start(today, 'ann');
     await ann.node.pals.redeem(await bob.node.pals.invite());
     return new Set(await heard);
   }
 
-  test.each(['this version', SECOND])('all rumors, if %s opens it', async (version) => {
-    await apart(lines('note', 600));
-    expect(await heardByBob(version === SECOND ? await versionOf(SECOND) : today, 600)).toEqual(
-      new Set(lines('note', 600)),
-    );
+  test.each(['this version', THIRD])('all rumors, if %s wrote it', async (version) => {
+    await apart(version === THIRD ? await versionOf(THIRD) : today, lines('note', 600));
+    expect(await heardByBob(600)).toEqual(new Set(lines('note', 600)));
   });
 
   test(`also those that ${SECOND} has added behind it`, async () => {
-    await apart(lines('note', 600));
+    await apart(await versionOf(THIRD), lines('note', 600));
     await (await start(await versionOf(SECOND), 'ann')).app.poke('say', ['later']);
     await closeAll();
-    expect(await heardByBob(today, 601)).toEqual(new Set([...lines('note', 600), 'later']));
+    expect(await heardByBob(601)).toEqual(new Set([...lines('note', 600), 'later']));
   });
 
   test('all rumors but those of a damaged record', async () => {
-    await apart(lines('first', 300), ['damaged'], lines('last', 300));
+    await apart(today, lines('first', 300), ['damaged'], lines('last', 300));
     const name = join(dir, 'ann/db/journal-0');
     const bytes = await readFile(name);
     bytes[bytes.indexOf('damaged')]! ^= 1;
     await writeFile(name, bytes);
-    expect(await heardByBob(today, 600)).toEqual(new Set([...lines('first', 300), ...lines('last', 300)]));
+    expect(await heardByBob(600)).toEqual(new Set([...lines('first', 300), ...lines('last', 300)]));
   });
 
   test('all rumors, if a crash has left half of it', async () => {
-    await apart(lines('note', 600));
+    await apart(today, lines('note', 600));
     const name = join(dir, 'ann/db/journal-0');
     const bytes = await readFile(name);
     await writeFile(name, bytes.subarray(0, bytes.length - 20_000));
-    expect(await heardByBob(today, 600)).toEqual(new Set(lines('note', 600)));
+    expect(await heardByBob(600)).toEqual(new Set(lines('note', 600)));
   });
 });

@@ -1,0 +1,84 @@
+/** Whole nodes whose logs have left RAM. */
+import { afterEach, describe, expect, jest, test } from '@jest/globals';
+import * as today from '../../src/index.ts';
+import { Timed } from '../groups/support/timed.ts';
+import type { Device } from '../groups/support/timed.ts';
+import { TestNetwork } from '../support/nodes.ts';
+import { pairIn, PLACES } from '../wrapper/object/pair.ts';
+import { runList, texts } from './fixtures/list.ts';
+
+afterEach(() => void jest.restoreAllMocks());
+
+const ALL = texts('a', 600);
+
+describe.each(PLACES)('an object %s', (place) => {
+  /** Ann has written while Bob was away, and has restarted. */
+  async function apart(prepare: (ann: Device) => unknown = () => undefined) {
+    const { world, ann, bob } = await pairIn(place);
+    const run = ({ node, trip }: Device) => world.until(runList(today, node, trip));
+    for (const one of [ann, bob]) await one.stop();
+    prepare(ann);
+    await world.until((await run(await ann.start())).add(ALL, 8_000));
+    await ann.stop();
+    return { world, ann, bob, run, atAnn: await run(await ann.start()) };
+  }
+
+  test('works on a database without getSync', async () => {
+    let getSync: unknown;
+    const { world, bob, run, atAnn } = await apart(({ store }) => {
+      Object.assign(store.supports, { getSync: false });
+      getSync = jest.spyOn(store, 'getSync');
+    });
+    const atBob = await run(await bob.start());
+    await world.settle();
+    expect([atAnn.items(), atBob.items()]).toEqual([ALL, ALL]);
+    expect(getSync).not.toHaveBeenCalled();
+  });
+
+  test('loses no call while its log cannot be read, and goes on by itself', async () => {
+    const { world, ann, bob, run, atAnn } = await apart();
+    const getSync = jest.spyOn(ann.store, 'getSync').mockImplementation(() => {
+      throw new Error('Database is not open');
+    });
+    const atBob = await run(await bob.start());
+    await world.until(atBob.add(['late']));
+    await world.settle(5_000);
+    expect(getSync).toHaveBeenCalled();
+    getSync.mockRestore();
+    await world.settle(120_000);
+    expect(atAnn.items().toSorted()).toEqual([...ALL, 'late'].sort());
+    expect(atBob.items()).toEqual(atAnn.items());
+  });
+});
+
+test('the history of a chat is readable after the node has closed', async () => {
+  const world = new Timed();
+  const [ann] = await world.group('Ann');
+  const all = texts('x'.repeat(2_000), 20);
+  await world.until(Promise.all(all.map((text) => ann.trip.send(text))));
+  await ann.stop();
+  await (await ann.start()).stop();
+  expect(ann.texts).toEqual(all);
+});
+
+test("where logs stay in RAM, a group's apps have room for 200,000 small calls before the warning", async () => {
+  const node = await new TestNetwork().node('Ann');
+  const shared = today.withGossip({ add: () => undefined }, { methods: { add: String } });
+  const app = await node.run('list', shared, { in: await node.group('trip') });
+  await app.call.add('x'.repeat(55));
+  expect(app.storage.maxBytes).toBe(96 * 2 ** 20);
+  expect(200_000 * app.storage.usedBytes).toBeLessThan(0.8 * app.storage.maxBytes);
+});
+
+test('logs beyond maxSavedBytes are backed up, and restored over a used database', async () => {
+  const [network, limits] = [new TestNetwork(), { maxSavedBytes: 2 ** 19, maxLogBytes: 2 ** 24 }];
+  const [laptop, phone] = [await network.node('laptop', { limits }), await network.node('phone', { limits })];
+  for (const place of [undefined, await laptop.group('trip')])
+    await (await runList(today, laptop, place)).add(ALL, 2_000);
+  await (await runList(today, phone, undefined)).add(texts('b', 600), 2_000);
+  const backup = await laptop.me.backup();
+  for (const node of [laptop, phone]) await node.close();
+  const restored = await network.node('phone', { limits, backup }, phone.remains);
+  expect((await runList(today, restored, undefined)).items().toSorted()).toEqual([...ALL, ...texts('b', 600)].sort());
+  expect((await runList(today, restored, await restored.group('trip'))).items()).toEqual(ALL);
+});
