@@ -210,6 +210,7 @@ test('a photo that was loading when the node ended goes on by itself', async () 
   const path = await bob.group.file(photo).path();
   await bob.node.close();
   renameSync(`${path}.whole`, `${path}.part`);
+  chmodSync(path, 0o600);
   writeFileSync(path, readFileSync(path).subarray(0, 300_000));
 
   await friends.join(undefined, bob.dir);
