@@ -5,7 +5,7 @@
  */
 import { readHex, writeHex } from '../ids.ts';
 import { keepNewest } from '../util/fifo-eviction.ts';
-import { isWeakEd25519Key } from './weak-keys.ts';
+import { isWeakEd25519Key, isWeakSignature } from './weak-keys.ts';
 
 type Key = Awaited<ReturnType<typeof crypto.subtle.importKey>>;
 
@@ -55,6 +55,7 @@ export class SignaturePreverifier {
    */
   async verify(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): Promise<void> {
     if (publicKey.length !== 32 || signature.length !== 64 || message.length > MAX_MESSAGE_BYTES) return;
+    if (isWeakSignature(signature)) return;
     const [name, signed, proof] = [readHex(publicKey, 0), new Uint8Array(message), new Uint8Array(signature)];
     try {
       if (!(await (this.#isStrict ??= rejectsProbes()))) return;

@@ -13,7 +13,7 @@ import { lazily } from '../util/lazy-import.ts';
 import { SignaturePreverifier } from './async-signature-verifier.ts';
 import { nobleAead } from './noble-aead.ts';
 import type { Primitives } from './primitives.ts';
-import { isWeakEd25519Key, isWeakX25519Key, littleEndian } from './weak-keys.ts';
+import { isWeakEd25519Key, isWeakSignature, isWeakX25519Key, littleEndian } from './weak-keys.ts';
 
 /** Loads scrypt on demand, since only backups and networks with a password need it. */
 const loadScrypt = /* @__PURE__ */ lazily(() => import('./scrypt-chunk.ts'));
@@ -69,7 +69,7 @@ function verify(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Arra
   const r = signature.subarray(0, 32);
   const s = littleEndian(signature.subarray(32));
   const order = ed25519.Point.CURVE().n;
-  if (s >= order) return false;
+  if (s >= order || isWeakSignature(signature)) return false;
   const a = pointOf(publicKey);
   if (a === undefined) return false;
   const k = littleEndian(sha512(ed25519.etc.concatBytes(r, publicKey, message))) % order;

@@ -19,7 +19,7 @@ import { keepNewest } from '../util/fifo-eviction.ts';
 import { MAX_UNPOOLED_BYTES, lend } from '../util/buffer-pool.ts';
 import { nobleAead } from './noble-aead.ts';
 import type { Primitives } from './primitives.ts';
-import { isWeakEd25519Key, isWeakX25519Key } from './weak-keys.ts';
+import { isWeakEd25519Key, isWeakSignature, isWeakX25519Key } from './weak-keys.ts';
 
 type Curve = 'Ed25519' | 'X25519';
 
@@ -125,17 +125,14 @@ function signatures(): Pick<Primitives, 'ed25519PublicKey' | 'ed25519Sign' | 'ed
     ed25519PublicKey: (seed) => publicBytes(secretKey(seed)),
     ed25519Sign: (seed, message) => sign(null, message, secretKey(seed)),
     ed25519Verify(publicKey, message, signature) {
-      if (publicKey.length !== 32 || signature.length !== 64) return false;
+      if (publicKey.length !== 32 || signature.length !== 64 || isWeakSignature(signature)) return false;
       const name = base64Url(publicKey);
       if (!authors.has(name)) {
         if (isWeakEd25519Key(publicKey)) return false;
         authors.set(name, importPublic('Ed25519', publicKey));
         keepNewest(authors, MAX_CACHED_KEYS);
       }
-      // Unlike the public key, the signature needs no separate check for a non-canonical encoding. An Ed25519 signature
-      // consists of a curve point R and a scalar S (RFC 8032). OpenSSL rejects an S that is not less than the order of
-      // the curve's base point. It also recomputes R and compares the two encodings byte for byte, so only a canonical
-      // R passes.
+      // OpenSSL itself refuses an S that is not reduced.
       return verify(null, message, authors.get(name)!, signature);
     },
   };

@@ -37,7 +37,7 @@ export interface Primitives {
   ed25519PublicKey(seed: Uint8Array): Uint8Array;
   /** Signs with the key pair that `seed` generates. @returns a signature of 64 bytes */
   ed25519Sign(seed: Uint8Array, message: Uint8Array): Uint8Array;
-  /** Strict verification by RFC 8032: refuses non-canonical encodings, S >= L and small-order keys. Never throws. */
+  /** RFC 8032, strictly: refuses non-canonical encodings, S >= L, and a key or an R of small order. Never throws. */
   ed25519Verify(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): boolean;
   /**
    * Pre-verifies a signature with WebCrypto, so that the next {@link ed25519Verify} of the same arguments returns from

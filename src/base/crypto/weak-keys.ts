@@ -40,6 +40,11 @@ export function isWeakEd25519Key(key: Uint8Array): boolean {
   return y >= P || SMALL_ORDER_Y.includes(y);
 }
 
+/** Whether a signature's R is weak as a key would be. Node 26 refuses an R of small order, and Node 20 accepts it. */
+export function isWeakSignature(signature: Uint8Array): boolean {
+  return isWeakEd25519Key(signature.subarray(0, 32));
+}
+
 /** Whether an X25519 public key of 32 bytes is of small order, in any encoding. RFC 7748 reads u modulo p. */
 export function isWeakX25519Key(key: Uint8Array): boolean {
   return SMALL_ORDER_U.includes((littleEndian(key) & LOW_255_BITS) % P);

@@ -58,7 +58,9 @@ test('with any bit flipped, the result after pre-verification is that of OpenSSL
 
 test('a key of small order is never cached, although OpenSSL accepts any message under it', async () => {
   const identity = Uint8Array.of(1, ...new Uint8Array(31));
-  expect(await isCached([identity, Uint8Array.of(1), Uint8Array.of(...identity, ...new Uint8Array(32))])).toBe(false);
+  expect(
+    await isCached([identity, Uint8Array.of(1), Uint8Array.of(...ed25519.Point.BASE.toBytes(), ...identity)]),
+  ).toBe(false);
 });
 
 test('the cache holds the newest 256 signatures, and no message of more than 32 KiB', async () => {

@@ -1,5 +1,4 @@
 /** Keys and signatures that some implementations accept and others refuse. Both of ours refuse the same ones. */
-import { createPublicKey, verify } from 'node:crypto';
 import { describe, expect, test } from '@jest/globals';
 import * as ed25519 from '@noble/ed25519';
 import { makePrimitives as noblePrimitives } from '../../../src/base/crypto/noble.ts';
@@ -33,15 +32,6 @@ function forge(r: Uint8Array, nonceScalar: bigint, publicKey: Uint8Array, messag
   return ed25519.etc.concatBytes(r, encode((nonceScalar + k * 7n) % ORDER));
 }
 
-/** Verifies with OpenSSL alone, without our rules. */
-function openSsl(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): boolean {
-  const key = createPublicKey({
-    key: { kty: 'OKP', crv: 'Ed25519', x: Buffer.from(publicKey).toString('base64url') },
-    format: 'jwk',
-  });
-  return verify(null, message, key, signature);
-}
-
 describe('Ed25519', () => {
   test('every encoding of an Ed25519 point of small order is weak', () => {
     expect(new Set(SMALL_ORDER.map((point) => point.toHex())).size).toBe(8);
@@ -62,27 +52,26 @@ describe('Ed25519', () => {
     expect(isWeakEd25519Key(HONEST.publicKey)).toBe(false);
   });
 
-  test('the key 01 00 … verifies any message in OpenSSL, but none here', () => {
+  test('the key 01 00 … verifies any message by the equation, but none here', () => {
     const key = encode(1n);
-    const signature = ed25519.etc.concatBytes(key, new Uint8Array(32));
+    const signature = ed25519.etc.concatBytes(Point.BASE.toBytes(), encode(1n));
     for (const message of ['', '00', 'ff'].map(fromHex)) {
-      expect(openSsl(key, message, signature)).toBe(true);
+      expect(ed25519.verify(signature, message, key, { zip215: true })).toBe(true);
       expect([node, noble].map((crypto) => crypto.ed25519Verify(key, message, signature))).toEqual([false, false]);
     }
   });
 
-  test('a signature is valid only with the canonical encoding of R', () => {
+  test('a signature whose R is the identity is refused in every encoding, also after pre-verification', async () => {
     const publicKey = Point.BASE.multiply(7n).toBytes();
     const message = fromHex('0102');
-    const outcomes = [encode(1n), encode(1n + P), bothSigns(encode(1n))[1] ?? encode(0n)].map((r) => {
-      const signature = forge(r, 0n, publicKey, message); // With r = 0, R is the identity.
+    const verdicts = async (r: Uint8Array, nonceScalar: bigint): Promise<boolean[]> => {
+      const signature = forge(r, nonceScalar, publicKey, message);
+      await noble.ed25519Preverify!(publicKey, message, signature);
       return [node, noble].map((crypto) => crypto.ed25519Verify(publicKey, message, signature));
-    });
-    expect(outcomes).toEqual([
-      [true, true],
-      [false, false],
-      [false, false],
-    ]);
+    };
+    expect(await verdicts(Point.BASE.toBytes(), 1n)).toEqual([true, true]);
+    for (const r of [encode(1n), encode(1n + P)].flatMap(bothSigns))
+      expect(await verdicts(r, 0n)).toEqual([false, false]);
   });
 
   test('a signature with S >= L is refused, and so is any other length', () => {
