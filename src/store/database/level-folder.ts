@@ -2,7 +2,7 @@
  * The database backend for Node: opens and repairs the LevelDB in a node's directory, and renames one that is beyond
  * repair. `#database` in package.json picks this file on Node and indexed-db.ts elsewhere.
  */
-import { chmod, readdir, readFile } from 'node:fs/promises';
+import { chmod, open, readdir, readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { makeDirectory } from '../../base/util/mkdir.ts';
@@ -92,15 +92,11 @@ function mayBeScanned(error: unknown): boolean {
 
 async function openHeld(folder: string): Promise<Held> {
   const { Level } = await loadLevel();
-  const inspect = async (): Promise<[boolean, string | undefined]> => [
-    await checkFiles(folder),
-    await damageInLogs(folder),
-  ];
   const letGo = await holdFolder(folder);
   try {
     // Files come and go while another process opens or writes the database, which can look like corruption. So if the
     // check for missing files fails, it is repeated under the folder's lock.
-    const [isNew, dropped] = await inspect().catch(() => withLock(folder, inspect));
+    const { isNew, dropped } = await inspect(folder).catch(() => withLock(folder, () => inspect(folder)));
     const db: Database = new Level<unknown, unknown>(folder, { cacheSize: CACHE_BYTES, createIfMissing: isNew });
     await db.open();
     return { db, dropped, letGo };
@@ -196,9 +192,16 @@ export async function findTorn(dir: string, error: unknown): Promise<string | un
   return end === TABLE_END ? undefined : `${table} is not whole`;
 }
 
-/** Detects missing files that LevelDB would not notice. @returns whether there is no database yet */
-async function checkFiles(folder: string): Promise<boolean> {
+async function inspect(folder: string): Promise<{ readonly isNew: boolean; readonly dropped: string | undefined }> {
   const files = await readdir(folder);
+  // LevelDB opens a table at its first read, which is too late to wait for a scanner.
+  if (process.platform === 'win32')
+    for (const file of files.filter((name) => TABLE.test(name))) await (await open(join(folder, file))).close();
+  return { isNew: await checkFiles(folder, files), dropped: await damageInLogs(folder, files) };
+}
+
+/** Detects missing files that LevelDB would not notice. @returns whether there is no database yet */
+async function checkFiles(folder: string, files: readonly string[]): Promise<boolean> {
   // Without CURRENT, LevelDB starts a new database and deletes the tables of the old one.
   if (!files.includes('CURRENT')) {
     if (files.some((file) => DATA_FILE.test(file))) throw damage('the file CURRENT is missing');
@@ -216,8 +219,8 @@ async function checkFiles(folder: string): Promise<boolean> {
 }
 
 /** Call it before the database opens, which deletes the logs. */
-async function damageInLogs(folder: string): Promise<string | undefined> {
-  for (const file of (await readdir(folder)).filter((name) => LOG.test(name))) {
+async function damageInLogs(folder: string, files: readonly string[]): Promise<string | undefined> {
+  for (const file of files.filter((name) => LOG.test(name))) {
     const found = findLogDamage(await readFile(join(folder, file)));
     if (found !== undefined) return `${file}: ${found}`;
   }
