@@ -6,7 +6,7 @@ import { performance } from 'node:perf_hooks';
 import process from 'node:process';
 import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
 import makeRunFolder from '../test/support/run-folder.js';
 import { movingPicture } from './moving-picture.js';
@@ -30,7 +30,7 @@ await build({
   outfile: driver,
   logLevel: 'error',
 });
-const { findChromium, openBrowser } = await import(driver);
+const { findChromium, openBrowser } = await import(pathToFileURL(driver).href);
 makeRunFolder();
 const chromium = await findChromium();
 if (chromium === undefined) throw new Error('No Chromium starts on this machine.');

@@ -1,6 +1,6 @@
 // Runs the command from the sources. `npm start` shows the page, `npm start -- chat trip` talks. It bundles only what
 // runs, which takes a second; a build takes a minute.
-import { fileURLToPath } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
 import { buildPage } from './build-page.js';
 
@@ -20,4 +20,4 @@ const command = build({
   logLevel: 'error',
 });
 await Promise.all([command, buildPage(`${root}build/web/page`)]);
-await import(`${out}/bin.js`);
+await import(pathToFileURL(`${out}/bin.js`).href);

@@ -2,7 +2,7 @@
 // docs/internals/fault-testing.md:
 //   npm run holds -- --minutes 60 [--seed 7] [--only kill] [--page docs/internals/fault-testing.md]
 // It fails if something did not hold, and prints the command that does it again. `cases.js` has what happens.
-import { execFile, execFileSync } from 'node:child_process';
+import { execFile, execSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { cpus } from 'node:os';
 import { resolve } from 'node:path';
@@ -58,8 +58,8 @@ async function run(one, seed) {
   return { ...found, repeat, ...(hasSeed && { seed }) };
 }
 
-execFileSync('npm', ['run', '--silent', 'build'], { cwd: root, stdio: ['ignore', 'ignore', 'inherit'] });
-execFileSync('npx', ['tsc', '-p', 'config/tsconfig.chaos.json'], { cwd: root, stdio: ['ignore', 'ignore', 'inherit'] });
+execSync('npm run --silent build', { cwd: root, stdio: ['ignore', 'ignore', 'inherit'] });
+execSync('npx tsc -p config/tsconfig.chaos.json', { cwd: root, stdio: ['ignore', 'ignore', 'inherit'] });
 const beganMs = Date.now();
 const isOver = () => Date.now() - beganMs >= minutes * 60_000;
 const results = new Map();

@@ -129,7 +129,7 @@ export default function Page() {
     page: 'out',
   },
   'esbuild for Node': {
-    how: '`--packages=external`, because LevelDB has native code',
+    how: '`--packages=external`, because LevelDB has native code, and `ws` does not run in an ESM bundle',
     packages: ['esbuild'],
     files: NODE,
     run: [

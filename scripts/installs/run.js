@@ -9,7 +9,7 @@ import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, extname, join } from 'node:path';
 import process from 'node:process';
-import { fileURLToPath } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { cases } from './cases.js';
 
@@ -77,11 +77,15 @@ async function attempt(name, { tool, packages = [], files, install, run: command
 
 try {
   const [{ filename }] = JSON.parse(
-    execFileSync('npm', ['pack', '--json', '--pack-destination', dir], { cwd: root, encoding: 'utf8' }),
+    execFileSync('npm', ['pack', '--json', '--pack-destination', dir], {
+      cwd: root,
+      encoding: 'utf8',
+      shell: process.platform === 'win32',
+    }),
   );
   const file = join(dir, filename);
   const commit = execFileSync('git', ['rev-parse', 'HEAD'], { cwd: root, encoding: 'utf8' }).trim();
-  const all = cases({ file, git: `git+file://${root.replace(/\/$/, '')}`, commit });
+  const all = cases({ file, git: `git+${pathToFileURL(root).href.replace(/\/$/, '')}`, commit });
   const wanted = Object.entries(all).filter(([name]) => process.argv.length === 2 || process.argv.includes(name));
   console.log('| tool | setup |\n| --- | --- |');
   for (const [name, each] of wanted) {

@@ -2,16 +2,17 @@
 // table of docs/guides/installation.md:
 //   xvfb-run -a npm run platforms [-- Bun Firefox]
 // It names a platform that this machine lacks on standard error. For all of them, Debian has the packages chromium,
-// firefox-esr, webkit2gtk-driver and xvfb: WebKit needs a screen.
+// firefox-esr, webkit2gtk-driver, xvfb (WebKit needs a screen), wine and wine64. wine.js says what else Wine needs.
 import { execFile, execFileSync, spawn } from 'node:child_process';
-import { cpSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import process from 'node:process';
-import { fileURLToPath } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { build } from 'esbuild';
+import { openWine } from './wine.js';
 
 const TIMEOUT_MS = 60_000;
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -65,7 +66,9 @@ async function page() {
 
 /** Runs the host of a party, who greets one guest. @returns what went wrong */
 async function party(name, invited) {
-  const { createNode, wsTransport } = await import(createRequire(join(dir, 'host.js')).resolve('hearsay'));
+  const { createNode, wsTransport } = await import(
+    pathToFileURL(createRequire(join(dir, 'host.js')).resolve('hearsay')).href
+  );
   let reported;
   const fault = new Promise((resolve) => (reported = resolve));
   const html = await page();
@@ -102,8 +105,6 @@ async function inRuntime([name, wanted, command, ...args]) {
   npm('install', '--prefix', home, wanted);
   const program = join(home, 'node_modules/.bin', command);
   const version = (await run(program, ['--version'])).stdout.match(/\d+\.\d+\.\d+/)[0];
-  const work = `import { visit } from './guest.js'; console.log(await visit(process.argv[2], process.argv[3]));`;
-  writeFileSync(join(dir, 'visit.mjs'), work);
   const fault = await party(name, async (link) => {
     const { stdout } = await run(program, [...args, 'visit.mjs', join(home, 'guest'), link], {
       cwd: dir,
@@ -112,6 +113,32 @@ async function inRuntime([name, wanted, command, ...args]) {
     return stdout.trim();
   }).catch(String);
   return [name, version, fault];
+}
+
+/** Saves the README's complete programs, and installs what they import. @returns their files */
+function readmePrograms() {
+  const programs = [...readFileSync(join(root, 'README.md'), 'utf8').matchAll(/^```js\n(.*?)^```/gms)]
+    .map(([, code]) => code)
+    .filter((code) => /^import .*createNode/m.test(code) && code.includes('// →'));
+  const imports = programs.join('').matchAll(/^import .* from '(?!node:|hearsay)((?:@[\w-]+\/)?[\w-]+)/gm);
+  npm('install', ...new Set([...imports].map(([, name]) => name)));
+  return programs.map((code, i) => {
+    writeFileSync(join(dir, `readme-${i}.mjs`), code);
+    return `readme-${i}.mjs`;
+  });
+}
+
+async function inWine() {
+  const wine = openWine(dir);
+  if (wine === undefined) return void console.error('Wine, or Node for Windows, is not installed.');
+  try {
+    cpSync(new URL('windows.js', import.meta.url), join(dir, 'windows.js'));
+    const version = await wine.node('-p', 'process.versions.node');
+    const visited = await party('Wine', (link) => wine.node('visit.mjs', 'guest', link)).catch(String);
+    return ['Wine', version, visited + (await wine.node('windows.js', ...readmePrograms()).catch(String))];
+  } finally {
+    wine.close();
+  }
 }
 
 async function inBrowser([name, programs, flags]) {
@@ -143,14 +170,21 @@ async function inBrowser([name, programs, flags]) {
 
 try {
   const [{ filename }] = JSON.parse(
-    execFileSync('npm', ['pack', '--json', '--pack-destination', dir], { cwd: root, encoding: 'utf8' }),
+    execFileSync('npm', ['pack', '--json', '--pack-destination', dir], {
+      cwd: root,
+      encoding: 'utf8',
+      shell: process.platform === 'win32',
+    }),
   );
   writeFileSync(join(dir, 'package.json'), '{ "type": "module" }');
   npm('install', join(dir, filename));
   cpSync(new URL('guest.js', import.meta.url), join(dir, 'guest.js'));
+  const work = `import { visit } from './guest.js'; console.log(await visit(process.argv[2], process.argv[3]));`;
+  writeFileSync(join(dir, 'visit.mjs'), work);
   const results = [];
   const isWanted = ([name]) => process.argv.length === 2 || process.argv.includes(name);
   for (const runtime of RUNTIMES.filter(isWanted)) results.push(await inRuntime(runtime));
+  if (isWanted(['Wine'])) results.push(await inWine());
   for (const browser of BROWSERS.filter(isWanted)) results.push(await inBrowser(browser));
   const found = results.filter((result) => result !== undefined);
   for (const cells of [
@@ -160,7 +194,7 @@ try {
   ])
     console.log(`| ${cells.join(' | ')} |`);
   for (const [name, , fault] of found) if (fault !== '') console.error(`${name}: ${fault}`);
-  if (found.some(([, , fault]) => fault !== '')) process.exitCode = 1;
+  if (found.length < process.argv.length - 2 || found.some(([, , fault]) => fault !== '')) process.exitCode = 1;
 } finally {
   rmSync(dir, { recursive: true, force: true, maxRetries: 3 });
 }
