@@ -202,7 +202,7 @@ const ELSEWHERE = {
     'Purges in a burst': 'store/purge/deleted-data-eraser.ts PURGE_BURST',
     'Time between two purges, after that': 'store/purge/deleted-data-eraser.ts PURGE_INTERVAL_MS',
     'Commands that are connected to a node at once': 'node/control/server.ts MAX_CONNECTIONS',
-    'One request of a command': 'node/control/socket-path.ts MAX_REQUEST_BYTES',
+    'One request of a command': 'node/control/control-channel.ts MAX_REQUEST_BYTES',
     'Characters of a line on standard input': 'tools/cli/input-text-decoding.ts MAX_LINE_CHARACTERS',
     'Characters that are read for the six words of a backup': 'tools/cli/commands/backup.ts MAX_TYPED',
     'The latest files that `/save` knows': 'tools/cli/chat/received-files.ts MAX_FILES',

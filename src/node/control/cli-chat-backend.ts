@@ -10,7 +10,7 @@ import type { Group, GroupEvent, Message, Person } from '../../groups/group-type
 import { isTooLargeForReceipts } from '../../groups/messages/receipts.ts';
 import { peerId } from '../../base/ids.ts';
 import type { HearsayNode } from '../hearsay-node.ts';
-import { isMeantAsLink } from './socket-path.ts';
+import { isMeantAsLink } from './control-channel.ts';
 import { removeMember } from './remove-member.ts';
 import { changeRole, leaveGroup, rolesOf } from './role-change-requests.ts';
 import type { RoleChange, ShownRoles } from './role-change-requests.ts';

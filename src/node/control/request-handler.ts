@@ -17,7 +17,7 @@ import { friendName } from './friend-display-name.ts';
 import { DeviceLinkPrompts } from './device-link-prompts.ts';
 import type { LinkAnswer } from './device-link-prompts.ts';
 import { NearbyPeopleSearch } from './nearby-people-search.ts';
-import { MAX_REQUEST_BYTES } from './socket-path.ts';
+import { MAX_REQUEST_BYTES } from './control-channel.ts';
 import { UP } from './control-socket-node-interface.ts';
 import type { ControlPort, PalOutlook } from './control-socket-node-interface.ts';
 import { controlRequest, toControlError } from './protocol.ts';

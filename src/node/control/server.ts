@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import type { Observable } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
-import { controlChannel, MAX_REQUEST_BYTES } from './socket-path.ts';
+import { controlChannel, MAX_REQUEST_BYTES } from './control-channel.ts';
 import { recordNameOption } from './last-name-option.ts';
 import { controlPortOf } from './node-interface-factory.ts';
 import type { ControlServer, NodeParts } from './control-socket-node-interface.ts';

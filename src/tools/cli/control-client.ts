@@ -4,7 +4,7 @@ import { firstValueFrom, Observable, throwError, timeout } from 'rxjs';
 import type { Subscriber } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
 import { HOME } from './shared-command-options.ts';
-import { controlChannel, MAX_REQUEST_BYTES } from '../../node/control/socket-path.ts';
+import { controlChannel, MAX_REQUEST_BYTES } from '../../node/control/control-channel.ts';
 import type { ControlReply, ControlRequest } from '../../node/control/protocol.ts';
 
 /**

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { homeDirOption, jsonOption } from '../shared-command-options.ts';
 import type { CommonOptions } from '../shared-command-options.ts';
 import { ask } from '../control-client.ts';
-import { isMeantAsLink } from '../../../node/control/socket-path.ts';
+import { isMeantAsLink } from '../../../node/control/control-channel.ts';
 import type { PalRelation, PalRow } from '../../../node/control/request-handler.ts';
 import { note, print, printable } from '../terminal-output.ts';
 import type { Terminal } from '../terminal-output.ts';
