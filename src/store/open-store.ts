@@ -3,6 +3,7 @@
  * empty one. Either is reported.
  */
 import { findTorn } from '#database';
+import type { Clock } from '../base/clock.ts';
 import { MAX_SEEN_IDS } from '../base/ids.ts';
 import { expect, HearsayError } from '../base/errors.ts';
 import { lazily } from '../base/util/lazy-import.ts';
@@ -19,6 +20,8 @@ import type { Store } from './store.ts';
 const loadRepair = /* @__PURE__ */ lazily(() => import('./database/corruption-recovery.ts'));
 
 export interface StoreOptions {
+  /** Times the expiry of the seen-set. The default is a system timer that keeps no process alive. */
+  readonly clock?: Clock | undefined;
   /**
    * `process`: acknowledged writes survive a killed process. `power`: they also survive a power cut, since each group
    * commit is synced to the disk.
@@ -102,7 +105,7 @@ async function loadStore(
       options.durability === 'power',
       await readCompactionState(database.db),
     );
-    const damaged = await store.load((cause) => options.damaged?.(refusedBy(cause)));
+    const damaged = await store.load((cause) => options.damaged?.(refusedBy(cause)), options.clock);
     if (damaged > 0)
       repaired(`${damaged} damaged bytes in the journal`, 'some rumors, and perhaps some of the last commits');
   } catch (error) {

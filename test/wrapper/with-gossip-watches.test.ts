@@ -67,6 +67,7 @@ describe('subscribers', () => {
       answers('new', 0),
       fact(['/log'], 'any', 1),
       save('asked', 1),
+      { type: 'save', key: expect.stringContaining('/~/gossip/reach/'), value: 4 },
     ]);
   });
 

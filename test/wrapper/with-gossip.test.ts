@@ -220,7 +220,12 @@ describe('the rest', () => {
     await host.settle();
     await host.poke('do', null);
     const { effects } = await host.watch(GOSSIP, CAT);
-    expect(effects).toEqual([save(`/~/gossip/subscriber/${CAT}`, true), answers('far', 2), answers('mine', 8)]);
+    expect(effects).toEqual([
+      save(`/~/gossip/subscriber/${CAT}`, true),
+      answers('far', 2),
+      answers('mine', 8),
+      ...[0, 3, 9].map((value) => ({ type: 'save', key: expect.stringContaining('/~/gossip/reach/'), value })),
+    ]);
   });
 
   test('readConfig works inside the agent and around it, and nowhere else', async () => {

@@ -360,6 +360,15 @@ export class Exchange<Rumor extends RelayTerms> {
     to.savedCursor = -Infinity;
   }
 
+  setBarred(pal: Peer, isBarred: boolean): void {
+    if (isBarred) this.endDurableSubscription(pal);
+    else if (pal.isBarred && pal.isPal && !pal.isDurable) {
+      if (!pal.isSubscriber) pal.since = pal.cursor = this.last;
+      pal.isDurable = true;
+    }
+    pal.isBarred = isBarred;
+  }
+
   /** Stops sending to a peer whose subscription ended. */
   stopSending(to: Peer, nowMs: number): void {
     to.awaySinceMs = nowMs;

@@ -52,6 +52,8 @@ export class Peer {
   isSubscriber = false;
   /** The peer is a pal whose subscription outlives its link, so rumors are retained for it while it is offline. */
   isDurable = false;
+  /** Its durable subscription ended because `tell` stopped admitting it. */
+  isBarred = false;
   /** This node subscribes to the peer. */
   isSubscribedTo = false;
   /** Backpressure: the link to the peer is full. */

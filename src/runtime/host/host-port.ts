@@ -33,6 +33,8 @@ export interface HostPort {
   pals(): PalsLookup;
   /** The peers that the user has blocked, and the labels that the user gave peers. If absent, there are none. */
   readonly trust?: Trust;
+  /** The peers that `tell` of a reported gossip config admits, by the friend graph as it is now. */
+  audienceOf?(config: unknown): (peer: PeerId) => boolean;
   /** Reports that `count` rumors were evicted from a topic's log before the pal `peer` received them. */
   lost(peer: PeerId, count: number): void;
   /** Passes a report to the agent's `App`, the handle that `node.run` returned. */

@@ -21,6 +21,7 @@ import { BroadcastRegistry, topicOf } from './broadcast-registry.ts';
 import type { OverlayMembership } from './broadcast-registry.ts';
 import type { AgentRumors } from './rumors/agent-rumors.ts';
 import type { OutgoingEffect } from './state/transaction.ts';
+import { visibleState } from './state/visible-state.ts';
 import { accessOf, isOpenPath, refusalFor } from './subscriptions/access-control.ts';
 import type { RumorSubscriberTracker } from './subscriptions/rumor-subscriber-tracker.ts';
 import { maxWireBytes, OutgoingFact } from './subscriptions/outgoing-fact.ts';
@@ -120,7 +121,7 @@ export class Host {
     try {
       const { store } = this.#port;
       const code = agent.onRumor === undefined ? undefined : await loadRumors();
-      const state = await store.readAgent(name, 'stubs');
+      const state = visibleState(agent, await store.readAgent(name, 'stubs'));
       const hosted = new HostedAgent(name, agent, open, state, this.#port, this.#agentHost, code?.AgentRumors);
       await hosted.rumors?.load(name, state);
       if (this.#starting.get(name) !== start) throw notRunning(name);
@@ -305,6 +306,7 @@ export class Host {
    */
   palChanged(peer: PeerId): void {
     for (const { rumors } of this.#running.values()) rumors?.setPal(peer, this.#port.pals().isPal(peer));
+    for (const running of this.#running.values()) running.reviewBacklogs(peer);
     this.#broadcasts.palChanged(peer);
   }
 
@@ -313,6 +315,7 @@ export class Host {
    * `tell` again before any subsequent event.
    */
   trustChanged(): void {
+    for (const running of this.#running.values()) running.reviewBacklogs();
     for (const running of this.#running.values())
       if (running.rumors !== undefined)
         this.#deliverSign(running, TRUST_WIRE, { type: 'fact', mark: 'trust', data: null }, this.#port.our);

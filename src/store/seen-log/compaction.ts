@@ -3,6 +3,7 @@
  * each id. Both wait until enough has accumulated to justify the disk writes.
  */
 import { unref } from '#platform';
+import type { Clock } from '../../base/clock.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
 import type { NodeLimits } from '../../base/limits.ts';
 import { readChecked } from '../database/abstract-level-operations.ts';
@@ -50,6 +51,13 @@ const MAX_RECORDS_PER_ID = 4;
  */
 const STATE_KEY = '~store';
 const STATE_BYTES = 8;
+
+const BACKGROUND: Pick<Clock, 'after'> = {
+  after(delayMs, run) {
+    const timer = unref(setTimeout(run, delayMs));
+    return () => clearTimeout(timer);
+  },
+};
 
 /**
  * The state of the seen-set that is saved every hour and at closing, for the next start: the time against which the age
@@ -113,7 +121,7 @@ export class Compaction {
   /** The number of id records written to the seen-log since its small batches were last merged into larger ones. */
   #unmerged = 0;
   #merging = false;
-  #expiry: ReturnType<typeof setTimeout> | undefined;
+  #cancelExpiry: (() => void) | undefined;
 
   constructor(port: SeenLogCompactionPort, state: CompactionState | undefined) {
     this.#port = port;
@@ -132,14 +140,21 @@ export class Compaction {
   }
 
   /** Expires old rumor ids now and every hour, until {@link stop}. Call it once the seen-log has been loaded. */
-  start(): void {
+  start(clock: Pick<Clock, 'after'> = BACKGROUND): void {
     this.#unmerged = 0;
     this.#expire();
-    this.#expiry = unref(setInterval(() => this.#runHourly(), EXPIRY_INTERVAL_MS));
+    this.#schedule(clock);
+  }
+
+  #schedule(clock: Pick<Clock, 'after'>): void {
+    this.#cancelExpiry = clock.after(EXPIRY_INTERVAL_MS, () => {
+      this.#schedule(clock);
+      this.#runHourly();
+    });
   }
 
   stop(): void {
-    clearInterval(this.#expiry);
+    this.#cancelExpiry?.();
   }
 
   saveState(): void {

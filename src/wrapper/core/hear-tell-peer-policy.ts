@@ -31,6 +31,14 @@ export class HearTellPeerPolicy {
     this.#trust = trust;
   }
 
+  /** Reads the friend graph itself, since the gossip core's copy is still empty just after a start. */
+  static current(our: PeerId, trust: Trust | undefined): HearTellPeerPolicy {
+    const policy = new HearTellPeerPolicy(our, trust);
+    for (const peer of trust?.listed?.('targets') ?? []) policy.apply('meet', peer);
+    for (const peer of trust?.listed?.('leeches') ?? []) policy.apply('near', peer);
+    return policy;
+  }
+
   apply(change: PalChange, peer: PeerId): void {
     this.#set(
       change === 'meet' || change === 'part' ? 'targets' : 'leeches',

@@ -1,6 +1,7 @@
 /** Translates the effects of the gossip core into the effects that the host performs. */
 import { forget, kick, leave, poke, refuse, rest, save, wait, watch } from '../../base/agent.ts';
 import type { Bowl, CountReport, Effect } from '../../base/agent.ts';
+import { withSignature } from '../../marks/define-marks.ts';
 import { RUMORS_PATH } from '../../marks/reserved-paths.ts';
 import { FORBIDDEN } from '../core/hear-tell-enforcement.ts';
 import type { GossipEffect } from '../core/inputs-and-effects.ts';
@@ -126,7 +127,7 @@ function rumorEffect(effect: RumorEffect, { our, seen, isFollowed }: Bowl): Effe
       return {
         type: 'deliver',
         wire: RUMORS_PATH,
-        sign: { type: 'fact', ...body.shown, id },
+        sign: withSignature({ type: 'fact', ...body.shown, id }, body.shown.signature),
         src: from,
         bytes: bytesOf(body).length,
       };

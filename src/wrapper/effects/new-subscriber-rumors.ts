@@ -38,7 +38,7 @@ export class NewSubscriberRumors {
    * Encodes one of the rumors that `onWatch` returned for a new subscriber, as an input for the gossip core.
    * @param isLastHop send the rumor to this subscriber even if the rumor has no hops left. The subscriber does not
    *   forward it
-   * @returns `undefined` if the rumor is dropped, because it is too large or its data are invalid
+   * @returns `undefined` if the rumor is dropped, because it is too large, invalid, or by a blocked author
    */
   add(
     encode: () => { readonly id: RumorId; readonly body: Required<Body> },
@@ -46,6 +46,7 @@ export class NewSubscriberRumors {
   ): Input<Body> | undefined {
     try {
       const { id, body } = encode();
+      if (body.shown.by !== undefined && this.#bowl.trust?.isBlocked(body.shown.by) === true) return undefined;
       this.#reserve(body.bytes.length + OVERHEAD_BYTES);
       return { type: 'FirstAnswerGiven', to: this.#to, id, seen: isLastHop ? undefined : this.#bowl.seen(id), body };
     } catch (error) {

@@ -14,6 +14,7 @@ import type { GossipConfig } from '../config.ts';
 import type { Input } from '../core/inputs-and-effects.ts';
 import type { Body } from '../rumor/decode-body.ts';
 import { NewSubscriberRumors } from './new-subscriber-rumors.ts';
+import { signedAnswer } from './signed-answer.ts';
 
 /**
  * An effect that the agent inside `withGossip` returned, sorted by its destination: either an `effect` for the host to
@@ -31,6 +32,7 @@ export interface StaticSettings {
   /** The lowest hop limit with which proxy passing (`pass`) may be turned on. */
   readonly hopsToPass: number;
   readonly pinConfig: boolean;
+  readonly durable: boolean;
   readonly pinAudience: boolean;
   /**
    * True if `withGossip` wraps an object with the option `by`, which tells each method the verified author of the call.
@@ -69,7 +71,8 @@ export function routeEffects(
       continue;
     }
     if (effect.paths.length === 0 && greeting !== undefined) {
-      const input = greeting.add(() => ownBody(effect, settings.marks, bowl), effect.hops === 0);
+      const encode = effect.signature === undefined ? ownBody : signedAnswer;
+      const input = greeting.add(() => encode(effect, settings.marks, bowl), effect.hops === 0);
       if (input !== undefined) routed.push({ input });
       continue;
     }

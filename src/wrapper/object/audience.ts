@@ -43,10 +43,8 @@ export function inAudience(key: string, peer: PeerId, bowl: People & Pick<Bowl, 
   return isListed === (rule === 'only') || isOwnDevice(peer, bowl);
 }
 
-/** Reads the friend graph itself, since the gossip core's copy is still empty just after a start. */
+/** The pals that a value of `hear` or `tell` selects now. */
 export function selected(tell: Whos, { our, trust }: People): readonly PeerId[] {
-  const policy = new HearTellPeerPolicy(our, trust);
-  for (const peer of trust?.listed?.('targets') ?? []) policy.apply('meet', peer);
-  for (const peer of trust?.listed?.('leeches') ?? []) policy.apply('near', peer);
+  const policy = HearTellPeerPolicy.current(our, trust);
   return policy.everybody().filter((peer) => policy.mayTell(tell, peer));
 }

@@ -2,6 +2,7 @@
 import type { MarkedData, Mark } from '../../base/agent.ts';
 import { assert } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
+import { signatureIn, withSignature } from '../../marks/define-marks.ts';
 import type { MarkCodec, MarkVerdict } from '../../marks/define-marks.ts';
 import { GOSSIP_UNKNOWN } from '../../marks/name-validation.ts';
 import type { Verdict } from '../core/inputs-and-effects.ts';
@@ -14,6 +15,7 @@ import type { WireRumor } from '../../marks/rumor-format.ts';
  */
 export interface ShownData extends MarkedData {
   readonly by?: PeerId;
+  readonly signature?: Uint8Array;
 }
 
 export interface Body {
@@ -48,6 +50,7 @@ export function readBody(
     return { verdict: UNKNOWN_KIND, shown: unknownData(mark, undefined, 'unknown-kind') };
   const found = marks.decode(mark, payload, agent);
   const shown = shownAs(mark, found);
+  if (shown.by !== undefined) withSignature(shown, signatureIn(marks, mark, payload));
   if (found.verdict !== 'invalid') return { verdict: found.verdict === 'valid' ? VALID : UNKNOWN_MARK, shown };
   const { reason, error } = found;
   return { verdict: { type: 'invalid', reason, ...(error !== undefined && { error }) }, shown };

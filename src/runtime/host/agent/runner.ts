@@ -21,6 +21,7 @@ import type { SavedAgent } from '../../../store/store.ts';
 import { AgentState } from '../state/agent-state.ts';
 import { NOTHING } from '../state/transaction.ts';
 import type { OutgoingEffect, Transaction } from '../state/transaction.ts';
+import { visibleState } from '../state/visible-state.ts';
 import type { Subscriber } from '../subscriptions/incoming-subscriptions.ts';
 import { Bowls } from './bowls.ts';
 import type { BowlsPort } from './bowls.ts';
@@ -482,7 +483,7 @@ export class AgentRunner {
       );
     const end = this.#pause.begin(limits.handlerTimeoutMs, { late, abandoned: () => undefined });
     store.readAgent(this.name, 'stubs').then(
-      (state) => end(() => this.#load(state)),
+      (state) => end(() => this.#load(visibleState(this.agent, state))),
       // Reading the agent's saved state from disk has failed. Try again after an I/O error, which may be transient.
       // Give up after any other error, such as corrupt data, which is permanent.
       (error: HearsayError) =>

@@ -1,0 +1,78 @@
+/**
+ * Saves the hops left of the messages that an agent may offer in `onWatch`. The seen-set forgets them with age, and an
+ * unknown answer goes one hop, so each would otherwise creep past its hop limit.
+ */
+import { forget, save } from '../../base/agent.ts';
+import type { Bowl, Effect } from '../../base/agent.ts';
+import { HearsayError } from '../../base/errors.ts';
+import { HALF_ID_BYTES } from '../../base/ids.ts';
+import type { RumorId } from '../../base/ids.ts';
+import type { GossipConfig } from '../config.ts';
+import type { Input } from '../core/inputs-and-effects.ts';
+
+const PREFIX = '/~/gossip/reach/';
+/** An entry has about 50 bytes, so all take 5 % of `limits.maxSavedBytes` at most (our choice). */
+const QUOTA_BYTES_EACH = 1_024;
+
+export class AnswerReach {
+  readonly #saved: Bowl['saved'];
+  readonly #most: number;
+  /** Least recently used first. */
+  readonly #keys: Set<string>;
+
+  constructor(saved: Bowl['saved'], maxSavedBytes: number) {
+    this.#saved = saved;
+    this.#most = Math.floor(maxSavedBytes / QUOTA_BYTES_EACH);
+    this.#keys = new Set([...saved.keys()].filter((key) => key.startsWith(PREFIX)));
+  }
+
+  /** Gives an answer the most hops that its message ever had here. */
+  recall<Body>(input: Input<Body>): Input<Body> {
+    if (input.type !== 'FirstAnswerGiven') return input;
+    const hops = this.#hopsAt(keyOf(input.id));
+    return hops > (input.seen?.hops ?? -1) ? { ...input, seen: { hops, delivered: true, relayed: hops > 0 } } : input;
+  }
+
+  /** Records a message that the agent offers, or publishes in an event that saves a value. */
+  note<Body>(input: Input<Body>, isSaving: boolean, { hops, pass }: GossipConfig): readonly Effect[] {
+    if (input.type === 'FirstAnswerGiven' && input.seen !== undefined) return this.record(input.id, input.seen.hops);
+    if (input.type !== 'Published' || !isSaving) return [];
+    // Under `pass`, a message gets its hops when it floods, as one of somebody else does.
+    return this.record(input.id, pass === false ? Math.min(hops, input.hops ?? hops) : 0);
+  }
+
+  record(id: RumorId, hops: number): readonly Effect[] {
+    const key = keyOf(id);
+    const isKnown = this.#keys.delete(key);
+    this.#keys.add(key);
+    if (isKnown && hops <= this.#hopsAt(key)) return [];
+    if (this.#keys.size <= this.#most) return [save(key, hops)];
+    const [oldest] = this.#keys;
+    this.#keys.delete(oldest!);
+    return [save(key, hops), forget(oldest!)];
+  }
+
+  /** Like {@link record}, but only for a message that has an entry. */
+  raise(id: RumorId, hops: number): readonly Effect[] {
+    return this.#keys.size > 0 && this.#keys.has(keyOf(id)) ? this.record(id, hops) : [];
+  }
+
+  #hopsAt(key: string): number {
+    return (this.#saved.get(key) as number | undefined) ?? -1;
+  }
+}
+
+/** Whether the quota has room for entries. An agent whose quota is full must still accept subscribers. */
+export function fits(entries: readonly Effect[], { check }: Bowl): boolean {
+  try {
+    check(entries);
+    return true;
+  } catch (error) {
+    if (error instanceof HearsayError && error.code === 'HEARSAY_TOO_LARGE') return false;
+    throw error;
+  }
+}
+
+function keyOf(id: RumorId): string {
+  return PREFIX + id.slice(0, 2 * HALF_ID_BYTES);
+}
