@@ -7,7 +7,7 @@ import { claim, owners } from '../object/one-agent-per-object-guard.ts';
 import type { CheckedObject } from '../object/options.ts';
 import type { Form } from './replica.ts';
 import { SAVE_MARK, Session } from './session.ts';
-import type { SessionPort } from './session.ts';
+import type { Reach, SessionPort } from './session.ts';
 
 /** A long replay takes a checkpoint in memory after this many calls, so that it never holds the whole log. */
 const MAX_CHAIN = 8_192;
@@ -20,16 +20,18 @@ export class LayeredObject {
   readonly object: object;
   readonly form: Form;
   readonly target: CheckedObject;
+  readonly #reach: Reach;
   #current: Session | undefined;
   #chainLength = 0;
 
-  constructor(object: object, form: Form, allowsPass: boolean) {
+  constructor(object: object, form: Form, reach: Reach) {
     const { schemas, version } = form;
     const methodOf = (mark: string) => (data: unknown, context: unknown) =>
       this.#append(mark, data, context as CallContext);
     const snapshot = { save: () => this.#save(), load: (state: unknown) => this.#rewind(state) };
     this.object = object;
     this.form = form;
+    this.#reach = reach;
     this.target = {
       object: this,
       schemas,
@@ -40,7 +42,7 @@ export class LayeredObject {
       by: false,
       adopt: () => this.#session.replica.adopt(),
       layer: {
-        allowsPass,
+        allowsPass: reach.allowsPass,
         erases: form.erases,
         start: (bowl) => this.#session.start(bowl),
         accepts: (state) => this.#session.replica.accepts(state),
@@ -62,7 +64,7 @@ export class LayeredObject {
   /** @throws HearsayError `HEARSAY_ALREADY_RUNNING` */
   open(name: string, port: SessionPort): Session {
     claim(this.object, { run: this, agent: name });
-    return (this.#current = new Session(this.form, this.target.layer!.allowsPass, port));
+    return (this.#current = new Session(this.form, this.#reach, port));
   }
 
   /** The agent has stopped, or has failed to start. */

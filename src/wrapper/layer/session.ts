@@ -29,6 +29,11 @@ export interface SessionPort {
   updated(events: readonly AgentEvent[]): void;
 }
 
+export interface Reach {
+  readonly allowsPass: boolean;
+  readonly pinsAudience: boolean;
+}
+
 export class Session implements ReplicaPort {
   readonly maxTextBytes: number;
   readonly replica: Replica;
@@ -37,7 +42,7 @@ export class Session implements ReplicaPort {
   /** Own changes that are not on disk yet. */
   unsaved = 0;
   readonly #port: SessionPort;
-  readonly #hidesAuthor: boolean;
+  readonly #reach: Reach;
   readonly #outbox = new Outbox();
   readonly #events: AgentEvent[] = [];
   readonly #ownIds = new Set<string>();
@@ -50,9 +55,9 @@ export class Session implements ReplicaPort {
   /** Why the latest own change was refused, until `saved` has said so. */
   #refusal: Error | undefined;
 
-  constructor(form: Form, hidesAuthor: boolean, port: SessionPort) {
+  constructor(form: Form, reach: Reach, port: SessionPort) {
     this.#port = port;
-    this.#hidesAuthor = hidesAuthor;
+    this.#reach = reach;
     this.maxTextBytes = port.limits.maxPayloadBytes - CALL_OVERHEAD_BYTES;
     this.replica = form.open(this);
   }
@@ -149,12 +154,12 @@ export class Session implements ReplicaPort {
   }
 
   audience(): string {
-    return this.#port.our + this.config;
+    return this.#reach.pinsAudience ? this.newId() : this.#port.our + this.config;
   }
 
   newId(): string {
     const id = hash(Array.from({ length: 3 }, () => this.#port.random.below(2 ** 32)).join());
-    if (this.#hidesAuthor) keepNewest(this.#ownIds.add(id), MAX_OWN_IDS);
+    if (this.#reach.allowsPass) keepNewest(this.#ownIds.add(id), MAX_OWN_IDS);
     return id;
   }
 
@@ -186,7 +191,8 @@ export class Session implements ReplicaPort {
       const known = hash(`${event.name} ${key}`);
       if (this.#reported.has(known)) return;
       keepNewest(this.#reported.add(known), MAX_REPORTED);
-      if (!this.#hidesAuthor) this.write('reported', this.#reported);
+      // Under `pass`, the disk must not tell which calls are ours.
+      if (!this.#reach.allowsPass) this.write('reported', this.#reported);
     }
     if (this.#events.length < MAX_REPORTED) this.#events.push(event);
     if (!this.#isUpdating) this.schedule();

@@ -70,6 +70,30 @@ describe.each(FORMS)('with %s', (form) => {
       expect([hers.all(), his.all(), again.all()]).toEqual([expected, expected, expected]);
     });
 
+    test('status counts a change from the moment it is made until a friend has it', async () => {
+      const { world, ann, bob, run } = await pairIn(place);
+      const [words, counts] = [wordsIn(form), [] as number[]];
+      const app = await run(ann, words.agent);
+      await run(bob, wordsIn(form).agent);
+      await world.settle();
+      app.status$.subscribe(({ unconfirmed }) => counts.push(unconfirmed));
+      await Promise.resolve(words.add('milk'));
+      expect(app.status).toEqual({ online: [{ id: bob.id, name: 'Bob' }], unconfirmed: 1, isCaughtUp: true });
+      await world.settle();
+      expect(counts).toEqual([0, 1, 0]);
+    });
+
+    test('a backup has the state', async () => {
+      const { world, ann, bob, run } = await pairIn(place);
+      await bob.stop();
+      await run(ann, wordsIn(form, {}, ['rent']).agent);
+      const backup = await world.until(ann.node.me.backup());
+      await ann.stop();
+      const words = wordsIn(form);
+      await run(await world.device('Ann', { backup }), words.agent);
+      expect(words.all()).toEqual(['rent']);
+    });
+
     test('a linked device gets the state', async () => {
       const { world, ann, run } = await pairIn(place);
       await run(ann, wordsIn(form, {}, ['rent']).agent);
@@ -93,6 +117,20 @@ describe.each(FORMS)('with %s', (form) => {
     await world.settle();
     expect(his.all()).toEqual(['public']);
     expect(app.explain(ids[0]!)?.peers).toMatchObject([{ peer: bob.id }]);
+  });
+
+  test('with pinAudience, a later friend gets the later changes', async () => {
+    const { world, ann, run } = await pairIn('among friends');
+    const [cat, hers, cats] = [await world.device('Cat'), wordsIn(form, { pinAudience: true }), wordsIn(form)];
+    await run(ann, hers.agent);
+    await run(cat, cats.agent);
+    hers.add('before');
+    await world.settle();
+    await cat.befriend(ann);
+    await world.settle();
+    hers.add('after');
+    await world.settle();
+    expect(cats.all()).toEqual(['after']);
   });
 
   test('unsigned changes count only where the code names pass', async () => {

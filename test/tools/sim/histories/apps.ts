@@ -7,6 +7,8 @@ import { defineMarks } from '../../../../src/marks/define-marks.ts';
 import type { GossipApp } from '../../../../src/node/app-handle.ts';
 import type { HearsayNode } from '../../../../src/node/hearsay-node.ts';
 import { withGossip } from '../../../../src/wrapper/with-gossip.ts';
+import { runList } from './forms.ts';
+import type { Form } from './forms.ts';
 
 export const HOPS = 2;
 
@@ -46,7 +48,9 @@ export async function runTips(
   node: HearsayNode,
   kind: AppKind,
   counted: <T extends object>(app: T) => T,
+  form?: Form,
 ): Promise<Tips> {
+  if (form !== undefined) return runList(form, { hops: HOPS }, async (agent) => counted(await node.run('tips', agent)));
   if (kind === 'agent') {
     const app = counted(await node.run('tips', withGossip(tips, { marks, hops: HOPS })));
     const counts = () => [...(app.peek('/') as ReadonlyMap<string, number>)];

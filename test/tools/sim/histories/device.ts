@@ -15,6 +15,7 @@ import { identityFromSeed } from '../../../../src/transport/identity.ts';
 import type { Identity } from '../../../../src/transport/identity.ts';
 import { runTips, SharedSet } from './apps.ts';
 import type { Tips } from './apps.ts';
+import { formOf } from './forms.ts';
 import { runGroupApp } from './group-apps.ts';
 import type { GroupApp } from './group-apps.ts';
 import { Disk } from './machine/disk.ts';
@@ -187,7 +188,7 @@ export class Device {
   async runTips(): Promise<void> {
     const world = this.#world;
     if (world.app === undefined) return;
-    this.tips = await this.call(runTips(this.node!, world.app, (app) => world.counted('app', app)));
+    this.tips = await this.call(runTips(this.node!, world.app, (app) => world.counted('app', app), formOf(world.seed)));
     world.model.gossip.followApp(this, this.tips.app);
   }
 

@@ -7,6 +7,7 @@ import { withGossip } from '../../../../src/wrapper/with-gossip.ts';
 import type { AppKind, Tips } from './apps.ts';
 import type { Checker } from './checkers.ts';
 import type { Open } from './device.ts';
+import { formOf, runList } from './forms.ts';
 import type { Said } from './model.ts';
 import { mayStall } from './views.ts';
 import type { World } from './world.ts';
@@ -48,6 +49,14 @@ async function start(world: World, { device }: Open, group: Open['group'], kind:
     if (world.find(by ?? '')?.person !== author?.person)
       model.broke('genuine', `the app of ${device.label} takes ${token} for a call of another person`);
   };
+  const form = formOf(world.seed);
+  if (form !== undefined)
+    return runList(
+      form,
+      {},
+      async (agent) => world.counted('app', await device.node!.run('list', agent, { in: group })),
+      (token) => got(token, model.said.get(token)?.by.id),
+    );
   if (kind === 'agent') {
     const agent = withGossip(counter(got), { marks });
     const app = world.counted('app', await device.node!.run('list', agent, { in: group }));

@@ -5,6 +5,7 @@
 import { seededRandom } from '../../../../src/base/random.ts';
 import { check } from './checkers.ts';
 import type { ExemptionName } from './exemptions.ts';
+import { formOf } from './forms.ts';
 import type { Violation } from './model.ts';
 import { DEVICES } from './steps/devices.ts';
 import { FAULTS } from './steps/faults.ts';
@@ -52,7 +53,7 @@ export interface History {
 /** Steps of a history, after those that set its world up. */
 const MIN_STEPS = 50;
 /** One history in nine runs an app in its groups, so that such apps meet every theme. */
-const hasGroupApps = (seed: number): boolean => seed % 9 === 4;
+const hasGroupApps = (seed: number): boolean => seed % 9 === 4 || formOf(seed) !== undefined;
 const PEOPLE = ['Ann', 'Bob', 'Cat', 'Dan'];
 const PAUSES_MS: readonly (readonly number[])[] = [
   [0, 0, 40, 300],
@@ -146,6 +147,13 @@ const THEMES: readonly Theme[] = [
   },
 ];
 
+/** Histories of `state` and `inPlace` have three to five users' devices, and more restarts, crashes and partitions. */
+function themeOf(seed: number): Theme {
+  const theme = THEMES[seed % THEMES.length]!;
+  const favours = { publish: 20, stop: 3, kill: 4, crashAtWrite: 4, start: 8, partition: 4, heal: 3, ...theme.favours };
+  return formOf(seed) === undefined ? theme : { ...theme, favours, people: [3, 4], moreDevices: [0, 1] };
+}
+
 /** Runs the history of a seed, or these steps in the world of that seed. It ends at the first violation. */
 export async function runHistory(seed: number, given: readonly Step[] | undefined, options: Options): Promise<History> {
   const world = new World(seed, options.strict ?? [], options.ignored ?? []);
@@ -185,7 +193,7 @@ export async function runHistory(seed: number, given: readonly Step[] | undefine
 function* draw(world: World, done: readonly Step[]): Iterable<Step> {
   const picker = new Picker(world, seededRandom(`history ${world.seed}`));
   const pauses = picker.pick(PAUSES_MS)!;
-  const theme = THEMES[world.seed % THEMES.length]!;
+  const theme = themeOf(world.seed);
   const weights = drawWeights(picker, theme);
   const total = weights.reduce((sum, [, weight]) => sum + weight, 0);
   const drawn = function* (name: Name, from: Picker = picker): Iterable<Step> {

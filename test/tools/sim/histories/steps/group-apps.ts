@@ -1,5 +1,6 @@
 /** Steps of a wrapped app that runs in groups. */
 import type { AppKind } from '../apps.ts';
+import { formOf } from '../forms.ts';
 import { groupApps } from '../group-apps.ts';
 import { expectEffect, inGroup, kind } from './step.ts';
 
@@ -10,7 +11,7 @@ export const GROUP_APPS = {
   /** From now on each device runs the app in each group that it has open. */
   runInGroups: kind({
     weight: 0,
-    draw: (picker): { as: AppKind } => ({ as: picker.oneIn(3) ? 'agent' : 'object' }),
+    draw: (picker): { as: AppKind } => ({ as: !formOf(picker.world.seed) && picker.oneIn(3) ? 'agent' : 'object' }),
     run: async (world, { as }) => void groupApps.set(world, { kind: as, calls: [] }),
   }),
 

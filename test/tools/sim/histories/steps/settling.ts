@@ -1,5 +1,6 @@
 /** Steps that end all faults, and wait for what is promised to come true in the end. */
 import type { AppKind } from '../apps.ts';
+import { formOf } from '../forms.ts';
 import { check } from '../checkers.ts';
 import type { Device, Open } from '../device.ts';
 import type { GroupModel, Said } from '../model.ts';
@@ -151,7 +152,9 @@ export const SETTLING = {
 
   runTips: kind({
     weight: 0,
-    draw: (picker): { as: AppKind } => ({ as: picker.pick(['agent', 'object']) }),
+    draw: (picker): { as: AppKind } => ({
+      as: formOf(picker.world.seed) ? 'object' : picker.pick(['agent', 'object']),
+    }),
     run: async (world, { as }) => void (world.app = as),
   }),
 };
