@@ -63,7 +63,7 @@ test('a restored device goes on forgetting', async () => {
   await ann.add('mine');
   await ann.do(ann.app.close());
   await ann.do(ann.pals.block(bob.id, FORGET));
-  const [restored] = await friends(world, { node: { backup: await world.until(ann.device.node.me.backup()) } });
+  const [restored] = await friends(world, { node: { backup: await ann.device.node.me.backup() } });
   expect([restored.items, ann.pals.forgotten()]).toEqual([['mine'], [bob.id]]);
 });
 
