@@ -46,6 +46,15 @@ describe.each(PLACES)('%s', (place) => {
     for (const list of [atAnn, atBob]) expect(list.items.map(Number)).toEqual(items.map(Number));
   });
 
+  test('`adopt` takes more calls than may wait for the disk', async () => {
+    const { ann, run } = await pairIn(place);
+    await ann.stop();
+    const items = Array.from({ length: 300 }, (_, n) => String(n));
+    const list = listOf(items, adopting);
+    await run(await ann.start({ limits: { maxQueuedEvents: 100 } }), list.shared);
+    expect([list.items, list.adds]).toEqual([items, 300]);
+  });
+
   test('`adopt` does not run for an app that has run without it', async () => {
     const { world, ann, run } = await pairIn(place);
     await world.until((await run(ann, listOf([]).shared)).close());
