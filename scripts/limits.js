@@ -74,9 +74,9 @@ const ELSEWHERE = {
       'groups/membership/statement-types.ts MAX_PER_GRANT',
   },
   'Apps in a group': {
-    'Share of `maxSavedBytes` up to which the apps of a device write':
+    'Share of `maxLogBytes` up to which the apps of a device write':
       'groups/messages/app-entry-quota-and-fetching.ts WRITE_SHARE',
-    'Share of `maxSavedBytes` up to which it stores the app messages of others':
+    'Share of `maxLogBytes` up to which it stores the app messages of others':
       'groups/messages/app-entry-quota-and-fetching.ts STORE_SHARE',
     'Share of the quota for writing at which apps get `nearly-full`':
       'node/in-group/app-log-completeness-and-quota.ts NEARLY_FULL_SHARE',

@@ -1,6 +1,7 @@
 /** Whole nodes whose logs have left RAM. */
 import { afterEach, describe, expect, jest, test } from '@jest/globals';
 import * as today from '../../src/index.ts';
+import { AppLogView } from '../../src/node/in-group/app-log-view.ts';
 import { Timed } from '../groups/support/timed.ts';
 import type { Device } from '../groups/support/timed.ts';
 import { TestNetwork } from '../support/nodes.ts';
@@ -49,6 +50,40 @@ describe.each(PLACES)('an object %s', (place) => {
     expect(atAnn.items().toSorted()).toEqual([...ALL, 'late'].sort());
     expect(atBob.items()).toEqual(atAnn.items());
   });
+});
+
+test('in a group, the rollback of an object without snapshot decodes only the new call', async () => {
+  const world = new Timed();
+  const [ann, bob] = await world.group('Ann', 'Bob');
+  const run = ({ node, trip }: Device) => world.until(runList(today, node, trip, false));
+  await ann.stop();
+  await world.until((await run(bob)).add(['late']));
+  await bob.stop();
+  await world.until((await run(await ann.start())).add(ALL));
+  await ann.stop();
+  const list = await run(await ann.start());
+  const decode = jest.spyOn(AppLogView.prototype, 'readRevoked');
+  await bob.start();
+  await world.settle();
+  expect([list.items().slice(0, 2).includes('late'), decode.mock.calls.length]).toEqual([true, 1]);
+});
+
+test('a removal revokes calls that have left RAM, and keeps the earlier ones of their block', async () => {
+  const world = new Timed();
+  const [ann, bob, mal] = await world.group('Ann', 'Bob', 'Mal');
+  const run = ({ node, trip }: Device) => world.until(runList(today, node, trip));
+  const [atBob, atMal] = [await run(bob), await run(mal)];
+  await world.until(atMal.add(ALL));
+  await world.settle();
+  await ann.stop();
+  await world.until(atMal.add(texts('revoked', 600)));
+  await world.until(atBob.has(1_200));
+  for (const one of [bob, mal]) await one.stop();
+  await world.until((await ann.start()).trip.remove(mal.id));
+  const after = await run(await bob.start());
+  await world.settle();
+  await bob.stop();
+  expect([after.items(), (await run(await bob.start())).items()]).toEqual([ALL, ALL]);
 });
 
 test('the history of a chat is readable after the node has closed', async () => {

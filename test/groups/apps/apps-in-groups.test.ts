@@ -43,16 +43,17 @@ test('calls in a group outlive the chat around them, evict none of it, and reach
 });
 
 test('a call that would pass the limit of a group fails and changes nothing, after a warning', async () => {
-  const { town: simulation, lists } = await members();
-  const [app, events] = [simulation.apps[0]!, [] as string[]];
+  const node = await new Friends().node('Ann', { limits: { maxLogBytes: 64 * 2 ** 20 } });
+  const [list, events]: [string[], string[]] = [[], []];
+  const object = { add: (item: string) => void list.push(item) };
+  const shared = withGossip(object, { methods: { add: String }, reset: () => (list.length = 0) });
+  const app = await node.run('list', shared, { in: await node.group('trip') });
   app.events$.subscribe(({ name }) => events.push(name));
-  simulation.away([1, 2]);
   const large = 'x'.repeat(1_000_000);
   for (let i = 0; i < 16; i += 1) await app.call.add(large);
   expect(events).toEqual(['nearly-full']);
   await expect(app.call.add(large)).rejects.toMatchObject({ code: 'HEARSAY_TOO_LARGE' });
-  expect(lists[0]!.length).toBe(16);
-  await simulation.close();
+  expect(list.length).toBe(16);
 });
 
 test('a method without an argument is shared in a group', async () => {

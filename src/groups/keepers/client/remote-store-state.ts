@@ -485,6 +485,8 @@ export function beginChain(store: RemoteStore, chain: RemoteChain): void {
 export function snapshotFor(store: RemoteStore, chain: RemoteChain, replica: Replica): Uint8Array | undefined {
   const [last, , , bytes] = stateOf(store, chain);
   if (last % COMPACT_EVERY !== 0 || bytes < MIN_CHAIN_BYTES || chain.againMs !== Infinity) return undefined;
+  // A log's delta can be cut well below the limit, at the end of a block or before a large entry.
+  if ('summaryAfter' in replica && replica.summaryAfter(null, MAX_DELTA_BYTES) !== undefined) return undefined;
   const whole = replica.missing(null, MAX_DELTA_BYTES);
   // The snapshot of the replica was encoded with a size limit, `MAX_DELTA_BYTES`, and data that do not fit may be
   // left out. So a snapshot near that limit may be incomplete, and must not replace the items that the keeper stores

@@ -1,5 +1,6 @@
 /** A difference for a keeper holds 4 MiB at most. */
 import { expect, test } from '@jest/globals';
+import { snapshotFor } from '../../../../src/groups/keepers/client/remote-store-state.ts';
 import { befriend, next } from '../../../support/nodes.ts';
 import { Friends, history } from '../../support/friends.ts';
 
@@ -18,4 +19,12 @@ test('a keeper has all only once it has every part of a backlog that needs two d
   const bobs = await (await friends.again(bob, 'Bob')).group<string>('trip');
   await history(bobs, (lines) => lines.includes('Ann: g'));
   expect(bobs.history.map(({ data }) => data[0])).toEqual([...'abcdefg']);
+});
+
+test('a short difference replaces a long chain only if it is the whole log', () => {
+  const store = { states: new Map([['log', [64, '', '', 2 ** 26]]]) };
+  const [chain, delta] = [{ sealed: { id: 'log' }, againMs: Infinity }, new Uint8Array(2 ** 20)];
+  const snapshot = (summaryAfter: () => unknown) =>
+    snapshotFor(store as never, chain as never, { missing: () => delta, summaryAfter } as never)?.length;
+  expect([snapshot(() => undefined), snapshot(() => ({}))]).toEqual([delta.length, undefined]);
 });

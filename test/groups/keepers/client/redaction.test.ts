@@ -1,6 +1,6 @@
 /** Content that was taken back leaves the keepers. The tests decrypt what a keeper holds, as any member could. */
 import { createHash } from 'node:crypto';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
@@ -210,7 +210,12 @@ async function takeBackAt(keeperRelease: typeof current) {
   const start = (name: string, { createNode } = current): Promise<HearsayNode> =>
     createNode({ dir: join(dirs, name), name, transports: [network.transport(name)], listen: `memory://${name}` });
   const hasAll = (group: Group): Promise<unknown> => next(group.keepers$, ([keeper]) => keeper?.hasAll === true);
-  const left = (): Promise<readonly Uint8Array[]> => revealing({ dir: join(dirs, 'cat') }, { dir: join(dirs, 'ann') });
+  const left = (): Promise<readonly Uint8Array[]> => {
+    // Opening the keeper's own directory would migrate it.
+    const dir = mkdtempSync(join(root, 'copy-'));
+    cpSync(join(dirs, 'cat'), dir, { recursive: true });
+    return revealing({ dir }, { dir: join(dirs, 'ann') });
+  };
   const visit = async (release: typeof current, act: (group: Group, node: HearsayNode[]) => Promise<unknown>) => {
     const nodes = [await start('cat', release), await start('ann'), await start('bob')];
     const trip = await nodes[1]!.group('trip');
