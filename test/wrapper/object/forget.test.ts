@@ -1,7 +1,9 @@
 /** Blocking with `forget`, and the bound on strangers. */
 import { expect, test } from '@jest/globals';
 import { Timed } from '../../groups/support/timed.ts';
+import { FORMS, wordsIn } from '../layer/forms.ts';
 import { friends, numbered } from './friend.ts';
+import { eventsOf } from './shared.ts';
 
 const FORGET = { forget: true };
 const SMALL = { node: { limits: { maxLogBytes: 100_000 } } };
@@ -89,4 +91,25 @@ test('a stranger leaves room for the user and for friends, and comes in once the
   expect(ann.items.slice(-2).map((item) => item.trim())).toEqual(['mine', 'friend']);
   expect((await ann.start({ node: {} })).items).toEqual(bob.items);
   expect(ann.eventsNamed('incomplete')).toEqual([]);
+});
+
+test.each(FORMS)('with %s, forgetting keeps the own changes that followed, also after a restart', async (form) => {
+  const world = new Timed();
+  const [ann, bob] = [await world.device('Ann'), await world.device('Bob')];
+  const [hers, his, restarted] = [wordsIn(form), wordsIn(form, {}, ['advert']), wordsIn(form)];
+  const forgotten = eventsOf(await world.until(ann.node.run('words', hers.agent)), 'forgotten');
+  await world.until(bob.node.run('words', his.agent));
+  await ann.befriend(bob);
+  await world.settle();
+  hers.add('mine');
+  await world.settle();
+  await world.until(ann.node.pals.block(bob.id, FORGET));
+  await world.settle();
+  expect([hers.all(), forgotten.length]).toEqual([['mine'], 1]);
+  await ann.stop();
+  await world.until((await ann.start()).node.run('words', restarted.agent));
+  expect(restarted.all()).toEqual(['mine']);
+  await world.until(ann.node.pals.unblock(bob.id));
+  await world.settle();
+  expect(restarted.all()).toEqual(['advert', 'mine']);
 });
