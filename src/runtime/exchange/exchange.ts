@@ -18,6 +18,7 @@ import { isBytes } from '../../base/util/is-bytes.ts';
 import { checkpointBytes } from './checkpoint.ts';
 import type { Span } from './checkpoint.ts';
 import { readEntries } from './journal-entries.ts';
+import { SenderEraser } from './sender-eraser.ts';
 import { SpamDetector } from './spam-detector.ts';
 import { RumorLog } from './rumor-log.ts';
 import type { LogConfig } from './rumor-log.ts';
@@ -121,11 +122,6 @@ export interface ExchangeConfig extends LogConfig, SenderConfig {
 const EXTENDED_DELAY_MS = 100;
 const MAX_EXTENDED = 2_048;
 /**
- * While proxy passing is on (`Exchange.isDiscreet`), a node hides authors by erasing from RAM which peers sent it each
- * rumor. It does so after one to two times this interval.
- */
-const DISCREET_MS = 120_000;
-/**
  * The most peers that the exchange remembers (our choice). That is four times a node's default limit of 256 links.
  * Beyond this number, the pal that has been offline longest is forgotten, and rumors are no longer retained for that
  * pal.
@@ -154,6 +150,7 @@ export class Exchange<Rumor extends RelayTerms> {
   readonly #sender: RumorSender;
   readonly #wanted = new WantedRumors();
   readonly #peers: TopicPeers;
+  readonly #eraser: SenderEraser;
   readonly #spam: SpamDetector;
   readonly #freeRiders = new FreeRiderDetector<Peer>();
   /** The number of new rumors received from peers. */
@@ -178,14 +175,6 @@ export class Exchange<Rumor extends RelayTerms> {
    * by the rumor's number in the topic's log.
    */
   readonly #delayed = new Map<number, number>();
-  /**
-   * While proxy passing is on ({@link isDiscreet}), the node hides authors by periodically erasing from RAM which peer
-   * sent each rumor. The senders of the rumors up to number `#forgotten` are erased already. The next pass runs at
-   * `#forgetAtMs`, and covers the rumors up to number `#nextForgotten`.
-   */
-  #forgotten = 0;
-  #nextForgotten = 0;
-  #forgetAtMs = 0;
 
   constructor(config: ExchangeConfig, key: RumorHashKey, port: ExchangeIo<Rumor>) {
     this.#port = port;
@@ -201,6 +190,7 @@ export class Exchange<Rumor extends RelayTerms> {
     this.#maxUnhanded = config.maxUnhanded ?? Infinity;
     this.#peers = new TopicPeers(this.#rumors);
     this.#sender = new RumorSender(this.#log, config, port);
+    this.#eraser = new SenderEraser(this.#rumors, this.#peers);
     this.#spam = new SpamDetector(this.#rumors, this.#peers);
   }
 
@@ -586,22 +576,7 @@ export class Exchange<Rumor extends RelayTerms> {
    * @param position where the surviving section of the journal begins
    */
   neededBefore(position: number, maxBytes: number): readonly number[] {
-    const { numbers, positions, sizes } = this.#rumors;
-    const found: number[] = [];
-    numbers.forEach((number, slot) => {
-      if (
-        number > 0 &&
-        positions[slot]! < position &&
-        number <= this.#log.written &&
-        (number > this.#handed || this.#peers.isPending(slot, this.#nowMs))
-      )
-        found.push(number);
-    });
-    let bytes = 0;
-    const newest = found
-      .sort((a, b) => b - a)
-      .filter((number) => (bytes += sizes[this.#rumors.slotOf(number)]!) <= maxBytes);
-    return newest.reverse();
+    return this.#log.neededBefore(position, maxBytes, this.#handed);
   }
 
   /** Whether any journal entries are not on disk yet: they wait for the next write, or are being written. */
@@ -644,10 +619,9 @@ export class Exchange<Rumor extends RelayTerms> {
   serve(nowMs: number): number {
     this.#nowMs = nowMs;
     const releaseMs = this.#release();
-    if (this.isDiscreet && nowMs >= this.#forgetAtMs) this.#forgetSenders();
+    const eraseMs = this.isDiscreet ? this.#eraser.advance(nowMs) : Infinity;
     if (nowMs >= this.#extendedDueMs) this.#sendExtended();
-    let dueMs = Math.min(releaseMs, this.#extendedDueMs, this.#wanted.retryOverdue(nowMs));
-    if (this.isDiscreet && this.#forgotten < this.#rumors.last) dueMs = Math.min(dueMs, this.#forgetAtMs);
+    let dueMs = Math.min(releaseMs, eraseMs, this.#extendedDueMs, this.#wanted.retryOverdue(nowMs));
     const mayAck = this.#rumors.last - this.#handed <= this.#maxUnhanded;
     for (const peer of this.#peers.all()) {
       const { sent } = peer;
@@ -683,22 +657,6 @@ export class Exchange<Rumor extends RelayTerms> {
   /** Forgets a peer that is no pal and has no subscription in either direction. */
   #forgetIfUnused(peer: Peer): void {
     if (!peer.isPal && !peer.isSubscriber && !peer.isSubscribedTo) this.#peers.forget(peer);
-  }
-
-  #forgetSenders(): void {
-    const rumors = this.#rumors;
-    for (
-      let number = rumors.from(this.#forgotten + 1);
-      number <= this.#nextForgotten;
-      number = rumors.from(number + 1)
-    ) {
-      const slot = rumors.slotOf(number);
-      rumors.source[slot] = this.#peers.kindOf(rumors.source[slot]!);
-      rumors.forgetSenders(slot);
-    }
-    this.#forgotten = this.#nextForgotten;
-    this.#nextForgotten = rumors.last;
-    this.#forgetAtMs = this.#nowMs + DISCREET_MS;
   }
 
   #dropped(slot: number): void {
@@ -743,11 +701,7 @@ export class Exchange<Rumor extends RelayTerms> {
 
   /** Handles a duplicate: the peer sent or offered a rumor that is already in the topic's log. */
   #onCopy(from: Peer, slot: number, hops: number): void {
-    // With proxy passing, the node hides authors by periodically erasing from RAM which peers sent each rumor.
-    // `#forgotten` is the position in the topic's log up to which that has been done. If it has reached this rumor
-    // already, move it back to just before the rumor, so that the next erasure also covers the peer that sent this
-    // duplicate.
-    this.#forgotten = Math.min(this.#forgotten, this.#rumors.numbers[slot]! - 1);
+    this.#eraser.noteCopy(slot);
     this.#peers.countCopy(from, slot);
     this.#noteSender(from, slot, hops, true);
   }

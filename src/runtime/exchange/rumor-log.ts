@@ -189,6 +189,26 @@ export class RumorLog<Rumor> {
     return slot;
   }
 
+  /** The newest rumors before a journal position that a pal still needs, or the app, whose cursor is `handed`. */
+  neededBefore(position: number, maxBytes: number, handed: number): readonly number[] {
+    const { numbers, positions, sizes } = this.rumors;
+    const found: number[] = [];
+    numbers.forEach((number, slot) => {
+      if (
+        number > 0 &&
+        positions[slot]! < position &&
+        number <= this.written &&
+        (number > handed || this.#port.isPending(slot))
+      )
+        found.push(number);
+    });
+    let bytes = 0;
+    const newest = found
+      .sort((a, b) => b - a)
+      .filter((number) => (bytes += sizes[this.rumors.slotOf(number)]!) <= maxBytes);
+    return newest.reverse();
+  }
+
   /**
    * Appends a rumor to the journal again, because the segment with its old entry is about to be deleted. Get `record`
    * from {@link read}.
