@@ -19,8 +19,9 @@ const TABLE = [
 describe('the demo', () => {
   test('ends with exit code 0 when every line reached the right friends', async () => {
     const demo = spawnModule('build/examples/demo/demo.js');
-    expect([await demo.ended, demo.errors]).toEqual([{ code: 0, signal: null }, '']);
+    const ending = await demo.ended;
     expect(demo.output.slice(-TABLE.length - 2)).toEqual([...TABLE, '', 'Everything worked as it should.']);
+    expect([ending, demo.errors]).toEqual([{ code: 0, signal: null }, '']);
     expect(demo.output).toContain('Bob has heard 3 lines. His process is killed, and starts again.');
   });
 

@@ -3,7 +3,7 @@
  *
  * - `ts` compiles as strictly as the project, and runs.
  * - `js`, `jsx` and the new side of a `diff` compile against the API's types, without `strict`. A `js` block runs if
- *   comments say what it prints. guides.test.ts and front-page.test.ts run the programs that need several terminals.
+ *   comments say what it prints. guides.slow.test.ts and front-page.test.ts run those that need several terminals.
  * - `sh` parses, and names only existing scripts. test/tools/cli/documents.test.ts checks its `hearsay` commands.
  * - `json` parses.
  * - `text` is output or notation. So is a block without a language, which only the protocol's pages may have.

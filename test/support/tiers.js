@@ -12,8 +12,8 @@ const TIERS = {
   releases: [/^test\/support\/version\.ts$/],
   slow: [
     /[./](slow|property|simulation|scenarios)\.test\.ts$/,
-    /^(chaos|test\/tools\/sim\/histories)\//,
-    /^test\/(groups\/support\/timed|tools\/cli\/processes|support\/compile)\.ts$/,
+    /^(chaos|test\/chaos|test\/tools\/sim\/histories)\//,
+    /^test\/(groups\/support\/timed|tools\/cli\/processes|support\/(compile|sources))\.ts$/,
   ],
   e2e: [/^node:(child_process|worker_threads)$/, /^examples\//],
   integration: [

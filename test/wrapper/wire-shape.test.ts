@@ -1,6 +1,6 @@
 /**
  * Own and passed rumors look alike on the wire (test/rules.md#alike): when they leave, in what form, and how many bytes
- * they have. The whole wrapper, on a virtual clock. core/passing-net.test.ts does the same for relayed rumors.
+ * they have. The whole wrapper, on a virtual clock. core/passing-net.slow.test.ts does the same for relayed rumors.
  */
 import { describe, expect, test } from '@jest/globals';
 import * as z from 'zod';

@@ -1,6 +1,6 @@
 /**
  * Passing, as tables of exact effects with scripted coins: see test/rules.md#publishing-and-passing and #passing. Whole
- * networks are in passing-net.test.ts.
+ * networks are in passing-net.slow.test.ts.
  */
 import { describe, expect, test } from '@jest/globals';
 import type { Seen } from '../../../src/base/agent.ts';

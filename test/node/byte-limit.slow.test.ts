@@ -8,7 +8,8 @@ import { eventsOf } from '../wrapper/object/shared.ts';
 
 const marks = defineMarks({ text: z.string() });
 const says: Agent = { onPoke: ({ data }) => marks.invent('text', data as string) };
-const limits = { maxPayloadWindowBytes: 2 ** 20 };
+/** The blocked handler must not time out, however slow the machine. */
+const limits = { maxPayloadWindowBytes: 2 ** 20, handlerTimeoutMs: 600_000 };
 /** 20 MB: more than the journal and the cache in RAM hold, in far fewer messages than the log's limit. */
 const PHOTOS = Array.from({ length: 400 }, (_, i) => `${i} `.padEnd(50_000, 'x'));
 
