@@ -259,7 +259,6 @@ export async function checkOptions(given: NodeOptions, fixed: Partial<NodeLimits
   const {
     dir,
     wait = false,
-    allowGroupAccess = false,
     network = 'hearsay',
     password,
     discover = true,
@@ -276,7 +275,7 @@ export async function checkOptions(given: NodeOptions, fixed: Partial<NodeLimits
     'to be the name of a directory (or omit it and give both `store` and `identity`)',
     dir,
   );
-  for (const [field, value] of Object.entries({ wait, allowGroupAccess, discover, direct, [storeField]: keep }))
+  for (const [field, value] of Object.entries({ wait, discover, direct, [storeField]: keep }))
     expect(typeof value === 'boolean', field, 'to be true or false', value);
   expect(
     isText(network) && Buffer.byteLength(network) <= MAX_NETWORK_BYTES,
@@ -391,7 +390,8 @@ function adminsIn({ admins = [] }: NodeOptions): ReadonlySet<PeerId> {
   return new Set(admins.map(peerId));
 }
 
-function expectUser({ name, link, showCode }: NodeOptions): void {
+function expectUser({ name, link, showCode, allowGroupAccess = false }: NodeOptions): void {
+  expect(typeof allowGroupAccess === 'boolean', 'allowGroupAccess', 'to be true or false', allowGroupAccess);
   if (name !== undefined) expectPersonName(name);
   expect(link === undefined || isText(link), 'link', 'to be a link from `node.me.link()`', link);
   expect(showCode === undefined || typeof showCode === 'function', 'showCode', 'to be a function', showCode);
