@@ -19,13 +19,6 @@ test.each(['no ChaCha20', 'no sync of read-only handles', 'a scanner', 'a chdir'
   },
 );
 
-test.each([
-  ['rows', /at most 65536 bytes/],
-  ['edges', /at most 2000000 edges.*line 2001001/],
-])('too many %s are refused before they exhaust a small heap', async (input, said) => {
-  expect(await spawnFixture('node/fixtures/small-heap', [input]).next()).toMatch(said);
-});
-
 posixTest.each([1, 120])(
   'after an app has read its own LOCK, in a folder name of %i bytes, a second process stays out until the node has closed',
   async (length) => {

@@ -12,9 +12,14 @@ import { HearsayError } from '../../base/errors.ts';
 export const MAX_LINE_CHARACTERS: number = 2 ** 20;
 const BOM_BYTES = 2;
 
-/** Decodes UTF-8 or, after a byte order mark, UTF-16. Normalises CRLF to `\n`. */
+/** Decodes UTF-8 or, after a byte order mark, UTF-16. */
+export function decodeText(bytes: Buffer): string {
+  return decoderFor(bytes).decode(bytes);
+}
+
+/** Also normalises CRLF to `\n`, which takes several times the text's size in heap. */
 export function textOf(bytes: Buffer): string {
-  return decoderFor(bytes).decode(bytes).replaceAll('\r\n', '\n');
+  return decodeText(bytes).replaceAll('\r\n', '\n');
 }
 
 /**

@@ -16,7 +16,7 @@ import { reportLines } from '../../sim/report.ts';
 import { jsonOption, parseNumber, parseNumbers } from '../shared-command-options.ts';
 import { note, print, showsColours } from '../terminal-output.ts';
 import type { Terminal } from '../terminal-output.ts';
-import { textOf } from '../input-text-decoding.ts';
+import { decodeText } from '../input-text-decoding.ts';
 import { parsePath } from '../parse-path.ts';
 
 /** Runs a scenario, in this thread or another. */
@@ -107,7 +107,7 @@ function parseGraph(given: string, terminal: Terminal): SimulateOptions['graph']
   try {
     const path = parsePath(given);
     if (statSync(path).size > MAX_GRAPH_BYTES) throw new Error('This file is larger than 128 MiB.');
-    const graph = readEdgeList(textOf(readFileSync(path)));
+    const graph = readEdgeList(decodeText(readFileSync(path)));
     if (graph.length === 0) throw new Error('This file has no names.');
     const isApart = graph.length > 2 && graph[0]?.length === 1 && graph[1]?.length === 1 && graph[0][0] === 1;
     if (isApart)
