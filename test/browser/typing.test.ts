@@ -1,4 +1,6 @@
 /** A controlled React input on a shared Zustand store. */
+import { readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { expect, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
 import { createStore } from 'zustand/vanilla';
@@ -9,6 +11,10 @@ import { until } from '../wrapper/object/shared.ts';
 import { findChromium, openBrowser } from './chromium.ts';
 import { bundle, serve } from './web-server.ts';
 
+/** Without any font, as on a server, Chromium has no place for a caret. */
+const FONT = createRequire(import.meta.url).resolve(
+  '@fontsource-variable/atkinson-hyperlegible-next/files/atkinson-hyperlegible-next-latin-wght-normal.woff2',
+);
 const PAGE = `
   import { createElement } from 'react';
   import { flushSync } from 'react-dom';
@@ -18,8 +24,9 @@ const PAGE = `
   import { zustandState } from './src/integrations/stores/index.ts';
   const useCard = create(() => ({ card: { title: 'milk', note: '' } }));
   const onChange = ({ target }) => useCard.setState(({ card }) => ({ card: { ...card, title: target.value } }));
-  const Title = () => createElement('input', { value: useCard().card.title, onChange });
+  const Title = () => createElement('input', { value: useCard().card.title, onChange, style: { fontFamily: 'Text' } });
   globalThis.join = async (link) => {
+    document.fonts.add(await new FontFace('Text', 'url(data:font/woff2;base64,${readFileSync(FONT, 'base64')})').load());
     const node = await createNode({ dir: 'ann' });
     await node.run('card', withGossip(useCard, { state: zustandState(['card']) }));
     await node.pals.redeem(link);

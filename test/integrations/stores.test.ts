@@ -75,6 +75,18 @@ describe('Zustand', () => {
     expect(store.getState().notes).toEqual([]);
   });
 
+  test('an app that ran with `methods` under the same name keeps its data', async () => {
+    const [store, node] = [notesIn(new Storage().sync), await new TestNetwork().node('ann')];
+    const before = await node.run('app', withGossip(store.getState(), { methods: { add: z.string() } }));
+    await before.call.add('rent');
+    await before.close();
+    await expect(node.run('app', wrap(store, {}))).rejects.toMatchObject({ field: 'existing' });
+    await (await node.run('app', wrap(store))).close();
+    const empty = notesIn(new Storage().sync);
+    await node.run('app', wrap(empty));
+    expect(texts(empty.getState().notes)).toEqual(['rent']);
+  });
+
   test('a concurrent change at 1,000 items costs two writes of persist, and other fields stay local', async () => {
     const storages = [new Storage(), new Storage()];
     const stores = storages.map(({ sync }) => notesIn(sync));

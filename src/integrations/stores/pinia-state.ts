@@ -1,7 +1,8 @@
 /** The adapter for Pinia. Components hold on to a store's reactive objects, so it updates those in place. */
 import { expectMethods } from '../../base/argument-checks.ts';
 import { expect } from '../../base/errors.ts';
-import { idOf, kindOf } from '../../wrapper/layer/values.ts';
+import { kindOf } from '../../wrapper/layer/values.ts';
+import { identityOf } from '../../wrapper/state/matching.ts';
 import type { StateAccess } from '../../wrapper/state/shared-store.ts';
 import { Selection, valueAt } from './selection.ts';
 import type { Data, Fields } from './selection.ts';
@@ -58,19 +59,19 @@ function updated(old: unknown, next: unknown, isFixed = false): unknown {
 function updatedList(old: unknown[], next: readonly unknown[], isFixed: boolean): unknown[] {
   const [kept, had] = [new Set(next), new Set(old)];
   const free = new Map(
-    old.filter((item) => !kept.has(item) && idOf(item) !== undefined).map((item) => [idOf(item), item]),
+    old.filter((item) => !kept.has(item) && identityOf(item) !== undefined).map((item) => [identityOf(item), item]),
   );
   const items = next.map((item) => {
-    const before = had.has(item) ? undefined : free.get(idOf(item));
-    return before !== undefined && free.delete(idOf(item)) ? updated(before, item) : item;
+    const before = had.has(item) ? undefined : free.get(identityOf(item));
+    return before !== undefined && free.delete(identityOf(item)) ? updated(before, item) : item;
   });
   return isFixed ? Object.assign(old, items, { length: items.length }) : items;
 }
 
 function updatedObject(old: Data, next: Data, isFixed: boolean): Data {
-  if (!isFixed && idOf(old) !== idOf(next)) return next;
+  if (!isFixed && identityOf(old) !== identityOf(next)) return next;
   const fields = Object.fromEntries(Object.entries(next).map(([key, value]) => [key, updated(old[key], value)]));
-  if (!isFixed && (idOf(old) === undefined || valueAt(old, ['__v_isReactive']) !== true)) return fields;
+  if (!isFixed && (identityOf(old) === undefined || valueAt(old, ['__v_isReactive']) !== true)) return fields;
   const [keys, wanted] = [Object.keys(old), Object.keys(next)];
   const differs = keys.findIndex((key, at) => key !== wanted[at]);
   for (const key of differs < 0 ? [] : keys.slice(differs)) delete old[key];

@@ -59,6 +59,7 @@ export class InPlaceReplica implements Replica<Snapshot> {
   readonly #failedBefore = new Set(['']);
   readonly #tried = new Set<SharedMethod>();
   readonly #warned = new Set<SharedMethod>();
+  #isTrialDue = false;
   /** The calls made during `node.run`. `undefined` after it. */
   #early: Call[] | undefined = [];
   /** Above 0, a call runs the original and is not shared: inside the app's own code, and after the close. */
@@ -132,6 +133,9 @@ export class InPlaceReplica implements Replica<Snapshot> {
   }
 
   update(): void {
+    // Replaying each method's first call exposes most methods that are not deterministic, without any peer.
+    if (this.#isTrialDue) this.#follower.invalidate();
+    this.#isTrialDue = false;
     this.#follow(this.log.tip);
   }
 
@@ -168,8 +172,7 @@ export class InPlaceReplica implements Replica<Snapshot> {
       const result = this.#invoke(call);
       this.#publish(this.#rules.digest ? { ...call, digest: [history, this.#digest()] } : call);
       follower.advance(history);
-      // Replaying each method's first call exposes most methods that are not deterministic, without any peer.
-      if (this.#rules.digest && !this.#tried.has(call.method)) follower.invalidate();
+      this.#isTrialDue ||= this.#rules.digest !== undefined && !this.#tried.has(call.method);
       this.#tried.add(call.method);
       return result;
     } catch (error) {

@@ -1,13 +1,13 @@
 /** Runs a form as a private object on the call log, so that trust, groups, keepers and backups need nothing new. */
 import { save } from '../../base/agent.ts';
-import type { Agent, WrappedObject } from '../../base/agent.ts';
+import type { Agent, Effect, WrappedObject } from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
 import type { CallContext } from '../object/layer.ts';
 import { claim, owners } from '../object/one-agent-per-object-guard.ts';
 import type { CheckedObject } from '../object/options.ts';
 import type { Form } from './replica.ts';
 import { SAVE_MARK, Session } from './session.ts';
-import type { Reach, SessionPort } from './session.ts';
+import type { Reach, SavedValues, SessionPort } from './session.ts';
 
 /** A long replay takes a checkpoint in memory after this many calls, so that it never holds the whole log. */
 const MAX_CHAIN = 8_192;
@@ -46,7 +46,7 @@ export class LayeredObject {
         erases: form.erases,
         start: (bowl) => this.#session.start(bowl),
         accepts: (state) => this.#session.replica.accepts(state),
-        settle: () => (this.#session.settle(), []),
+        settle: () => saveAll(this.#session.settle()),
       },
     };
   }
@@ -56,7 +56,7 @@ export class LayeredObject {
     const wrapped: LayeredWrappedObject = { ...agent.wrapped!, layered: this };
     const onPoke: Agent['onPoke'] = (command, bowl) =>
       command.mark === SAVE_MARK && bowl.src === bowl.our
-        ? (command.data as [string, unknown][]).map(([key, value]) => save(key, value))
+        ? saveAll(command.data as SavedValues)
         : agent.onPoke?.(command, bowl);
     return { ...agent, wrapped, onPoke };
   }
@@ -99,4 +99,8 @@ export class LayeredObject {
     this.#session.replica.rewind(state);
     this.#chainLength = 0;
   }
+}
+
+function saveAll(values: SavedValues): Effect[] {
+  return values.map(([key, value]) => save(key, value));
 }

@@ -20,6 +20,8 @@ const CALL_OVERHEAD_BYTES = 512;
 const MAX_REPORTED = 1_024;
 const MAX_OWN_IDS = 16_384;
 
+export type SavedValues = readonly (readonly [key: string, value: unknown])[];
+
 export interface SessionPort {
   readonly our: PeerId;
   readonly clock: Clock;
@@ -67,13 +69,14 @@ export class Session implements ReplicaPort {
     this.#reported = new Set(this.read('reported') as string[] | undefined);
   }
 
-  settle(): void {
+  /** @returns the values to save with the start */
+  settle(): SavedValues {
     this.replica.log.settle();
-    if (this.#phase === 'starting') {
-      this.replica.check?.();
-      this.#phase = 'checked';
-    }
     this.schedule();
+    if (this.#phase !== 'starting') return [];
+    this.replica.check?.();
+    this.#phase = 'checked';
+    return this.#takeWrites();
   }
 
   attach(poke: (...call: LogCall) => Promise<unknown>): void {
@@ -90,10 +93,11 @@ export class Session implements ReplicaPort {
     try {
       this.replica.update();
     } catch (thrown) {
-      this.report({ name: 'failed', error: errorOf(thrown) });
+      this.#refusal = errorOf(thrown);
+      this.report({ name: 'failed', error: this.#refusal });
     }
     this.#isUpdating = false;
-    if (this.#unwritten.size > 0) this.#outbox.add([this.#takeWrites()]);
+    if (this.#unwritten.size > 0) this.#outbox.add([[SAVE_MARK, this.#takeWrites()]]);
     this.#port.updated(this.#events.splice(0));
   }
 
@@ -218,10 +222,13 @@ export class Session implements ReplicaPort {
     if (!this.#isUpdating) this.schedule();
   }
 
-  #takeWrites(): LogCall {
-    const values = Array.from(this.#unwritten, ([key, value]) => [key, value instanceof Set ? [...value] : value]);
+  #takeWrites(): SavedValues {
+    const values = Array.from(
+      this.#unwritten,
+      ([key, value]) => [key, value instanceof Set ? [...value] : value] as const,
+    );
     this.#unwritten.clear();
-    return [SAVE_MARK, values];
+    return values;
   }
 
   /** Waits for the changes so far, and then for the values that record them as applied. */

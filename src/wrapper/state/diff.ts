@@ -1,17 +1,46 @@
 /** Finds the steps from a tree to a store's value. Only the author guesses, so the guesses can change in any release. */
 import { encode, hash, idOf, Invalid, isKey, kindOf, membersOf, need, textOf } from '../layer/values.ts';
 import type { Key } from '../layer/values.ts';
-import { addTo, labelOf, labelOfNode, likeness, MAX_RIVALS, middleOf, pairsOf, stayersOf } from './matching.ts';
+import {
+  addTo,
+  hasNewId,
+  identityOf,
+  identityOfNode,
+  isMostlySame,
+  labelOf,
+  labelOfNode,
+  likeness,
+  MAX_RIVALS,
+  middleOf,
+  pairEdited,
+  pairsOf,
+  stayersOf,
+} from './matching.ts';
 import type { Middle } from './matching.ts';
-import { agrees, continues, isAlive, isGone, isSame, nameOf, numbering, pathOf, Rank, segmentOf } from './tree-node.ts';
+import {
+  agrees,
+  continues,
+  isAlive,
+  isGone,
+  isSame,
+  lineOf,
+  nameOf,
+  numbering,
+  pathOf,
+  Rank,
+  segmentOf,
+} from './tree-node.ts';
 import type { TreeNode } from './tree-node.ts';
 import type { Step, Tree } from './tree.ts';
 
 /** A string id of this length is taken to be unique across lists. */
 const LONG_ID = 8;
+/** The second label of each object without an id. */
+const NO_ID = '?';
 
 export interface DiffOptions {
   readonly counters?: readonly (readonly string[])[];
+  readonly atomic?: readonly (readonly string[])[];
   /** Absent for adopted data, whose keys derive from their content, so that two copies merge. */
   readonly newKey?: () => string;
 }
@@ -30,6 +59,20 @@ export function diff(tree: Tree, value: unknown, options: DiffOptions): Step[] {
 /** Whether steps change more than the order of an object's keys. */
 export function changesData(tree: Tree, steps: readonly Step[]): boolean {
   return steps.some(([verb, , parent]) => verb !== 'move' || tree.nodes.get(parent as string)?.kind !== 'object');
+}
+
+/** Of steps that only followed the store, those that created a field in which `steps` now write. */
+export function groundworkOf(tree: Tree, steps: readonly Step[], unshared: readonly Step[]): Step[] {
+  if (unshared.length === 0) return [];
+  const targets = steps.flatMap(
+    ([verb, address, parent]) => tree.nodes.get(verb === 'move' ? (parent as string) : address) ?? [],
+  );
+  const written = new Set<unknown>(targets.flatMap(lineOf));
+  return unshared.flatMap(([verb, address, key, code]): Step[] => {
+    const parent = tree.nodes.get(address);
+    const isField = (verb === 'put' || verb === 'set') && parent?.kind === 'object';
+    return isField && written.has(tree.child(parent, key as Key)) ? [['put', address, key, code, 'end']] : [];
+  });
 }
 
 class Diff {
@@ -73,7 +116,7 @@ class Diff {
     const { members, pairs } = this.#plan(node, value);
     for (const [at, old] of pairs.entries()) {
       const next = members[at]![1];
-      if (!old || !continues(old, next, this.#isAdopting) || (node.kind === 'list' && isSame(old, next))) continue;
+      if (!old || !this.#continues(old, next) || (node.kind === 'list' && isSame(old, next))) continue;
       if (old.kind === 'list') lists.push([old, next]);
       else this.#survey(old, next, lists);
     }
@@ -83,24 +126,22 @@ class Diff {
     const middle = middleOf(node, value);
     let plan = { ...middle, pairs: pairsOf(node.kind, middle) };
     if (Array.isArray(value) && this.#isGrid(node.kids!, value, plan)) plan = { ...middle, pairs: [...middle.olds] };
+    if (node.kind === 'list' && !this.#isAdopting) pairEdited(middle, plan.pairs);
+    for (const [at, [key]] of middle.members.entries())
+      if (node.kind !== 'list' && !plan.pairs[at]) this.#newFields.add(String(key));
     const paired = new Set(plan.pairs);
-    const left = middle.olds.filter((old) => !paired.has(old));
-    for (const [at, [key, member]] of middle.members.entries()) {
-      if (plan.pairs[at]) continue;
-      if (node.kind !== 'list') this.#newFields.add(String(key));
-      else if (!this.#isAdopting && idOf(member) === undefined) {
-        // An item without an id was edited.
-        const scores = left.slice(0, MAX_RIVALS).map((old) => likeness(old, member));
-        const best = scores.indexOf(Math.max(1, ...scores));
-        if (best >= 0) [plan.pairs[at]] = left.splice(best, 1);
-      }
-    }
-    for (const old of left) {
+    for (const old of middle.olds.filter((one) => !paired.has(one))) {
       this.#freed.add(old);
       this.#noteLeavers(old);
     }
     this.#plans.set(node, plan);
     return plan;
+  }
+
+  /** Whether to describe a value by its differences from a branch, and not as its replacement. */
+  #continues(old: TreeNode, value: unknown): boolean {
+    if (!continues(old, value, true) || isAt(this.#options.atomic, old.parent!, old.key)) return false;
+    return this.#isAdopting || identityOfNode(old) === identityOf(value) || hasNewId(old, value);
   }
 
   /** A game board or a tuple: its length stays, and its cells are known by position. */
@@ -121,6 +162,8 @@ class Diff {
 
   #noteLeavers(node: TreeNode): void {
     if (node.parent!.kind === 'list') addTo(this.#leavers, labelOfNode(node), node);
+    if (node.parent!.kind === 'list' && node.kind === 'object' && identityOfNode(node) === undefined)
+      addTo(this.#leavers, NO_ID, node);
     for (const kid of node.kids ?? []) this.#noteLeavers(kid);
   }
 
@@ -130,13 +173,16 @@ class Diff {
 
   #leaverFor(item: unknown): TreeNode | undefined {
     if (this.#leavers.size === 0) return undefined;
-    const id = idOf(item);
+    const id = identityOf(item);
     const isUnique = typeof id === 'string' && id.length >= LONG_ID;
-    const rivals = this.#leavers.get(labelOf(item)) ?? [];
+    const found = this.#findLeaver(labelOf(item), (old) => isUnique || isSame(old, item) || likeness(old, item) > 0);
+    return found ?? (id === undefined ? this.#findLeaver(NO_ID, (old) => isMostlySame(old, item)) : undefined);
+  }
+
+  #findLeaver(label: string, fits: (old: TreeNode) => boolean): TreeNode | undefined {
+    const rivals = this.#leavers.get(label) ?? [];
     while (rivals.length > 0 && !this.#isFree(rivals[0])) rivals.shift();
-    return rivals
-      .slice(0, MAX_RIVALS)
-      .find((old) => this.#isFree(old) && (isUnique || isSame(old, item) || likeness(old, item) > 0));
+    return rivals.slice(0, MAX_RIVALS).find((old) => this.#isFree(old) && fits(old));
   }
 
   #holdsLeaver(value: unknown): boolean {
@@ -186,10 +232,11 @@ class Diff {
   #update(old: TreeNode, value: unknown): void {
     if (this.#plans.has(old)) return this.#write(old);
     if (isSame(old, value)) return;
-    if (continues(old, value, this.#isAdopting)) return this.#rewrite(old, value);
+    if (this.#continues(old, value)) return this.#rewrite(old, value);
     const parent = old.parent!;
     const [slot, code] = [parent.kind === 'list' ? old.address : old.key, encodeAt(parent, old.key, value)];
-    if (this.#isAdopting && parent.kind !== 'list') this.#emit('put', parent.address, slot, code, 'end');
+    if (this.#isAdopting && parent.kind !== 'list' && !isAt(this.#options.atomic, parent, old.key))
+      this.#emit('put', parent.address, slot, code, 'end');
     else if (!Number.isFinite(old.value) || !this.#isCounter(parent, old.key, value))
       this.#emit('set', parent.address, slot, code);
     else if (value === 0) this.#emit('zero', parent.address, slot, old.value, 'end');
@@ -197,11 +244,14 @@ class Diff {
   }
 
   #isCounter(parent: TreeNode, key: Key, value: unknown): boolean {
-    const { counters = [] } = this.#options;
-    if (counters.length === 0 || !Number.isFinite(value)) return false;
-    const path = [...pathOf(parent), segmentOf(parent, key)];
-    return counters.some((pattern) => pattern.length === path.length && agrees(pattern, path));
+    return Number.isFinite(value) && isAt(this.#options.counters, parent, key);
   }
+}
+
+function isAt(patterns: DiffOptions['counters'], parent: TreeNode, key: Key): boolean {
+  if (patterns === undefined || patterns.length === 0) return false;
+  const path = [...pathOf(parent), segmentOf(parent, key)];
+  return patterns.some((pattern) => pattern.length === path.length && agrees(pattern, path));
 }
 
 function encodeAt(parent: TreeNode, key: Key, value: unknown): unknown {

@@ -1,7 +1,7 @@
 /** Matches the kids of a branch with the members of a store's value. These are guesses, and no part of the format. */
-import { idOf, membersOf, textOf } from '../layer/values.ts';
+import { isKey, kindOf, membersOf, textOf } from '../layer/values.ts';
 import type { Key, Kind, Member } from '../layer/values.ts';
-import { continues, idOfNode, isSame, valueOf } from './tree-node.ts';
+import { isSame, valueOf } from './tree-node.ts';
 import type { TreeNode } from './tree-node.ts';
 
 /** Bounds the search among items that are alike, which would be quadratic. */
@@ -33,9 +33,23 @@ export function middleOf(node: TreeNode, value: unknown): Middle {
   };
 }
 
+const ID_FIELDS: readonly Key[] = ['id', '_id', 'uuid', 'uid', 'guid'];
+
+/** The value by which an app most likely knows an object. */
+export function identityOf(value: unknown): Key | undefined {
+  return kindOf(value) === 'object'
+    ? ID_FIELDS.map((name) => (value as Record<Key, unknown>)[name]).find(isKey)
+    : undefined;
+}
+
+export function identityOfNode({ kind, kids }: TreeNode): Key | undefined {
+  const ids = kind === 'object' ? kids!.filter(({ key }) => ID_FIELDS.includes(key)) : [];
+  return identityOf(Object.fromEntries(ids.map(({ key, value }) => [key, value])));
+}
+
 /** Like an item's name, without the cost of a hash. */
 export function labelOf(item: unknown): string {
-  const id = idOf(item);
+  const id = identityOf(item);
   if (id !== undefined) return `#${JSON.stringify(id)}`;
   try {
     return textOf(item);
@@ -45,14 +59,49 @@ export function labelOf(item: unknown): string {
 }
 
 export function labelOfNode(node: TreeNode): string {
-  const id = idOfNode(node);
+  const id = identityOfNode(node);
   return labelOf(id === undefined ? valueOf(node) : { id });
 }
 
-/** The number of equal fields, beside an equal or absent `id`. */
+function equalFields({ kind, kids }: TreeNode, value: unknown): TreeNode[] {
+  if (kind !== 'object' || kindOf(value) !== 'object') return [];
+  return kids!.filter((kid) => !ID_FIELDS.includes(kid.key) && isSame(kid, (value as Record<Key, unknown>)[kid.key]));
+}
+
+/** The number of equal fields, beside an equal or absent id. */
 export function likeness(node: TreeNode, value: unknown): number {
-  if (node.kind !== 'object' || !continues(node, value)) return 0;
-  return node.kids!.filter((kid) => kid.key !== 'id' && isSame(kid, (value as Record<Key, unknown>)[kid.key])).length;
+  return identityOfNode(node) === identityOf(value) ? equalFields(node, value).length : 0;
+}
+
+/** Whether an item without an id is this one from another list: most fields are equal, and one of them is text. */
+export function isMostlySame(node: TreeNode, value: unknown): boolean {
+  const equal = equalFields(node, value);
+  return (
+    2 * equal.length >= node.kids!.length && equal.some((kid) => typeof kid.value === 'string' && kid.value !== '')
+  );
+}
+
+/** Whether this container has only got a new id, as forms give their rows. Replacing it would drop a friend's items. */
+export function hasNewId(node: TreeNode, value: unknown): boolean {
+  const equal = node.parent!.kind === 'list' ? equalFields(node, value) : [];
+  const lists = equal.filter(({ kind }) => kind === 'list');
+  if (lists.length === 0) return false;
+  return (
+    lists.some(({ kids }) => kids![0]?.kind === 'object') ||
+    node.kids!.every((kid) => ID_FIELDS.includes(kid.key) || equal.includes(kid))
+  );
+}
+
+/** Completes the pairs of a list: an item that no label matched may be an edited one. */
+export function pairEdited({ olds, members }: Middle, pairs: (TreeNode | undefined)[]): void {
+  const paired = new Set(pairs);
+  const left = olds.filter((old) => !paired.has(old));
+  for (const [at, [, member]] of members.entries()) {
+    const rivals = pairs[at] ? [] : left.slice(0, MAX_RIVALS);
+    const scores = rivals.map((old) => likeness(old, member) || Number(hasNewId(old, member)));
+    const best = scores.indexOf(Math.max(1, ...scores));
+    if (best >= 0) [pairs[at]] = left.splice(best, 1);
+  }
 }
 
 export function addTo<K, V>(groups: Map<K, V[]>, key: K, member: V): void {

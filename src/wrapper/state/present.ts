@@ -1,7 +1,7 @@
 /** Builds a store's next value, with structural sharing: unchanged objects and function fields stay the store's own. */
-import { build, idOf, isKey, kindOf, membersOf } from '../layer/values.ts';
+import { build, isKey, kindOf, membersOf } from '../layer/values.ts';
 import type { Member } from '../layer/values.ts';
-import { middleOf, pairsOf } from './matching.ts';
+import { identityOf, middleOf, pairEdited, pairsOf } from './matching.ts';
 import { isSame, pathOf, valueOf } from './tree-node.ts';
 import type { TreeNode } from './tree-node.ts';
 
@@ -11,7 +11,9 @@ export function present(node: TreeNode, old: unknown, onDuplicate: (path: string
   const middle = middleOf(node, old);
   const { head, tail, olds, members } = middle;
   if (olds.length + members.length === 0) return old;
-  const held = new Map(pairsOf(node.kind, middle).map((kid, at) => [kid, members[at]![1]]));
+  const pairs = pairsOf(node.kind, middle);
+  if (node.kind === 'list') pairEdited(middle, pairs);
+  const held = new Map(pairs.map((kid, at) => [kid, members[at]![1]]));
   const changed = olds.map((kid): Member => [kid.key, present(kid, held.get(kid), onDuplicate)]);
   const around = <T>(all: readonly T[], inner: readonly T[]): T[] => [
     ...all.slice(0, head),
@@ -26,9 +28,9 @@ export function present(node: TreeNode, old: unknown, onDuplicate: (path: string
     ]);
   }
   const items = around(old, build('list', changed) as unknown[]);
-  const newIds = new Set(changed.flatMap(([, item], at) => (held.has(olds[at]) ? [] : (idOf(item) ?? []))));
+  const newIds = new Set(changed.flatMap(([, item], at) => (held.has(olds[at]) ? [] : (identityOf(item) ?? []))));
   const seen = new Set<unknown>();
-  for (const id of newIds.size > 0 ? items.map(idOf) : []) {
+  for (const id of newIds.size > 0 ? items.map(identityOf) : []) {
     if (seen.has(id)) onDuplicate(pathOf(node).join('.'), id);
     if (isKey(id) && newIds.has(id)) seen.add(id);
   }

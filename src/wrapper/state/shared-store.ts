@@ -6,6 +6,7 @@ import { publicError } from '../layer/replica.ts';
 import { copyOf, isBranch, kindOf, membersOf } from '../layer/values.ts';
 import { applyChange, defaultsFor } from './changes.ts';
 import { beforeRehydration, hydrationOf } from './hydration.ts';
+import { LocalFields } from './local-fields.ts';
 import { StateSchemas } from './state-schemas.ts';
 import { patternOf } from './tree-node.ts';
 import { Tree } from './tree.ts';
@@ -37,6 +38,10 @@ export interface StateRules<Store, State = unknown> {
   readonly schemas?: Readonly<Record<string, Schema>>;
   /** The paths of numbers whose concurrent changes add up. */
   readonly counters?: readonly string[];
+  /** The paths of objects and lists that are replaced whole, and never merged. */
+  readonly atomic?: readonly string[];
+  /** The paths of fields inside the shared data that stay on their device, such as `'cards.*.isSelected'`. */
+  readonly local?: readonly string[];
   /** What becomes of the data that the store has at a device's first start. Without it, such a start fails. */
   readonly existing?: 'share' | 'discard';
   /** What happens if `schemas` refuse changes that this device had applied. @defaultValue 'fail' */
@@ -47,45 +52,50 @@ export class SharedStore {
   readonly initial: unknown;
   readonly schemas: StateSchemas;
   readonly counters: readonly (readonly string[])[];
+  readonly atomic: readonly (readonly string[])[];
   readonly existing: StateRules<object>['existing'];
   readonly narrowed: StateRules<object>['narrowed'];
   readonly isImmutable: boolean;
-  /** The paths of `schemas` and `counters` that begin with no field of `initial`. */
+  /** The options' paths that begin with no field of `initial`. */
   readonly unknownPaths: readonly string[];
   readonly ready: Promise<void> | undefined;
   /** The store's value when it was wrapped, had loaded, or was last shared. Later changes are edits. */
   cache: unknown;
   readonly #store: object;
   readonly #access: StateAccess;
+  readonly #local: LocalFields;
   /** The value from before a rehydration, which stands for the store's until it is put back. */
   #displaced: unknown;
 
   constructor(store: object, rules: StateRules<object>) {
-    const { state, schemas = {}, counters = [], existing, narrowed } = rules;
-    checkRules({ ...rules, schemas, counters });
+    const { state, schemas = {}, counters = [], atomic = [], local = [], existing, narrowed } = rules;
+    checkRules({ ...rules, schemas, counters, atomic, local });
     const access = checkedAccess(typeof state === 'function' ? state(store) : state);
     [this.#store, this.#access, this.existing, this.narrowed] = [store, access, existing, narrowed];
     this.isImmutable = access.immutable === true;
     this.counters = counters.map(patternOf);
-    this.initial = naming('state.initial', () => copyOf(access.initial));
+    this.atomic = atomic.map(patternOf);
+    this.#local = new LocalFields(local.map(patternOf));
+    this.initial = naming('state.initial', () => copyOf(this.#local.box(access.initial)));
     this.schemas = new StateSchemas(schemas, this.initial);
     naming('state.initial', () => applyChange(new Tree(), this.schemas, defaultsFor(new Tree(), this.initial).text));
     const fields = kindOf(access.initial) === 'object' ? Object.keys(access.initial as object) : [];
     const isKnown = (path: string): boolean =>
       fields.length === 0 || ['', '*', ...fields].includes(path.split('.')[0]!);
-    this.unknownPaths = [...Object.keys(schemas), ...counters].filter((path) => !isKnown(path));
+    this.unknownPaths = [...Object.keys(schemas), ...counters, ...atomic, ...local].filter((path) => !isKnown(path));
     const loading = access.ready ?? hydrationOf(store);
-    const keep = (): void => void (this.cache = naming('state', () => copyOf(access.get())));
+    const keep = (): void => void (this.cache = naming('state', () => copyOf(this.get())));
     this.ready = loading && Promise.resolve(loading).then(keep);
     if (this.ready === undefined) keep();
     else this.ready.catch(() => undefined); // `node.run` rejects with it.
   }
 
   get(): unknown {
-    return this.#displaced ?? this.#access.get();
+    return this.#displaced ?? this.#local.box(this.#access.get());
   }
 
-  set(next: unknown, old: unknown): void {
+  set(boxed: unknown, old: unknown): void {
+    const next = this.#local.unbox(boxed);
     const removed =
       kindOf(next) === 'object' ? membersOf(old).filter(([key]) => !Object.hasOwn(next as object, key)) : [];
     this.#access.set(next);
@@ -138,7 +148,14 @@ function checkedAccess(access: StateAccess): StateAccess {
   return access;
 }
 
-function checkRules({ schemas, counters, existing = 'share', narrowed = 'fail' }: StateRules<object>): void {
+function checkRules({
+  schemas,
+  counters,
+  atomic,
+  local,
+  existing = 'share',
+  narrowed = 'fail',
+}: StateRules<object>): void {
   const isPath = (path: unknown): boolean =>
     typeof path === 'string' && patternOf(path).every((key) => /^(\*|[^*[\]]+)$/.test(key));
   const rule = "to give schemas by path, as in { 'todos.*': todo }";
@@ -147,12 +164,9 @@ function checkRules({ schemas, counters, existing = 'share', narrowed = 'fail' }
     expect(isPath(path), 'schemas', rule, path);
     expect(isSchema(schema), `schemas.${path}`, 'to be a Standard Schema or a function', typeof schema);
   }
-  expect(
-    Array.isArray(counters) && counters.every(isPath),
-    'counters',
-    "to list paths, as in ['posts.*.likes']",
-    counters,
-  );
+  for (const [field, paths] of Object.entries({ counters, atomic, local }))
+    expect(Array.isArray(paths) && paths.every(isPath), field, "to list paths, as in ['posts.*.likes']", paths);
+  for (const path of local!) expect(/[^*]$/.test(path), 'local', 'to end with the name of a field', path);
   expect(['share', 'discard'].includes(existing), 'existing', "to be 'share' or 'discard'", existing);
   expect(['fail', 'hide'].includes(narrowed), 'narrowed', "to be 'fail' or 'hide'", narrowed);
 }

@@ -4,14 +4,17 @@
  */
 import { HearsayError } from '../../base/errors.ts';
 import { ChangeLog, ORIGIN } from '../layer/change-log.ts';
+import type { Entry } from '../layer/change-log.ts';
 import { publicError } from '../layer/replica.ts';
 import type { LogCall, Replica, ReplicaPort } from '../layer/replica.ts';
 import { copyOf, hash, Invalid, textOf } from '../layer/values.ts';
 import type { CallContext } from '../object/layer.ts';
 import { errorOf } from '../object/object-events.ts';
+import { adoptionOf, newFields, outlineOf } from './adoption.ts';
+import type { Outline, Unshared } from './adoption.ts';
 import { applyChange, changeText, defaultsFor, joinPart, partsOf, STATE_MARK } from './changes.ts';
 import type { Defaults, StatePart } from './changes.ts';
-import { changesData, diff } from './diff.ts';
+import { changesData, diff, groundworkOf } from './diff.ts';
 import { present } from './present.ts';
 import type { SharedStore } from './shared-store.ts';
 import { MAX_REFUSALS, TreeFollower } from './tree-follower.ts';
@@ -41,6 +44,8 @@ export class StateReplica implements Replica<Snapshot> {
   #waiting = new Map<string, string[]>();
   /** Set while the tree does not equal the store: the store's value, before any edits that are not captured yet. */
   #baseline: unknown;
+  /** The steps by which the store differed from the value that `set` gave it. */
+  #unshared: readonly Step[] = [];
   /** The entry that the store shows. */
   #shown: string | undefined;
   /** The defaults that the store shows, and an entry whose tree has them all. */
@@ -48,7 +53,8 @@ export class StateReplica implements Replica<Snapshot> {
   #defaultsHeldAt: string | undefined;
   #loggedDefaults: unknown;
   #recorded: { readonly history: string; readonly refusals: readonly Refusal[] } | undefined;
-  #hasPassedProgress = false;
+  /** During the start: the entry that the last session had reached, if the log still passes it. */
+  #leftOff: Entry<StateChange> | undefined;
   #isFirstStart = false;
   #unsubscribe: (() => void) | undefined;
 
@@ -61,21 +67,16 @@ export class StateReplica implements Replica<Snapshot> {
   }
 
   adopt(): readonly LogCall[] {
-    const { initial, existing, schemas } = this.#store;
     this.#isFirstStart = true;
-    if (existing === 'discard') return [];
+    return this.#adoption(new Tree(), { initial: this.#store.initial, held: this.#baseline })?.calls ?? [];
+  }
+
+  #adoption(tree: Tree, data: Unshared): { change: StateChange; calls: LogCall[] } | undefined {
     try {
-      const tree = new Tree();
-      const defaults = defaultsFor(tree, initial).text;
-      applyChange(tree, schemas, defaults);
-      tree.journal = [];
-      const steps = diff(tree, this.#baseline, {});
-      if (existing === undefined && changesData(tree, steps)) throw hasData();
-      if (existing === undefined || steps.length === 0) return [];
-      tree.undo();
-      const text = changeText(Rank.adopted, steps);
-      applyChange(tree, schemas, text);
-      return this.#callsOf({ id: this.#port.newId(), text: `${defaults}\n${text}` });
+      const lines = adoptionOf(data, this.#store);
+      for (const line of lines) applyChange(tree, this.#store.schemas, line);
+      const change = { id: this.#port.newId(), text: lines.join('\n') };
+      return lines.length === 0 ? undefined : { change, calls: this.#callsOf(change) };
     } catch (error) {
       throw publicError(error, 'state');
     }
@@ -105,13 +106,28 @@ export class StateReplica implements Replica<Snapshot> {
     return this.#follower.accepts(snapshot) && !!this.#accepted.add(snapshot.history);
   }
 
-  /** Refuses to start if the schemas now hide a change that this device had applied. */
   check(): void {
+    const tree = this.#follower.follow(this.log.settled);
+    this.#expectNothingHidden();
+    // `existing` also decides about a field that an update shares, and about an app that ran in another form.
+    const [port, all] = [this.#port, { initial: this.#store.initial, held: this.#baseline }];
+    const [now, before] = [outlineOf(all.initial), port.read('fields') as Outline | undefined];
+    if (JSON.stringify(now) === JSON.stringify(before)) return;
+    const data = this.#isFirstStart ? undefined : before === undefined ? all : newFields(all, now, before, tree.root);
+    const adoption = data && this.#adoption(tree, data);
+    if (adoption === undefined) return port.write('fields', now);
+    // If it cannot be saved, it stays pending: the store keeps those data, and the next start tries again.
+    this.log.propose(adoption.change);
+    port.send(adoption.calls, (error) =>
+      error ? port.refuse({ reason: 'not-saved', error }) : port.write('fields', now),
+    );
+  }
+
+  #expectNothingHidden(): void {
     const { schemas, narrowed } = this.#store;
-    this.#follower.follow(this.log.settled);
     const [, through = -1, fingerprint] = (this.#port.read('progress') ?? []) as Partial<Progress>;
     // Under the same schemas, a change that arrived while the app was closed can invalidate a later one.
-    if (narrowed === 'hide' || (fingerprint === schemas.fingerprint && !this.#hasPassedProgress)) return;
+    if (narrowed === 'hide' || (fingerprint === schemas.fingerprint && this.#leftOff === undefined)) return;
     const known = (this.#port.read('refusals') ?? []) as readonly (readonly [id: string, count: number])[];
     const after = known.length === MAX_REFUSALS ? known[0]![1] : -1;
     const isNew = ({ id, count }: Refusal): boolean =>
@@ -123,11 +139,15 @@ export class StateReplica implements Replica<Snapshot> {
   attach(): void {
     const previous = this.#baseline;
     this.#loggedDefaults = this.#port.read('defaults');
-    const tree = this.#rebase();
-    const isStale = changesData(tree, this.#diff(previous));
-    this.#baseline = undefined;
-    if (isStale && !this.#isFirstStart && textOf(previous) !== textOf(this.#store.initial))
-      this.#port.report({ name: 'state-replaced', previous });
+    const differsAt = (entry: Entry<StateChange>): boolean => changesData(this.#rebase(entry), this.#diff(previous));
+    // A copy that only lacks what arrived while the app was closed loses nothing.
+    const isKnown =
+      this.#isFirstStart ||
+      textOf(previous) === textOf(this.#store.initial) ||
+      (this.#leftOff && !differsAt(this.#leftOff));
+    const isStale = differsAt(this.log.tip);
+    [this.#baseline, this.#leftOff] = [undefined, undefined];
+    if (isStale && !isKnown) this.#port.report({ name: 'state-replaced', previous });
     for (const path of this.#store.unknownPaths) this.#port.report({ name: 'unknown-path', path });
     this.#unsubscribe = this.#store.subscribe(() => this.#port.schedule());
   }
@@ -152,7 +172,8 @@ export class StateReplica implements Replica<Snapshot> {
     }
     try {
       const steps = this.#diff(this.#store.get());
-      if (steps.length > 0) this.#publish(changeText(Rank.edit, steps));
+      if (steps.length === 0) return;
+      this.#publish(changeText(Rank.edit, [...groundworkOf(this.#follower.tree, steps, this.#unshared), ...steps]));
     } catch (thrown) {
       this.#shown = undefined;
       const error = publicError(thrown, 'state');
@@ -184,7 +205,7 @@ export class StateReplica implements Replica<Snapshot> {
   #show(): void {
     const store = this.#store;
     const old = store.get();
-    this.#shown = undefined;
+    [this.#shown, this.#unshared] = [undefined, []];
     try {
       const root = this.#rebase().root!;
       this.#shown = this.log.tip.history;
@@ -197,26 +218,27 @@ export class StateReplica implements Replica<Snapshot> {
     }
     // If this throws, the baseline stays, and no later diff can mistake the difference for an edit.
     this.#baseline = store.get();
-    this.#diff(this.#baseline);
+    this.#unshared = this.#diff(this.#baseline);
     this.#baseline = undefined;
   }
 
   #diff(value: unknown): Step[] {
     const { tree } = this.#follower;
     if (isSame(tree.root!, value, this.#store.isImmutable)) return [];
-    return diff(tree, value, { counters: this.#store.counters, newKey: () => this.#port.newId() });
+    const { counters, atomic } = this.#store;
+    return diff(tree, value, { counters, atomic, newKey: () => this.#port.newId() });
   }
 
   /** Makes the tree the log, the pending changes and this version's defaults. */
-  #rebase(): Tree {
+  #rebase(end = this.log.tip): Tree {
     const { initial } = this.#store;
-    const tree = this.#follower.follow(this.log.tip);
+    const tree = this.#follower.follow(end);
     if (this.#holdsDefaults) return tree;
     this.#defaults = defaultsFor(tree, initial);
     // An app that reads its storage into `initial` has its user's data there.
     if (this.#defaults.hasDroppedItems && this.#loggedDefaults === undefined)
       this.#port.report({ name: 'state-replaced', reason: 'defaults', previous: copyOf(initial) }, 'defaults');
-    if (this.#applyDefaults(tree) && tree.journal.length === 0) this.#defaultsHeldAt = this.log.tip.history;
+    if (this.#applyDefaults(tree) && tree.journal.length === 0) this.#defaultsHeldAt = end.history;
     return tree;
   }
 
@@ -240,9 +262,8 @@ export class StateReplica implements Replica<Snapshot> {
   }
 
   #watchProgress(): void {
-    if (this.#unsubscribe === undefined)
-      this.#hasPassedProgress ||=
-        this.log.staged.history === (this.#port.read('progress') as Progress | undefined)?.[0];
+    const progress = this.#unsubscribe ? undefined : (this.#port.read('progress') as Progress | undefined);
+    if (this.log.staged.history === progress?.[0]) this.#leftOff = this.log.staged;
   }
 
   #record(): void {
@@ -269,20 +290,12 @@ export class StateReplica implements Replica<Snapshot> {
   }
 }
 
-function countOf({ change, snapshot }: StateReplica['log']['settled']): number {
+function countOf({ change, snapshot }: Entry<StateChange>): number {
   return change?.context?.count ?? (snapshot as Snapshot | undefined)?.count ?? 0;
 }
 
 function detailsOf({ reason, path }: Invalid): { reason: string; path: string } {
   return { reason, path: path.join('.') };
-}
-
-function hasData(): HearsayError {
-  return new HearsayError('HEARSAY_BAD_CONFIG', {
-    field: 'existing',
-    message:
-      "The store already has data. Set `existing` to 'share' to send them to your friends, or to 'discard' to delete them.",
-  });
 }
 
 function wouldHide({ path, message }: Refusal): HearsayError {

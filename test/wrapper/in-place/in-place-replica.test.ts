@@ -153,6 +153,13 @@ test('a surplus argument is reported once', () => {
   expect(ann.events).toMatchObject([{ name: 'argument-dropped', method: 'put' }]);
 });
 
+test('digest replays nothing between two synchronous calls', () => {
+  const ann = recorder('a', args());
+  const first = ann.object.put();
+  ann.object.put();
+  expect(ann.calls[0]).toBe(first);
+});
+
 test('digest exposes a random method without a peer, and a changed one at a peer', () => {
   const [lone, ann] = [recorder('a', args(), {}, () => crypto.randomUUID()), recorder('a', args(), {}, () => 10)];
   for (const one of [lone, ann]) one.object.put();

@@ -87,7 +87,7 @@ describe.each(FORMS)('with %s', (form) => {
       const { world, ann, bob, run } = await pairIn(place);
       await bob.stop();
       await run(ann, wordsIn(form, {}, ['rent']).agent);
-      const backup = await world.until(ann.node.me.backup());
+      const backup = await ann.node.me.backup();
       await ann.stop();
       const words = wordsIn(form);
       await run(await world.device('Ann', { backup }), words.agent);

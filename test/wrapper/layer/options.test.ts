@@ -6,7 +6,7 @@ import { Hall, hallOptions } from '../in-place/hall.ts';
 import { eventsOf } from '../object/shared.ts';
 
 const state = { get: () => ({ n: 0 }), set: () => 0, subscribe: () => () => 0, initial: { n: 0 } };
-const inPlace = { inPlace: true, methods: { add: z.string() }, reset: () => 0 };
+const inPlace = { inPlace: true, methods: { add: z.string() }, reset: (): number => 0 };
 
 test.each([
   ['state', { state: undefined }],
@@ -19,7 +19,7 @@ test.each([
   ['schemas', { state, schemas: { 'todos[*]': z.string() } }],
   ['counters', { state, counters: 'n' }],
   ['existing', { state, existing: 'keep' }],
-  ['reset', { state, reset: () => 0 }],
+  ['reset', { state, reset: (): number => 0 }],
   ['reset', { ...inPlace, reset: undefined }],
   ['methods.load', { ...inPlace, methods: { load: args() } }],
   ['pass', { ...inPlace, digest: () => 0, pass: true, hops: 3 }],

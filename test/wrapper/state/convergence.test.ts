@@ -97,7 +97,7 @@ function anything({ below, pick }: Draw): Model {
     const list = pick(branches(state).filter(Array.isArray));
     return below(4) && list.splice(below(list.length + 1), 0, below(4) ? item : { l: [item] });
   };
-  return { initial: { ...BOARD, o: { n: 1 } }, counters: ['o.*', '*.*.t'], edit };
+  return { initial: { ...BOARD, o: { n: 1 } }, counters: ['o.*', '*.*.t'], atomic: ['p', 'c.*'], edit };
 }
 
 test.each([false, true])('any values converge, and each own edit is exact (earlier data: %p)', (adopts) => {

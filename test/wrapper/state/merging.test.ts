@@ -66,6 +66,24 @@ test.each<[string, unknown, Edit[], unknown]>([
     [{ text: 'b', done: true }],
   ],
   ['a game board merges by position', [null, null, null], [(s) => (s[0] = 'X'), (s) => (s[1] = 'O')], ['X', 'O', null]],
+  [
+    'a column that gets a new id keeps a new card',
+    [{ id: 'p', cards: [] }],
+    [(s) => (s[0] = { ...s[0], id: 'q' }), (s) => s[0].cards.push(card('x'))],
+    [{ id: 'q', cards: [card('x')] }],
+  ],
+  [
+    'an edit follows an item without an id that changes as it moves',
+    { a: [{ title: 'x', in: 'a' }], b: [] },
+    [(s) => s.b.push({ ...s.a.pop(), in: 'b' }), rename],
+    { a: [], b: [{ title: 'new', in: 'b' }] },
+  ],
+  [
+    'an item with another _id is another item',
+    { a: [{ _id: 1, title: 'x' }] },
+    [(s) => (s.a = [{ _id: 2, title: 'x' }]), rename],
+    { a: [{ _id: 2, title: 'x' }] },
+  ],
   ['increments add up', { n: 5 }, [like, like, like], { n: 8 }],
   ['two resets of a counter give 0', { n: 5 }, [clear, clear], { n: 0 }],
   ['an increment survives a reset', { n: 5 }, [clear, like], { n: 1 }],
@@ -80,6 +98,28 @@ test.each<[string, unknown, Edit[], unknown]>([
   ],
 ])('in every order of concurrent edits, %s', (_, initial, edits, expected) => {
   for (const order of orders(edits)) expect(merged(...race(initial, order))).toEqual(expected);
+});
+
+test('the last of two atomic values wins whole, whether edited or adopted', () => {
+  const [soup, stew, salad] = [
+    ['soup', 'veg'],
+    ['stew', 'beef'],
+    ['salad', 'veg'],
+  ].map(([dish, diet]) => ({ monday: { dish, diet } }));
+  const ann = () => new StoreDevice('a', soup, { atomic: ['*'], held: stew });
+  const bob = new StoreDevice('b', soup, { atomic: ['*'] }).edit((s) => Object.assign(s, salad));
+  expect([ann().value, merged(ann(), bob)]).toEqual([stew, salad]);
+});
+
+test("a local field is never sent, and stays with its item through a friend's edit", () => {
+  const boards = (active: number, name = 'x') =>
+    [name, 'y'].map((title, at) => ({ title, at, isActive: at === active }));
+  const [ann, bob] = [...'ab'].map((name) => new StoreDevice(name, boards(0), { local: ['*.isActive'] }));
+  ann!.store.value = boards(1, 'new');
+  const unchanged = bob!.value[1];
+  expect([bob!.take(ann!.save().disk.log).value, ann!.value]).toEqual([boards(0, 'new'), boards(1, 'new')]);
+  expect(bob!.value[1]).toBe(unchanged);
+  expect(JSON.stringify(ann!.disk.log)).not.toContain('isActive');
 });
 
 test('the last of two moves wins', () => {
@@ -178,6 +218,33 @@ test('at a later start the log beats a stale copy, which is handed over, and ear
   const { disk } = new StoreDevice('a', []).edit((s) => s.push('1', '2')).edit((s) => s.shift() && s.push('3'));
   const again = new StoreDevice('a', [], { disk, held: ['1', '2'], early: (s) => s.push('4') });
   expect([again.value, again.events]).toEqual([['2', '3', '4'], [{ name: 'state-replaced', previous: ['1', '2'] }]]);
+});
+
+test('the data of a field that an update shares are subject to `existing`, once', () => {
+  const { disk } = new StoreDevice('a', { todos: { open: [] } }).edit((s) => s.todos.open.push('milk'));
+  const [initial, held] = [
+    { todos: { open: [], done: [] }, tags: [] },
+    { todos: { open: ['milk'], done: ['rent'] }, tags: ['red'] },
+  ];
+  expect(() => new StoreDevice('a', initial, { disk, held, existing: undefined as never })).toThrow('`existing`');
+  const ann = new StoreDevice('a', initial, { disk, held });
+  expect([merged(new StoreDevice('b', initial), ann), ann.events]).toEqual([held, []]);
+  expect(new StoreDevice('a', initial, { disk, held: { ...held, tags: ['stale'] } }).value).toEqual(held);
+});
+
+test('a copy that only lacks what arrived while the app was closed is not reported', () => {
+  const { disk } = new StoreDevice('a', []).edit((s) => s.push('ann'));
+  disk.log = new StoreDevice('b', []).take(disk.log).edit((s) => s.push('bob')).disk.log;
+  expect(new StoreDevice('a', [], { disk, held: ['ann'] })).toMatchObject({ value: ['ann', 'bob'], events: [] });
+});
+
+test('a store may sort and fill in fields in `set`, and an edit inside such a field is shared', () => {
+  const filter: Edit = (all) =>
+    all.map((one: Loose) => ({ tags: [], ...one })).sort((a: Loose, b: Loose) => a.id - b.id);
+  const ann = new StoreDevice('a', []).edit((s) => s.push({ id: 2 }, { id: 1 }));
+  const bob = new StoreDevice('b', [], { filter }).take(ann.disk.log).edit((s) => s[0].tags.push('t'));
+  expect(ann.take(bob.disk.log).value).toEqual([{ id: 2 }, { id: 1, tags: ['t'] }]);
+  expect([bob.value, bob.events]).toEqual([filter(ann.value), []]);
 });
 
 test('a rollback sets the store once, with its own objects and functions for whatever is unchanged', () => {
