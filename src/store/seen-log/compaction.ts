@@ -52,13 +52,6 @@ const MAX_RECORDS_PER_ID = 4;
 const STATE_KEY = '~store';
 const STATE_BYTES = 8;
 
-const BACKGROUND: Pick<Clock, 'after'> = {
-  after(delayMs, run) {
-    const timer = unref(setTimeout(run, delayMs));
-    return () => clearTimeout(timer);
-  },
-};
-
 /**
  * The state of the seen-set that is saved every hour and at closing, for the next start: the time against which the age
  * of its rumor ids is measured in order to expire them, and the number of those ids.
@@ -140,13 +133,15 @@ export class Compaction {
   }
 
   /** Expires old rumor ids now and every hour, until {@link stop}. Call it once the seen-log has been loaded. */
-  start(clock: Pick<Clock, 'after'> = BACKGROUND): void {
+  start(clock?: Clock): void {
     this.#unmerged = 0;
     this.#expire();
-    this.#schedule(clock);
+    if (clock !== undefined) return this.#schedule(clock);
+    const timer = unref(setInterval(() => this.#runHourly(), EXPIRY_INTERVAL_MS));
+    this.#cancelExpiry = () => clearInterval(timer);
   }
 
-  #schedule(clock: Pick<Clock, 'after'>): void {
+  #schedule(clock: Clock): void {
     this.#cancelExpiry = clock.after(EXPIRY_INTERVAL_MS, () => {
       this.#schedule(clock);
       this.#runHourly();
