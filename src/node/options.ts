@@ -316,15 +316,16 @@ export async function checkOptions(given: NodeOptions, fixed: Partial<NodeLimits
     discover,
     overlay: overlayIn(given),
     admins: adminsIn(given),
-    limits: nodeLimits({
-      ...limits(given.limits, logsStayInRam(given)),
-      ...(fixed?.maxSavedBytes !== undefined && { maxLogBytes: fixed.maxSavedBytes }),
-      ...fixed,
-    }),
+    limits: limitsIn(given, fixed),
     network,
     networkKey: password === undefined ? undefined : await networkKeyOf(password, network),
     ignored,
   };
+}
+
+function limitsIn(given: NodeOptions, fixed: Partial<NodeLimits> = {}): NodeLimits {
+  const checked = limits(given.limits, logsStayInRam(given));
+  return nodeLimits({ ...checked, maxLogBytes: fixed.maxSavedBytes ?? checked.maxLogBytes, ...fixed });
 }
 
 function logsStayInRam({ store }: NodeOptions): boolean {

@@ -482,7 +482,11 @@ export function beginChain(store: RemoteStore, chain: RemoteChain): void {
  * A snapshot of the whole replica, to upload in place of a delta so that the chain's earlier items can be dropped. It
  * is tried every {@link COMPACT_EVERY} items, and returned only if it is much smaller than the chain.
  */
-export function snapshotFor(store: RemoteStore, chain: RemoteChain, replica: Replica): Uint8Array | undefined {
+export function snapshotFor(
+  store: RemoteStore,
+  chain: RemoteChain,
+  replica: Replica | PartialReplica,
+): Uint8Array | undefined {
   const [last, , , bytes] = stateOf(store, chain);
   if (last % COMPACT_EVERY !== 0 || bytes < MIN_CHAIN_BYTES || chain.againMs !== Infinity) return undefined;
   // A log's delta can be cut well below the limit, at the end of a block or before a large entry.
