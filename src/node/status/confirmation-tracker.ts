@@ -1,4 +1,4 @@
-/** Turns the Acks of an object's subscribers into confirmations of its own calls, with one fence for each subscriber. */
+/** Turns the Acks of an object's subscribers into confirmations of its own calls, with one fence for each. */
 import type { ObjectTask } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { ObjectProgress } from '../../base/object-exchange.ts';

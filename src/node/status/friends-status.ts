@@ -1,6 +1,7 @@
 /** Derives the status of an app among friends from its exchange and, if it is an object, its call log. I/O adapter. */
-import type { WrappedObject } from '../../base/agent.ts';
+import type { ObjectTask, WrappedObject } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
+import type { ObjectProgress } from '../../base/object-exchange.ts';
 import { UNCONFIRMED_PATH } from '../../marks/reserved-paths.ts';
 import type { Host } from '../../runtime/host/host.ts';
 import type { ExchangeProgress } from '../../runtime/host/rumors/exchange-progress.ts';
@@ -19,7 +20,7 @@ export interface FriendsStatusPort extends Pick<CatchUpPort, 'barrier'> {
 }
 
 interface Trackers {
-  readonly object: NonNullable<ReturnType<WrappedObject['progress']>>;
+  readonly object: ObjectProgress<ObjectTask>;
   readonly catchUp: CatchUpTracker;
   readonly confirmations: ConfirmationTracker;
 }

@@ -57,6 +57,17 @@ test.each<SharingOptions>([{}, { hops: 2, pass: true }, { hops: 2, pass: 'stem' 
   },
 );
 
+test('an object whose log is too full for the calls of a friend is not caught up', async () => {
+  const { people, ann, app } = await friends();
+  const cat = await people.node('Cat', undefined, { limits: { maxSavedBytes: 200_000 } });
+  await people.until(befriend(ann, cat));
+  const small = await runList(cat);
+  await people.reaches(small.app, { isCaughtUp: true });
+  for (let made = 0; made < 10; made += 1) await app.call.add('x'.repeat(30_000));
+  await people.reaches(small.app, { isCaughtUp: false });
+  expect(small.list.items.length).toBeLessThan(10);
+});
+
 test('a node saves the confirmations that arrive while it closes', async () => {
   const { people, ann, bob, app, add } = await friends();
   await people.reaches((await runList(bob)).app, { isCaughtUp: true });
