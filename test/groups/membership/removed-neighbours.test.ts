@@ -1,8 +1,15 @@
 /** Removed devices that stay in a group's overlay. */
 import { expect, jest, test } from '@jest/globals';
+import { primitives } from '../../../src/base/crypto/index.ts';
+import { seededRandom } from '../../../src/base/random.ts';
 import { Timed } from '../support/timed.ts';
 
 test.each([true, false])('the overlay calms down after removals from a large group, befriend: %s', async (befriend) => {
+  // The ids and the nodes' choices shape the overlay, and with it the traffic.
+  const random = seededRandom(1);
+  jest
+    .spyOn(primitives(), 'randomBytes')
+    .mockImplementation((length) => Buffer.alloc(length).map(() => random.below(256)));
   const world = new Timed();
   const [ann] = await world.group('Ann');
   for (let i = 0; i < 14; i += 1) await (await world.device(`Guest ${i}`)).join(ann, { befriend });
