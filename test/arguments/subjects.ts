@@ -199,9 +199,9 @@ export const ENTRY_POINTS: Readonly<Record<string, Subject>> = {
   './stores': async () => [
     stores,
     {
-      zustandState: [required(['notes'])],
-      reduxState: [callback, required(['notes'])],
-      piniaState: [required({ notes: [] }), optional('promise')],
+      zustandState: [required(['notes'], 'object')],
+      reduxState: [callback, required(['notes'], 'object')],
+      piniaState: [required({ notes: [] }, 'object'), optional('promise')],
     },
   ],
   './libp2p': async ({ node }) => [

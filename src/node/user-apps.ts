@@ -1,0 +1,63 @@
+/** `node.run`: starts a user's app in any of its forms, among friends or in a group. */
+import type { Observable } from 'rxjs';
+import type { Agent, AgentEvent } from '../base/agent.ts';
+import { lazily } from '../base/util/lazy-import.ts';
+import type { Host } from '../runtime/host/host.ts';
+import type { LayeredWrappedObject } from '../wrapper/layer/layered-object.ts';
+import type { App, GossipApp, RunningApp } from './app-handle.ts';
+import type { InGroupPort } from './in-group/run-in-group.ts';
+import { LayeredApp } from './layered-app.ts';
+import type { LayeredPort } from './layered-app.ts';
+import { checkRun } from './run-agent-options.ts';
+import type { RunOptions } from './run-agent-options.ts';
+import { FriendsStatus } from './status/friends-status.ts';
+
+const loadInGroup = /* @__PURE__ */ lazily(() => import('./in-group/run-in-group.ts'));
+
+type StatusPort = ConstructorParameters<typeof FriendsStatus>[3];
+
+export type UserAppsPort = InGroupPort &
+  StatusPort &
+  Pick<LayeredPort, 'limits' | 'clock'> & {
+    readonly host: Host;
+    /** For ids, which must not give their author away. */
+    readonly secureRandom: LayeredPort['random'];
+    runTrusted(name: string, agent: Agent): Promise<RunningApp>;
+    /** Lists an app among friends for backups. */
+    mark(name: string): void;
+    log(name: string, events$: Observable<AgentEvent>): void;
+  };
+
+export class UserApps {
+  readonly #port: UserAppsPort;
+  readonly #finishers = new Set<() => Promise<void>>();
+
+  constructor(port: UserAppsPort) {
+    this.#port = port;
+  }
+
+  async run(name: string, agent: Agent, options?: RunOptions): Promise<App> {
+    checkRun(agent, options);
+    const [port, layered] = [this.#port, (agent.wrapped as LayeredWrappedObject | undefined)?.layered];
+    if (layered === undefined) return this.#start(name, agent, options);
+    const log = (events$: Observable<AgentEvent>): void => port.log(name, events$);
+    const app = new LayeredApp(layered, { ...port, random: port.secureRandom, finishers: this.#finishers, log });
+    return app.run(name, () => this.#start(name, agent, options) as Promise<GossipApp>);
+  }
+
+  /** Saves the pending changes of apps with `state` or `inPlace`. `undefined` if none runs. */
+  finish(): Promise<unknown> | undefined {
+    return this.#finishers.size === 0 ? undefined : Promise.all([...this.#finishers].map((finish) => finish()));
+  }
+
+  async #start(name: string, agent: Agent, options?: RunOptions): Promise<App> {
+    const port = this.#port;
+    if (options !== undefined && 'in' in options)
+      return (await loadInGroup()).runInGroup(port, name, agent, options.in);
+    const app = Object.assign(await port.runTrusted(name, agent), { isOfUser: true });
+    const exchange = port.host.rumors(name)?.progress;
+    app.friendsStatus = exchange && new FriendsStatus(name, agent.wrapped, exchange, port);
+    port.mark(name);
+    return app.facade;
+  }
+}
