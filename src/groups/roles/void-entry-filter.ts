@@ -7,7 +7,7 @@
 import type { PeerId } from '../../base/ids.ts';
 import { isUpgradeNotice } from '../lifecycle/protocol-upgrade-chat-message.ts';
 import { isOfApp } from '../messages/app-entry-log.ts';
-import { loaded } from '../messages/lazily-decoded-entry.ts';
+import { loaded } from '../messages/message-log.ts';
 import type { Entry, MessageLog } from '../messages/message-log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import type { GroupUpdate } from '../core/group-update-types.ts';

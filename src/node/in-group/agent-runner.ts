@@ -6,7 +6,7 @@
 import { refuse, save } from '../../base/agent.ts';
 import type { Agent, AgentEvent, Bowl, Effect, Effects, FactEffect, MarkedData, Report } from '../../base/agent.ts';
 import type { Path, Sign, Wire } from '../../base/agent.ts';
-import { loaded } from '../../groups/messages/lazily-decoded-entry.ts';
+import { loaded } from '../../groups/messages/message-log.ts';
 import type { Entry } from '../../groups/messages/message-log.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
 import type { RuledMark } from '../../marks/define-marks.ts';

@@ -389,8 +389,8 @@ export function summaryAfter(
   delta: Uint8Array,
   ours: unknown,
 ): unknown {
-  if (delta.length < MAX_DELTA_BYTES / 2) return ours;
   if ('summaryAfter' in replica) return replica.summaryAfter(before, MAX_DELTA_BYTES) ?? ours;
+  if (delta.length < MAX_DELTA_BYTES / 2) return ours;
   return replica.missing(before, 2 * MAX_DELTA_BYTES)?.length === delta.length ? ours : undefined;
 }
 

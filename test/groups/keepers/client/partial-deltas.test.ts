@@ -1,6 +1,6 @@
 /** A difference for a keeper holds 4 MiB at most. */
 import { expect, test } from '@jest/globals';
-import { snapshotFor } from '../../../../src/groups/keepers/client/remote-store-state.ts';
+import { snapshotFor, summaryAfter } from '../../../../src/groups/keepers/client/remote-store-state.ts';
 import { befriend, next } from '../../../support/nodes.ts';
 import { Friends, history } from '../../support/friends.ts';
 
@@ -24,7 +24,11 @@ test('a keeper has all only once it has every part of a backlog that needs two d
 test('a short difference replaces a long chain only if it is the whole log', () => {
   const store = { states: new Map([['log', [64, '', '', 2 ** 26]]]) };
   const [chain, delta] = [{ sealed: { id: 'log' }, againMs: Infinity }, new Uint8Array(2 ** 20)];
-  const snapshot = (summaryAfter: () => unknown) =>
-    snapshotFor(store as never, chain as never, { missing: () => delta, summaryAfter } as never)?.length;
+  const snapshot = (rest: () => unknown) =>
+    snapshotFor(store as never, chain as never, { missing: () => delta, summaryAfter: rest } as never)?.length;
   expect([snapshot(() => undefined), snapshot(() => ({}))]).toEqual([delta.length, undefined]);
+});
+
+test("a short difference that was cut does not give the keeper the whole log's summary", () => {
+  expect(summaryAfter({ summaryAfter: () => 'a part' } as never, null, new Uint8Array(2 ** 20), 'all')).toBe('a part');
 });
