@@ -243,15 +243,14 @@ export class RumorSender {
       const slot = rumors.slotOf(number);
       const told = rumors.toldOf(slot, to.column);
       if (told >= rumors.reach[slot]! || rumors.hold[slot] !== Hold.none) continue;
-      if (this.#reachFor(to, number, slot) === 0) {
-        this.#advanceCursor(to);
-        continue;
-      }
+      if (this.#reachFor(to, number, slot) === 0) continue;
       if (told === 0) to.told += 1;
       const record = told === 0 && this.#isSentWhole(number, slot) ? rumors.records[slot] : undefined;
       if (record !== undefined) this.#writeRumor(to, number, slot, record);
       else this.#writeHead(to, number, slot, OFFER);
     }
+    // No Ack comes for calls that were withheld, or that the subscriber itself had sent.
+    if (this.appLog !== undefined) this.#advanceCursor(to);
   }
 
   #reachFor(to: Peer, number: number, slot: number): number {

@@ -19,6 +19,8 @@ describe('paging', () => {
     await ann.add(...numbered('a', 600));
     await ann.befriend(bob);
     await bob.start();
+    // Only the pages offer Ann her calls back, not the journal as well.
+    expect(bob.device.node.metrics().sentBytes).toBeLessThan(600 * 36);
     const offers = jest.spyOn(Exchange.prototype, 'firstAnswer');
     await ann.start();
     await bob.start();
