@@ -17,8 +17,8 @@ const texts = () =>
 
 describe('closing a node', () => {
   test('completes every accepted poke, and others hear the results', async () => {
-    const network = new TestNetwork();
-    const [ann, bob] = [await network.node('ann'), await network.node('bob')];
+    const [network, clock] = [new TestNetwork(), new ManualClock()];
+    const [ann, bob] = [await network.node('ann', { clock }), await network.node('bob', { clock })];
     const [atAnn, atBob] = [
       await ann.run('numbers', withGossip(numbers, { marks })),
       await bob.run('numbers', withGossip(numbers, { marks })),
