@@ -115,6 +115,8 @@ export class InPlaceReplica implements Replica<Snapshot> {
   }
 
   save(): Snapshot {
+    // The live object may have changes that no call made, which a checkpoint would keep for good.
+    this.#follower.invalidate();
     this.#follow(this.log.staged);
     const saved = this.inside(() => this.#follower.save());
     return { ...saved, session: this.#session, isConfirmed: this.#failedBefore.has(saved.failures) };

@@ -92,6 +92,7 @@ export class LayeredObject {
   #save(): unknown {
     const state = this.#session.replica.save();
     this.#rewind(state);
+    this.#session.schedule();
     return state;
   }
 

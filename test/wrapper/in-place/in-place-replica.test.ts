@@ -82,6 +82,16 @@ test('a checkpoint with a failed call counts only once a second start has seen i
   expect(hallOf('a', undefined, disk, broken()).replayed).toBe(0);
 });
 
+test('a checkpoint has no change that bypassed the shared methods', () => {
+  const ann = hallOf('a');
+  ann.hall.book(1, 'Ann');
+  ann.hall.paid.push('by hand');
+  expect(hallOf('a', undefined, ann.save().checkpoint().disk)).toMatchObject({
+    replayed: 0,
+    hall: { paid: ['Ann 1'] },
+  });
+});
+
 test('a call that cannot be saved is taken back', () => {
   const ann = hallOf('a');
   ann.hall.book(1, 'Ann');
