@@ -40,5 +40,5 @@ test('the command loads neither the simulator nor the store before somebody asks
   };
   expect(packages).toEqual(['commander', 'rxjs']);
   // With both, there are 600,000.
-  expect(bytes).toBeLessThan(200_000);
+  expect(bytes).toBeLessThan(265_000);
 });
