@@ -76,14 +76,16 @@ export class HearsayError extends Error {
   constructor(code: ErrorCode, details: ErrorDetails) {
     const { field, value, cause } = details;
     const rule = 'rule' in details ? details.rule : undefined;
+    const text = 'message' in details ? details.message : `Expected \`${field}\` ${rule}, got ${show(value)}`;
+    const isSecret = holdsIdentity(text) || holdsIdentity(value);
     super(
-      'message' in details ? details.message : `Expected \`${field}\` ${rule}, got ${show(value)}`,
-      cause === undefined ? undefined : { cause },
+      isSecret ? text.replace(IDENTITY_TEXT, REDACTED) : text,
+      isSecret || cause === undefined ? undefined : { cause },
     );
     this.code = code;
     this.field = field;
     this.rule = rule;
-    this.value = value;
+    this.value = isSecret ? REDACTED : value;
   }
 }
 
@@ -106,7 +108,17 @@ export function assertNever(value: never): never {
   throw new HearsayError('HEARSAY_INVARIANT', { field: 'case', rule: 'to be one of the union', value });
 }
 
+/** The line of platform/seed-file.ts, also as JSON or clipped. */
+const IDENTITY_TEXT = /hearsay-identity-1(?:\s|\\[nrt]){1,64}[0-9a-f]+/g;
+const REDACTED = '<the contents of an identity file>';
 const SHOWN_CHARACTERS = 80;
+
+function holdsIdentity(value: unknown): boolean {
+  if (typeof value === 'string') return value.search(IDENTITY_TEXT) >= 0;
+  if (!isBytes(value) || value.length === 0) return false;
+  // Without its zeros, UTF-16 reads as ASCII.
+  return holdsIdentity(String.fromCharCode(...value.subarray(0, SHOWN_CHARACTERS)).replaceAll('\0', ''));
+}
 
 function show(value: unknown): string {
   if (value === undefined) return 'nothing';

@@ -1,7 +1,7 @@
 /** Stores the seed of a node's Ed25519 identity in the file `identity` of its directory. */
 import { Buffer } from 'node:buffer';
 import { fsync } from 'node:fs';
-import { appendFile, readFile } from 'node:fs/promises';
+import { appendFile, readdir, readFile } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -69,6 +69,17 @@ export async function writeSeed(dir: string, seed: Uint8Array): Promise<void> {
       cause,
     });
   }
+  if (await hasEarlierData(dir))
+    process.emitWarning(
+      `${dir} has data, but its file "${FILE_NAME}" was missing. The node is now a new peer, whom its friends and groups do not know. To undo that, stop it and put the original file back.`,
+      { code: 'HEARSAY_NEW_IDENTITY' },
+    );
+}
+
+/** A node opens its database before its identity. By then a reopened LevelDB has a table, and a new one has none. */
+async function hasEarlierData(dir: string): Promise<boolean> {
+  const files = await readdir(join(dir, 'db')).catch(() => []);
+  return files.some((file) => file.endsWith('.ldb'));
 }
 
 /** Appends hearsay's files to the directory's `.gitignore`. At the end of the file, no other line can negate them. */

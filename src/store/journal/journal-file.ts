@@ -44,6 +44,8 @@ interface File {
   readonly fd: number;
   /** The journal position of the segment's first record. */
   readonly from: number;
+  /** False on a file system that reports no links for any file. */
+  readonly countsLinks: boolean;
 }
 
 export class JournalFile implements Journal {
@@ -101,7 +103,7 @@ export class JournalFile implements Journal {
     for (const [i, start] of starts.entries()) {
       const name = this.#nameOf(start);
       const fd = await retryWhileHeld(() => openSync(name, 'r+'));
-      this.#files.push({ name, fd, from: start });
+      this.#files.push({ name, fd, from: start, countsLinks: linksOf(fd) > 0 });
       if (starts[i + 1]! <= needed) continue;
       const { size } = fstatSync(fd);
       const first = Math.min(Math.max(0, needed - start), size);
@@ -149,7 +151,8 @@ export class JournalFile implements Journal {
     const file = this.#fileFor(position);
     if (file instanceof Error) return done(file, []);
     const { fd, from } = file;
-    const finish = (error: Error | null): void => {
+    const finish = (failure: Error | null): void => {
+      const error = failure ?? deletionOf(file);
       if (error !== null) {
         cutOff(fd, position - from);
         return done(error, []);
@@ -246,7 +249,7 @@ export class JournalFile implements Journal {
     const newest = this.#files.at(-1)!;
     if (position - newest.from <= this.#plan.bytes) return newest;
     try {
-      return this.#begin();
+      return deletionOf(newest) ?? this.#begin();
     } catch (error) {
       return error as Error;
     }
@@ -254,7 +257,8 @@ export class JournalFile implements Journal {
 
   #begin(): File {
     const name = this.#nameOf(this.#end);
-    const file = { name, fd: openSync(name, 'w+', MODE), from: this.#end };
+    const fd = openSync(name, 'w+', MODE);
+    const file = { name, fd, from: this.#end, countsLinks: linksOf(fd) > 0 };
     try {
       if (this.#isSynced) syncDirectory(this.#dir);
     } catch (error) {
@@ -295,6 +299,20 @@ function writeNow(fd: number, pieces: readonly Uint8Array[], position: number, l
     return shortfall(written, length);
   } catch (error) {
     return error as Error;
+  }
+}
+
+/** Writes to an unlinked file succeed, and vanish when it closes. */
+function deletionOf({ name, fd, countsLinks }: File): Error | null {
+  if (!countsLinks || linksOf(fd) > 0) return null;
+  return new Error(`${name} was deleted or moved to another disk, so the node has to be started again`);
+}
+
+function linksOf(fd: number): number {
+  try {
+    return fstatSync(fd).nlink;
+  } catch {
+    return 0; // Network and FUSE file systems fail for a deleted file.
   }
 }
 

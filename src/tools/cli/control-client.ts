@@ -1,5 +1,7 @@
 /** The client of a running node's control socket, which speaks newline-delimited JSON. */
+import { existsSync } from 'node:fs';
 import type { Socket } from 'node:net';
+import { join } from 'node:path';
 import { firstValueFrom, Observable, throwError, timeout } from 'rxjs';
 import type { Subscriber } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
@@ -85,8 +87,16 @@ function noNode(dir: string, cause: NodeJS.ErrnoException): HearsayError {
   const message =
     cause.code === 'EACCES' || cause.code === 'EPERM'
       ? `The node in ${dir} belongs to another user.`
-      : `No node is running in ${dir}. Start one with \`${startCommandFor(dir)}\`, and leave it open.`;
+      : (mistakeIn(dir) ??
+        `No node is running in ${dir}. Start one with \`${startCommandFor(dir)}\`, and leave it open.`);
   return new HearsayError('HEARSAY_UNREACHABLE', { field: '--dir', message, value: dir, cause });
+}
+
+/** Explains a `--dir` in which nobody means to start a node. */
+export function mistakeIn(dir: string): string | undefined {
+  if (dir === '') return "--dir or HEARSAY_DIR is empty. Give the node's directory.";
+  if (!existsSync(join(dir, 'CURRENT'))) return undefined;
+  return `${dir} is a database. Give the node's directory, ${join(dir, '..')}.`;
 }
 
 /** Returns the command line that starts a node with its web page in `dir`. */

@@ -22,6 +22,7 @@ import { bindFailed, listenFailed, MAX_MESSAGE_BYTES, unlessAborted, unreachable
 import type { Connection, Listening, Transport, Visitor } from '../transport.ts';
 import { SUBPROTOCOL, wsAddress } from './options.ts';
 import type { WsRefusal, WsTransportOptions } from './options.ts';
+import { PAGE_PROBE_PATH } from './page-probe-path.ts';
 import { limitPendingUpgrades } from './pending-http-upgrade-limit.ts';
 import { WsConnection } from './ws-connection.ts';
 
@@ -135,7 +136,8 @@ export async function openServer(
   { tls, maxSockets = DEFAULT_MAX_SOCKETS, page, onRefused }: WsTransportOptions,
 ): Promise<Server> {
   const refuse: RequestListener = (request, response) => {
-    onRefused?.('plain-http', hostOf(request.socket));
+    const isProbe = request.method === 'HEAD' && request.url === PAGE_PROBE_PATH;
+    if (!isProbe) onRefused?.('plain-http', hostOf(request.socket));
     response.writeHead(426, { Connection: 'close', Upgrade: 'websocket', 'Content-Type': 'text/plain' });
     response.end('This is a hearsay peer. It speaks WebSocket.\n');
   };

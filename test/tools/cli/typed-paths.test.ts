@@ -3,7 +3,7 @@ import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, expect, test } from '@jest/globals';
-import { createNode, withGossip } from '../../../src/index.ts';
+import { createIdentity, createNode, withGossip } from '../../../src/index.ts';
 import { parsePath, parseTypedPath } from '../../../src/tools/cli/parse-path.ts';
 import { run } from './command.ts';
 
@@ -35,6 +35,24 @@ test.each(['seen export -t list', 'name', 'name Ann', 'link', 'id', 'backup', 's
     expect([code > 0, errors, existsSync(typo)]).toEqual([true, [expect.stringContaining('anne')], false]);
   },
 );
+
+test.each(['id', 'status'])('hearsay %s explains a --dir that is empty or a database', async (command) => {
+  const dir = join(home, command);
+  await (await createNode({ dir, listen: false })).close();
+  expect((await run([command, '-d', ''])).errors).toEqual([expect.stringContaining('is empty')]);
+  expect((await run([command, '-d', join(dir, 'db')])).errors).toEqual([expect.stringContaining(`directory, ${dir}.`)]);
+});
+
+test('hearsay pals part names a mistyped label, and removes the others', async () => {
+  const [dir, { id }] = [join(home, 'labels'), createIdentity()];
+  const node = await createNode({ dir, listen: false });
+  await node.pals.meet(id, ['family', 'work']);
+  const ran = await run(['pals', 'part', id, 'famly', 'work', '-d', dir]);
+  const people = node.pals.people();
+  await node.close();
+  expect(ran).toEqual({ code: 0, output: [], errors: [expect.stringContaining('no label "famly"')] });
+  expect(people).toMatchObject([{ lists: ['family'] }]);
+});
 
 test('hearsay seen export tells a mistyped name from an app that has seen nothing', async () => {
   const dir = join(home, 'ann');

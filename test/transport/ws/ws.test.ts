@@ -3,6 +3,7 @@ import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import { crc32 } from 'node:zlib';
 import { afterEach, describe, expect, test } from '@jest/globals';
+import { friendPageOf } from '../../../src/tools/web/server/friend-page.ts';
 import { WebSocket, WebSocketServer } from 'ws';
 import { parseAddress } from '../../../src/transport/address/address.ts';
 import { MAX_MESSAGE_BYTES } from '../../../src/transport/transport.ts';
@@ -280,6 +281,12 @@ describe('compression', () => {
 });
 
 describe('refused sockets', () => {
+  test('the probe for the friend page is not reported as a refusal', async () => {
+    const server = await serve();
+    expect(await friendPageOf({ addresses: [`ws://127.0.0.1:${server.port}`] })).toBeUndefined();
+    expect(server.refusals).toStrictEqual([]);
+  });
+
   test('a plain HTTP request is answered with 426 and closed', async () => {
     const server = await serve();
     const { answer } = say(server.port, 'GET / HTTP/1.1\r\nHost: ann\r\n\r\n');

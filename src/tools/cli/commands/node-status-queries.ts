@@ -7,7 +7,7 @@ import { HearsayError } from '../../../base/errors.ts';
 import { openIdentity } from '../../../transport/identity.ts';
 import { HOME, homeDirOption, jsonOption } from '../shared-command-options.ts';
 import type { CommonOptions } from '../shared-command-options.ts';
-import { ask, startCommandFor } from '../control-client.ts';
+import { ask, mistakeIn, startCommandFor } from '../control-client.ts';
 import type { NodeStatus, PeerRow } from '../../../node/control/request-handler.ts';
 import { print } from '../terminal-output.ts';
 import type { Terminal } from '../terminal-output.ts';
@@ -49,6 +49,6 @@ export function expectNodeIn(dir: string): void {
 }
 
 function noNodeIn(dir: string, cause?: unknown): HearsayError {
-  const message = `There is no node in ${dir}. Create one with \`${startCommandFor(dir)}\`.`;
+  const message = mistakeIn(dir) ?? `There is no node in ${dir}. Create one with \`${startCommandFor(dir)}\`.`;
   return new HearsayError('HEARSAY_BAD_IDENTITY', { field: '--dir', message, value: dir, cause });
 }

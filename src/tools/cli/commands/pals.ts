@@ -30,10 +30,14 @@ export function addPals(program: Command, terminal: Terminal): void {
     .argument('<peer>', 'a peer id')
     .argument('[lists...]', 'the labels to remove')
     .addOption(homeDirOption())
-    .action(
-      async (peer: string, lists: readonly string[], { dir }: CommonOptions) =>
-        void (await ask(dir, { do: 'part', peer, lists })),
-    );
+    .action(async (peer: string, lists: readonly string[], { dir }: CommonOptions) => {
+      // Only the node knows which person an id stands for, so compare the counts.
+      const before = await countLabels(dir, lists);
+      await ask(dir, { do: 'part', peer, lists });
+      const after = await countLabels(dir, lists);
+      for (const label of lists.filter((_, i) => before[i] === after[i]))
+        note(terminal, `That peer has no label "${printable(label)}". See \`hearsay pals list\`.`, 'yellow');
+    });
   pals
     .command('list')
     .description('list targets (you added them), leeches (they added you) and mutuals (both)')
@@ -44,6 +48,11 @@ export function addPals(program: Command, terminal: Terminal): void {
       for (const pal of (await ask(dir, { do: 'pals', list: list ?? null })) as readonly PalRow[])
         print(terminal, json, pal, [palLine(pal)]);
     });
+}
+
+async function countLabels(dir: string, labels: readonly string[]): Promise<readonly number[]> {
+  const pals = (await ask(dir, { do: 'pals', list: null })) as readonly PalRow[];
+  return labels.map((label) => pals.filter(({ lists }) => lists.includes(label)).length);
 }
 
 function palLine({ id, relation, connected, lists, name, devices }: PalRow): string {

@@ -5,14 +5,10 @@
 import { expectMethods, expectObject } from '../../../base/argument-checks.ts';
 import type { HearsayNode } from '../../../node/hearsay-node.ts';
 import type { WebRequest, WebResponse } from '../../../transport/ws/options.ts';
+import { PAGE_PROBE_PATH } from '../../../transport/ws/page-probe-path.ts';
 import { FRIEND_HEADERS, pageFiles } from './static-files.ts';
 import type { PageFile } from './static-files.ts';
 
-/**
- * A file of the page that this node serves to invited friends. The node requests it from its own addresses, to check
- * that they serve that page and not some other site.
- */
-const OURS = '/friend.js';
 const ANSWER_MS = 2_000;
 
 let files: Promise<ReadonlyMap<string, PageFile>> | undefined;
@@ -52,7 +48,7 @@ export async function friendPageOf({ addresses }: Pick<HearsayNode, 'addresses'>
   for (const address of addresses) {
     const page = /^ws(s?:\/\/[^/#]+)/.exec(address)?.[1];
     if (page === undefined) continue;
-    const response = await fetch(`http${page}${OURS}`, {
+    const response = await fetch(`http${page}${PAGE_PROBE_PATH}`, {
       method: 'HEAD',
       signal: AbortSignal.timeout(ANSWER_MS),
     }).catch(() => undefined);

@@ -1,0 +1,74 @@
+import { cpSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { inspect } from 'node:util';
+import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
+import { createNode } from '../../src/index.ts';
+
+// Windows refuses to move or delete the directory of a running node.
+const posixTest = process.platform === 'win32' ? test.skip : test;
+let [home, dir, moved] = ['', '', ''];
+beforeEach(() => {
+  home = mkdtempSync(join(tmpdir(), 'hearsay-misplaced-'));
+  [dir, moved] = [join(home, 'ann'), join(home, 'moved')];
+});
+afterEach(() => {
+  jest.restoreAllMocks();
+  rmSync(home, { recursive: true });
+});
+
+async function historyIn(place: string): Promise<readonly unknown[]> {
+  const node = await createNode({ dir: place, listen: false });
+  const history = (await node.group('team')).history.map(({ data }) => data);
+  await node.close();
+  return history;
+}
+
+test.each<[string, (text: string) => unknown]>([
+  ['text', (text) => text],
+  ['two lines', (text) => text.replace(' ', '\r\n')],
+  ['bytes', (text) => Buffer.from(text)],
+  ['UTF-16', (text) => Buffer.from(`\ufeff${text}`, 'utf16le')],
+  ['a field', (text) => ({ key: text })],
+])('an error does not quote an identity file that was given as %s', async (_, wrap) => {
+  const node = await createNode({ dir, listen: false });
+  const text = readFileSync(join(dir, 'identity'), 'utf8');
+  const identity = wrap(text) as never;
+  const results = await Promise.allSettled([createNode({ dir, listen: false, identity }), node.pals.meet(identity)]);
+  await node.close();
+  for (const result of results) {
+    expect(result).toMatchObject({ reason: { value: expect.any(String) } });
+    expect(inspect(result)).not.toContain(text.split(' ')[1]!.slice(0, 12));
+  }
+});
+
+posixTest('a node confirms no write after its directory was copied and deleted', async () => {
+  const node = await createNode({ dir, listen: false });
+  const group = await node.group('team');
+  await group.send('before');
+  cpSync(dir, moved, { recursive: true, filter: (path) => !/(LOCK|\.sock)$/.test(path) });
+  rmSync(dir, { recursive: true });
+  const [sent] = await Promise.allSettled([group.send('after')]);
+  await node.close();
+  expect(sent).toMatchObject({ reason: { code: 'HEARSAY_STORE_FAILED' } });
+  expect(await historyIn(moved)).toEqual(['before']);
+});
+
+posixTest('a node goes on saving after its directory was renamed', async () => {
+  const node = await createNode({ dir, listen: false });
+  const group = await node.group('team');
+  renameSync(dir, moved);
+  await group.send('after');
+  await node.close();
+  expect(await historyIn(moved)).toEqual(['after']);
+});
+
+test('a node warns only if it creates an identity beside earlier data', async () => {
+  const warn = jest.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
+  await historyIn(dir);
+  expect(warn).not.toHaveBeenCalled();
+  rmSync(join(dir, 'identity'));
+  await historyIn(dir);
+  await historyIn(dir);
+  expect(warn.mock.calls).toEqual([[expect.stringContaining('was missing'), { code: 'HEARSAY_NEW_IDENTITY' }]]);
+});
