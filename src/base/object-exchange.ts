@@ -44,12 +44,17 @@ export interface ExchangeFor<Task> {
   attach(log: ObjectLog<Task>): void;
   /** Whether a subscription to the peer is open. */
   hears(peer: PeerId): boolean;
+  /** Whether a subscriber has shown, in its current subscription, that it needs no such offer. */
+  hasConfirmed(peer: PeerId, id: string, hops: number): boolean;
   /** Rumors that the object has turned down so far count as new when they come again. */
   readmit(): void;
   /** @returns whether delivery had stopped at a call that did not fit the log */
   retryDelivery(): boolean;
   later(task: Task): void;
-  /** Waits for the current event's effects, then until at most `bytes` of a subscriber's answers are unacknowledged. */
+  /**
+   * Waits for the current event's effects, then until at most `bytes` of a subscriber's answers are unacknowledged.
+   * With 0, it also waits for the Acks of all other records so far.
+   */
   afterAcks(peer: PeerId, bytes: number, task: Task): void;
   /** Waits until the object has handled all rumors that have arrived. Replaces a waiting task of the same name. */
   afterDelivery(name: string, task: Task): void;

@@ -448,6 +448,10 @@ export class Exchange<Rumor extends RelayTerms> {
     return this.#sender.firstAnswer(to, id, body, hops);
   }
 
+  hasConfirmed(peer: Peer, id: Uint8Array, reach: number): boolean {
+    return this.#sender.hasConfirmed(peer, id, reach);
+  }
+
   /** The hops that a rumor has left at this node; -1 if it is not in the topic's log. */
   reachOf(id: Uint8Array): number {
     const slot = this.#rumors.find(id, 0);

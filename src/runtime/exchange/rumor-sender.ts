@@ -223,6 +223,14 @@ export class RumorSender {
     if (!writer.isEmpty) this.#flushFrame(to);
   }
 
+  /** Whether the peer has shown, in its current subscription, that it has a rumor with at least this reach. */
+  hasConfirmed({ column, openedAt }: Peer, id: Uint8Array, reach: number): boolean {
+    const rumors = this.#rumors;
+    const slot = rumors.find(id, 0);
+    if (slot < 0 || rumors.numbers[slot]! <= openedAt) return false;
+    return rumors.isSettled(slot, column) && rumors.toldOf(slot, column) >= reach;
+  }
+
   endTurn(): void {
     this.served = this.#log.written;
     this.#known = this.#knownNow;
@@ -285,6 +293,8 @@ export class RumorSender {
       const slot = this.#rumors.slotOf(number);
       const record = slot < 0 ? null : this.#log.read(slot);
       if (record === undefined) break;
+      // The Ack of an empty record proves nothing.
+      if (record === null) to.openedAt = this.#rumors.last;
       if (record === null && to.isDurable) to.lost += 1;
       if (record !== null) this.#writeRumor(to, number, slot, record);
       else if (slot >= 0) this.#writeHead(to, number, slot, RUMOR);

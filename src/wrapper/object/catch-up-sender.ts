@@ -24,6 +24,8 @@ interface Session {
   readonly pager: LogPager;
   /** In `paging` and `draining`, exactly one task waits at the exchange. */
   state: 'asking' | 'paging' | 'draining' | 'done';
+  /** All pages are acknowledged, except perhaps those of calls that the exchange sends anyway. */
+  isServed?: boolean;
   /** Absent until the subscriber has sent it, which 0.3 never does. */
   round?: number;
   /** The cursor that the subscriber was last sent. */
@@ -48,7 +50,7 @@ export class CatchUpSender {
 
   /** Whether a subscriber has acknowledged every page. */
   isServed(peer: PeerId): boolean {
-    return this.#core.config.hops > 0 && this.#sessions.get(peer)?.state === 'done';
+    return this.#core.config.hops > 0 && this.#sessions.get(peer)?.isServed === true;
   }
 
   policyFor(peer: PeerId, bowl: Bowl): OfferPolicy {
@@ -91,9 +93,21 @@ export class CatchUpSender {
     for (const session of this.#sessions.values()) {
       if (session.state === 'asking' || (only !== undefined && session.peer !== only)) continue;
       session.pager.rewind();
+      session.isServed = false;
       if (session.state === 'done') this.#wait(session, Infinity);
       session.state = 'paging';
     }
+  }
+
+  /** Moves the cursors past new segments, so that the next subscription does not offer the calls that came live. */
+  packed(): void {
+    for (const session of this.#sessions.values()) if (session.state === 'done') this.#extend(session);
+  }
+
+  #extend(session: Session): void {
+    if (session.round === undefined || this.#core.config.hops === 0 || !session.pager.extend()) return;
+    session.state = 'paging';
+    this.#wait(session, 0);
   }
 
   #advance(session: Session, bowl: Bowl): readonly Effect[] {
@@ -102,9 +116,14 @@ export class CatchUpSender {
     if (session.state === 'draining' || this.#core.config.hops === 0) return this.#finish(session, bowl);
     const bytes = Math.min(WINDOW_BYTES, bowl.limits.maxQueuedBytes / 4);
     const page = pager.page(this.policyFor(peer, bowl), bytes);
+    const isFirst = session.state === 'asking';
     session.state = page === undefined ? 'draining' : 'paging';
     this.#wait(session, page === undefined ? 0 : bytes);
-    return (page ?? []).map(({ call: { id, method, payload }, hops }) => ({
+    // The first page is made before the exchange knows of the subscription, and would ask about the one before.
+    const offers = (page ?? []).filter(
+      ({ call, hops }) => isFirst || !this.#exchange.hasConfirmed(peer, call.id, hops),
+    );
+    return offers.map(({ call: { id, method, payload }, hops }) => ({
       type: 'answer',
       to: peer,
       id,
@@ -119,6 +138,8 @@ export class CatchUpSender {
 
   #finish(session: Session, { agent }: Bowl): readonly Effect[] {
     session.state = 'done';
+    session.isServed = true;
+    this.#extend(session);
     const { peer, round, pager } = session;
     // A pause may have begun before the last pages were acknowledged.
     const cursor = this.#core.config.hops === 0 ? '' : pager.cursor;

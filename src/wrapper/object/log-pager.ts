@@ -24,7 +24,11 @@ export class LogPager {
   #loose = '';
   /** The segment to look at next; `undefined` after the loose calls, which come last. */
   #next: number | undefined = 0;
+  /** Where an extension ends. */
+  #end = Infinity;
   #batch: Batch | undefined;
+  /** The chain over the first segments of `#offered`. */
+  #links: string[] = [];
 
   /** @param salt a secret for this subscriber, which keeps it from testing guesses of withheld calls */
   constructor(log: CallLog, salt: string) {
@@ -34,7 +38,7 @@ export class LogPager {
 
   /** Covers all pages so far. */
   get cursor(): string {
-    const chain = this.#chain(this.#offered);
+    const chain = this.#chain(this.#offered, this.#links);
     return [this.#loose, ...LINKS_BACK.flatMap((back) => chain.at(-1 - back) ?? [])].join();
   }
 
@@ -49,7 +53,16 @@ export class LogPager {
   /** Looks again for offers that have changed. */
   rewind(): void {
     this.#next = 0;
+    this.#end = Infinity;
     this.#batch = undefined;
+    this.#links = [];
+  }
+
+  /** After the last page, goes on with only the segments that have been packed since. @returns whether there are any */
+  extend(): boolean {
+    this.#next = this.#offered.length;
+    this.#end = this.#log.segments.length;
+    return this.#next < this.#end;
   }
 
   /**
@@ -70,22 +83,24 @@ export class LogPager {
   #nextBatch(policy: OfferPolicy): Batch | undefined {
     if (this.#next === undefined) return undefined;
     const { segments } = this.#log;
-    for (; this.#next < segments.length; this.#next += 1) {
+    for (; this.#next < Math.min(segments.length, this.#end); this.#next += 1) {
       const at = this.#next;
       const version = policy.versionOf(segments[at]!);
       if (this.#offered[at] === version) continue;
       return { offers: offersOf(this.#log.read(segments[at]!), policy), done: () => (this.#offered[at] = version) };
     }
     this.#next = undefined;
+    if (this.#end < Infinity) return undefined;
     this.#offered.length = segments.length;
     const offers = offersOf(this.#log.loose(), policy);
     const digest = digestOf(offers.map(({ call, hops }) => call.id + hops).join());
     return digest === this.#loose ? undefined : { offers, done: () => (this.#loose = digest) };
   }
 
-  #chain(versions: readonly string[]): readonly string[] {
-    let link = '';
-    return versions.map((version) => (link = digestOf(this.#salt + link + version)));
+  #chain(versions: readonly string[], links: string[] = []): readonly string[] {
+    for (const version of versions.slice(links.length))
+      links.push(digestOf(this.#salt + (links.at(-1) ?? '') + version));
+    return links;
   }
 }
 

@@ -19,8 +19,7 @@ describe('paging', () => {
     await ann.add(...numbered('a', 600));
     await ann.befriend(bob);
     await bob.start();
-    // Only the pages offer Ann her calls back, not the journal as well.
-    expect(bob.device.node.metrics().sentBytes).toBeLessThan(600 * 36);
+    expect(bob.device.node.metrics().sentBytes).toBeLessThan(8_192);
     const offers = jest.spyOn(Exchange.prototype, 'firstAnswer');
     await ann.start();
     await bob.start();
@@ -30,6 +29,16 @@ describe('paging', () => {
     await bob.start();
     expect(bob.items).toEqual(ann.items);
     expect(offers.mock.calls.length).toBeLessThan(256);
+  });
+
+  test('calls that came live are offered neither again nor back, except the newest', async () => {
+    const [ann, bob] = await friends(new Timed(), {}, {});
+    await ann.befriend(bob);
+    const offers = jest.spyOn(Exchange.prototype, 'firstAnswer');
+    await ann.add(...numbered('a', 600));
+    await bob.start();
+    expect(bob.items).toEqual(ann.items);
+    expect(offers.mock.calls.length).toBe(2 * (600 % 256));
   });
 
   test('a newcomer gets a log that is far larger than the queue for one subscriber', async () => {

@@ -1,6 +1,6 @@
 /** Connects a logged object to its exchange, and turns the exchange's progress into events. I/O adapter. */
 import type { ObjectExchange, ObjectTask } from '../../../base/agent.ts';
-import { HALF_ID_BYTES, readHex } from '../../../base/ids.ts';
+import { HALF_ID_BYTES, readHex, writeHex } from '../../../base/ids.ts';
 import type { PeerId, RumorId } from '../../../base/ids.ts';
 import type { ObjectLog } from '../../../base/object-exchange.ts';
 import { CATCH_UP_WIRE } from '../../../marks/reserved-paths.ts';
@@ -15,12 +15,22 @@ export interface ObjectExchangePort {
   nudge(peer: PeerId): void;
 }
 
+interface AckWait {
+  readonly bytes: number;
+  /** The number of records that must be acknowledged. */
+  readonly records: number;
+  readonly task: ObjectTask;
+  isNudged: boolean;
+}
+
+const half = new Uint8Array(HALF_ID_BYTES);
+
 export class ObjectExchangeAdapter implements ObjectExchange {
   readonly #port: ObjectExchangePort;
   readonly #exchange: Exchange<RelayTerms>;
   readonly #delivery: { isStuck: boolean };
   #log: ObjectLog<ObjectTask> | undefined;
-  readonly #acks = new Map<PeerId, { readonly bytes: number; readonly task: ObjectTask; isNudged: boolean }>();
+  readonly #acks = new Map<PeerId, AckWait>();
   readonly #deliveries = new Map<string, { readonly number: number; readonly task: ObjectTask }>();
   /** Collects copies until its event runs, so it is no larger than the log and the rumor table. */
   #raised: { readonly copies: Map<string, number>; areAnnounced: boolean } | undefined;
@@ -59,6 +69,12 @@ export class ObjectExchangeAdapter implements ObjectExchange {
     return this.#exchange.known(peer)?.isSubscribedTo === true;
   }
 
+  hasConfirmed(peer: PeerId, id: string, hops: number): boolean {
+    const known = this.#exchange.known(peer);
+    writeHex(id, half, 0, HALF_ID_BYTES);
+    return known !== undefined && this.#exchange.hasConfirmed(known, half, hops);
+  }
+
   readmit(): void {
     this.#exchange.readmit();
   }
@@ -74,7 +90,8 @@ export class ObjectExchangeAdapter implements ObjectExchange {
   afterAcks(peer: PeerId, bytes: number, task: ObjectTask): void {
     const log = this.#log;
     const answer = (): void => {
-      if (log === this.#log) this.#acks.set(peer, { bytes, task, isNudged: false });
+      const records = bytes === 0 ? (this.#exchange.known(peer)?.sent ?? 0) : 0;
+      if (log === this.#log) this.#acks.set(peer, { bytes, records, task, isNudged: false });
       this.#port.scheduleTurn();
     };
     this.#port.runner.enqueue({ handler: 'barrier', src: this.#port.our, answer });
@@ -98,7 +115,7 @@ export class ObjectExchangeAdapter implements ObjectExchange {
     for (const [id, waiting] of this.#acks) {
       const peer = this.#exchange.known(id);
       if (peer?.isSubscriber !== true) this.#acks.delete(id);
-      else if (peer.answerBytes <= waiting.bytes) {
+      else if (peer.answerBytes <= waiting.bytes && peer.acked >= waiting.records) {
         this.#acks.delete(id);
         this.later(waiting.task);
       } else if (!waiting.isNudged && peer.answers.length === 0) {
