@@ -35,7 +35,7 @@ export type ShownMarks<M> = {
   [K in keyof M]: (value: unknown) => M[K] extends Args<infer S> ? Inputs<S> : InputOf<M[K]>;
 };
 
-/** `app.call` under `inPlace`: each function calls the method, and resolves with its result once the call is on disk. */
+/** `app.call` under `inPlace`: each calls its method, and resolves with its result once the call is on disk. */
 export type InPlaceCalls<M> = {
   readonly [K in keyof M]: <Result = void>(
     ...given: Inputs<M[K] extends Args<infer S> ? S : [M[K]]>
@@ -44,7 +44,8 @@ export type InPlaceCalls<M> = {
 
 /**
  * Declares a method's arguments, with one schema for each. It needs `inPlace: true`.
- * @example withGossip(map, { methods: { set: args(z.string(), z.number()) }, reset: () => map.clear(), inPlace: true });
+ * @example
+ * withGossip(map, { methods: { set: args(z.string(), z.number()) }, reset: () => map.clear(), inPlace: true });
  */
 export function args<const Schemas extends readonly Schema[]>(...schemas: Schemas): Args<Schemas> {
   expect(

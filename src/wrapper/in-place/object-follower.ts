@@ -1,4 +1,4 @@
-/** Keeps an object at an entry of the change log. An object has no undo, so it is rebuilt without a call that throws. */
+/** Keeps an object at an entry of the change log. It has no undo, so it is rebuilt without a call that throws. */
 import type { AgentEvent } from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';

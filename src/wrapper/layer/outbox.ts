@@ -1,4 +1,4 @@
-/** Hands own changes to the call log in order, a window at a time, so that a burst cannot overflow the agent's queue. */
+/** Hands own changes to the call log in order, a window at a time, so that no burst overflows the agent's queue. */
 import { HearsayError } from '../../base/errors.ts';
 import type { LogCall } from './replica.ts';
 

@@ -1,4 +1,4 @@
-/** The values that `state` and `inPlace` share, as JSON. Canonical CBOR would sort their keys, and stops at depth 16. */
+/** The values that `state` and `inPlace` share, as JSON. Canonical CBOR would sort keys, and stops at depth 16. */
 import { Buffer } from '#platform';
 import { primitives } from '../../base/crypto/index.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';

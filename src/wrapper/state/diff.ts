@@ -1,4 +1,4 @@
-/** Finds the steps from a tree to a store's value. Only the author guesses, so the guesses can change in any release. */
+/** Finds the steps from a tree to a store's value. Only the author guesses, so any release may guess better. */
 import { encode, hash, idOf, Invalid, isKey, kindOf, membersOf, need, textOf } from '../layer/values.ts';
 import type { Key } from '../layer/values.ts';
 import {

@@ -121,7 +121,7 @@ export async function changesOf(store: Store, { name, saved, timers, seen }: Bac
 }
 
 /**
- * Preserves an object's local calls when a backup of 0.3 is restored over a log of 0.3. Such segments are only numbered,
+ * Keeps an object's local calls when a backup of 0.3 is restored over a log of 0.3. Such segments are only numbered,
  * so the backup's overwrite the local ones. Later segments have names of their own, and the object merges them.
  */
 async function unpackedCalls(
