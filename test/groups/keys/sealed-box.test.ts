@@ -8,7 +8,9 @@ const DAY_MS = 24 * 60 * 60 * 1000;
 
 /** Members who know each other, and are never online together from now on. */
 function apart(...names: readonly string[]): { circle: LaterCircle; cat: Cat; members: readonly Member[] } {
-  const circle = new LaterCircle(...names);
+  const circle = new LaterCircle();
+  // Each ticks as it opens the group. A creator that had saved its log before that would take itself for a backup.
+  for (const name of names) circle.join(name).act((core) => core.tick());
   circle.pass(20_000);
   for (const member of circle.members) member.disconnect();
   return { circle, cat: new Cat(), members: circle.members };

@@ -70,7 +70,10 @@ describe.each(['an object', 'an agent that greets'])('a new subscriber of %s', (
       const [ann, bob, cat] = await friends();
       let release!: () => void;
       const released = new Promise<undefined>((resolve) => (release = () => resolve(undefined)));
-      const atAnn = await start(kind, ann, (agent) => ({ ...agent, onPoke: () => released }));
+      const atAnn = await start(kind, ann, (agent) => ({
+        ...agent,
+        onPoke: (command, bowl) => (command.mark === 'wait' ? released : agent.onPoke!(command, bowl)),
+      }));
       const atCat = await start(kind, cat);
       await atCat.add('ahead');
       await atAnn.items(1);
