@@ -3,7 +3,7 @@ import { expect } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { isSchema } from '../../marks/schema-validation.ts';
 import type { InputOf, Schema } from '../../marks/schema-validation.ts';
-import type { SchemaFor } from '../object/options.ts';
+import type { Inherited, SchemaFor } from '../object/options.ts';
 
 /** The result of {@link args}. */
 export interface Args<Schemas extends readonly unknown[] = readonly Schema[]> {
@@ -22,7 +22,9 @@ type SchemasFor<P> = P extends unknown[]
 
 /** For each shared method of `T` under `inPlace`: the schema of its one argument, or {@link args}. */
 export type InPlaceMethods<T, By extends boolean = false> = {
-  readonly [K in keyof T]?: T[K] extends (...given: infer P) => unknown ? SchemasFor<Declared<P, By>> : never;
+  readonly [K in keyof T as Exclude<K, Inherited>]?: T[K] extends (...given: infer P) => unknown
+    ? SchemasFor<Declared<P, By>>
+    : never;
 };
 
 type Inputs<S> = S extends readonly [infer First, ...infer Rest]

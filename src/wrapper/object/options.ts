@@ -9,6 +9,8 @@ import type { InputOf, Schema } from '../../marks/schema-validation.ts';
 import type { Layer } from './layer.ts';
 
 export type SchemaFor<Data> = StandardSchemaV1<unknown, Data> | ((value: unknown) => Data);
+/** Every object literal has these, so they would be taken for schemas of a class that overrides them. */
+export type Inherited = 'toString' | 'toLocaleString' | 'valueOf';
 type AuthorIf<By> = By extends true ? [by: PeerId] : [];
 
 /**
@@ -16,7 +18,9 @@ type AuthorIf<By> = By extends true ? [by: PeerId] : [];
  * `by`: if it is true, a method may take the call's author as a second argument.
  */
 export type Methods<T, By extends boolean = false> = {
-  readonly [K in keyof T]?: T[K] extends (data: infer Data, ...rest: AuthorIf<By>) => unknown ? SchemaFor<Data> : never;
+  readonly [K in keyof T as Exclude<K, Inherited>]?: T[K] extends (data: infer Data, ...rest: AuthorIf<By>) => unknown
+    ? SchemaFor<Data>
+    : never;
 };
 
 /**

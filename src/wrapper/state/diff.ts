@@ -7,6 +7,7 @@ import {
   identityOf,
   identityOfNode,
   isMostlySame,
+  isRandomId,
   labelOf,
   labelOfNode,
   likeness,
@@ -33,13 +34,12 @@ import {
 import type { TreeNode } from './tree-node.ts';
 import type { Step, Tree } from './tree.ts';
 
-/** A string id of this length is taken to be unique across lists. */
-const LONG_ID = 8;
 /** The second label of each object without an id. */
 const NO_ID = '?';
 
 export interface DiffOptions {
   readonly counters?: readonly (readonly string[])[];
+  readonly unique?: readonly (readonly string[])[];
   readonly atomic?: readonly (readonly string[])[];
   /** Absent for adopted data, whose keys derive from their content, so that two copies merge. */
   readonly newKey?: () => string;
@@ -174,7 +174,7 @@ class Diff {
   #leaverFor(item: unknown): TreeNode | undefined {
     if (this.#leavers.size === 0) return undefined;
     const id = identityOf(item);
-    const isUnique = typeof id === 'string' && id.length >= LONG_ID;
+    const isUnique = isRandomId(id);
     const found = this.#findLeaver(labelOf(item), (old) => isUnique || isSame(old, item) || likeness(old, item) > 0);
     return found ?? (id === undefined ? this.#findLeaver(NO_ID, (old) => isMostlySame(old, item)) : undefined);
   }
@@ -200,7 +200,7 @@ class Diff {
       const after = at >= appendsFrom ? 'end' : previous;
       if (old === undefined) {
         const code = encodeAt(node, key, member);
-        previous = this.#insert(node, isList ? keyFor(this.#newName(member)) : key, member, code, after);
+        previous = this.#insert(node, isList ? keyFor(this.#newName(node, member)) : key, member, code, after);
         continue;
       }
       if (pairs[at] === undefined) this.#moved.add(old);
@@ -210,11 +210,11 @@ class Diff {
     }
   }
 
-  #newName(item: unknown): string {
+  #newName(list: TreeNode, item: unknown): string {
     const id = idOf(item);
     if (typeof id === 'number') return `${nameOf(item)}=${hash(textOf(item))}`; // Two people may take one "next id".
     const isNamed = this.#isAdopting || id !== undefined || this.#namesNewField(item);
-    return isNamed ? nameOf(item) : `~${this.#options.newKey!()}`;
+    return isNamed || isAt(this.#options.unique, list.parent!, list.key) ? nameOf(item) : `~${this.#options.newKey!()}`;
   }
 
   #insert(parent: TreeNode, key: Key, value: unknown, code: unknown, after: string): string {
@@ -250,7 +250,7 @@ class Diff {
 
 function isAt(patterns: DiffOptions['counters'], parent: TreeNode, key: Key): boolean {
   if (patterns === undefined || patterns.length === 0) return false;
-  const path = [...pathOf(parent), segmentOf(parent, key)];
+  const path = parent.parent === undefined ? [] : [...pathOf(parent), segmentOf(parent, key)];
   return patterns.some((pattern) => pattern.length === path.length && agrees(pattern, path));
 }
 

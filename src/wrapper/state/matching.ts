@@ -42,6 +42,11 @@ export function identityOf(value: unknown): Key | undefined {
     : undefined;
 }
 
+/** Such an id is taken to be unique across lists and devices. */
+export function isRandomId(id: unknown): boolean {
+  return typeof id === 'string' && id.length >= 8;
+}
+
 export function identityOfNode({ kind, kids }: TreeNode): Key | undefined {
   const ids = kind === 'object' ? kids!.filter(({ key }) => ID_FIELDS.includes(key)) : [];
   return identityOf(Object.fromEntries(ids.map(({ key, value }) => [key, value])));

@@ -2,7 +2,7 @@
 import { build, isKey, kindOf, membersOf } from '../layer/values.ts';
 import type { Member } from '../layer/values.ts';
 import { identityOf, middleOf, pairEdited, pairsOf } from './matching.ts';
-import { isSame, pathOf, valueOf } from './tree-node.ts';
+import { isSame, pathOf, Rank, valueOf } from './tree-node.ts';
 import type { TreeNode } from './tree-node.ts';
 
 /** @param onDuplicate gets each id that a new item shares with another item of its list */
@@ -14,6 +14,10 @@ export function present(node: TreeNode, old: unknown, onDuplicate: (path: string
   const pairs = pairsOf(node.kind, middle);
   if (node.kind === 'list') pairEdited(middle, pairs);
   const held = new Map(pairs.map((kid, at) => [kid, members[at]![1]]));
+  // A logged default item succeeds this device's own, which had another random id, and takes over its local fields.
+  const vacated = node.kind === 'list' ? members.filter((_, at) => pairs[at] === undefined) : [];
+  const successors = olds.filter((kid) => kid.rank === Rank.default && !held.has(kid)).slice(0, vacated.length);
+  for (const [at, kid] of successors.entries()) held.set(kid, vacated[at]![1]);
   const changed = olds.map((kid): Member => [kid.key, present(kid, held.get(kid), onDuplicate)]);
   const around = <T>(all: readonly T[], inner: readonly T[]): T[] => [
     ...all.slice(0, head),

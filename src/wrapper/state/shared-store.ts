@@ -38,6 +38,8 @@ export interface StateRules<Store, State = unknown> {
   readonly schemas?: Readonly<Record<string, Schema>>;
   /** The paths of numbers whose concurrent changes add up. */
   readonly counters?: readonly string[];
+  /** The paths of lists, such as those of ids, in which equal items that two people add become one. */
+  readonly unique?: readonly string[];
   /** The paths of objects and lists that are replaced whole, and never merged. */
   readonly atomic?: readonly string[];
   /** The paths of fields inside the shared data that stay on their device, such as `'cards.*.isSelected'`. */
@@ -52,6 +54,7 @@ export class SharedStore {
   readonly initial: unknown;
   readonly schemas: StateSchemas;
   readonly counters: readonly (readonly string[])[];
+  readonly unique: readonly (readonly string[])[];
   readonly atomic: readonly (readonly string[])[];
   readonly existing: StateRules<object>['existing'];
   readonly narrowed: StateRules<object>['narrowed'];
@@ -68,12 +71,13 @@ export class SharedStore {
   #displaced: unknown;
 
   constructor(store: object, rules: StateRules<object>) {
-    const { state, schemas = {}, counters = [], atomic = [], local = [], existing, narrowed } = rules;
-    checkRules({ ...rules, schemas, counters, atomic, local });
+    const { state, schemas = {}, counters = [], unique = [], atomic = [], local = [], existing, narrowed } = rules;
+    checkRules({ ...rules, schemas, counters, unique, atomic, local });
     const access = checkedAccess(typeof state === 'function' ? state(store) : state);
     [this.#store, this.#access, this.existing, this.narrowed] = [store, access, existing, narrowed];
     this.isImmutable = access.immutable === true;
     this.counters = counters.map(patternOf);
+    this.unique = unique.map(patternOf);
     this.atomic = atomic.map(patternOf);
     this.#local = new LocalFields(local.map(patternOf));
     this.initial = naming('state.initial', () => copyOf(this.#local.box(access.initial)));
@@ -82,7 +86,9 @@ export class SharedStore {
     const fields = kindOf(access.initial) === 'object' ? Object.keys(access.initial as object) : [];
     const isKnown = (path: string): boolean =>
       fields.length === 0 || ['', '*', ...fields].includes(path.split('.')[0]!);
-    this.unknownPaths = [...Object.keys(schemas), ...counters, ...atomic, ...local].filter((path) => !isKnown(path));
+    this.unknownPaths = [...Object.keys(schemas), ...counters, ...unique, ...atomic, ...local].filter(
+      (path) => !isKnown(path),
+    );
     const loading = access.ready ?? hydrationOf(store);
     const keep = (): void => void (this.cache = naming('state', () => copyOf(this.get())));
     this.ready = loading && Promise.resolve(loading).then(keep);
@@ -151,6 +157,7 @@ function checkedAccess(access: StateAccess): StateAccess {
 function checkRules({
   schemas,
   counters,
+  unique,
   atomic,
   local,
   existing = 'share',
@@ -164,7 +171,7 @@ function checkRules({
     expect(isPath(path), 'schemas', rule, path);
     expect(isSchema(schema), `schemas.${path}`, 'to be a Standard Schema or a function', typeof schema);
   }
-  for (const [field, paths] of Object.entries({ counters, atomic, local }))
+  for (const [field, paths] of Object.entries({ counters, unique, atomic, local }))
     expect(Array.isArray(paths) && paths.every(isPath), field, "to list paths, as in ['posts.*.likes']", paths);
   for (const path of local!) expect(/[^*]$/.test(path), 'local', 'to end with the name of a field', path);
   expect(['share', 'discard'].includes(existing), 'existing', "to be 'share' or 'discard'", existing);

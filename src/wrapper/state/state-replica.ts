@@ -139,7 +139,12 @@ export class StateReplica implements Replica<Snapshot> {
   attach(): void {
     const previous = this.#baseline;
     this.#loggedDefaults = this.#port.read('defaults');
-    const differsAt = (entry: Entry<StateChange>): boolean => changesData(this.#rebase(entry), this.#diff(previous));
+    const differsAt = (entry: Entry<StateChange>): boolean => {
+      const tree = this.#rebase(entry);
+      // A store that persists as JSON has its dates as text.
+      const persisted = JSON.parse(JSON.stringify(valueOf(tree.root!))) as unknown;
+      return changesData(tree, this.#diff(previous)) && textOf(persisted) !== textOf(previous);
+    };
     // A copy that only lacks what arrived while the app was closed loses nothing.
     const isKnown =
       this.#isFirstStart ||
@@ -225,8 +230,8 @@ export class StateReplica implements Replica<Snapshot> {
   #diff(value: unknown): Step[] {
     const { tree } = this.#follower;
     if (isSame(tree.root!, value, this.#store.isImmutable)) return [];
-    const { counters, atomic } = this.#store;
-    return diff(tree, value, { counters, atomic, newKey: () => this.#port.newId() });
+    const { counters, unique, atomic } = this.#store;
+    return diff(tree, value, { counters, unique, atomic, newKey: () => this.#port.newId() });
   }
 
   /** Makes the tree the log, the pending changes and this version's defaults. */

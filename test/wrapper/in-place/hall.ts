@@ -20,6 +20,11 @@ export class Hall {
     return this.book(seat + 1, who);
   }
 
+  /** A class that declares this has to compile, too. */
+  toString(): string {
+    return this.paid.join();
+  }
+
   free(seat: number): void {
     this.seats.delete(seat);
   }

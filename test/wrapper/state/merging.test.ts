@@ -122,6 +122,32 @@ test("a local field is never sent, and stays with its item through a friend's ed
   expect(JSON.stringify(ann!.disk.log)).not.toContain('isActive');
 });
 
+test('in a unique list, an id that two people add stands once, and one removal removes it', () => {
+  const both = [...'ab'].map((name) => new StoreDevice(name, [], { unique: [''] }).edit((s) => s.push('task')));
+  expect(merged(...both)).toEqual(['task']);
+  expect(
+    merged(
+      both[0]!.edit((s) => s.pop()),
+      both[1]!,
+    ),
+  ).toEqual([]);
+});
+
+test('default items with other random ids hand their local fields to the logged ones', () => {
+  const [fresh, local] = [(n: number) => [{ id: `random-id-${n}`, isActive: true, cards: [] }], ['*.isActive']];
+  const ann = new StoreDevice('a', fresh(1), { local }).edit((s) => s[0].cards.push('milk'));
+  const bob = new StoreDevice('b', fresh(2), { local });
+  expect(bob.take(ann.disk.log).value).toEqual([{ id: 'random-id-1', isActive: true, cards: ['milk'] }]);
+});
+
+test('a copy whose dates were persisted as text gets them back, and is not reported', () => {
+  const { disk } = new StoreDevice('a', []).edit((s) => s.push(new Date(5)));
+  expect(new StoreDevice('a', [], { disk, held: [new Date(5).toJSON()] })).toMatchObject({
+    value: [new Date(5)],
+    events: [],
+  });
+});
+
 test('the last of two moves wins', () => {
   expect(merged(...race(BOARD, [moveTo('b'), moveTo('c')]))).toEqual({ a: [card('y')], b: [], c: [card('x')] });
 });
