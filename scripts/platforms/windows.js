@@ -4,7 +4,7 @@ import { execFile, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { closeSync, mkdtempSync, openSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { join, resolve, toNamespacedPath } from 'node:path';
 import process from 'node:process';
 import { promisify } from 'node:util';
 import { createNode } from 'hearsay';
@@ -81,6 +81,15 @@ async function command() {
   await node.close();
 }
 
+async function spellings() {
+  const dir = join(home, 'My App');
+  const node = await createNode({ dir: toNamespacedPath(dir), listen: false });
+  await assert.rejects(start('My App'), { code: 'HEARSAY_LOCKED' });
+  for (const typed of [`"${dir}"`, `${dir} `, `${dir}"`, toNamespacedPath(dir)])
+    assert.equal(JSON.parse(await run(BIN, 'status', '--json', '--dir', typed)).id, node.id);
+  await node.close();
+}
+
 async function repair() {
   await addMessage('damaged');
   const log = databaseFile('damaged', /\.log$/);
@@ -105,7 +114,7 @@ async function scanner() {
   }
 }
 
-for (const check of [readme, files, locks, command, repair, scanner])
+for (const check of [readme, files, locks, command, spellings, repair, scanner])
   await check().catch((error) => {
     console.log(`${check.name}: ${error.stack}`);
     process.exitCode = 1;

@@ -23,9 +23,11 @@ export async function createNode(given: NodeOptions): Promise<HearsayNode> {
 /** Resolves `dir` at the call, so that a later `chdir` does not move it. */
 function withAbsoluteDir(given: NodeOptions): NodeOptions {
   const dir: unknown = (given as NodeOptions | undefined)?.dir;
-  if (typeof dir !== 'string' || dir === '' || absoluteDir(dir) === dir) return given;
+  if (typeof dir !== 'string' || dir === '') return given;
+  const path = absoluteDir(dir);
+  if (path === dir) return given;
   // Options may be inherited.
-  return Object.setPrototypeOf({ ...given, dir: absoluteDir(dir) }, given) as NodeOptions;
+  return Object.setPrototypeOf({ ...given, dir: path }, given) as NodeOptions;
 }
 
 /**

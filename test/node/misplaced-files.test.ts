@@ -1,8 +1,10 @@
-import { cpSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { cpSync, mkdtempSync, readFileSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { inspect } from 'node:util';
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
+import { Level } from 'level';
+import { absoluteDir } from '../../src/base/platform/absolute-dir.ts';
 import { createNode } from '../../src/index.ts';
 
 // Windows refuses to move or delete the directory of a running node.
@@ -71,4 +73,35 @@ test('a node warns only if it creates an identity beside earlier data', async ()
   await historyIn(dir);
   await historyIn(dir);
   expect(warn.mock.calls).toEqual([[expect.stringContaining('was missing'), { code: 'HEARSAY_NEW_IDENTITY' }]]);
+});
+
+test.each([
+  ['~', 1],
+  ['~/ann', 1],
+  ['file:///ann', 1],
+  ['./~/ann', 0],
+  ['~ann', 0],
+])('the dir %s is taken literally, with %i warnings', (given, count) => {
+  const warn = jest.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
+  expect(absoluteDir(given)).toBe(resolve(given));
+  expect(warn).toHaveBeenCalledTimes(count);
+});
+
+posixTest('a dir that is a broken symbolic link is called so', async () => {
+  symlinkSync(moved, dir);
+  await expect(historyIn(dir)).rejects.toThrow(`${dir} is a file or a broken symbolic link`);
+});
+
+test('a database with files of another user fails with advice', async () => {
+  // No file mode would stop a test that runs as root.
+  jest.spyOn(Level.prototype, 'open').mockRejectedValue(new Error('IO error: MANIFEST-000004: Permission denied'));
+  await expect(historyIn(dir)).rejects.toMatchObject({
+    code: 'HEARSAY_STORE_FAILED',
+    message: expect.stringContaining('chown -R'),
+  });
+});
+
+test('a locked directory names the command that finds its node', async () => {
+  const node = await createNode({ dir, listen: false });
+  await expect(historyIn(dir).finally(() => node.close())).rejects.toThrow(`hearsay status --dir "${dir}"`);
 });

@@ -6,7 +6,7 @@ import zlib from 'node:zlib';
 import { HearsayError } from '../errors.ts';
 
 export { Buffer } from 'node:buffer';
-export { resolve as absoluteDir } from 'node:path';
+export { absoluteDir } from './absolute-dir.ts';
 export { readSeed, writeSeed } from './seed-file.ts';
 export { openPort } from './nat-pmp-client.ts';
 export { localHosts } from './network-interfaces.ts';

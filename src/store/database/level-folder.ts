@@ -47,9 +47,10 @@ const RETRY_MS = 100;
  */
 export function openDir(dir: string, wait: boolean): Promise<DatabaseHandle> {
   return withStoreErrors(dir, async () => {
-    const folder = join(dir, DATABASE_FOLDER);
+    const folder = folderIn(dir);
     await makeDirectory(dir).catch((cause: NodeJS.ErrnoException) => {
-      throw failed(dir, `The directory ${dir} cannot be created: ${cause.code}.`, cause);
+      const hint = cause.code === 'EEXIST' ? ` ${cause.path} is a file or a broken symbolic link.` : '';
+      throw failed(dir, `The directory ${dir} cannot be created: ${cause.code}.${hint}`, cause);
     });
     await makeDirectory(folder);
     // An existing or copied folder may be readable by other users. On a file system without permission bits `chmod`
@@ -65,6 +66,13 @@ export function openDir(dir: string, wait: boolean): Promise<DatabaseHandle> {
       release: () => db.close().finally(letGo),
     };
   });
+}
+
+/** LevelDB appends names with `/`, which Windows refuses after the prefix `\\?\`. */
+function folderIn(dir: string): string {
+  const folder = join(dir, DATABASE_FOLDER);
+  if (process.platform !== 'win32') return folder;
+  return folder.replace(/^\\\\\?\\(?=[a-z]:)/i, '').replace(/^\\\\\?\\UNC(?=\\)/i, '\\');
 }
 
 interface Held extends Pick<DatabaseHandle, 'db' | 'dropped'> {
@@ -109,7 +117,7 @@ async function openHeld(folder: string): Promise<Held> {
 /** Repairs the files as far as LevelDB can, and opens the database. @throws HearsayError as {@link openDir} */
 export function repairFiles(dir: string): Promise<RepairedDatabase> {
   return withStoreErrors(dir, async () => {
-    const folder = join(dir, DATABASE_FOLDER);
+    const folder = folderIn(dir);
     const letGo = await holdFolder(folder);
     try {
       const before = new Set(await filesIn(join(folder, 'lost')));
@@ -153,7 +161,7 @@ export async function moveBack(dir: string, kept: string): Promise<void> {
 }
 
 async function renameHeld(dir: string, from: string, to: string): Promise<void> {
-  const folder = join(dir, DATABASE_FOLDER);
+  const folder = folderIn(dir);
   await withStoreErrors(dir, async () => {
     // The lock file is inside the database's folder. That folder may be missing if a corrupt database was moved aside,
     // and its replacement failed to start.
@@ -237,12 +245,18 @@ async function withStoreErrors<T>(dir: string, work: () => Promise<T>): Promise<
     return await work();
   } catch (error) {
     const { code, message } = rootCause(error);
+    if (!(error instanceof HearsayError) && code !== 'LEVEL_LOCKED' && /permission denied/i.test(message))
+      throw failed(
+        dir,
+        `The database cannot be opened: ${message}. Run as the owner of ${dir}. If root has used it, as with sudo, give its files back with \`chown -R\`.`,
+        error,
+      );
     if (code !== 'LEVEL_LOCKED') throw storeError(error);
     if (NO_LOCKS.test(message))
       throw failed(dir, `The file system of ${dir} cannot lock files, and a node needs that. Use another disk.`, error);
     throw new HearsayError('HEARSAY_LOCKED', {
       field: 'dir',
-      message: `Another node is using the directory ${dir}.`,
+      message: `Another node is using the directory ${dir}. \`hearsay status --dir "${dir}"\` shows its process id.`,
       value: dir,
       cause: error,
     });

@@ -1,5 +1,5 @@
 /** The client of a running node's control socket, which speaks newline-delimited JSON. */
-import { existsSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import { firstValueFrom, Observable, throwError, timeout } from 'rxjs';
@@ -95,6 +95,7 @@ function noNode(dir: string, cause: NodeJS.ErrnoException): HearsayError {
 /** Explains a `--dir` in which nobody means to start a node. */
 export function mistakeIn(dir: string): string | undefined {
   if (dir === '') return "--dir or HEARSAY_DIR is empty. Give the node's directory.";
+  if (existsSync(dir) && !statSync(dir).isDirectory()) return `${dir} is a file. Give the node's directory.`;
   if (!existsSync(join(dir, 'CURRENT'))) return undefined;
   return `${dir} is a database. Give the node's directory, ${join(dir, '..')}.`;
 }

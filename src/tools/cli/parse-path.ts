@@ -5,8 +5,10 @@ import { sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 /** For an argument. Shells leave `~` alone in `--dir=~/ann`, in quotes and on Windows. */
-export function parsePath(text: string): string {
-  if (existsSync(text)) return text;
+export function parsePath(given: string): string {
+  if (existsSync(given)) return given;
+  // In cmd.exe, `set` keeps quotes and a space before `&&`, and "C:\a b\" arrives with its last quote.
+  const text = process.platform === 'win32' ? given.trim().replace(/^"|"$/g, '') : given;
   if (/^file:\/\//i.test(text)) return fileURLToPath(text);
   return text === '~' || text.startsWith('~/') || text.startsWith(`~${sep}`) ? homedir() + text.slice(1) : text;
 }

@@ -36,10 +36,11 @@ test.each(['seen export -t list', 'name', 'name Ann', 'link', 'id', 'backup', 's
   },
 );
 
-test.each(['id', 'status'])('hearsay %s explains a --dir that is empty or a database', async (command) => {
+test.each(['id', 'status'])('hearsay %s explains a --dir that is empty, a file or a database', async (command) => {
   const dir = join(home, command);
   await (await createNode({ dir, listen: false })).close();
   expect((await run([command, '-d', ''])).errors).toEqual([expect.stringContaining('is empty')]);
+  expect((await run([command, '-d', join(dir, 'identity')])).errors).toEqual([expect.stringContaining('is a file')]);
   expect((await run([command, '-d', join(dir, 'db')])).errors).toEqual([expect.stringContaining(`directory, ${dir}.`)]);
 });
 
@@ -52,6 +53,24 @@ test('hearsay pals part names a mistyped label, and removes the others', async (
   await node.close();
   expect(ran).toEqual({ code: 0, output: [], errors: [expect.stringContaining('no label "famly"')] });
   expect(people).toMatchObject([{ lists: ['family'] }]);
+});
+
+test('the command accepts a pasted id with a space, and warns of a label that nobody has', async () => {
+  const dir = join(home, 'pasted');
+  const node = await createNode({ dir, listen: false });
+  await node.run('list', withGossip({ add: (item: string) => item }, { methods: { add: String } }));
+  const tell = (label: string) => run(['config', 'set', 'tell', `label:${label}`, '-d', dir]);
+  const ran = [
+    await run(['pals', 'meet', `${createIdentity().id} `, 'family', '-d', dir]),
+    await tell('family'),
+    await tell('famly'),
+  ];
+  await node.close();
+  expect(ran).toMatchObject([
+    { code: 0 },
+    { code: 0, errors: [] },
+    { code: 0, errors: [expect.stringContaining('Nobody has the label "famly"')] },
+  ]);
 });
 
 test('hearsay seen export tells a mistyped name from an app that has seen nothing', async () => {

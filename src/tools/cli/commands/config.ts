@@ -12,7 +12,8 @@ import type { CommonOptions } from '../shared-command-options.ts';
 import { ask } from '../control-client.ts';
 import { UP } from '../../../node/control/control-socket-node-interface.ts';
 import type { ConfigTarget } from '../../../node/control/protocol.ts';
-import { print, printable } from '../terminal-output.ts';
+import type { PalRow } from '../../../node/control/request-handler.ts';
+import { note, print, printable } from '../terminal-output.ts';
 import type { Terminal } from '../terminal-output.ts';
 
 const FIELDS = Object.keys(DEFAULT_GOSSIP_CONFIG) as readonly (keyof GossipConfig)[];
@@ -79,14 +80,22 @@ export function addConfig(program: Command, terminal: Terminal): void {
       name,
       options.json,
     );
+    if (options.peer === undefined && value.startsWith(LABEL))
+      await warnIfUnused(terminal, options.dir, value.slice(LABEL.length));
   });
+}
+
+async function warnIfUnused(terminal: Terminal, dir: string, label: string): Promise<void> {
+  const pals = (await ask(dir, { do: 'pals', list: null })) as readonly PalRow[];
+  if (!pals.some(({ lists }) => lists.includes(label)))
+    note(terminal, `Nobody has the label "${printable(label)}" yet. See \`hearsay pals list\`.`, 'yellow');
 }
 
 function withOptions(command: Command): Command {
   return command
     .addOption(homeDirOption())
     .option('-t, --topic <name>', "the agent's topic (default: the one that is running)")
-    .option('--peer <id>', 'use the config of that node, which must have ours as an --admin')
+    .option('--peer <id>', 'use the config of that node, which must have ours as an --admin', (text) => text.trim())
     .addOption(jsonOption());
 }
 

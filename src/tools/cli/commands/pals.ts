@@ -14,7 +14,7 @@ export function addPals(program: Command, terminal: Terminal): void {
   pals
     .command('meet')
     .description('add a peer, or accept an invite, which makes you pals of each other')
-    .argument('<peer>', 'a peer id or an invite')
+    .argument('<peer>', 'a peer id or an invite', (text) => text.trim())
     .argument('[lists...]', 'your own labels for the peer')
     .addOption(homeDirOption())
     .action(async (peer: string, lists: readonly string[], { dir }: CommonOptions) => {
@@ -27,7 +27,7 @@ export function addPals(program: Command, terminal: Terminal): void {
   pals
     .command('part')
     .description('remove a peer, or only some of its labels')
-    .argument('<peer>', 'a peer id')
+    .argument('<peer>', 'a peer id', (text) => text.trim())
     .argument('[lists...]', 'the labels to remove')
     .addOption(homeDirOption())
     .action(async (peer: string, lists: readonly string[], { dir }: CommonOptions) => {
