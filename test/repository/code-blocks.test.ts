@@ -39,7 +39,7 @@ const CONTEXT = `
   ${Object.entries({
     "import('hearsay').HearsayNode": 'node ann bob',
     "import('hearsay').Group<any>": 'group trip chat club street',
-    "import('hearsay').GossipApp & import('hearsay').ObjectApp<any>": 'app',
+    "import('hearsay').ObjectApp<any> & import('hearsay').GossipApp": 'app',
     "import('hearsay').Topic": 'topic news archive',
     "import('hearsay').Message<any>": 'message',
     "import('hearsay').Person & import('hearsay').NearbyPerson": 'person',
@@ -49,7 +49,7 @@ const CONTEXT = `
     "import('hearsay').GossipStore": 'shared',
     string: 'link',
     // These belong to the reader's own app, or to an editor.
-    any: 'store machine tips films methods show showNames showQuestions user element editor schema EditorState EditorView CollaborationPlugin useCreateBlockNote',
+    any: 'store machine feed tips films methods show showNames showQuestions user element editor schema EditorState EditorView CollaborationPlugin useCreateBlockNote',
   })
     .flatMap(([type, names]) => names.split(' ').map((name) => `declare const ${name}: ${type};`))
     .join('\n')}

@@ -104,6 +104,7 @@ test('messages, a list and a removal arrive both ways, once, also after `kill -9
   );
   await cat.kill();
   const disk = await textIn(home);
-  const words = ['hearsay/kept', GROUP, LIST, 'Ann: one', 'three', 'Bob'];
+  // Cat knows the names of her friends. Dan's is only in the group.
+  const words = ['hearsay/kept', GROUP, LIST, 'Ann: one', 'Bob: two', 'three', 'Dan'];
   expect(words.filter((word) => disk.includes(word))).toEqual(['hearsay/kept']);
 });
