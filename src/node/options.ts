@@ -14,6 +14,8 @@ import { isPersonName } from '../marks/name-validation.ts';
 import { readsSynchronously } from '../store/cold-values.ts';
 import { formatAddress, isDialable, parseAddress, readAddress } from '../transport/address/address.ts';
 import type { Identity } from '../transport/identity.ts';
+import type { Candidate } from '../transport/rtc/ice-dtls-parameters.ts';
+import { parseStunUri } from '../transport/rtc/stun-uri.ts';
 import type { Transport } from '../transport/transport.ts';
 import type { Backup } from '../groups/devices/backup/backup.ts';
 import type { Logger } from './logger.ts';
@@ -104,6 +106,12 @@ export interface NodeOptions {
    */
   readonly direct?: boolean;
   /**
+   * Up to four STUN servers for hole punching, such as `stun:stun.example:3478`. Links through a `wss://` relay need
+   * one to become direct. The servers learn your IP address.
+   * @defaultValue none but the peers that this node dialled at `ws://` or `rtc://` addresses
+   */
+  readonly stun?: readonly string[];
+  /**
    * Nodes to stay connected to, through which this node joins topics that are open to anybody. `/dnsaddr/<name>` stands
    * for the addresses in its TXT records.
    */
@@ -180,6 +188,7 @@ export interface CheckedOptions {
   readonly asksRouter: boolean;
   readonly carry: Carry;
   readonly direct: boolean;
+  readonly stun: readonly Candidate[];
   readonly keep: boolean;
   readonly groupProtocol: 2 | 3;
   readonly nearby: 'pals' | false;
@@ -210,6 +219,7 @@ const KNOWN = new Set([
   'relay',
   'carry',
   'direct',
+  'stun',
   'storeForFriends',
   'keep',
   'groupProtocol',
@@ -243,6 +253,7 @@ const OVERLAY_RANGES: ReadonlyMap<string, readonly [min: number, max: number]> =
 ]);
 /** The most addresses in `announce`: as many as an address record holds. */
 const MAX_ANNOUNCED = 8;
+const MAX_STUN_SERVERS = 4;
 const MAX_NETWORK_BYTES = 64;
 /** The value in `announce` that asks the home router for a port mapping. */
 const ROUTER = 'router';
@@ -309,6 +320,7 @@ export async function checkOptions(given: NodeOptions, fixed: Partial<NodeLimits
     asksRouter: announced.includes(ROUTER),
     carry,
     direct,
+    stun: stunIn(given),
     keep,
     groupProtocol,
     nearby,
@@ -394,6 +406,16 @@ async function addresses(
     urls.push(formatAddress(url, peer));
   }
   return urls;
+}
+
+function stunIn({ stun = [] }: NodeOptions): readonly Candidate[] {
+  const isList = Array.isArray(stun) && stun.length <= MAX_STUN_SERVERS;
+  expect(isList, 'stun', `to be a list of at most ${MAX_STUN_SERVERS} STUN servers`, stun);
+  return stun.map((uri: unknown) => {
+    const server = typeof uri === 'string' ? parseStunUri(uri) : undefined;
+    expect(server !== undefined, 'stun', "to list URIs such as 'stun:stun.example:3478'", uri);
+    return server;
+  });
 }
 
 function adminsIn({ admins = [] }: NodeOptions): ReadonlySet<PeerId> {

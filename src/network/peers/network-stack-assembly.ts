@@ -31,6 +31,7 @@ import type { Identity } from '../../transport/identity.ts';
 import { Links } from '../../transport/links/links.ts';
 import type { AnyLinks } from '../../transport/links/links.ts';
 import type { LinkEvents, LinksOptions } from '../../transport/links/options.ts';
+import type { Candidate } from '../../transport/rtc/ice-dtls-parameters.ts';
 import { rtcTransport } from '../../transport/rtc/rtc-transport.ts';
 import type { Listening, Transport } from '../../transport/transport.ts';
 import { AddressManager } from './addresses/record-signing-and-persistence.ts';
@@ -66,6 +67,8 @@ export interface NetworkLayerConfig extends DirectAddressesConfig {
   readonly carry: Carry;
   /** Whether to hole-punch, which reveals this node's IP addresses to pals with a relayed link. */
   readonly direct: boolean;
+  /** The STUN servers that the user named. */
+  readonly stun: readonly Candidate[];
   readonly bootstrap: readonly string[];
   readonly discover: boolean;
   readonly overlay?: OverlayChoice;
@@ -485,14 +488,17 @@ export class NetworkLayer {
   }
 
   #makeHolePuncher(): HolePuncher {
-    const { host } = this.#options;
-    const meet = this.#options.config.direct ? this.#meet : undefined;
+    const { config, host } = this.#options;
+    const meet = config.direct ? this.#meet : undefined;
     return new HolePuncher({
       meet: (meeting) => meet?.(meeting) ?? Promise.reject(new Error('Nobody meets us.')),
       // Hole punching is meant for mutuals, but it is enough here that this node has added the peer as a pal. The
       // peer's WebRTC offer may arrive before this node has learnt that the peer has added it in return.
       admits: (peer) => meet !== undefined && this.isPal(peer) && this.#links.isUp(peer),
-      stun: () => stunServers([...this.#connections.all].flatMap(({ link }) => link?.address ?? [])),
+      stun: () => [
+        ...config.stun,
+        ...stunServers([...this.#connections.all].flatMap(({ link }) => link?.address ?? [])),
+      ],
       acceptsMdnsNames: (peer) => this.#links.versionOf(peer) > FIRST_VERSION,
       signal: (message: SignallingMessage) =>
         host.deliver(SIGNALLING_AGENT, SIGNAL_WIRE, 'word', message, () => undefined),

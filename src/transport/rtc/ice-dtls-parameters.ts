@@ -25,7 +25,7 @@ export interface EndpointDescription {
 
 /** Options of one hole-punching attempt between two peers that already have a link. */
 export interface HolePunchOptions {
-  /** STUN servers, by name or IP address. They are other hearsay nodes. */
+  /** STUN servers, by name or IP address. */
   readonly stun: readonly Candidate[];
   /**
    * The host that the hole-punched connection will report as its remote end. Limits on the number of connections from

@@ -76,6 +76,24 @@ test('a link moves from a friend to a data channel while both publish, and no li
   expect(heard).toEqual({ bob: linesOf('cat'), cat: linesOf('bob') });
 });
 
+test.each(
+  [
+    'stun:stun.example',
+    ['stun.example:3478'],
+    ['turn:turn.example'],
+    ['stun:stun.example:0'],
+    ['stun:stun.example:65536'],
+    ['stun:[1:2]'],
+    [{ urls: 'stun:stun.example' }],
+    Array.from({ length: 5 }, () => 'stun:stun.example'),
+  ].map((stun) => ({ stun })),
+)('the option `stun` refuses $stun', async ({ stun }) => {
+  await expect(start({ listen: false, stun: stun as string[] })).rejects.toMatchObject({
+    code: 'HEARSAY_BAD_CONFIG',
+    field: 'stun',
+  });
+});
+
 describe('a link stays with the friend', () => {
   const network = new MemoryNetwork();
   const memory = (host: string, meet?: Transport['meet']): NodeOptions => ({
@@ -104,6 +122,21 @@ describe('a link stays with the friend', () => {
       throw new Error('no way');
     };
     await stays(memory('bob', meet), memory('cat', meet), over);
+  });
+
+  test('after an attempt with the STUN servers of the option `stun`', async () => {
+    let ask = (_servers: unknown): void => undefined;
+    const asked = new Promise((resolve) => (ask = resolve));
+    const meet: Transport['meet'] = async ({ stun }) => {
+      ask(stun);
+      throw new Error('no way');
+    };
+    const stun = ['stun:stun.example', 'stun:[2001:db8::7]:19302'];
+    await stays({ ...memory('bob', meet), stun }, { ...memory('cat', meet), stun }, asked);
+    expect(await asked).toEqual([
+      { host: 'stun.example', port: 3478 },
+      { host: '2001:db8::7', port: 19302 },
+    ]);
   });
 
   test('if one of them does not want to show its addresses', async () => {
