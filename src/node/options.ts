@@ -88,11 +88,6 @@ export interface NodeOptions {
   /** @deprecated Use {@link storeForFriends}. */
   readonly keep?: boolean;
   /**
-   * Up to four addresses of keepers that store for anybody, such as `hearsay relay --store`. The node's groups leave
-   * their encrypted changes there, so members need not be online together. The addresses also count as `bootstrap`.
-   */
-  readonly keepers?: readonly string[];
-  /**
    * The protocol version of the groups that this node creates. Choose 2 for groups with friends or own devices on
    * release 9ff840f, which cannot join v3. Such groups have no roles. A node joins groups of every version.
    * @defaultValue 3
@@ -195,7 +190,6 @@ export interface CheckedOptions {
   readonly direct: boolean;
   readonly stun: readonly Candidate[];
   readonly keep: boolean;
-  readonly keepers: readonly string[];
   readonly groupProtocol: 2 | 3;
   readonly nearby: 'pals' | false;
   readonly bootstrap: readonly string[];
@@ -228,7 +222,6 @@ const KNOWN = new Set([
   'stun',
   'storeForFriends',
   'keep',
-  'keepers',
   'groupProtocol',
   'nearby',
   'bootstrap',
@@ -261,8 +254,6 @@ const OVERLAY_RANGES: ReadonlyMap<string, readonly [min: number, max: number]> =
 /** The most addresses in `announce`: as many as an address record holds. */
 const MAX_ANNOUNCED = 8;
 const MAX_STUN_SERVERS = 4;
-/** As many keepers as a group uses. */
-const MAX_KEEPERS = 4;
 const MAX_NETWORK_BYTES = 64;
 /** The value in `announce` that asks the home router for a port mapping. */
 const ROUTER = 'router';
@@ -321,7 +312,6 @@ export async function checkOptions(given: NodeOptions, fixed: Partial<NodeLimits
   );
   expect(announce.length <= MAX_ANNOUNCED, 'announce', `to have at most ${MAX_ANNOUNCED} addresses`, announce.length);
   announce.forEach(expectDialable);
-  const keepers = await keepersIn(given, ignored);
   return {
     name: given.name,
     listen: await addresses('listen', listOf(given.listen), ignored),
@@ -332,10 +322,9 @@ export async function checkOptions(given: NodeOptions, fixed: Partial<NodeLimits
     direct,
     stun: stunIn(given),
     keep,
-    keepers,
     groupProtocol,
     nearby,
-    bootstrap: [...new Set([...(await addresses('bootstrap', given.bootstrap ?? [], ignored)), ...keepers])],
+    bootstrap: await addresses('bootstrap', given.bootstrap ?? [], ignored),
     discover,
     overlay: overlayIn(given),
     admins: adminsIn(given),
@@ -427,14 +416,6 @@ function stunIn({ stun = [] }: NodeOptions): readonly Candidate[] {
     expect(server !== undefined, 'stun', "to list URIs such as 'stun:stun.example:3478'", uri);
     return server;
   });
-}
-
-async function keepersIn(given: NodeOptions, ignored: { address: string; part: string }[]): Promise<readonly string[]> {
-  const keepers = await addresses('keepers', given.keepers ?? [], ignored);
-  expect(keepers.length <= MAX_KEEPERS, 'keepers', `to have at most ${MAX_KEEPERS} addresses`, keepers.length);
-  const lookup = keepers.find((address) => parseAddress(address).scheme === 'dnsaddr');
-  expect(lookup === undefined, 'keepers', 'to have addresses of single nodes, such as wss://relay.example', lookup);
-  return keepers;
 }
 
 function adminsIn({ admins = [] }: NodeOptions): ReadonlySet<PeerId> {

@@ -44,9 +44,6 @@ export class KeeperRegistry {
   readonly topic: string;
   /** The connections to keepers, for all groups. `undefined` until a group first talks to a keeper. */
   connections: KeeperConnections | undefined;
-  /** Reports that a named keeper refuses to store for this node. */
-  refused: (keeper: PeerId, reason: 'forbidden' | 'full') => void = () => undefined;
-  #named: ReadonlyMap<PeerId, string> = new Map();
   readonly #friends = new Set<PeerId>();
   readonly #listeners = new Set<() => void>();
   readonly #readers = new Set<MailboxReader>();
@@ -67,19 +64,9 @@ export class KeeperRegistry {
     return this.#readers;
   }
 
-  /** The peers at which a group may begin a store: the named keepers, and the peers that the user has added. */
+  /** The peers that the user has added. */
   get friends(): readonly PeerId[] {
-    return [...new Set([...this.#named.keys(), ...this.#friends])];
-  }
-
-  /** The keepers of the option `keepers`, with their addresses. */
-  get named(): ReadonlyMap<PeerId, string> {
-    return this.#named;
-  }
-
-  name(keepers: ReadonlyMap<PeerId, string>): void {
-    this.#named = keepers;
-    for (const changed of [...this.#listeners]) changed();
+    return [...this.#friends];
   }
 
   /**
@@ -89,9 +76,9 @@ export class KeeperRegistry {
     this.#links?.told(keeper, addresses);
   }
 
-  /** The display name that a keeper has sent, or else the host of a named one. */
+  /** The display name of a keeper's user, if the keeper has sent it. */
   nameOf(keeper: PeerId): string | undefined {
-    return this.connections?.nameOf(keeper) ?? this.#named.get(keeper)?.split('/')[2]?.replace(/:\d+$/, '');
+    return this.connections?.nameOf(keeper);
   }
 
   /** Calls back when the friends change. @returns a function that unsubscribes */
