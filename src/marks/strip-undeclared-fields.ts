@@ -5,7 +5,8 @@
  * A part of the input is sent if the output has the same value at the same path, or if the schema needs it. A value
  * that the schema never reads is not needed. For each other value, the schema is run again without that value. The
  * whole message is refused if that takes too many runs, or if the outputs cannot be compared, as when they contain
- * functions.
+ * functions. If what remains still has values that the output lacks, such as filtered items or masked text, the output
+ * is sent in its place, provided that it validates to itself.
  */
 import { HearsayError } from '../base/errors.ts';
 import { HARD_MAX_PAYLOAD_BYTES } from '../base/limits.ts';
@@ -104,11 +105,50 @@ export function checkToSend(schema: Schema, given: unknown, maxBytes: number = H
     sent: given,
   };
   const doubtful = reduce(schema, root);
-  if (doubtful === undefined) return { ok: true, value, toSend: toSend(root) };
+  if (doubtful === undefined) {
+    const stripped = toSend(root);
+    const output = isPreserved(stripped, value) ? undefined : outputAsInput(schema, stripped, value);
+    return { ok: true, value, toSend: output === undefined ? stripped : output.data };
+  }
   return {
     ok: false,
     reason: `${oneLine(doubtful.path.slice(1, SHOWN_CHARACTERS), ' ')}: the schema's output lacks this value, and hearsay cannot tell whether it is needed. Remove it from the data, or keep it in the output`,
   };
+}
+
+/**
+ * The schema's output as data to send, if it can travel and validates to itself. Fields that the schema added are left
+ * out: they may be local, and each receiver's schema adds its own.
+ */
+function outputAsInput(schema: Schema, input: unknown, output: unknown): { readonly data: unknown } | undefined {
+  const [paths, leaves] = [new Set<string>(), new Set<unknown>()];
+  const note = (value: unknown, path: string, depth: number): void => {
+    paths.add(path);
+    if (!isContainer(value)) return void leaves.add(value);
+    expectDepth(depth);
+    // A filter shifts the items, so all have one path.
+    if (Array.isArray(value)) for (const item of value) note(item, `${path}[]`, depth + 1);
+    else for (const [key, field] of Object.entries(value)) note(field, `${path}.${key}`, depth + 1);
+  };
+  const strangers: unknown[] = [];
+  const copy = (value: unknown, path: string): unknown => {
+    if (!paths.has(path) || !(isContainer(value) || isJsonScalar(value) || leaves.has(value))) strangers.push(value);
+    if (strangers.length > 0 || !isContainer(value)) return value;
+    if (Array.isArray(value)) return value.map((item) => copy(item, `${path}[]`));
+    const fields = Object.entries(value).filter(([key, field]) => field !== undefined && paths.has(`${path}.${key}`));
+    return Object.fromEntries(fields.map(([key, field]) => [key, copy(field, `${path}.${key}`)]));
+  };
+  note(input, '', 0);
+  const data = copy(output, '');
+  if (strangers.length > 0) return undefined;
+  const [again, before] = [validate(schema, data), validate(schema, input)];
+  const isSame = again.ok && before.ok && compareOutputs(output, again.value, before.value) === 'same';
+  return isSame && isPreserved(data, again.value) ? { data } : undefined;
+}
+
+function isJsonScalar(value: unknown): boolean {
+  if (typeof value === 'string') return !/\p{Surrogate}/u.test(value);
+  return value === null || typeof value === 'boolean' || Number.isFinite(value);
 }
 
 /** Checks a lower bound of the encoded size, since stripping takes hundreds of bytes of heap for each value. */

@@ -85,9 +85,9 @@ describe('marks.heard', () => {
 });
 
 describe('marks.encode', () => {
-  test('a payload holds the input of the schema, not its output', () => {
+  test('a payload holds the output of the schema only if that validates to itself', () => {
     expect(marks.encode('count', '5', 100)).toEqual(encodePayload('5'));
-    expect(marks.encode('shout', 'hey', 100)).toEqual(encodePayload('hey'));
+    expect(marks.encode('shout', 'hey', 100)).toEqual(encodePayload('HEY'));
     expect(marks.encode('rumor', { what: 'x', when: 1 }, 100)).toEqual(encodePayload({ when: 1, what: 'x' }));
   });
 

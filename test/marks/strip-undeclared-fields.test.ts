@@ -46,7 +46,40 @@ interface Row {
   readonly toSend: unknown;
 }
 
+const item = z.object({ text: z.string(), isPrivate: z.boolean() });
+const publicItems = z.array(item).transform((items) => items.filter(({ isPrivate }) => !isPrivate));
+const [ring, milk] = [
+  { text: secret, isPrivate: true },
+  { text: 'milk', isPrivate: false },
+];
+
 const rows: Row[] = [
+  { name: 'filters a list', schema: publicItems, data: [ring, milk, ring, milk], toSend: [milk, milk] },
+  {
+    name: 'masks a value',
+    schema: z.object({ card: z.string().transform((card) => card.replace(/.(?=.{4})/g, '*')) }),
+    data: { card: '12345678' },
+    toSend: { card: '****5678' },
+  },
+  {
+    name: 'filters a list, and adds a local value and the time',
+    schema: z.object({ items: publicItems }).transform((list) => ({ ...list, local: secret, at: (ticks += 1) })),
+    data: { items: [ring, milk] },
+    toSend: { items: [milk] },
+  },
+  {
+    name: 'filters a list beside bytes',
+    schema: z.object({ items: publicItems, bytes: z.instanceof(Uint8Array) }),
+    data: { items: [ring, milk], bytes: Uint8Array.of(1) },
+    toSend: { items: [milk], bytes: Uint8Array.of(1) },
+  },
+  { name: 'changes its own output again', schema: z.number().transform((n) => n * 2), data: 2, toSend: 2 },
+  {
+    name: 'cuts a surrogate pair in two',
+    schema: z.string().transform((text) => text.slice(0, 1)),
+    data: '😀',
+    toSend: '😀',
+  },
   ...Object.entries({
     URL: (text = 'a:b') => new URL(text),
     RegExp: (text = '') => new RegExp(text),
@@ -276,15 +309,15 @@ describe('checkToSend', () => {
   });
 });
 
-test.each<[string, (rows: { t: string }[]) => unknown]>([
-  ['filters', (rows) => rows.filter(({ t }) => t !== 'b')],
-  ['drops the start of', (rows) => rows.slice(1)],
-  ['counts', (rows) => [rows.length]],
-  ['joins', (rows) => rows.map(({ t }) => t).join()],
-])('an undeclared field stays at home if a transform %s its list', (_, change) => {
+test.each<[string, (rows: { t: string }[]) => unknown, string]>([
+  ['filters', (rows) => rows.filter(({ t }) => t !== 'b'), 'ac'],
+  ['drops the start of', (rows) => rows.slice(1), 'bac'],
+  ['counts', (rows) => [rows.length], 'bac'],
+  ['joins', (rows) => rows.map(({ t }) => t).join(), 'bac'],
+])('an undeclared field stays at home if a transform %s its list', (_, change, sent) => {
   const schema = z.object({ rows: z.array(z.object({ t: z.string() })).transform(change) });
   const checked = checkToSend(schema, { rows: ['b', 'a', 'c'].map((t) => ({ t, secret: 1 })) });
-  expect(checked.ok && checked.toSend).toEqual({ rows: [{ t: 'b' }, { t: 'a' }, { t: 'c' }] });
+  expect(checked.ok && checked.toSend).toEqual({ rows: [...sent].map((t) => ({ t })) });
 });
 
 test.each([
