@@ -13,6 +13,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 
 const TURN = 100;
+const PROGRESS = 50_000;
 const LATE = 1_500;
 /** Longer than the database takes to get the journal's changes. */
 const QUIET_MS = 6_000;
@@ -166,7 +167,8 @@ async function measure(root, audience, calls) {
   for (let made = 0; made < calls; made += TURN) {
     const writer = made % (2 * TURN) === 0 ? ann : bob;
     await writer.has(made);
-    await writer.ask('write', Math.min(TURN, calls - made));
+    const { cpuMs } = await writer.ask('write', Math.min(TURN, calls - made));
+    if (made > 0 && made % PROGRESS === 0) console.error(`${audience}: ${made} calls, ${cpuMs.toFixed(0)} ms of CPU`);
   }
   await agree(ann, bob, calls);
   for (const which of ['first', 'second']) {

@@ -19,6 +19,8 @@ const MAX_CACHED = 256;
  * cached with its message, so this limit bounds the cache at 8 MiB.
  */
 const MAX_MESSAGE_BYTES: number = 32 * 1_024;
+/** The most signatures that wait for WebCrypto: two flow-control windows of rumors (our choice). */
+const MAX_PENDING = 4_096;
 
 /**
  * The Ed25519 public key for the invalid signatures (`INVALID_PROBES`) that test whether WebCrypto verifies as strictly
@@ -46,6 +48,7 @@ export class SignaturePreverifier {
   readonly #keys = new Map<string, Promise<Key>>();
   /** Messages whose signature WebCrypto accepted, by the hex of key and signature. */
   readonly #verified = new Map<string, Uint8Array>();
+  #pending = 0;
   #isStrict: Promise<boolean> | undefined;
 
   /**
@@ -55,8 +58,9 @@ export class SignaturePreverifier {
    */
   async verify(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): Promise<void> {
     if (publicKey.length !== 32 || signature.length !== 64 || message.length > MAX_MESSAGE_BYTES) return;
-    if (isWeakSignature(signature)) return;
+    if (this.#pending >= MAX_PENDING || isWeakSignature(signature)) return;
     const [name, signed, proof] = [readHex(publicKey, 0), new Uint8Array(message), new Uint8Array(signature)];
+    this.#pending += 1;
     try {
       if (!(await (this.#isStrict ??= rejectsProbes()))) return;
       if (!this.#keys.has(name)) {
@@ -71,6 +75,8 @@ export class SignaturePreverifier {
       // The runtime lacks WebCrypto or its Ed25519 support, or the public key is not a point on the curve. The error
       // can be ignored: no result is cached, so the caller later verifies the signature itself, with the synchronous
       // `ed25519Verify`.
+    } finally {
+      this.#pending -= 1;
     }
   }
 

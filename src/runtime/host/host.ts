@@ -287,6 +287,8 @@ export class Host {
     const decoded = this.#decode(payload, running.open.maxPokeBytes);
     const told = (refused?: string): void => answer(this.#reasonFor(src, running, refused));
     if (!decoded.ok) return told(`bad-payload: ${decoded.reason}`);
+    // An object's cursor must not overtake the calls that it covers.
+    running.rumors?.incoming.flush();
     running.runner.enqueue({
       handler: 'onPoke',
       command: { mark, data: decoded.value },
@@ -469,9 +471,10 @@ export class Host {
         acked(refused);
       },
       fact: (mark, payload) => this.#receiveFact(from, name, mark, payload, watch),
-      rumors: (frame) => rumors?.receive(peer, frame),
+      rumors: (frame) => rumors?.receive(peer, remote, frame),
       lost,
       kicked: (reason) => {
+        rumors?.incoming.flush();
         lost();
         kicked(reason);
       },

@@ -72,6 +72,15 @@ test('the cache holds the newest 256 signatures, and no message of more than 32 
   expect(await isCached(signed('x'.repeat(32 * 1_024 + 1)))).toBe(false);
 });
 
+test('at most 4,096 signatures wait for WebCrypto', async () => {
+  const [preverifier, one] = [new SignaturePreverifier(), signed('hello')];
+  expect(await isCached(one, preverifier)).toBe(true);
+  const verify = jest.spyOn(crypto.subtle, 'verify').mockResolvedValue(true);
+  await Promise.all(Array.from({ length: 5_000 }, () => preverifier.verify(...one)));
+  await preverifier.verify(...one);
+  expect(verify).toHaveBeenCalledTimes(4_096 + 1);
+});
+
 test('where WebCrypto lacks Ed25519, JavaScript verifies', async () => {
   jest.spyOn(crypto.subtle, 'importKey').mockRejectedValue(new Error('Unrecognized name'));
   const noble = makePrimitives();

@@ -5,6 +5,7 @@ import { makePrimitives as noblePrimitives } from '../../../src/base/crypto/nobl
 import { makePrimitives as nodePrimitives } from '../../../src/base/crypto/node.ts';
 import { isWeakEd25519Key, isWeakX25519Key, littleEndian } from '../../../src/base/crypto/weak-keys.ts';
 import { fromHex, toHex } from '../../support/vectors.ts';
+import { encode, forge, SMALL_ORDER } from './edge-cases.ts';
 
 const node = nodePrimitives();
 const noble = noblePrimitives();
@@ -13,23 +14,9 @@ const ORDER = Point.CURVE().n;
 const P = Point.CURVE().p;
 const HONEST = { seed: new Uint8Array(32).fill(5), publicKey: node.ed25519PublicKey(new Uint8Array(32).fill(5)) };
 
-/** A point of order 8. It generates all eight points whose order divides 8. */
-const TORSION = Point.fromHex('26e8958fc2b227b045c3f489f2ef98f0d5dfac05d3c63339b13802886d53fc05', true);
-const SMALL_ORDER = Array.from({ length: 8 }, (_, times) => TORSION.multiply(BigInt(times), false));
-
-function encode(number: bigint): Uint8Array {
-  return fromHex(number.toString(16).padStart(64, '0')).reverse();
-}
-
 /** The key with the sign bit off and on. */
 function bothSigns(key: Uint8Array): Uint8Array[] {
   return [0, 0x80].map((sign) => key.map((byte, index) => (index === 31 ? (byte & 0x7f) | sign : byte)));
-}
-
-/** Signs with the scalar 7 and any R and public key, even if they do not belong together. */
-function forge(r: Uint8Array, nonceScalar: bigint, publicKey: Uint8Array, message: Uint8Array): Uint8Array {
-  const k = littleEndian(ed25519.hash(ed25519.etc.concatBytes(r, publicKey, message))) % ORDER;
-  return ed25519.etc.concatBytes(r, encode((nonceScalar + k * 7n) % ORDER));
 }
 
 describe('Ed25519', () => {

@@ -34,8 +34,8 @@ export interface AgentRumorsPort extends ObjectExchangePort {
   isTarget(peer: PeerId): boolean;
   /** Reports that `count` rumors were evicted from the topic's log before the pal `peer` received them. */
   lost(peer: PeerId, count: number): void;
-  /** The peer has offered too many rumors that have not arrived yet, and must be disconnected. */
-  tooManyOffers(peer: PeerId): void;
+  /** Disconnects a peer that has broken the protocol. */
+  misbehaved(peer: PeerId, reason: string): void;
   /**
    * Asks the topic's overlay to drop a peer that has lately sent mostly spam: rumors that fail validation, or that it
    * had already sent.
@@ -212,6 +212,6 @@ export class ExchangeIoAdapter implements ExchangeIo<ReadRumor> {
   }
 
   tooManyOffers(from: Peer): void {
-    this.#port.tooManyOffers(from.id as PeerId);
+    this.#port.misbehaved(from.id as PeerId, 'too-many-offers');
   }
 }

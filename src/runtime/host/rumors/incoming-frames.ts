@@ -1,0 +1,66 @@
+/** Holds an agent's frames of rumors, in order, while WebCrypto verifies their signatures. I/O adapter. */
+import { primitives } from '../../../base/crypto/index.ts';
+import { preverifySigned } from '../../../marks/define-marks.ts';
+import { parseRumor } from '../../../marks/rumor-format.ts';
+import { SignaturePreverifyQueue } from '../../broadcast/async-verification-queue.ts';
+import { RUMOR, RumorFrameReader } from '../../exchange/rumor-frame-format.ts';
+
+export interface IncomingFramesPort {
+  readonly agent: string;
+  readonly maxPayloadBytes: number;
+  /** @param id the first half of a rumor's id */
+  has(id: Uint8Array): boolean;
+}
+
+export class IncomingFrames {
+  readonly #port: IncomingFramesPort;
+  readonly #queue = new SignaturePreverifyQueue();
+
+  constructor(port: IncomingFramesPort) {
+    this.#port = port;
+  }
+
+  /**
+   * Calls `take` with the frame, at once unless it has to wait.
+   * @param refuse gets the RangeError that `take` throws after a wait
+   * @throws RangeError for a malformed frame, or from `take`
+   */
+  add(frame: Uint8Array, take: (frame: Uint8Array) => void, refuse: (error: RangeError) => void): void {
+    if (primitives().ed25519Preverify === undefined) return take(frame);
+    // The link reuses the frame's memory once this call returns.
+    const copy = new Uint8Array(frame);
+    const checks = this.#checksOf(copy);
+    const deliver = (): void => {
+      try {
+        take(copy);
+      } catch (error) {
+        if (!(error instanceof RangeError)) throw error;
+        refuse(error);
+      }
+    };
+    this.#queue.add(copy.length, () => (checks.length === 0 ? undefined : Promise.all(checks)), deliver);
+  }
+
+  /** Calls `done` once the frames that wait now have been taken. */
+  afterAll(done: () => void): void {
+    this.#queue.add(0, () => undefined, done);
+  }
+
+  /** Stops waiting. JavaScript then verifies the signatures that are left. */
+  flush(): void {
+    this.#queue.flush();
+  }
+
+  #checksOf(frame: Uint8Array): readonly Promise<void>[] {
+    const { agent, maxPayloadBytes } = this.#port;
+    const checks: Promise<void>[] = [];
+    const reader = new RumorFrameReader();
+    for (reader.open(frame); reader.next();) {
+      if (reader.kind !== RUMOR || this.#port.has(reader.id)) continue;
+      const rumor = parseRumor(frame.subarray(reader.bodyAt, reader.end), maxPayloadBytes);
+      const check = typeof rumor === 'string' ? undefined : preverifySigned(agent, rumor.mark, rumor.payload);
+      if (check !== undefined) checks.push(check);
+    }
+    return checks;
+  }
+}
