@@ -1012,3 +1012,18 @@ test("a device that a reader's second device admitted again learns that it is ou
     ['join', { by: 'Bob2', group: 'trip', who: 'Ann', as: 'trip' }],
     ['settle', {}],
   ]));
+
+test('a photo is sent after a full disk has kept another group from starting', () =>
+  expectToHold(7300418, [
+    ['add', { device: 'Ann', latest: 3 }],
+    ['add', { device: 'Bob' }],
+    ['link', { by: 'Ann', device: 'Ann2' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }, 300],
+    ['stop', { device: 'Ann' }, 3000],
+    ['open', { by: 'Bob', group: 'home' }, 300],
+    ['fillDisk', { device: 'Ann2' }],
+    ['join', { by: 'Bob', group: 'home', who: 'Ann2' }],
+    ['freeDisk', { device: 'Ann2' }],
+    ['sendPhoto', { by: 'Ann2', group: 'trip', n: 10, kiB: 30 }],
+  ]));
