@@ -76,7 +76,7 @@ export interface PeerExplanation {
  * - `not-a-pal`: `tell` only allows pals, and this node has not added the peer.
  * - `not-mutual`: `tell` only allows mutuals, and the peer has not added this node.
  * - `no-label`: `tell` names a label that the peer does not have.
- * - `blocked`: the user has blocked the peer's owner.
+ * - `blocked`: the user has blocked the peer's owner, or that owner has removed the device.
  * - `not-listening`: the peer does not run the app, or its `hear` excludes this node.
  * - `offline`: the peer is offline, and was not subscribed when it left.
  * - `came-later`: the peer subscribed after the message was published.

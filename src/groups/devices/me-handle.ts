@@ -74,6 +74,8 @@ export class MeHandle implements Me {
   #linking: DeviceLinking | undefined;
   /** The device list of each friend who has sent one, under the id of each device in it. */
   readonly #friends = new Map<PeerId, Pick<KnownDevices, 'creator' | 'inside'>>();
+  /** The devices that those lists name as removed. */
+  readonly #removed = new Set<PeerId>();
   /**
    * Pending after a start while this device loads the settings that the user's devices share: the blocked peers, and
    * each app's gossip config. After a restore from a backup, that includes a short wait for newer settings from the
@@ -224,6 +226,11 @@ export class MeHandle implements Me {
     return this.#myDevices?.inside.includes(peer) === true;
   }
 
+  /** Whether the user or a friend has removed this device of theirs. */
+  isRemoved(peer: PeerId): boolean {
+    return this.#removed.has(peer) || (this.#myDevices?.all.includes(peer) === true && !this.isOurs(peer));
+  }
+
   /** Stops the device group and the replication of settings. Call it before the node closes. */
   async close(): Promise<void> {
     this.#devices$.complete();
@@ -244,8 +251,15 @@ export class MeHandle implements Me {
   }
 
   #learn({ creator, inside, removed }: KnownDevices): void {
-    for (const device of removed) this.#friends.delete(device);
-    for (const device of inside) this.#friends.set(device, { creator, inside });
+    for (const device of removed) {
+      this.#friends.delete(device);
+      this.#removed.add(device);
+    }
+    for (const device of inside) {
+      this.#friends.set(device, { creator, inside });
+      this.#removed.delete(device);
+    }
+    if (removed.length > 0) this.#port.trustChanged();
   }
 
   #changed(): void {

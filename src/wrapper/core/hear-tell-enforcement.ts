@@ -83,9 +83,10 @@ export class HearTellEnforcement<Body> {
 
   /** Applies `hear` and `tell` to a peer that became or ceased to be a pal. */
   palChanged(peer: PeerId): void {
-    this.review(peer);
     const { config, subscribers } = this.#context;
-    if (config.tell !== 'anybody' && this.#context.mayTell(peer) && !subscribers.has(peer))
+    const mayWait = config.tell !== 'anybody' || this.#refused.has(peer);
+    this.review(peer);
+    if (mayWait && this.#context.mayTell(peer) && !subscribers.has(peer))
       this.#context.emit({ type: 'Reconsider', peer });
   }
 

@@ -81,11 +81,12 @@ export class HearTellPeerPolicy {
 
   /**
    * Returns why the `hear` or `tell` setting `whos` excludes the peer, or `undefined` if it allows the peer. A peer
-   * that the user has blocked is excluded under every setting.
+   * that the user has blocked is excluded under every setting, and so is a removed device until the user adds it again.
    */
   refusal(whos: Whos, peer: PeerId): Refusal | undefined {
     const { targets, leeches } = this.#lists;
     if (this.#trust?.isBlocked(peer) === true) return 'blocked';
+    if (!targets.has(peer) && this.#trust?.isRemoved?.(peer) === true) return 'blocked';
     if (whos === 'anybody' || (whos === 'pals' && leeches.has(peer))) return undefined;
     if (!targets.has(peer)) return 'not-a-pal';
     if (typeof whos === 'object') return this.#trust?.hasLabel(peer, whos.label) === true ? undefined : 'no-label';
