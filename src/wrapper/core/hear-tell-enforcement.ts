@@ -83,10 +83,10 @@ export class HearTellEnforcement<Body> {
 
   /** Applies `hear` and `tell` to a peer that became or ceased to be a pal. */
   palChanged(peer: PeerId): void {
-    const { config, subscribers } = this.#context;
-    const mayWait = config.tell !== 'anybody' || this.#refused.has(peer);
     this.review(peer);
-    if (mayWait && this.#context.mayTell(peer) && !subscribers.has(peer))
+    const { config, subscribers, peers } = this.#context;
+    const mayBeRefused = config.tell !== 'anybody' || peers.isRemoved(peer);
+    if (mayBeRefused && this.#context.mayTell(peer) && !subscribers.has(peer))
       this.#context.emit({ type: 'Reconsider', peer });
   }
 

@@ -86,11 +86,15 @@ export class HearTellPeerPolicy {
   refusal(whos: Whos, peer: PeerId): Refusal | undefined {
     const { targets, leeches } = this.#lists;
     if (this.#trust?.isBlocked(peer) === true) return 'blocked';
-    if (!targets.has(peer) && this.#trust?.isRemoved?.(peer) === true) return 'blocked';
+    if (!targets.has(peer) && this.isRemoved(peer)) return 'blocked';
     if (whos === 'anybody' || (whos === 'pals' && leeches.has(peer))) return undefined;
     if (!targets.has(peer)) return 'not-a-pal';
     if (typeof whos === 'object') return this.#trust?.hasLabel(peer, whos.label) === true ? undefined : 'no-label';
     return whos === 'mutuals' && !leeches.has(peer) ? 'not-mutual' : undefined;
+  }
+
+  isRemoved(peer: PeerId): boolean {
+    return this.#trust?.isRemoved?.(peer) === true;
   }
 
   isPal(whos: 'targets' | 'mutuals', peer: PeerId): boolean {
