@@ -1,8 +1,8 @@
 /**
- * Removes a friend's lost devices from groups. The friend's `me.remove` covers the groups that their other devices are
- * in. In any other group, such as one that the lost device joined after the last backup, only the other members can end
- * its access.
+ * Removes a friend's lost devices from the groups in which the friend's `me.remove` cannot: those that the friend's
+ * other devices are not in, or have joined as another person.
  */
+import { peopleWith } from '../membership/grants.ts';
 import { idOfGroup } from '../keys/group-credentials.ts';
 import type { GroupRegistry } from '../invites/group-registry.ts';
 import type { RunningGroups } from '../lifecycle/group-startup-and-upgrade.ts';
@@ -45,31 +45,42 @@ export function lostKey(device: PeerId): string {
 }
 
 /**
- * Removes a friend's lost devices from the groups in which the friend has no other device to do so. In a group where
+ * Removes a friend's lost devices from the groups in which no other device of the friend can do so. In a group where
  * this device lacks the authority, it raises the event `lost-device`.
  */
 export async function removeLost(port: LossPort, loss: DeviceLoss): Promise<void> {
-  // A friend has lost some devices. Skip the groups in which the friend's remaining devices will remove the lost ones.
-  // If the friend removes a lost device, a backup made on that device stays valid. If this node removed the device,
-  // that would also revoke the backup, which the friend may be about to restore.
-  const uncovered = [...port.directory.groups].filter(
-    ([, saved]) => !loss.covered.includes(groupTag(port.our, idOfGroup(saved))),
+  await Promise.all(
+    [...port.directory.groups].map(([name, saved]) =>
+      removeFrom(name, port, loss, loss.covered.includes(groupTag(port.our, idOfGroup(saved)))),
+    ),
   );
-  await Promise.all(uncovered.map(([name]) => removeFrom(name, port, loss)));
 }
 
-async function removeFrom(name: string, { our, running }: LossPort, { lost, inside }: DeviceLoss): Promise<void> {
+async function removeFrom(
+  name: string,
+  { our, running }: LossPort,
+  loss: DeviceLoss,
+  isCovered: boolean,
+): Promise<void> {
+  const { lost, inside } = loss;
   const group = await running.openForFriends(name);
   const { departures } = group;
   // Catch up with the online members first. Removing a device invalidates those of its messages that this device has
   // not seen, and this device may have missed some, since the group may have been closed until now.
   if (lost.some((device) => group.shell!.members.isIn(device))) await departures.unheard(() => [], true);
   const { members } = group.shell!;
-  const devices = departures.devicesWith(lost.filter((device) => members.isIn(device)));
-  // Leave the removal to the friend only if one of the friend's remaining devices has signed a `profile` statement in
-  // this group. A device that was admitted but never signed one may not know that the group exists.
-  const isPresent = (device: PeerId): boolean => devices.includes(device) && members.hasProfile(device);
-  if (devices.length === 0 || devices.includes(our) || inside.some(isPresent)) return;
+  // A device that was admitted but never signed a profile may not know that the group exists.
+  const present = inside.filter((device) => members.isIn(device) && members.hasProfile(device));
+  const peopleOf = (device: PeerId): readonly string[] => peopleWith(members.grants, (one) => one === device);
+  const mayRemove = (device: PeerId): boolean =>
+    present.some((own) => peopleOf(device).every((person) => peopleOf(own).includes(person)));
+  // Leave it to the friend where possible: a removal by this node would also revoke the lost device's backup, which
+  // the friend may just have restored.
+  if (isCovered && present.length === 0) return;
+  const stuck = lost.filter((device) => members.isIn(device) && !mayRemove(device));
+  const whole = departures.devicesWith(stuck);
+  if (whole.length === 0 || whole.includes(our)) return;
+  const devices = present.some((device) => whole.includes(device)) ? stuck : whole;
   const { person } = members.members.get(devices[0]!)!;
   await group.command((core) => {
     if (core.mayRemove(devices)) core.remove(devices);

@@ -504,13 +504,15 @@ export class GroupListSync {
     const person = members.members.get(our)?.person;
     const present = this.#devices.inside.filter((device) => members.isIn(device));
     const turn = present.filter((device) => members.members.get(device)?.person === person).indexOf(our);
-    if (turn > retries) return false;
+    // Perhaps only this device can sign a claim in `apart`, so that waits for no turn.
+    if (turn > retries && apart.length === 0) return false;
     const claimed = group.command((core) => {
       // Work out again which of the user's devices still have to be added to the group as the user's own. This callback
       // may have been delayed by a write to disk, and the membership log may have grown meanwhile.
       const now = differencesIn(core.members, our, wanted, [], group.protocol);
-      for (const device of [...now.missing, ...now.apart])
-        if (core.members.mayAdd(true)) core.membership.claim(device, name);
+      for (const device of now.missing) if (core.members.mayAdd(true)) core.membership.claim(device, name);
+      for (const { device, under } of now.apart)
+        if (core.members.mayAdd(true)) core.membership.claim(device, name, under);
     });
     await this.#reported(group, 'not-linked', claimed);
     const isLeftOut = missing.some((device) => !group.shell!.members.isIn(device));

@@ -1,5 +1,5 @@
 /** Compares the user's devices in one group with those in the device group of `node.me`. */
-import { claimantOf } from '../membership/grants.ts';
+import { claimantOf, isUnanswered } from '../membership/grants.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
 import type { PeerId } from '../../base/ids.ts';
@@ -11,11 +11,10 @@ export interface DeviceDifferences {
    */
   readonly missing: readonly PeerId[];
   /**
-   * The user's devices that joined the group on their own, so that the group treats each as a different person. This
-   * device can fix that by signing a statement that claims them for its user. The membership rules allow it to claim
-   * only devices that were admitted after it, so only those are listed.
+   * The claims that this device should sign for the user's devices that joined as other people, each with the grant to
+   * sign under. A claim makes two people one, and lets the claimed device remove the signer if that gets lost.
    */
-  readonly apart: readonly PeerId[];
+  readonly apart: readonly { readonly device: PeerId; readonly under: string }[];
   /** Devices and backup keys that are no longer the user's, and are still in the group. */
   readonly lost: readonly PeerId[];
 }
@@ -30,22 +29,24 @@ export function differencesIn(
   our: PeerId,
   wanted: readonly PeerId[],
   out: readonly PeerId[],
-  { claimsDevices }: GroupProtocol,
+  { claimsDevices, roles }: GroupProtocol,
 ): DeviceDifferences {
   if (!group.mayRead(our)) return { missing: [], apart: [], lost: [] };
   const open = group.grants.filter(({ isOpen }) => isOpen);
-  // Finds the position, in the group's ordered list of grants, of a device's first grant that has not been removed.
-  // That grant decides to which person the device belongs. The position matters because a device can add another member
-  // device to its own user's devices only if its own first grant comes before that device's.
   const firstOf = (device: PeerId): number => open.findIndex((grant) => grant.device === device);
-  const ours = open[firstOf(our)]!;
-  const isClaimed = (device: PeerId): boolean =>
-    open.some((grant) => grant.device === device && claimantOf(grant) === claimantOf(ours));
-  const isApart = (device: PeerId): boolean =>
-    claimsDevices && group.mayRead(device) && firstOf(device) > firstOf(our) && !isClaimed(device);
+  // Under v2 a device signs only under its first grant, so a claim of an earlier device would give it nothing.
+  const isMutual = roles !== undefined;
+  const held = open.filter((one) => one.device === our && !isUnanswered(one) && group.isUndone?.(one.id) !== true);
+  const ours = new Map((isMutual ? held.toReversed() : [open[firstOf(our)]!]).map((one) => [claimantOf(one), one.id]));
+  const claimsOf = (device: PeerId): DeviceDifferences['apart'] =>
+    claimsDevices && group.mayRead(device) && (isMutual || firstOf(device) > firstOf(our))
+      ? [...ours]
+          .filter(([person]) => !open.some((grant) => grant.device === device && claimantOf(grant) === person))
+          .map(([, under]) => ({ device, under }))
+      : [];
   return {
     missing: wanted.filter((device) => !group.members.has(device)),
-    apart: wanted.filter(isApart),
+    apart: wanted.flatMap(claimsOf),
     lost: out.filter((device) => group.isIn(device)),
   };
 }

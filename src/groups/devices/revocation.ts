@@ -302,6 +302,8 @@ export class Revocation {
     const { handle, map, groups, id } = this.#port;
     const all = await groups.openAll();
     await this.#catchUp([handle, ...all.flatMap((group) => group.handle ?? [])], lost, isUrgent);
+    // Agree to the lost device's claims while it is still the user's: they give this device the right to remove it.
+    await Promise.allSettled(all.flatMap((one) => one.handle?.command((core) => core.membership.introduce()) ?? []));
     const { members } = handle.shell!;
     // If the lost device was set up from a backup, whoever has the device now probably has that backup, too. So also
     // remove the backup's spare key from the groups, since it could admit another device.

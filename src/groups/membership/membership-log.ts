@@ -267,6 +267,7 @@ export interface MembershipLog {
    *   device had been removed without this node knowing, the removal prevails over this grant
    * @param after a sequence number in the admitted device's message log. In group protocol v3, only the device's
    *   messages with higher numbers count under the new grant
+   * @param under in v3, the grant of this device to sign under
    */
   admit(
     device: PeerId,
@@ -275,6 +276,7 @@ export interface MembershipLog {
     nowMs: number,
     isAutomatic?: boolean,
     after?: number,
+    under?: string,
   ): Iterable<object>;
   /**
    * Removes devices, and rotates the group key if this device stays.

@@ -118,15 +118,18 @@ export class MembershipWriter {
    * Signs a grant that admits another of the user's devices to the group. The node does so automatically, without
    * asking the user. So if it later turns out that a member had removed that device without this node knowing, the
    * removal overrides the grant.
+   * @param under the grant to sign under, by default the one with the highest role
    */
-  claim(device: PeerId, name: string): void {
-    this.#grant(device, true, name, true);
+  claim(device: PeerId, name: string, under?: string): void {
+    this.#grant(device, true, name, true, under);
   }
 
-  #grant(device: PeerId, isOwn: boolean, name: string, isAutomatic: boolean): void {
+  #grant(device: PeerId, isOwn: boolean, name: string, isAutomatic: boolean, under?: string): void {
     if (!this.isIn || !this.#members.mayAdd(isOwn)) return this.#refuse(this.isIn ? 'full' : 'not-a-member');
     if (!isOwn && this.#members.roles?.mayInvite === false) return this.#refuse('may-not-invite');
-    this.publish(this.#members.admit(device, isOwn, name, this.#port.now(), isAutomatic, this.excludedUpTo(device)));
+    this.publish(
+      this.#members.admit(device, isOwn, name, this.#port.now(), isAutomatic, this.excludedUpTo(device), under),
+    );
   }
 
   /**

@@ -1,8 +1,7 @@
 /** The membership log of group protocol v3, as this device sees it and adds to it. */
 import { primitives } from '../../../base/crypto/index.ts';
 import type { PeerId } from '../../../base/ids.ts';
-import { isUnanswered, peopleWith } from '../grants.ts';
-import type { Grant } from '../grants.ts';
+import { peopleWith } from '../grants.ts';
 import type { MembershipLog, OwnProfile, Roles } from '../membership-log.ts';
 import { BaseMembershipLog } from '../membership-log-base-class.ts';
 import { CREATION } from '../statement-types.ts';
@@ -88,13 +87,10 @@ export class V3MembershipLog extends BaseMembershipLog<V3Roster> implements Memb
     _nowMs?: number,
     isAutomatic: boolean = false,
     after: number = 0,
+    under?: string,
   ): Iterable<object> {
     const knew = this.grants.filter((grant) => grant.device === device && !grant.isOpen).length;
-    // A claim of a device that is a member already merges it into this device's person, which the first open grant
-    // decides. The grant with the highest role, under which this device signs otherwise, may be of another person.
-    const isOurs = (grant: Grant): boolean => grant.device === this.our && grant.isOpen && !isUnanswered(grant);
-    const first = isAutomatic && this.isIn(device) ? this.grants.find(isOurs) : undefined;
-    const add = this.roster.add(this.our, device, isOwn, name, first?.id);
+    const add = this.roster.add(this.our, device, isOwn, name, under);
     yield bodyFor({ ...add, ...(isAutomatic && { knew }), ...(after > 0 && { after }) });
   }
 
