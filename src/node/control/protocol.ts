@@ -25,7 +25,8 @@ export type ControlRequest =
    * ten-minute search of the local network, and returns the people there who look for friends, as `{ id, name }`.
    * `page` returns the address of the node's web page. `backup` returns a backup with its data in base64.
    */
-  | { readonly do: 'status' | 'peers' | 'nearby' | 'page' | 'backup' }
+  | { readonly do: 'status' | 'peers' | 'nearby' | 'page' }
+  | { readonly do: 'backup' }
   | { readonly do: 'rename'; readonly name: string }
   /**
    * Adds a device to the user's own. Without `answer`, it streams an invite link and then each device that uses it,
@@ -80,6 +81,8 @@ export type ControlRequest =
    * groups in which the revocation has not taken effect (`StillThere`).
    */
   | { readonly do: 'backups'; readonly revoke?: string | undefined }
+  /** Lists the user's devices (`Device`). With `remove`, it removes that one at once, and returns `StillThere`. */
+  | { readonly do: 'devices'; readonly remove?: string | undefined }
   /** Sends a local file, given by its absolute path. */
   | { readonly do: 'send-file'; readonly group: string; readonly path: string }
   /**
@@ -136,6 +139,7 @@ export const controlRequest: z.ZodType<ControlRequest> = z.discriminatedUnion('d
       roleChange,
     ]),
   }),
+  z.strictObject({ do: z.literal('devices'), remove: text.optional() }),
   z.strictObject({ do: z.literal('backups'), revoke: text.optional() }),
   z.strictObject({ do: z.literal('send-file'), group: text, path: z.string() }),
   z.strictObject({

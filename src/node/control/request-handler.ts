@@ -129,6 +129,7 @@ export class RequestHandler {
    * @throws HearsayError from this node, or from another one whose config was asked for
    */
   async #handle(request: ControlRequest): Promise<unknown> {
+    if (isAboutMe(request)) return this.#me(request);
     const { pals } = this.#node;
     switch (request.do) {
       case 'status':
@@ -139,12 +140,6 @@ export class RequestHandler {
         return (await this.#search.people()).map(({ id, name }) => ({ id, name }));
       case 'page':
         return this.#port.page();
-      case 'backup': {
-        const { data, ...rest } = await this.#node.me.backup();
-        return { data: Buffer.from(data).toString('base64'), ...rest };
-      }
-      case 'backups':
-        return this.#backups(request.revoke);
       case 'rename':
         return this.#node.rename(request.name);
       case 'link':
@@ -174,8 +169,13 @@ export class RequestHandler {
     }
   }
 
-  #backups(revoke: string | undefined): unknown {
-    return revoke === undefined ? this.#node.me.backups : this.#node.me.revoke(revoke);
+  async #me(request: MeRequest): Promise<unknown> {
+    const { me } = this.#node;
+    if (request.do === 'backups') return request.revoke === undefined ? me.backups : me.revoke(request.revoke);
+    if (request.do === 'devices')
+      return request.remove === undefined ? me.devices : me.remove(request.remove as PeerId, { now: true });
+    const { data, ...rest } = await me.backup();
+    return { data: Buffer.from(data).toString('base64'), ...rest };
   }
 
   #link(answer: LinkAnswer | undefined): unknown {
@@ -312,4 +312,10 @@ function readRequest(line: string): ControlRequest | undefined {
   } catch {
     return undefined;
   }
+}
+
+type MeRequest = Extract<ControlRequest, { readonly do: 'backup' | 'backups' | 'devices' }>;
+
+function isAboutMe(request: ControlRequest): request is MeRequest {
+  return request.do === 'backup' || request.do === 'backups' || request.do === 'devices';
 }

@@ -53,7 +53,7 @@ export const command: z.ZodType<PageCommand, unknown> = z.discriminatedUnion('do
   z.strictObject({ do: z.literal('rename'), name: z.string().trim().min(1).max(MAX_NAME) }),
   z.strictObject({ do: z.enum(['backup', 'link']) }),
   z.strictObject({ do: z.literal('confirm'), code: z.string().max(MAX_NAME), isOurs: z.boolean() }),
-  z.strictObject({ do: z.literal('lose'), device: peer, now: z.boolean() }),
+  z.strictObject({ do: z.literal('lose'), device: peer }),
   z.strictObject({ do: z.literal('name'), peer, name: z.string().trim().min(1).max(MAX_NAME) }),
   z.strictObject({
     do: z.literal('config'),

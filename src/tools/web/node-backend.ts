@@ -184,7 +184,7 @@ export class NodeBackend implements PageSource {
       case 'confirm':
         return this.#answers.next(command);
       case 'lose':
-        return node.me.remove(command.device as PeerId, { now: command.now });
+        return node.me.remove(command.device as PeerId, { now: true });
       case 'name':
         await names.setNickname(command.peer as PeerId, command.name);
         return this.refreshSoon();

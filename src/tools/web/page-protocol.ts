@@ -231,11 +231,8 @@ export type PageCommand =
    * answer to whether the device that shows `code` is theirs, which accepts or rejects that device.
    */
   | { readonly do: 'confirm'; readonly code: string; readonly isOurs: boolean }
-  /**
-   * Removes a lost device from all groups. With `now`, it does so at once, even if that may lose messages of the device
-   * that have not been replicated yet.
-   */
-  | { readonly do: 'lose'; readonly device: string; readonly now: boolean }
+  /** Removes a lost device from all groups, without waiting for absent members. */
+  | { readonly do: 'lose'; readonly device: string }
   /** Sets a friend's nickname, which only the user sees. */
   | { readonly do: 'name'; readonly peer: string; readonly name: string }
   | { readonly do: 'config'; readonly change: ConfigChange }

@@ -1,4 +1,4 @@
-/** `hearsay backup`, `restore` and `name`. */
+/** `hearsay backup`, `restore`, `devices` and `name`. */
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
@@ -188,6 +188,21 @@ test.each(['runs', 'does not run'])('the backups of a node that %s are listed, a
   expect(await run(['backup', '--revoke', 'none', '-d', dir])).toMatchObject({ code: 1 });
   expect(await run(['backup', '--revoke', id, '-d', dir])).toMatchObject({ code: 0, output: [] });
   expect(await run(['backup', '--list', '-d', dir])).toMatchObject({ code: 0, output: [] });
+});
+
+test.each(['runs', 'does not run'])('a node that %s removes a lost device while a member is away', async (how) => {
+  const dir = newDir();
+  const listen = 'ws://127.0.0.1:0';
+  await using ann = await createNode({ dir, name: 'Ann', listen });
+  await using bob = await createNode({ dir: newDir(), name: 'Bob', listen });
+  await bob.accept(await (await ann.group('trip')).invite());
+  await using phone = await createNode({ dir: newDir(), listen, link: await ann.me.link({ confirm: () => true }) });
+  await Promise.all([bob, phone, ...(how === 'runs' ? [] : [ann])].map((node) => node.close()));
+  const listed = async (): Promise<unknown> => (await run(['devices', '-d', dir])).output.map((id) => id.slice(0, 64));
+  expect(await listed()).toEqual([ann.id, phone.id]);
+  expect(await run(['devices', '--remove', bob.id, '-d', dir])).toMatchObject({ code: 1 });
+  expect(await run(['devices', '--remove', phone.id, '-d', dir])).toMatchObject({ code: 0, output: [] });
+  expect(await listed()).toEqual([ann.id]);
 });
 
 test('a backup through a running node holds a large file, and names the one that has no room', async () => {

@@ -1,12 +1,13 @@
-/** `hearsay backup`, `restore` and `name`: the user's backups and display name. */
+/** `hearsay backup`, `restore`, `devices` and `name`: the user's backups, devices and display name. */
 import { open } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
 import { expect, HearsayError } from '../../../base/errors.ts';
+import type { PeerId } from '../../../base/ids.ts';
 import { checkBackup } from '../../../groups/devices/backup/backup-file.ts';
 import type { Backup } from '../../../groups/devices/backup/backup.ts';
-import type { Me } from '../../../groups/devices/me-types.ts';
+import type { Me, StillThere } from '../../../groups/devices/me-types.ts';
 import type { ControlRequest } from '../../../node/control/protocol.ts';
 import { createNode } from '../../../node/create-node.ts';
 import type { HearsayNode } from '../../../node/hearsay-node.ts';
@@ -51,7 +52,10 @@ export function addMe(program: Command, terminal: Terminal, failed: () => void):
       expect(jobs.length <= 1, 'backup', 'to get only one of a file, --list and --revoke', jobs);
       await idOf(dir);
       if (list === true) return listBackups(dir, json, terminal);
-      if (revoke !== undefined) return (await revokeBackup(dir, revoke, json, terminal)) ? undefined : failed();
+      if (revoke !== undefined) {
+        const still = await askMe(dir, terminal, { do: 'backups', revoke }, (me) => me.revoke(revoke));
+        return (await reportEnd('That backup', still, dir, json, terminal)) ? undefined : failed();
+      }
       const file = resolve(path ?? `hearsay-${new Date().toISOString().slice(0, 10)}.backup`);
       const { words, leftOut = [] } = await writeNewFile(file, () => backupOf(dir, terminal));
       note(terminal, `Saved in ${file}. These words open it. Write them down, and keep them apart from the file:`);
@@ -70,6 +74,18 @@ export function addMe(program: Command, terminal: Terminal, failed: () => void):
       await using node = await createNode({ dir, listen: false, backup, limits: WITHOUT_EVICTION });
       await saveName(dir, node.name);
       note(terminal, newDeviceText(node, dir));
+    });
+  program
+    .command('devices')
+    .description('list your devices, or remove a lost one')
+    .option('--remove <id>', 'end the access of the device with this id at once')
+    .addOption(homeDirOption())
+    .addOption(jsonOption())
+    .action(async ({ dir, json, remove }: CommonOptions & { readonly remove?: PeerId }) => {
+      await idOf(dir);
+      if (remove === undefined) return listDevices(dir, json, terminal);
+      const still = await askMe(dir, terminal, { do: 'devices', remove }, (me) => me.remove(remove, { now: true }));
+      if (!(await reportEnd('That device', still, dir, json, terminal))) failed();
     });
   program
     .command('name')
@@ -104,11 +120,21 @@ async function listBackups(dir: string, json: true | undefined, terminal: Termin
   }
 }
 
-/** @returns whether the backup was revoked in all groups */
-async function revokeBackup(dir: string, id: string, json: true | undefined, terminal: Terminal): Promise<boolean> {
-  const still = await askMe(dir, terminal, { do: 'backups', revoke: id }, (me) => me.revoke(id));
-  for (const one of still) print(terminal, json, one, [printable(stillThereText('That backup', one))]);
-  if (still.length === 0) note(terminal, 'That backup gets nothing new from friends who have heard of this.');
+async function listDevices(dir: string, json: true | undefined, terminal: Terminal): Promise<void> {
+  for (const device of await askMe(dir, terminal, { do: 'devices' }, (me) => me.devices))
+    print(terminal, json, device, [`${device.id}  ${printable(device.name)}${device.isThis ? ' (this one)' : ''}`]);
+}
+
+/** @returns whether the access of a device or a backup has ended in all groups */
+async function reportEnd(
+  what: string,
+  still: readonly StillThere[],
+  dir: string,
+  json: true | undefined,
+  terminal: Terminal,
+): Promise<boolean> {
+  for (const one of still) print(terminal, json, one, [printable(stillThereText(what, one))]);
+  if (still.length === 0) note(terminal, `${what} gets nothing new from friends who have heard of this.`);
   if (!(await isRunning(dir)))
     note(terminal, `They hear of it from your node. Run \`${startCommandFor(dir)}\` now.`, 'yellow');
   return still.length === 0;

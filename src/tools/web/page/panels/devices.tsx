@@ -79,24 +79,20 @@ function Link({ of: { link: text, page, isLocal } }: { readonly of: Invitation }
   );
 }
 
-/**
- * Asks the user to confirm the removal of a lost device. The user can force the removal at once, which may lose
- * messages of that device that have not been replicated yet.
- */
+/** Asks the user to confirm the removal of a lost device. */
 function Lost({ device: { id, name }, attempt, isBusy }: DevicesProps & { readonly device: Device }): VNode {
-  const remove = (now: boolean) => async (): Promise<void> => {
-    const still = (await ask({ do: 'lose', device: id, now })) as readonly StillThere[];
+  const remove = async (): Promise<void> => {
+    const still = (await ask({ do: 'lose', device: id })) as readonly StillThere[];
     lost.value = undefined;
     told.value = still.map((one) => stillThereText(name, one)).join(' ') || `${name} gets nothing new.`;
   };
   return (
     <div role="group" aria-label={`Remove ${name}`}>
-      <p>{name} keeps what it has, and gets nothing new from anybody.</p>
-      <button disabled={isBusy} onClick={() => void attempt(remove(false))}>
+      <p>
+        {name} keeps what it has, and gets nothing new. Its last messages are lost if only absent friends have them.
+      </p>
+      <button disabled={isBusy} onClick={() => void attempt(remove)}>
         Remove it
-      </button>{' '}
-      <button disabled={isBusy} class="text no" onClick={() => void attempt(remove(true))}>
-        Remove it now, even if something that it wrote last is lost
       </button>{' '}
       <button class="text" onClick={() => (lost.value = undefined)}>
         Keep it
