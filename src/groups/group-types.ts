@@ -201,6 +201,8 @@ export interface GroupEvent {
     | 'bad-file'
     | 'stopped';
   readonly person?: PeerId;
+  /** With `revoked`: the name of a `person` whom you put out before you knew of them, so that `people` lacks it. */
+  readonly called?: string;
   readonly reason: string;
 }
 

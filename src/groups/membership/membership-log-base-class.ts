@@ -62,6 +62,10 @@ export abstract class BaseMembershipLog<All extends RosterWithRights> {
     return this.roster.uncounted;
   }
 
+  get cutOff(): ReadonlyMap<PeerId, string> {
+    return this.roster.cutOffBy(this.our);
+  }
+
   mayRead(device: PeerId): boolean {
     return this.isIn(device) && this.roster.access.mayRead(device);
   }

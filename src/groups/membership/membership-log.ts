@@ -161,6 +161,8 @@ export interface MembershipLog {
    * happens, for example, if the member who signed the `add` was concurrently removed from the group.
    */
   readonly uncounted: readonly PeerId[];
+  /** Those of {@link uncounted} that a removal by this device has kept out, with their names. v1 has none. */
+  readonly cutOff?: ReadonlyMap<PeerId, string>;
   /** Whether a removal names that grant. The grant itself need not have arrived. */
   isRevoked(grant: string): boolean;
   /** Whether the device has ever signed its profile. */

@@ -232,7 +232,7 @@ export class MembershipWriter {
   merge(statements: readonly Uint8Array[]): boolean {
     const { our, sync, outcome } = this.#port;
     const inside = sync.neighbours.filter((peer) => !this.#members.isOutside(peer));
-    const { members: before, suspended, isUpgraded: wasUpgraded } = this.#members;
+    const { members: before, suspended, cutOff, isUpgraded: wasUpgraded } = this.#members;
     const goodbyes = (this.#port.profile.past?.goodbyes ?? []).filter(
       (one) => !this.#members.has(this.#members.idOf(one)),
     );
@@ -245,7 +245,7 @@ export class MembershipWriter {
     const wasIn = this.isIn;
     this.isIn = this.#isActive(our);
     if (wasIn && !this.isIn) this.#reportRemoval(before.get(our)?.person ?? our, dropped);
-    if (this.isIn) this.#reportLosses(before, dropped);
+    if (this.isIn) this.#reportLosses(before, dropped, cutOff);
     if (this.isIn && !wasIn) this.introduce();
     this.#reportUndone(this.#members.suspended.filter((device) => !suspended.includes(device)));
     return true;
@@ -298,9 +298,10 @@ export class MembershipWriter {
 
   /**
    * Warns the app of messages and grants that have stopped counting. This happens when a device is removed: of the
-   * messages and grants that it signed, only those stay valid that the removing member had already seen.
+   * messages and grants that it signed, only those stay valid that the removing member had already seen. So the
+   * remover hears of such a grant only afterwards.
    */
-  #reportLosses(before: ReadonlyMap<PeerId, Member>, dropped: readonly Entry[]): void {
+  #reportLosses(before: ReadonlyMap<PeerId, Member>, dropped: readonly Entry[], cutOff: MembershipLog['cutOff']): void {
     const counts = new Map<PeerId, number>();
     for (const { author } of dropped.filter((entry) => !isUpgradeNotice(entry))) {
       const person = before.get(author)?.person ?? author;
@@ -318,6 +319,14 @@ export class MembershipWriter {
           name: 'revoked',
           person,
           reason: 'a device of this person is out, because its admission stopped counting. It needs a new invite',
+        });
+    for (const [person, called] of this.#members.cutOff ?? [])
+      if (!before.has(person) && cutOff?.has(person) !== true)
+        this.#warn({
+          name: 'revoked',
+          person,
+          called,
+          reason: 'you removed a member or ended a link without having seen this admission. A new invite readmits them',
         });
   }
 

@@ -102,6 +102,28 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
     return [...new Set(named)].filter((device) => !this.members.has(device));
   }
 
+  /**
+   * The people who were never members here, because a removal by the device `by` has cut off their admission or
+   * that of an inviter. Maps the device of each to the name in its `add`.
+   */
+  cutOffBy(by: PeerId): ReadonlyMap<PeerId, string> {
+    const { grants, stored } = this.state;
+    const isCutOff = (add: SignedStatement | undefined): boolean => {
+      if (add === undefined) return false;
+      const { place } = add.statement;
+      return (
+        grants.find((grant) => grant.add === place)?.ends.some((end) => end.by === by) ?? isCutOff(stored.get(place))
+      );
+    };
+    const found = new Map<PeerId, string>();
+    for (const one of stored.values()) {
+      const { statement: add } = one;
+      if (add.type === 'add' && !add.isOwn && add.isKey !== true && !this.members.has(add.device) && isCutOff(one))
+        found.set(add.device, add.name);
+    }
+    return found;
+  }
+
   has(id: string): boolean {
     return this.state.stored.has(id);
   }

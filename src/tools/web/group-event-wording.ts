@@ -9,7 +9,7 @@ import type { StillThere } from '../../groups/devices/me-types.ts';
  * Returns a sentence for an event that the user should see at once; `undefined` for events that belong only in the
  * activity log.
  */
-export function eventText({ name, person }: GroupEvent, people: readonly Person[]): string | undefined {
+export function eventText({ name, person, called }: GroupEvent, people: readonly Person[]): string | undefined {
   const found = people.find(({ devices }) => person !== undefined && devices.includes(person));
   const who = found?.name ?? 'somebody';
   switch (name) {
@@ -20,6 +20,8 @@ export function eventText({ name, person }: GroupEvent, people: readonly Person[
     case 'proposal':
       return `You are asked whether ${who} should be the owner.`;
     case 'revoked':
+      if (called !== undefined)
+        return `${called} had joined without your knowing, and is out since you removed somebody or ended a link. A new invite brings them back.`;
       if (found?.role === 'reader')
         return `Some messages of ${who} are gone: they came too late, since ${who} can only read now.`;
       return `A removal also took away messages or a device of ${who}, which the remover had not seen. Anybody who is out by mistake needs a new invite.`;

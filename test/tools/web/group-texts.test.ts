@@ -21,3 +21,8 @@ test.each<[GroupEvent['name'], PeerId | undefined, RegExp]>([
 ])('the event %s about %s is told in words', (name, person, text) => {
   expect(eventText({ name, reason: '', ...(person !== undefined && { person }) }, people)).toMatch(text);
 });
+
+test('a newcomer whom the user put out unseen is named', () => {
+  const event = { name: 'revoked', person: 'd' as PeerId, called: 'Dan', reason: '' } as const;
+  expect(eventText(event, people)).toMatch(/^Dan had joined without your knowing/);
+});
