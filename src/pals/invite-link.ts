@@ -51,6 +51,8 @@ export interface Invite {
   readonly name?: string | undefined;
   /** Set if the invite admits to a group without creating a friendship. */
   readonly isGuest?: true;
+  /** Set if the link has version 2, which release 0.1 does not make. */
+  readonly hasPurpose?: true;
   /**
    * The group's details, set only if any member of the group can admit the redeemer, not just the inviter.
    * `groups/invites/any-member/link-format.ts` parses this field.
@@ -149,6 +151,7 @@ export function parseInvite(link: string, nowMs: number, wanted?: 'device'): Inv
   }
   const more = {
     ...(name !== undefined && { name }),
+    ...(purpose !== undefined && { hasPurpose: true as const }),
     ...(purpose === 'guest' && { isGuest: true as const }),
     ...(purpose === 'any-member' && { group }),
   };

@@ -45,6 +45,12 @@ export interface SavedInvite {
   readonly grants?: readonly string[] | undefined;
 }
 
+/** A group's decision on a device that presents an invite. */
+export interface Verdict {
+  readonly refused: string | undefined;
+  readonly isMember: boolean;
+}
+
 /** Selects the invites that match all given fields. */
 export interface InviteFilter {
   readonly token?: Uint8Array | undefined;

@@ -71,7 +71,7 @@ export class Invites {
    * hook must first revoke it in that group.
    */
   beforeRevoke: ((which: InviteFilter) => Promise<void> | undefined) | undefined;
-  /** A hook for groups: whether this device has lost the right to admit anybody by this invite. */
+  /** A hook for groups: whether the invite admits nobody, whatever slots it has left. */
   isBarred: ((invite: SavedInvite) => boolean) | undefined;
 
   constructor(app: PalsCommandPort, port: InvitePort, limits: NodeLimits) {
@@ -167,9 +167,10 @@ export class Invites {
    * Implements `node.pals.redeem`: connects to the node that made an invite link, and presents the link's token.
    * @param isForGroup true if the caller will next join the group to which the link invites. Some links admit their
    *   holder to a group without making the holder and the inviter pals. Such a link is rejected unless this is true
+   * @param siblings the user's other devices, on which the group's decision can depend
    */
-  async redeem(link: string, isForGroup = false): Promise<PeerId> {
-    const { inviter, addresses, token, isGuest = false, group } = parseInvite(link, this.port.now());
+  async redeem(link: string, isForGroup = false, siblings?: string): Promise<PeerId> {
+    const { inviter, addresses, token, isGuest = false, group, hasPurpose } = parseInvite(link, this.port.now());
     if ((isGuest && !isForGroup) || group !== undefined)
       throw new HearsayError('HEARSAY_BAD_INVITE', {
         field: 'link',
@@ -191,7 +192,9 @@ export class Invites {
     // command to the agent that manages the friend graph, so that no answer is missed. RxJS's `merge` ensures that
     // order, since it subscribes to its arguments from left to right.
     const type = isGuest ? 'redeem-as-guest' : 'redeem';
-    const asked = defer(() => this.command({ type, peer: inviter, token })).pipe(ignoreElements());
+    // Release 0.1 refuses a redemption with another key.
+    const redemption = { token, siblings: hasPurpose && siblings };
+    const asked = defer(() => this.command({ type, peer: inviter, ...redemption })).pipe(ignoreElements());
     const { refused } = await this.#first(merge(answers, asked), 'The inviter did not answer in time. Try again.');
     if (refused !== null) throw refusalError(refused);
     if (isGuest) return inviter;

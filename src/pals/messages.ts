@@ -62,7 +62,15 @@ export type PalsCommand =
    * the inviter has left.
    */
   | { readonly type: 'end'; readonly which: InviteFilter; readonly isLeft: boolean }
-  | { readonly type: 'redeem' | 'redeem-as-guest'; readonly peer: PeerId; readonly token: Uint8Array };
+  /** Gives a peer a slot of this node's invite, without friendship. */
+  | { readonly type: 'use'; readonly peer: PeerId; readonly token: Uint8Array }
+  | ({ readonly type: 'redeem' | 'redeem-as-guest'; readonly peer: PeerId } & Redemption);
+
+export interface Redemption {
+  readonly token: Uint8Array;
+  /** With a link to a group: the shortened ids of the user's other devices. */
+  readonly siblings?: string | undefined;
+}
 
 const peer = z.custom<PeerId>(isPeerId);
 const token = z.custom<Uint8Array>(isBytes).check(z.refine((bytes) => bytes.length === TOKEN_BYTES));
@@ -76,7 +84,7 @@ const hello = z.object({
   mine: z.nullable(register),
   held: z.nullable(natural),
 }) satisfies z.ZodMiniType<Hello, unknown>;
-const redeem = z.object({ token });
+const redeem = z.object({ token, siblings: z.optional(z.string()) });
 const named = z.object({ name: z.custom<string>(isPersonName) });
 /**
  * The schema of the invites in a command to save them. The command comes from this process, so the schema checks only
@@ -95,7 +103,8 @@ const command = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('announce') }),
   z.strictObject({ type: z.literal('invite'), invites }),
   z.strictObject({ type: z.literal('end'), which: z.custom<InviteFilter>(), isLeft: z.boolean() }),
-  z.strictObject({ type: z.literal(['redeem', 'redeem-as-guest']), peer, token }),
+  z.strictObject({ type: z.literal('use'), peer, token }),
+  z.strictObject({ type: z.literal(['redeem', 'redeem-as-guest']), peer, ...redeem.shape }),
 ]) satisfies z.ZodMiniType<PalsCommand, unknown>;
 
 export function readGesture(data: unknown): SentGesture | undefined {
@@ -106,7 +115,7 @@ export function readHello(data: unknown): Hello | undefined {
   return hello.safeParse(data).data;
 }
 
-export function readRedeem(data: unknown): { readonly token: Uint8Array } | undefined {
+export function readRedeem(data: unknown): Redemption | undefined {
   return redeem.safeParse(data).data;
 }
 

@@ -14,7 +14,8 @@ import type { Random } from '../base/random.ts';
 import { block, blockedIn, isBlockedIn, unblock } from './block-list.ts';
 import { PalsCore } from './core/pals-core.ts';
 import type { PalsEvent, PalsInput } from './core/types.ts';
-import { addInvites, endInvites, inviteOf, invitesIn, tokenHash, useInvite } from './invite-table.ts';
+import { addInvites, endInvites, inviteOf, invitesIn, refusalOf, tokenHash, useInvite } from './invite-table.ts';
+import type { SavedInvite, Verdict } from './invite-table.ts';
 import {
   COMMAND,
   EFFECT,
@@ -29,7 +30,7 @@ import {
   REDEEM,
   REDEEM_ANSWER,
 } from './messages.ts';
-import type { PalsCommand, RedeemAnswer } from './messages.ts';
+import type { PalsCommand, RedeemAnswer, Redemption } from './messages.ts';
 import { forgetName, NameExchange, nameIn } from './name-exchange.ts';
 import { savedPals, toEffect } from './core-to-agent-effects.ts';
 
@@ -42,6 +43,8 @@ export interface PalsAgentOptions {
   readonly devicesOf?: (peer: PeerId) => readonly PeerId[];
   /** Returns the user's display name, if there is one. */
   readonly name?: () => string | undefined;
+  /** Asks the invite's group about a device. It settles within seconds, since the agent waits for it. */
+  readonly verdict?: (invite: SavedInvite, device: PeerId, siblings?: string) => Promise<Verdict>;
 }
 
 const LINKS = '/links';
@@ -85,7 +88,7 @@ export class PalsAgent implements Agent {
     return this.onInit(bowl);
   }
 
-  onPoke({ mark, data }: MarkedData, bowl: Bowl): readonly Effect[] {
+  onPoke({ mark, data }: MarkedData, bowl: Bowl): readonly Effect[] | Promise<readonly Effect[]> {
     const from = bowl.src;
     if (mark === COMMAND) {
       if (from !== bowl.our) return [refuse('forbidden')];
@@ -104,7 +107,7 @@ export class PalsAgent implements Agent {
     }
     if (mark === REDEEM) {
       const redeem = readRedeem(data);
-      return redeem === undefined ? [refuse('bad-form')] : this.#onRedeem(redeem.token, bowl);
+      return redeem === undefined ? [refuse('bad-form')] : this.#onRedeem(redeem, bowl);
     }
     if (mark === NAME)
       return this.#graph(bowl).friends.isAdded(from) ? this.#names.receive(data, bowl) : [refuse('forbidden')];
@@ -202,10 +205,14 @@ export class PalsAgent implements Agent {
         return addInvites(bowl.saved, command.invites);
       case 'end':
         return endInvites(bowl.saved, command.which, command.isLeft);
+      case 'use': {
+        const used = useInvite(bowl.saved, command.token, command.peer, bowl.now);
+        return typeof used === 'string' ? [refuse(used)] : used;
+      }
       case 'redeem':
-        return this.#redeem(command.peer, command.token, bowl);
+        return this.#redeem(command.peer, command, bowl);
       case 'redeem-as-guest':
-        return [redeemPoke('guest', command.peer, command.token)];
+        return [redeemPoke('guest', command.peer, command)];
       default:
         return assertNever(command);
     }
@@ -215,12 +222,12 @@ export class PalsAgent implements Agent {
    * Redeems an invite: adds the inviter as a pal, and pokes it with the token. The poke's wire records whether the
    * inviter was already a pal, since a refusal drops only an inviter that was newly added.
    */
-  #redeem(inviter: PeerId, token: Uint8Array, bowl: Bowl): readonly Effect[] {
+  #redeem(inviter: PeerId, redemption: Redemption, bowl: Bowl): readonly Effect[] {
     if (inviter === bowl.our) return [refuse('bad-invite')];
     const before = this.#graph(bowl).friends.isAdded(inviter) ? 'old' : 'new';
     const met = this.#step({ type: 'Meet', peer: inviter, lists: [] }, bowl);
     if (isRefusal(met)) return met;
-    return [...met, redeemPoke(before, inviter, token)];
+    return [...met, redeemPoke(before, inviter, redemption)];
   }
 
   #onRedeemAnswered(isNew: boolean, hash: string, refused: string | undefined, bowl: Bowl): readonly Effect[] {
@@ -230,13 +237,23 @@ export class PalsAgent implements Agent {
     return [...parted, fact(['/redeems'], REDEEM_ANSWER, answer)];
   }
 
-  /**
-   * Handles a peer that redeems an invite of this node. One event records the invite's use and adds the peer, so the
-   * two changes are atomic.
-   */
-  #onRedeem(token: Uint8Array, bowl: Bowl): readonly Effect[] {
-    const { our, src, saved, now } = bowl;
+  /** Handles a peer that redeems an invite of this node. If it leads into a group, the group decides first. */
+  #onRedeem({ token, siblings }: Redemption, bowl: Bowl): readonly Effect[] | Promise<readonly Effect[]> {
+    const [{ our, src, saved, now }, { verdict }] = [bowl, this.#options];
     if (src === our) return [refuse('self')];
+    const invite = inviteOf(saved, token);
+    const isNew = refusalOf(invite, src, now) === undefined && invite?.by.includes(src) === false;
+    if (!isNew || invite.group === undefined || verdict === undefined) return this.#use(token, bowl);
+    return verdict(invite, src, siblings).then(({ refused, isMember }) => {
+      if (refused !== undefined) return [refuse(refused)];
+      const gainsNothing = isMember && (invite.isGuest === true || this.#graph(bowl).friends.isAdded(src));
+      return gainsNothing ? [] : this.#use(token, bowl);
+    });
+  }
+
+  /** Records the invite's use and adds the peer in one event, so the two changes are atomic. */
+  #use(token: Uint8Array, bowl: Bowl): readonly Effect[] {
+    const { src, saved, now } = bowl;
     const { by = [], isGuest = false } = inviteOf(saved, token) ?? {};
     // If this peer became a pal through this invite, and the user has unfriended it since, it cannot use the same
     // invite to become a pal again.
@@ -296,8 +313,8 @@ export class PalsAgent implements Agent {
   }
 }
 
-function redeemPoke(as: 'old' | 'new' | 'guest', inviter: PeerId, token: Uint8Array): Effect {
-  return poke(`/redeem/${as}/${tokenHash(token)}`, inviter, PALS, REDEEM, { token });
+function redeemPoke(as: 'old' | 'new' | 'guest', inviter: PeerId, { token, siblings }: Redemption): Effect {
+  return poke(`/redeem/${as}/${tokenHash(token)}`, inviter, PALS, REDEEM, { token, ...(siblings && { siblings }) });
 }
 
 function isRefusal(effects: readonly Effect[]): boolean {

@@ -216,7 +216,7 @@ describe('pokes of peers', () => {
         fc.constantFrom('pals-gesture', 'pals-hello', 'pals-redeem', 'pals-command', ''),
         data,
         (mark, said) => {
-          const effects = agent.onPoke({ mark, data: said }, context);
+          const effects = agent.onPoke({ mark, data: said }, context) as readonly Effect[];
           return effects.length <= 1 || effects.every(({ type }) => type !== 'refuse');
         },
       ),

@@ -145,7 +145,7 @@ export class TinyNode {
     return new Promise((resolve, reject) =>
       this.#event(
         src,
-        (b) => this.agent.onPoke({ mark, data }, b),
+        (b) => this.agent.onPoke({ mark, data }, b) as readonly Effect[],
         (reason) =>
           reason === undefined
             ? resolve()
@@ -191,7 +191,7 @@ export class TinyNode {
     const other = this.#world.nodes.get(peer);
     if (other === undefined || !this.#world.linked(this.id, peer) || mark === this.#world.losing)
       return answer('unreachable');
-    other.#event(this.id, (b) => other.agent.onPoke({ mark, data: throughCbor(data) }, b), answer);
+    other.#event(this.id, (b) => other.agent.onPoke({ mark, data: throughCbor(data) }, b) as readonly Effect[], answer);
   }
 
   #watch(path: string): Observable<MarkedData> {

@@ -11,7 +11,7 @@ import { INVITED } from '../sync/shared-map-wiring.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import type { Group } from '../group-types.ts';
 import type { HandlePort } from './group-handle-ports.ts';
-import { expelledIn, openGrantsOf } from '../invites/removed-device-readmission-check.ts';
+import { snapshotForInvite } from '../invites/refusal-to-admit.ts';
 import { UPGRADE_TEXT } from '../lifecycle/protocol-upgrade-chat-message.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
 import { closedError, refusalOf } from './rejected-command-errors.ts';
@@ -58,8 +58,7 @@ export class MembershipCalls {
           isOwn: device,
           people,
           for: purpose,
-          expelled: expelledIn(group.shell!.members),
-          grants: openGrantsOf(this.#port.our, group.shell!.members),
+          ...snapshotForInvite(this.#port.our, group.shell!.members),
         }));
     if (group.protocol.hasMap) await group.command((core) => core.map.note(INVITED, true));
     return link;

@@ -238,8 +238,8 @@ export class GroupCore {
     return this.members.mayRead(peer);
   }
 
-  letIn(device: PeerId, isOwn: boolean, name: string, before: readonly PeerId[] = []): void {
-    this.membership.admit(device, isOwn, name, before);
+  letIn(device: PeerId, isOwn: boolean, name: string): void {
+    this.membership.admit(device, isOwn, name);
   }
 
   readonly mayRemove = (devices: readonly PeerId[]): boolean => this.membership.refusalToRemove(devices) === undefined;

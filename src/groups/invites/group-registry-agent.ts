@@ -212,7 +212,7 @@ export interface DirectoryPort {
    * @param siblings the shortened peer ids of the other devices of the joining user, separated by commas, as the device
    *   sent them in its request. They let this node refuse a removed user who returns with a new device
    */
-  admit(group: string, invite: SavedInvite, device: PeerId, name: string, siblings?: string): Promise<GroupWelcome>;
+  admit(group: string, token: string, device: PeerId, name: string, siblings?: string): Promise<GroupWelcome>;
   /**
    * Loads, on demand, the handlers by which this device, as a member of a group, answers and admits a newcomer who has
    * an any-member invite link.
@@ -305,13 +305,10 @@ export function directoryAgent(port: DirectoryPort): Agent {
       const group = to === null ? undefined : groupsIn(saved).get(to);
       if (to === null || group === undefined) return refuse('not-a-member');
       if (`/${asked}` === GROUP_PATH) return fact([], 'group', { name: to, id: idOfGroup(group) } satisfies InvitedTo);
-      // Only a device that has already redeemed the invite, and so is recorded among its users, gets the group's
-      // credentials.
-      if (!invite.by.includes(src)) return refuse('bad-invite');
       // Refuse a newcomer that does not speak the group's protocol version. That can happen if the invite link was made
       // before the group was upgraded.
       if (!isSpoken(group, Number(rules))) return refuse('update-hearsay');
-      return port.admit(to, invite, src, name, siblings).then((welcome) => fact([], 'welcome', welcome), refusalFor);
+      return port.admit(to, token, src, name, siblings).then((welcome) => fact([], 'welcome', welcome), refusalFor);
     },
   };
 }

@@ -23,7 +23,7 @@ import { isSpoken } from '../keys/group-credentials.ts';
 import { groupPath, welcomePath } from './group-registry-agent.ts';
 import type { DirectoryAnswer, InvitedTo, SavedGroup, GroupWelcome } from './group-registry-agent.ts';
 import type { GroupRegistry } from './group-registry.ts';
-import { withSiblings } from './sibling-devices.ts';
+import { siblingsOf, withSiblings } from './sibling-devices.ts';
 import type { OwnDevices } from '../lifecycle/group-startup-and-upgrade.ts';
 import { SECRET_BYTES } from '../keys/group-crypto.ts';
 
@@ -119,9 +119,12 @@ export class InviteRedemptionClient implements JoinRoute {
    */
   async redeem(): Promise<void> {
     try {
-      await this.#port.invites.redeem(this.#link, true);
+      await this.#port.invites.redeem(this.#link, true, siblingsOf(this.#port.our, this.#own));
     } catch (error) {
-      if ((error as HearsayError).code === 'HEARSAY_INVITE_USED' && (await this.#isFriend())) return;
+      const { code, value } = error as HearsayError;
+      if (code === 'HEARSAY_INVITE_USED' && (await this.#isFriend())) return;
+      if (code === 'HEARSAY_REFUSED' && Object.hasOwn(REFUSALS, String(value)))
+        throw refusalError(String(value), REFUSALS);
       throw explained(error, this.#invite.name);
     }
   }

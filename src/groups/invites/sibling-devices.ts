@@ -15,20 +15,22 @@ import type { MembershipLog } from '../membership/membership-log.ts';
  */
 const ID_DIGITS = 8;
 
+type OwnDevices = Readonly<Record<'inside' | 'all', readonly PeerId[]>>;
+
 /**
  * Appends the shortened peer ids of the user's other devices to the subscription path by which this device asks to join
  * a group. The ids form one comma-separated segment, which is cut off at the maximum length of a path, so current
  * devices come before former ones. If the user has never had another device, the path is returned unchanged.
  * @param own the user's devices: `inside` lists the current ones, and `all` both the current and the former ones
  */
-export function withSiblings(
-  path: string,
-  our: PeerId,
-  own: Readonly<Record<'inside' | 'all', readonly PeerId[]>> | undefined,
-): string {
+export function withSiblings(path: string, our: PeerId, own: OwnDevices | undefined): string {
+  const siblings = siblingsOf(our, own);
+  return siblings === '' ? path : `${path}/${siblings}`.slice(0, MAX_PATH_BYTES);
+}
+
+export function siblingsOf(our: PeerId, own: OwnDevices | undefined): string {
   const siblings = [...new Set(own && [...own.inside, ...own.all])].filter((device) => device !== our);
-  const ids = siblings.map((device) => device.slice(0, ID_DIGITS));
-  return ids.length === 0 ? path : `${path}/${ids.join()}`.slice(0, MAX_PATH_BYTES);
+  return siblings.map((device) => device.slice(0, ID_DIGITS)).join();
 }
 
 /**

@@ -103,15 +103,9 @@ export class MembershipWriter {
     this.#rotateIfDue();
   }
 
-  /**
-   * Signs a grant for a device, unless it is a member.
-   * @param before the devices that used the same invite link earlier. If one of them was removed, the link admits
-   *   nobody else
-   */
-  admit(device: PeerId, isOwn: boolean, name: string, before: readonly PeerId[]): void {
-    if (this.#isActive(device)) return;
-    if (before.some((one) => this.#members.isRemoved(one))) return this.#refuse('invite-used');
-    this.#grant(device, isOwn, name, false);
+  /** Signs a grant for a device, unless it is a member. */
+  admit(device: PeerId, isOwn: boolean, name: string): void {
+    if (!this.#isActive(device)) this.#grant(device, isOwn, name, false);
   }
 
   /**

@@ -7,7 +7,7 @@ import { FRIEND, loneHost, OUR, STRANGER } from '../../support/lone-host.ts';
 
 const admission = (): Promise<never> => Promise.reject(new Error('Nobody has such a link here.'));
 
-test('whoever has redeemed an invite to a group may come again if something went wrong, and nobody else gets in', async () => {
+test('whoever has redeemed an invite to a group may come again, and others need a free slot', async () => {
   const { host, watchFrom } = await loneHost();
   const letIn: string[] = [];
   const invite: SavedInvite = { group: 'trip', expiresMs: Infinity, people: 2, by: [FRIEND] };
@@ -40,8 +40,8 @@ test('whoever has redeemed an invite to a group may come again if something went
   ] as const)
     refusals.push((await watchFrom(peer, GROUPS, `/welcome/${path}`)).refused);
   expect([refusals, letIn]).toEqual([
-    [undefined, undefined, 'bad-invite', 'invite-used', 'bad-invite', 'bad-invite', 'not-a-member'],
-    ['bob', 'bob'],
+    [undefined, undefined, undefined, 'invite-used', 'bad-invite', 'bad-invite', 'not-a-member'],
+    ['bob', 'bob', 'eve'],
   ]);
 });
 

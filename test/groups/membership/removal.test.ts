@@ -1,5 +1,6 @@
 /** What neighbours get who are not in a group, and how its secrets change. */
 import { expect, test } from '@jest/globals';
+import { refusalToAdmit } from '../../../src/groups/invites/refusal-to-admit.ts';
 import { Keyring } from '../../../src/groups/keys/group-crypto.ts';
 import type { Replica, SyncMessage } from '../../../src/groups/sync/anti-entropy.ts';
 import { syncMessagesOf } from '../../../src/groups/messages/wire-format-codecs.ts';
@@ -124,14 +125,12 @@ test('a link for several people still works when one of them has left by himself
   const [ann, bob] = circle.members as Three;
   bob.act((core) => core.remove([bob.identity.id]));
   circle.pass(20_000);
-  const letIn = (before: Member): boolean =>
-    ann.act((core) =>
-      core.letIn(new Member(circle, 'Cat', ann.identity.id).identity.id, false, 'Cat', [before.identity.id]),
-    );
-  expect(letIn(bob)).toBe(false);
+  const refusalAfter = (user: Member): string | undefined =>
+    refusalToAdmit(ann.identity.id, ann.core.members, { expiresMs: Infinity, people: 2, by: [user.identity.id] });
+  expect(refusalAfter(bob)).toBeUndefined();
   const mal = circle.join('Mal');
   ann.act((core) => core.remove([mal.identity.id]));
-  expect(letIn(mal)).toBe(true);
+  expect(refusalAfter(mal)).toBe('invite-used');
 });
 
 test('two members who have not heard of each other show who let them in, and then talk', () => {
