@@ -127,6 +127,10 @@ function domainOf(version: number, signed: Uint8Array): Uint8Array {
   return Buffer.concat([Buffer.from(version === 1 ? 'hearsay/1 invite' : `hearsay/${version} invite\0`), signed]);
 }
 
+export function isDeviceLink(link: string): boolean {
+  return readSigned(link).for === 'device';
+}
+
 /**
  * Parses and verifies the first intact invite link in a pasted text, such as a mail, a chat message or the address of a
  * page.

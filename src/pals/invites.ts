@@ -10,7 +10,7 @@ import type { NodeLimits } from '../base/limits.ts';
 import type { Identity } from '../transport/identity.ts';
 import { RETRY_FOR_MS } from './core/add-and-drop-messages.ts';
 import type { PalsEvent } from './core/types.ts';
-import { createInvite, INVITE_LIFE_MS, parseInvite } from './invite-link.ts';
+import { createInvite, INVITE_LIFE_MS, isDeviceLink, parseInvite } from './invite-link.ts';
 import { MAX_PEOPLE, tokenHash } from './invite-table.ts';
 import type { SavedInvite, InviteFilter } from './invite-table.ts';
 import type { InviteContent, InvitePurpose } from './invite-link.ts';
@@ -73,6 +73,8 @@ export class Invites {
   beforeRevoke: ((which: InviteFilter) => Promise<void> | undefined) | undefined;
   /** A hook for groups: whether the invite admits nobody, whatever slots it has left. */
   isBarred: ((invite: SavedInvite) => boolean) | undefined;
+  /** A hook for `me.link`, whose links are held only in memory. */
+  revokeDeviceLink: ((token: Uint8Array) => void) | undefined;
 
   constructor(app: PalsCommandPort, port: InvitePort, limits: NodeLimits) {
     this.#app = app;
@@ -136,6 +138,10 @@ export class Invites {
    * the filter `others`.
    */
   async revoke(link: string | undefined, others: InviteFilter = {}): Promise<void> {
+    if (link !== undefined && isDeviceLink(link)) {
+      const token = this.#ownToken(link, 'device');
+      return this.revokeDeviceLink?.(token);
+    }
     const which = link === undefined ? others : { token: this.#ownToken(link) };
     await this.beforeRevoke?.(which);
     await this.#end(which, false);
@@ -154,8 +160,8 @@ export class Invites {
    * Returns the token of an invite link that this node made.
    * @throws HearsayError `HEARSAY_BAD_INVITE` for another node's link
    */
-  #ownToken(link: string): Uint8Array {
-    const { inviter, token } = parseInvite(link, 0);
+  #ownToken(link: string, wanted?: 'device'): Uint8Array {
+    const { inviter, token } = parseInvite(link, 0, wanted);
     if (inviter === this.port.identity.id) return token;
     throw new HearsayError('HEARSAY_BAD_INVITE', {
       field: 'link',

@@ -258,8 +258,8 @@ export class PalsHandle {
   }
 
   /**
-   * Revokes an invite link that this node made, or all of them if `link` is left out. People who have already redeemed
-   * it stay your friends.
+   * Revokes an invite link that this node made, or all but those of `me.link` if `link` is left out. People who have
+   * already redeemed it stay your friends.
    * @throws HearsayError `HEARSAY_BAD_INVITE` for a link that another node made
    */
   uninvite(link?: string): Promise<void> {

@@ -53,6 +53,7 @@ export class DeviceLinkServer {
 
   constructor(port: DeviceLinkServerPort) {
     this.#port = port;
+    port.invites.revokeDeviceLink = (token) => void this.#links.delete(readHex(token, 0, TOKEN_BYTES));
   }
 
   async open(confirm: Link['confirm']): Promise<string> {
@@ -85,11 +86,12 @@ export class DeviceLinkServer {
     return answer;
   }
 
-  async #ask(link: Link, { path, device, name, speaks }: DeviceLinkRequest, code: string): Promise<void> {
+  async #ask(link: Link, { token, path, device, name, speaks }: DeviceLinkRequest, code: string): Promise<void> {
     let answer: DeviceLinkAnswer = { type: 'no' };
     try {
-      const isOurs = !isUsed(link) && (await link.confirm({ name, code } satisfies Newcomer));
-      if (isOurs === true) answer = { type: 'welcome', welcome: await this.#port.admit(device, speaks) };
+      const isOpen = (): boolean => this.#links.has(token) && !isUsed(link);
+      const isOurs = isOpen() && (await link.confirm({ name, code } satisfies Newcomer));
+      if (isOurs === true && isOpen()) answer = { type: 'welcome', welcome: await this.#port.admit(device, speaks) };
     } catch {
       // If asking the user (the app's `confirm` callback) or admitting the new device has failed, the device is
       // refused.
