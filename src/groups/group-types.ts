@@ -179,6 +179,7 @@ export interface GroupEvent {
    * - `restored`: this node runs on a copy of its directory, such as a backup. Newer data are missing until a member
    *   who has them is online.
    * - `bad-file`: a member sent other data than the requested file. This device asks other members.
+   * - `unknown-option`: the group was opened with an option that has no effect, such as a misspelt one.
    * - `stopped`: this device can no longer read or write the group, so the group has closed. `node.group` opens it
    *   anew.
    */
@@ -199,6 +200,7 @@ export interface GroupEvent {
     | 'not-saved'
     | 'restored'
     | 'bad-file'
+    | 'unknown-option'
     | 'stopped';
   readonly person?: PeerId;
   /** With `revoked`: the name of a `person` whom you put out before you knew of them, so that `people` lacks it. */

@@ -202,3 +202,14 @@ test('a name for people has no control characters', async () => {
     field: 'name',
   });
 });
+
+test('a misspelt option of a group raises an event, and the group opens', async () => {
+  const ann = await new Friends().node('Ann');
+  const options = { retension: { messages: 5 }, files: { qouta: 1, load: 1 }, latest: 3, create: true };
+  const reasons: string[] = [];
+  (await ann.group('trip', options)).events$.subscribe(({ name, reason }) => reasons.push(`${name} ${reason}`));
+  expect(reasons.map((text) => text.split(' ', 2).join(' '))).toEqual([
+    'unknown-option `retension`',
+    'unknown-option `files.qouta`',
+  ]);
+});

@@ -22,8 +22,8 @@ export function expectName(field: string, name: unknown): void {
 }
 
 /**
- * Reads the options of `node.group` and `node.accept`. Unknown options are ignored. A schema anywhere but in the option
- * `schema` is an error, since the group's messages would silently go unvalidated.
+ * Reads the options of `node.group` and `node.accept`. A schema anywhere but in the option `schema` is an error,
+ * since the group's messages would silently go unvalidated.
  * @throws HearsayError `HEARSAY_BAD_CONFIG`
  */
 export function groupOptionsOf<Options extends GroupOptions>(given: Options | undefined): Partial<Options> {
@@ -33,6 +33,23 @@ export function groupOptionsOf<Options extends GroupOptions>(given: Options | un
       if (isSchema(value) && ('~standard' in value || /^s[chk]+[aeh]*m|^valid/i.test(field)))
         throw bad(field, 'to be written as `{ schema }`', 'a schema');
   return options;
+}
+
+const KNOWN_OPTIONS: Readonly<Record<string, readonly string[]>> = {
+  options: ['schema', 'retention', 'keep', 'latest', 'files', 'claim', 'create', 'as'],
+  retention: ['messages', 'bytes'],
+  keep: ['messages', 'bytes'],
+  files: ['load', 'quota', 'keep'],
+};
+
+/** The names of options that have no effect. They are no error, since programs for earlier releases may pass them. */
+export function unknownOptionsIn(options: GroupOptions): readonly string[] {
+  const all: Readonly<Record<string, unknown>> = { ...options, options };
+  return Object.entries(KNOWN_OPTIONS).flatMap(([name, known]) =>
+    Object.keys(all[name] ?? {})
+      .filter((field) => !known.includes(field))
+      .map((field) => (name === 'options' ? field : `${name}.${field}`)),
+  );
 }
 
 /**
