@@ -29,7 +29,7 @@ import { CHUNK_BYTES, HASH_BYTES, HASHES } from './chunk-layout-and-hashes.ts';
 import type { ChunkRange } from './chunk-layout-and-hashes.ts';
 import { bytesOfOthers, SOMEBODY, filesToEvict, US } from './storage/file-eviction.ts';
 import { closed, gone } from './file-errors.ts';
-import { notDeleted, notRead, notSaved, stopped } from './io-errors.ts';
+import { isDiskFull, notDeleted, notRead, notSaved, stopped } from './io-errors.ts';
 import { DownloadScheduler } from './download-scheduler.ts';
 import type { FileProgress, FilesPort } from './file-api-interfaces.ts';
 import { BUSY, encodeChunkRequest, LACKS, readChunkRequest } from './chunk-request.ts';
@@ -475,11 +475,13 @@ export class Files {
     load?.progress.error(why);
   }
 
-  /** Ends a download after a disk error. The written chunks stay, and the file's next download resumes from them. */
+  /** Ends a download after a disk error. The written chunks stay for the next one, unless they have filled the disk. */
   #fail(file: string, cause: unknown): void {
     if (!this.#loads.has(file)) return;
     this.#warnNotSaved(cause);
-    this.#end(file, notSaved(cause));
+    if (isDiskFull(cause) && !this.isWhole(file))
+      this.delete(file, notSaved(cause)).catch((error: unknown) => this.#warnNotSaved(error));
+    else this.#end(file, notSaved(cause));
   }
 
   #warnNotSaved(cause: unknown): void {

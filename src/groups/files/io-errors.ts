@@ -18,6 +18,11 @@ export function unreadable(cause: unknown): HearsayError {
   return new HearsayError('HEARSAY_BAD_DATA', { field: 'source', message, cause });
 }
 
+export function isDiskFull(cause: unknown): boolean {
+  const { code, name } = (cause ?? {}) as { readonly code?: unknown; readonly name?: unknown };
+  return code === 'ENOSPC' || code === 'EDQUOT' || name === 'QuotaExceededError';
+}
+
 export function notSaved(cause: unknown): HearsayError {
   return storeFailed('saved', cause);
 }

@@ -155,6 +155,26 @@ test('files that load by themselves and never end get the same quota as others, 
   await Promise.all([ann.close(), files.close()]);
 });
 
+test.each([
+  ['ENOSPC', false],
+  ['EIO', true],
+])('after the error %s, the part of a download stays on disk: %s', async (code, stays) => {
+  const content = new Uint8Array(2 * CHUNK_BYTES);
+  const file = await (await store()).add(content);
+  const [fileStore, member] = [await store(), new Member()];
+  const write = fileStore.write.bind(fileStore);
+  fileStore.write = (...given) => (given[1] === 0 ? write(...given) : Promise.reject(Object.assign(new Error(), { code })));
+  member.online = [];
+  const files = new Files(fileStore, { ...member.port, kept: () => Promise.resolve(content) });
+  const failed = files.whole(file).catch((error: unknown) => error);
+  const clock = jest.spyOn(performance, 'now').mockReturnValue(performance.now() + 60_000);
+  member.tick();
+  clock.mockRestore();
+  expect(await failed).toMatchObject({ code: 'HEARSAY_STORE_FAILED' });
+  await files.close();
+  expect((await store(String(made))).files.has(file)).toBe(stays);
+});
+
 test('a large file is taken in while many others are open', async () => {
   const fileStore = await store();
   const others: string[] = [];
