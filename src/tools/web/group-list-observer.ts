@@ -2,7 +2,7 @@
 import { Subscription } from 'rxjs';
 import type { Group } from '../../groups/group-types.ts';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
-import { GroupObserver } from './group-observer.ts';
+import { GroupObserver, PAGE_GROUP_OPTIONS } from './group-observer.ts';
 import type { GroupView } from './page-protocol.ts';
 import type { ViewModel } from './view-model.ts';
 import { autoGroupCreatedMs } from './default-gossip-app.ts';
@@ -59,7 +59,7 @@ export class GroupListObserver {
   }
 
   async #open(name: string): Promise<void> {
-    const group = await this.#node.group(name, { create: false, claim: false });
+    const group = await this.#node.group(name, { create: false, ...PAGE_GROUP_OPTIONS });
     if (this.#isClosed) return;
     if (isAbandoned(group)) await group.leave();
     else this.#follow(group, this.#subscriptions.get(name)!);

@@ -14,6 +14,9 @@ import { isEditable, textOf } from './render-payload-as-text.ts';
 
 /** The most messages of a group that a page gets. It gets the latest ones. */
 const MAX_STORED = 100;
+
+/** The page leaves a group's retention to the app, and lengthens no history that the app has opened. */
+export const PAGE_GROUP_OPTIONS = { claim: false, latest: MAX_STORED } as const;
 /**
  * The most attachments of one message that a page gets (our choice). The page itself attaches at most 20 files, and
  * this leaves a margin for messages from other apps.

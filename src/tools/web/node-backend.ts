@@ -22,6 +22,7 @@ import type { Friend } from '../../pals/pals-handle.ts';
 import type { SavedGossipMessages } from './saved-gossip-messages.ts';
 import { GossipAppObserver } from './gossip-app-observer.ts';
 import type { ShownApp } from './gossip-app-observer.ts';
+import { PAGE_GROUP_OPTIONS } from './group-observer.ts';
 import { GroupListObserver } from './group-list-observer.ts';
 import { observeNode } from './link-and-pal-event-feed.ts';
 import { leftOutText } from './group-event-wording.ts';
@@ -258,7 +259,7 @@ export class NodeBackend implements PageSource {
    * user has left, and must not create a new group of that name.
    */
   #group(name: string): Promise<Group> {
-    return this.#given.node.group(name, { create: false, claim: false });
+    return this.#given.node.group(name, { create: false, ...PAGE_GROUP_OPTIONS });
   }
 
   async #say({ text, group, files = [] }: Extract<PageCommand, { readonly do: 'say' }>): Promise<void> {
@@ -305,7 +306,7 @@ export class NodeBackend implements PageSource {
   }: Extract<PageCommand, { readonly do: 'invite' }>): Promise<Invitation> {
     const { node } = this.#given;
     if (group === undefined) return this.#invitation(await node.pals.invite({ people }));
-    const talk = await (group === '' ? node.group(autoGroupName(Date.now()), { claim: false }) : this.#group(group));
+    const talk = await (group === '' ? node.group(autoGroupName(Date.now()), PAGE_GROUP_OPTIONS) : this.#group(group));
     const link = await talk.invite({ people, befriend, anyMember });
     return { ...(await this.#invitation(link)), ...(namesOthers(link) && { namesOthers: true }) };
   }
@@ -326,9 +327,9 @@ export class NodeBackend implements PageSource {
     const { node } = this.#given;
     const { inviter, group } = parseInvite(link, Date.now());
     try {
-      await node.accept(link, { claim: false }).catch((error: HearsayError) => {
+      await node.accept(link, PAGE_GROUP_OPTIONS).catch((error: HearsayError) => {
         if (error.code !== 'HEARSAY_GROUP_EXISTS') throw error;
-        return node.accept(link, { as: freeName(String(error.value), node.groups), claim: false });
+        return node.accept(link, { as: freeName(String(error.value), node.groups), ...PAGE_GROUP_OPTIONS });
       });
     } catch (error) {
       // Ignore the rejection of the invite (`bad-invite`) if it was only for friendship, not for a group, and the user

@@ -79,3 +79,13 @@ test('the retention given to `accept` stays in force if the joined group replace
   await bob.group('trip');
   expect((await retentionAt(bob)).messages).toBe(20_000);
 });
+
+test('the page does not lengthen a history that the app has opened with `latest`', async () => {
+  const ann = await new Friends().node('Ann');
+  const before = await ann.group('trip');
+  for (const text of ['a', 'b', 'c']) await before.send(text);
+  await before.close();
+  const trip = await ann.group('trip', { latest: 1 });
+  await showInPage(ann);
+  expect(trip.history.map(({ data }) => data)).toEqual(['c']);
+});
