@@ -163,7 +163,8 @@ test.each([
   const file = await (await store()).add(content);
   const [fileStore, member] = [await store(), new Member()];
   const write = fileStore.write.bind(fileStore);
-  fileStore.write = (...given) => (given[1] === 0 ? write(...given) : Promise.reject(Object.assign(new Error(), { code })));
+  fileStore.write = (...given) =>
+    given[1] === 0 ? write(...given) : Promise.reject(Object.assign(new Error(), { code }));
   member.online = [];
   const files = new Files(fileStore, { ...member.port, kept: () => Promise.resolve(content) });
   const failed = files.whole(file).catch((error: unknown) => error);

@@ -267,7 +267,8 @@ class Folder implements FileStore {
       () => writevSync(handle.fd, pieces, position),
       async () => (await handle.writev(pieces, position)).bytesWritten,
     );
-    if (written < pieces.reduce((sum, { length }) => sum + length, 0)) throw Object.assign(new Error('There is no more room.'), { code: 'ENOSPC' });
+    if (written < pieces.reduce((sum, { length }) => sum + length, 0))
+      throw Object.assign(new Error('There is no more room.'), { code: 'ENOSPC' });
   }
 
   async read(file: string, chunk: number, at: number, bytes: number): Promise<Uint8Array | undefined> {
