@@ -1,28 +1,43 @@
-/** Runs the keepers of a node with `storeForFriends`: one for its friends, and one for the members of its groups. */
+/** Runs a node's own keepers, for its friends and for the members of its groups, and finds those that it names. */
 import type { Agent } from '../base/agent.ts';
 import type { PeerId } from '../base/ids.ts';
 import { lazily } from '../base/util/lazy-import.ts';
+import type { KeeperRegistry } from '../groups/keepers/client/node-wide-keeper-state.ts';
 import type { MemberHostedStores } from '../groups/keepers/server/member-hosted-stores.ts';
 import { KEEPER, MEMBERS } from '../groups/keepers/server/wire.ts';
+import type { NodeEvents } from '../network/peers/diagnostic-events-for-apps.ts';
 import type { NetworkLayer } from '../network/peers/network-stack-assembly.ts';
 import type { Store } from '../store/store.ts';
+import { followNamedKeepers } from './named-keepers.ts';
+import type { CheckedOptions } from './options.ts';
 
 const loadKeeper = /* @__PURE__ */ lazily(() => import('../groups/keepers/server/keeper-database-adapter.ts'));
 
 interface KeeperPort {
+  readonly registry: KeeperRegistry;
+  readonly events: NodeEvents;
   name(): string | undefined;
   devicesOf(peer: PeerId): readonly PeerId[];
   run(name: string, agent: Agent): Promise<unknown>;
 }
 
 export async function runKeepers(
+  options: CheckedOptions,
   store: Store,
   peers: NetworkLayer,
   stores: MemberHostedStores,
-  { name, devicesOf, run }: KeeperPort,
+  { registry, events, name, devicesOf, run }: KeeperPort,
 ): Promise<void> {
-  const { keeperForMembers, keeperOn } = await loadKeeper();
-  const about = () => ({ ...(name() !== undefined && { name: name()! }), addresses: peers.addresses });
-  await run(KEEPER, keeperOn(store, { isFriend: (peer) => peers.isPal(peer), devicesOf, about }));
-  await run(MEMBERS, keeperForMembers(store, stores));
+  if (options.keepers.length > 0) await followNamedKeepers(options.keepers, registry, store, events);
+  const { keep, storeForAnybody } = options;
+  if (!keep && storeForAnybody === undefined) return;
+  const { keeperForAnybody, keeperForMembers, keeperOn } = await loadKeeper();
+  const about = (peer: PeerId) =>
+    peers.isPal(peer) ? { ...(name() !== undefined && { name: name()! }), addresses: peers.addresses } : {};
+  const keeper =
+    storeForAnybody === undefined
+      ? keeperOn(store, { isFriend: (peer) => peers.isPal(peer), devicesOf, about })
+      : keeperForAnybody(store, storeForAnybody, { about, rangeOf: (peer) => peers.links.rangeOf(peer) });
+  await run(KEEPER, keeper);
+  if (keep) await run(MEMBERS, keeperForMembers(store, stores));
 }

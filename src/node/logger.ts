@@ -40,6 +40,7 @@ const NODE_LEVELS: Partial<Record<NodeEvent['type'], Level>> = {
   misbehaved: 'warn',
   'nearby-failed': 'warn',
   dropped: 'warn',
+  'keeper-refused': 'warn',
   'no-commands': 'warn',
   damaged: 'error',
   stopped: 'error',

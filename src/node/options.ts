@@ -18,6 +18,7 @@ import type { Candidate } from '../transport/rtc/ice-dtls-parameters.ts';
 import { parseStunUri } from '../transport/rtc/stun-uri.ts';
 import type { Transport } from '../transport/transport.ts';
 import type { Backup } from '../groups/devices/backup/backup.ts';
+import type { OpenKeeperOptions } from '../groups/keepers/server/open-keeper-policy.ts';
 import type { Logger } from './logger.ts';
 
 /**
@@ -87,6 +88,13 @@ export interface NodeOptions {
   readonly storeForFriends?: boolean;
   /** @deprecated Use {@link storeForFriends}. */
   readonly keep?: boolean;
+  /** Makes this node a keeper for all peers, with a quota for each, as `hearsay relay --store` does. */
+  readonly storeForAnybody?: OpenKeeperOptions;
+  /**
+   * Up to four addresses of keepers that store for anybody, such as `hearsay relay --store`. The node's groups leave
+   * their encrypted changes there, so members need not be online together. The addresses also count as `bootstrap`.
+   */
+  readonly keepers?: readonly string[];
   /**
    * The protocol version of the groups that this node creates. Choose 2 for groups with friends or own devices on
    * release 9ff840f, which cannot join v3. Such groups have no roles. A node joins groups of every version.
@@ -190,6 +198,8 @@ export interface CheckedOptions {
   readonly direct: boolean;
   readonly stun: readonly Candidate[];
   readonly keep: boolean;
+  readonly storeForAnybody: Required<OpenKeeperOptions> | undefined;
+  readonly keepers: readonly string[];
   readonly groupProtocol: 2 | 3;
   readonly nearby: 'pals' | false;
   readonly bootstrap: readonly string[];
@@ -222,6 +232,8 @@ const KNOWN = new Set([
   'stun',
   'storeForFriends',
   'keep',
+  'storeForAnybody',
+  'keepers',
   'groupProtocol',
   'nearby',
   'bootstrap',
@@ -254,6 +266,12 @@ const OVERLAY_RANGES: ReadonlyMap<string, readonly [min: number, max: number]> =
 /** The most addresses in `announce`: as many as an address record holds. */
 const MAX_ANNOUNCED = 8;
 const MAX_STUN_SERVERS = 4;
+/** As many keepers as a group uses. */
+const MAX_KEEPERS = 4;
+const MIN_STORE_BYTES = 1_000_000;
+/** Enough for the largest upload. */
+const MIN_QUOTA_BYTES = 65_536;
+const DEFAULT_QUOTA_BYTES = 64 * 2 ** 20;
 const MAX_NETWORK_BYTES = 64;
 /** The value in `announce` that asks the home router for a port mapping. */
 const ROUTER = 'router';
@@ -312,6 +330,7 @@ export async function checkOptions(given: NodeOptions, fixed: Partial<NodeLimits
   );
   expect(announce.length <= MAX_ANNOUNCED, 'announce', `to have at most ${MAX_ANNOUNCED} addresses`, announce.length);
   announce.forEach(expectDialable);
+  const keepers = await keepersIn(given, ignored);
   return {
     name: given.name,
     listen: await addresses('listen', listOf(given.listen), ignored),
@@ -322,9 +341,11 @@ export async function checkOptions(given: NodeOptions, fixed: Partial<NodeLimits
     direct,
     stun: stunIn(given),
     keep,
+    storeForAnybody: storeForAnybodyIn(given),
+    keepers,
     groupProtocol,
     nearby,
-    bootstrap: await addresses('bootstrap', given.bootstrap ?? [], ignored),
+    bootstrap: [...new Set([...(await addresses('bootstrap', given.bootstrap ?? [], ignored)), ...keepers])],
     discover,
     overlay: overlayIn(given),
     admins: adminsIn(given),
@@ -416,6 +437,28 @@ function stunIn({ stun = [] }: NodeOptions): readonly Candidate[] {
     expect(server !== undefined, 'stun', "to list URIs such as 'stun:stun.example:3478'", uri);
     return server;
   });
+}
+
+async function keepersIn(given: NodeOptions, ignored: { address: string; part: string }[]): Promise<readonly string[]> {
+  const keepers = await addresses('keepers', given.keepers ?? [], ignored);
+  expect(keepers.length <= MAX_KEEPERS, 'keepers', `to have at most ${MAX_KEEPERS} addresses`, keepers.length);
+  const lookup = keepers.find((address) => parseAddress(address).scheme === 'dnsaddr');
+  expect(lookup === undefined, 'keepers', 'to have addresses of single nodes, such as wss://relay.example', lookup);
+  return keepers;
+}
+
+function storeForAnybodyIn({ storeForAnybody: given }: NodeOptions): Required<OpenKeeperOptions> | undefined {
+  if (given === undefined) return undefined;
+  expectObject('storeForAnybody', given);
+  const { maxBytes, quotaBytes: wanted, ...others } = given;
+  for (const [field, value] of Object.entries(others))
+    expect(false, `storeForAnybody.${field}`, 'to be one of maxBytes, quotaBytes', value);
+  const isSize = Number.isSafeInteger(maxBytes) && maxBytes >= MIN_STORE_BYTES;
+  expect(isSize, 'storeForAnybody.maxBytes', `to be a whole number from ${MIN_STORE_BYTES}`, maxBytes);
+  const quotaBytes = wanted ?? Math.min(Math.max(Math.floor(maxBytes / 16), MIN_QUOTA_BYTES), DEFAULT_QUOTA_BYTES);
+  const isQuota = Number.isSafeInteger(quotaBytes) && quotaBytes >= MIN_QUOTA_BYTES && quotaBytes <= maxBytes;
+  expect(isQuota, 'storeForAnybody.quotaBytes', `to be a whole number from ${MIN_QUOTA_BYTES} to ${maxBytes}`, wanted);
+  return { maxBytes, quotaBytes };
 }
 
 function adminsIn({ admins = [] }: NodeOptions): ReadonlySet<PeerId> {

@@ -101,11 +101,12 @@ const main: Subject = async ({ node, bob, dir }) => {
   const start = {
     ...Object.fromEntries(['wait', 'storeForFriends', 'keep', 'direct', 'discover'].map((field) => [field, flag])),
     ...Object.fromEntries(
-      'dir name link announce relay carry groupProtocol nearby overlay backup durability admins limits network password logger'
+      'dir name link announce relay carry storeForAnybody groupProtocol nearby overlay backup durability admins limits network password logger'
         .split(' ')
         .map((field) => [field, optional()]),
     ),
     bootstrap: optional('null'),
+    keepers: optional('null'),
     clock: optional('null'),
     showCode: optional('function'),
     identity: required(hearsay.createIdentity()),

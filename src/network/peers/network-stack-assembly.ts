@@ -278,7 +278,7 @@ export class NetworkLayer {
       });
   }
 
-  get links(): Pick<Links, 'list' | 'traffic'> {
+  get links(): Pick<Links, 'list' | 'rangeOf' | 'traffic'> {
     return this.#links;
   }
 

@@ -59,6 +59,12 @@ export class LinkCore {
     return this.#context.links.has(peer);
   }
 
+  /** The IP address range from which a peer has dialled this node, or "" if that is unknown. */
+  rangeOf(peer: PeerId): string {
+    const link = this.#context.links.get(peer);
+    return link?.relayHost ?? link?.hostPrefix ?? '';
+  }
+
   /** Peers with a link, oldest first. */
   peers(): PeerId[] {
     return [...this.#context.links.keys()];

@@ -264,6 +264,10 @@ export class Links {
     return this.#openLinks.get(peer)?.channel.version ?? FIRST_VERSION;
   }
 
+  rangeOf(peer: PeerId): string {
+    return this.#core.rangeOf(peer);
+  }
+
   /** Peers with a link, oldest first. */
   peers(): PeerId[] {
     return this.#core.peers();

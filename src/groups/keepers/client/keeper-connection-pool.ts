@@ -12,7 +12,7 @@ import type { KeeperConnections, KeeperRegistry, MailboxReader } from './node-wi
 import { KeeperStoreClient } from './keeper-store-client.ts';
 import type { KeeperStoreEvents } from './keeper-store-client.ts';
 import { isMailboxItem, POST, RELEASE, TOOK } from '../server/wire.ts';
-import type { Post } from '../server/wire.ts';
+import type { Post, Put } from '../server/wire.ts';
 
 /**
  * The most mailbox items from one keeper that are held in memory because no open group could decrypt them: as many as
@@ -36,6 +36,8 @@ interface Gate {
   /** Whether the keeper has sent this node its display name or its addresses. A keeper sends those to its friends. */
   isIntroduced?: boolean;
   readonly waiting: Set<() => void>;
+  /** The refusal that was last reported. */
+  refusal?: string;
 }
 
 /**
@@ -103,7 +105,10 @@ export class SharedKeeperConnections extends KeeperStoreClient implements Keeper
           events.receivedState(state);
         },
         lost: () => events.lost(),
-        refused: () => events.refused(),
+        refused: () => {
+          this.#report(keeper, 'forbidden');
+          events.refused();
+        },
         linked: () => {
           events.linked();
           gate.mailbox ??= this.#watchMailbox(keeper);
@@ -137,6 +142,21 @@ export class SharedKeeperConnections extends KeeperStoreClient implements Keeper
     this.#gates.delete(keeper);
     this.#unopened.delete(keeper);
     this.#names.delete(keeper);
+  }
+
+  override put(keeper: PeerId, put: Put, done: (refused: string | undefined) => void): void {
+    super.put(keeper, put, (refused) => {
+      if (refused === 'forbidden' || refused === 'full') this.#report(keeper, refused);
+      done(refused);
+    });
+  }
+
+  /** Many friends are no keepers, but the app expects a keeper that it has named to store. */
+  #report(keeper: PeerId, refusal: 'forbidden' | 'full'): void {
+    const gate = this.#gates.get(keeper);
+    if (gate === undefined || gate.refusal === refusal || !this.#registry.named.has(keeper)) return;
+    gate.refusal = refusal;
+    this.#registry.refused(keeper, refusal);
   }
 
   post(keeper: PeerId, post: Post, done: (refused: string | undefined) => void): void {

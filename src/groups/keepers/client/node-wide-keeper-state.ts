@@ -44,6 +44,9 @@ export class KeeperRegistry {
   readonly topic: string;
   /** The connections to keepers, for all groups. `undefined` until a group first talks to a keeper. */
   connections: KeeperConnections | undefined;
+  /** Reports that a named keeper refuses to store for this node. */
+  refused: (keeper: PeerId, reason: 'forbidden' | 'full') => void = () => undefined;
+  #named: ReadonlyMap<PeerId, string> = new Map();
   readonly #friends = new Set<PeerId>();
   readonly #listeners = new Set<() => void>();
   readonly #readers = new Set<MailboxReader>();
@@ -64,9 +67,19 @@ export class KeeperRegistry {
     return this.#readers;
   }
 
-  /** The peers that the user has added. */
+  /** The peers at which a group may begin a store: the named keepers, and the peers that the user has added. */
   get friends(): readonly PeerId[] {
-    return [...this.#friends];
+    return [...new Set([...this.#named.keys(), ...this.#friends])];
+  }
+
+  /** The keepers of the option `keepers`, with their addresses. */
+  get named(): ReadonlyMap<PeerId, string> {
+    return this.#named;
+  }
+
+  name(keepers: ReadonlyMap<PeerId, string>): void {
+    this.#named = keepers;
+    for (const changed of [...this.#listeners]) changed();
   }
 
   /**
@@ -76,9 +89,9 @@ export class KeeperRegistry {
     this.#links?.told(keeper, addresses);
   }
 
-  /** The display name of a keeper's user, if the keeper has sent it. */
+  /** The display name that a keeper has sent, or else the host of a named one. */
   nameOf(keeper: PeerId): string | undefined {
-    return this.connections?.nameOf(keeper);
+    return this.connections?.nameOf(keeper) ?? this.#named.get(keeper)?.split('/')[2]?.replace(/:\d+$/, '');
   }
 
   /** Calls back when the friends change. @returns a function that unsubscribes */

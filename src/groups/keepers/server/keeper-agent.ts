@@ -9,11 +9,14 @@ import { isPeerId } from '../../../base/ids.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import { keepNewest } from '../../../base/util/fifo-eviction.ts';
+import { stubbedLength } from '../../../store/cold-values.ts';
 import { Mailboxes } from './mailboxes.ts';
 import type { MailboxLimits, StoredMailboxItem } from './mailboxes.ts';
 import { KeeperStores } from './keeper-stores.ts';
 import type { KeeperWrite, KeeperOutcome, KeeperRecord, KeeperStoreLimits } from './keeper-stores.ts';
 import { hashOfItem } from './item-hash.ts';
+import { OPEN_BOX_MS, OPEN_MAILBOX_LIMITS } from './open-keeper-policy.ts';
+import type { OpenKeeperPolicy } from './open-keeper-policy.ts';
 import { isUploadedBy } from './proof-of-right-to-redact.ts';
 import {
   CLOSE,
@@ -48,8 +51,10 @@ export interface KeeperPort {
   /** Whether this peer may use the store. By default, any peer that knows its id may. */
   mayUse?(peer: PeerId, storeId: string): boolean;
   /** The name and the addresses that the keeper reveals to friends. */
-  about?(): Pick<KeeperStoreState, 'name' | 'addresses'>;
+  about?(friend: PeerId): Pick<KeeperStoreState, 'name' | 'addresses'>;
   readonly limits?: Partial<KeeperStoreLimits>;
+  /** Replaces eviction by refusal, for a keeper to which everybody is a friend. */
+  readonly policy?: OpenKeeperPolicy;
 }
 
 const DAY_MS: number = 24 * 60 * 60 * 1000;
@@ -71,13 +76,16 @@ const ID = /^[0-9a-f]{32}$/;
 const id = z.string().check(z.regex(ID));
 const upTo = (max: number): z.ZodMiniType<Uint8Array> =>
   z.custom<Uint8Array>(isBytes).check(z.refine(({ length }) => length <= max));
+/** These bytes go to the database as they are, which would take a stub for damage. No ciphertext is that short. */
+const rawUpTo = (max: number): z.ZodMiniType<Uint8Array> =>
+  upTo(max).check(z.refine((bytes) => stubbedLength(bytes) === undefined));
 const chainId = z.string().check(z.regex(/^[0-9a-f]{16}$/));
 const put = z.object({
   shelf: id,
   chain: chainId,
   after: z.union([id, z.literal('')]),
-  item: upTo(MAX_ITEM_BYTES),
-  summary: upTo(MAX_SUMMARY_BYTES),
+  item: rawUpTo(MAX_ITEM_BYTES),
+  summary: rawUpTo(MAX_SUMMARY_BYTES),
   mark: z.string().check(z.maxLength(32)),
   whole: z.int().check(z.minimum(0)),
   beside: z.optional(id),
@@ -122,11 +130,8 @@ class Keeper {
   readonly #limits: KeeperStoreLimits;
   #stores: KeeperStores;
   #mailboxes = new Mailboxes(MAILBOX_LIMITS);
-  /**
-   * The path of each open subscription to a group's store at this keeper. A store with several subscribers is listed
-   * several times. A listed store does not expire.
-   */
-  readonly #followed: string[] = [];
+  /** The number of open subscriptions to each store, by path. A store that has one does not expire. */
+  readonly #followed = new Map<string, number>();
   /**
    * Devices that have collected an item from their mailbox at this keeper. They may post to other mailboxes, so that
    * they can reply. Any other sender must be a friend of the keeper, or give the id of a group's store that exists
@@ -142,7 +147,7 @@ class Keeper {
 
   constructor(port: KeeperPort) {
     this.#port = port;
-    this.#limits = { ...KEEPER_STORE_LIMITS, ...port.limits };
+    this.#limits = { ...KEEPER_STORE_LIMITS, ...port.limits, ...port.policy?.limits };
     this.#stores = new KeeperStores(this.#limits);
   }
 
@@ -158,7 +163,7 @@ class Keeper {
       return first;
     });
     const items = saved.flatMap(({ key, value }) => (key.startsWith('letter/') ? [value as StoredMailboxItem] : []));
-    this.#mailboxes = new Mailboxes(MAILBOX_LIMITS, items);
+    this.#mailboxes = new Mailboxes(this.#port.policy === undefined ? MAILBOX_LIMITS : OPEN_MAILBOX_LIMITS, items);
     const effects = await this.tidy(bowl);
     // The database's files may still contain the bytes of items that the keeper deleted before this process started.
     // Set the flag that makes the next daily cleanup purge those bytes, by rewriting the files. The same cleanup
@@ -176,8 +181,10 @@ class Keeper {
   async tidy({ now }: Bowl): Promise<readonly Effect[]> {
     // The keeper deletes a group's store once it has gone unused for too long. A member can stay subscribed to a store
     // for longer than that, so mark every store that has an open subscription as used now.
-    const used = this.#followed.flatMap((path) => this.#stores.use(path.slice('/shelf/'.length), now));
-    await this.#write([...used, ...this.#stores.tidy(now)], true);
+    const used = [...this.#followed.keys()].flatMap((path) => this.#stores.use(path.slice('/shelf/'.length), now));
+    const expired = this.#port.policy === undefined ? [] : this.#mailboxes.expire(now - OPEN_BOX_MS);
+    this.#port.policy?.renew();
+    await this.#write([...used, ...this.#stores.tidy(now), ...expired], true);
     return [wait('/tidy', DAY_MS)];
   }
 
@@ -228,8 +235,8 @@ class Keeper {
     if (!this.#mayUse(src, name)) return refuse('forbidden');
     if (chain === undefined) {
       await this.#write(this.#stores.use(name, now));
-      this.#followed.push(path);
-      const about = this.#port.isFriend(src) ? this.#port.about?.() : undefined;
+      this.#followed.set(path, (this.#followed.get(path) ?? 0) + 1);
+      const about = this.#port.isFriend(src) ? this.#port.about?.(src) : undefined;
       return fact([], 'shelf', { ...this.#stores.state(name), ...about });
     }
     if (number !== undefined) return this.#itemsAfter(name, chain, Number(number));
@@ -238,16 +245,24 @@ class Keeper {
   }
 
   left(path: string): undefined {
-    const index = this.#followed.indexOf(path);
-    if (index >= 0) this.#followed.splice(index, 1);
+    const count = this.#followed.get(path) ?? 0;
+    if (count > 1) this.#followed.set(path, count - 1);
+    else this.#followed.delete(path);
     return undefined;
   }
 
   #put(given: Put, { src, now }: Bowl): Effect | Promise<readonly Effect[]> {
     if (!this.#mayUse(src, given.shelf)) return refuse('forbidden');
+    const { policy } = this.#port;
+    if (policy !== undefined) {
+      const refusal = this.#stores.refusalOf(given);
+      if (refusal !== undefined || !policy.admitsPut(this.#stores, src, given)) return refuse(refusal ?? 'full');
+    }
+    // Where anybody may begin a store, nobody pays for the store of another.
+    const put = policy === undefined ? given : { ...given, beside: undefined };
     const tip = hashOfItem(given.item);
     const isFriend = (peer: PeerId): boolean => this.#port.isFriend(peer);
-    const outcome = this.#stores.put(src, this.#port.mayUse === undefined ? isFriend : undefined, given, tip, now);
+    const outcome = this.#stores.put(src, this.#port.mayUse === undefined ? isFriend : undefined, put, tip, now);
     return typeof outcome === 'string' ? refuse(outcome) : this.#done(outcome);
   }
 
@@ -270,6 +285,7 @@ class Keeper {
 
   async #post({ to, bytes, shelf: storeId }: Post, { src, now }: Bowl): Promise<Effect | readonly Effect[]> {
     if (!this.#port.isFriend(src) && !this.#stores.has(storeId) && !this.#readers.has(src)) return refuse('forbidden');
+    if (this.#port.policy?.admitsPost(this.#mailboxes, src, to) === false) return refuse('full');
     const { item, changes } = this.#mailboxes.post(src, to, bytes, now);
     await this.#write(changes);
     return fact([`/letters/${to}`], 'letter', received(item));

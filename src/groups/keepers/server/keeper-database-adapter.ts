@@ -1,10 +1,13 @@
 /** Stores a keeper's data in the database of its node. Browser tabs never load this file. */
 import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';
 import type { Store } from '../../../store/store.ts';
+import type { PeerId } from '../../../base/ids.ts';
 import type { Agent } from '../../../base/agent.ts';
 import { keeperAgent } from './keeper-agent.ts';
 import type { KeeperDisk, KeeperPort } from './keeper-agent.ts';
 import type { MemberHostedStores } from './member-hosted-stores.ts';
+import { OpenKeeperPolicy } from './open-keeper-policy.ts';
+import type { OpenKeeperOptions } from './open-keeper-policy.ts';
 
 /**
  * The database stores each value under an agent's name. A keeper's data use these two names: the first for the data
@@ -24,22 +27,30 @@ export function keeperOn(store: Store, friends: Pick<KeeperPort, 'isFriend' | 'a
   return keeperAgent({ disk: keeperDisk(store), ...friends });
 }
 
+/** The keeper agent of `storeForAnybody`. */
+export function keeperForAnybody(
+  store: Store,
+  sizes: Required<OpenKeeperOptions>,
+  { about, rangeOf }: Required<Pick<KeeperPort, 'about'>> & { readonly rangeOf: (peer: PeerId) => string },
+): Agent {
+  const policy = new OpenKeeperPolicy(sizes, rangeOf);
+  return keeperAgent({ disk: keeperDisk(store), isFriend: () => true, about, policy });
+}
+
 /** The keeper agent that hosts stores for the members of this node's own groups. */
 export function keeperForMembers(store: Store, stores: Pick<MemberHostedStores, 'mayUse'>): Agent {
   const disk = keeperDisk(store, KEPT_FOR_MEMBERS);
   return keeperAgent({ disk, isFriend: () => true, mayUse: (peer, storeId) => stores.mayUse(peer, storeId) });
 }
 
-export function keeperDisk(store: Pick<Store, 'readAgent' | 'readValues' | 'append'>, name: string = KEPT): KeeperDisk {
+export function keeperDisk(store: Pick<Store, 'scanAgent' | 'readValues' | 'append'>, name: string = KEPT): KeeperDisk {
   return {
-    load: async () => {
-      const { saved = new Map<string, Uint8Array>() } = (await store.readAgent(name)) ?? {};
-      return [...saved].map(([key, bytes]) => ({
+    load: () =>
+      store.scanAgent(name, (key, bytes) => ({
         key,
         value: isBytes(key) ? undefined : dataIn(bytes),
         bytes: bytes.length,
-      }));
-    },
+      })),
     read: (keys) => store.readValues(name, keys),
     write: (changes, isErasure) =>
       new Promise((resolve, reject) => {

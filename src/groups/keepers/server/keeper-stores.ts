@@ -32,6 +32,8 @@ export interface KeeperStoreLimits {
    * items that the others have not read.
    */
   readonly replacedMs: number;
+  /** What each store, chain and item counts beside its content, for its RAM and disk. @defaultValue 128 */
+  readonly overheadBytes?: number;
 }
 
 /** A write to the keeper's disk. A value of `undefined` deletes the key. */
@@ -101,10 +103,6 @@ type SavedKeeperStore = readonly [by: string, usedMs: number, isClosed: boolean]
 type SavedChain = readonly [last: number, tip: string, mark: string, whole: number, wholeMs: number, by: PeerId];
 
 const DAY_MS: number = 24 * 60 * 60 * 1000;
-/**
- * Each store, chain and item counts this many bytes against the keeper's quota, in addition to its content
- * (our choice). It is a generous estimate of their overhead in RAM and on disk.
- */
 const OVERHEAD_BYTES = 128;
 /**
  * A keeper ends its answer to one read request after this many items, or this many bytes (our choice). A full answer
@@ -123,6 +121,7 @@ export class KeeperStores {
    */
   readonly #shares = new Map<string, number>();
   readonly #personOf: PersonOf;
+  readonly #overhead: number;
   /**
    * The disk writes that the current call to a method of this class has produced so far. That method returns them to
    * its caller, which performs them.
@@ -137,6 +136,7 @@ export class KeeperStores {
   constructor(limits: KeeperStoreLimits, saved: readonly KeeperRecord[] = [], personOf: PersonOf = (device) => device) {
     this.#limits = limits;
     this.#personOf = personOf;
+    this.#overhead = limits.overheadBytes ?? OVERHEAD_BYTES;
     const kinds: Readonly<Record<string, KeeperRecord[]>> = { shelf: [], chain: [], summary: [], item: [] };
     for (const one of saved) kinds[one.key.slice(0, one.key.indexOf('/'))]?.push(one);
     const { shelf: stores = [], chain: chains = [], summary: summaries = [], item: items = [] } = kinds;
@@ -211,6 +211,16 @@ export class KeeperStores {
     return [saved(store)];
   }
 
+  /** The bytes that an upload adds, and those of the device that began the store, or would begin it. */
+  costOf(src: PeerId, { shelf, chain: name, item, summary }: Put): { bytes: number; ownerBytes: number } {
+    const store = this.#stores.get(shelf);
+    const chain = store?.chains.get(name);
+    const entries = [store === undefined, chain === undefined, item.length > 0].filter(Boolean).length;
+    const summaryBytes = summary.length > 0 ? summary.length - (chain?.summaryBytes ?? 0) : 0;
+    const bytes = entries * this.#overhead + item.length + summaryBytes;
+    return { bytes, ownerBytes: this.#shares.get(store?.by ?? src) ?? 0 };
+  }
+
   /**
    * Handles an upload to a chain. It may append an item, and may replace the encrypted anti-entropy summary that
    * describes the chain's content. This is a compare-and-swap: it succeeds only if `put.after` is the hash of the
@@ -232,7 +242,7 @@ export class KeeperStores {
     const by = hasOwner ? owner : isFriend === undefined ? put.shelf : src;
     if (isFriend?.(by as PeerId) === false) return 'forbidden';
     const before = known?.chains.get(put.chain);
-    const refusal = this.#refusalOf(known, before, put.after);
+    const refusal = this.refusalOf(put);
     if (refusal !== undefined) return refusal;
     this.#changes = [...this.use(put.shelf, nowMs)];
     if (known === undefined && this.#stores.size >= this.#limits.maxStores && !this.#freeStore()) return 'full';
@@ -244,7 +254,10 @@ export class KeeperStores {
     return { changes: this.#changes, updates: this.#takeUpdates() };
   }
 
-  #refusalOf(store: KeeperStore | undefined, chain: Chain | undefined, after: string): string | undefined {
+  /** Why the store or the chain cannot take this upload, whoever sends it. */
+  refusalOf({ shelf, chain: name, after }: Put): string | undefined {
+    const store = this.#stores.get(shelf);
+    const chain = store?.chains.get(name);
     if (store?.isClosed === true) return 'closed';
     if ((chain?.tip ?? '') !== after) return 'behind';
     return chain === undefined && (store?.chains.size ?? 0) >= this.#limits.maxChains ? 'full' : undefined;
@@ -320,7 +333,7 @@ export class KeeperStores {
   #remove(store: KeeperStore): void {
     for (const chain of [...store.chains.values()]) this.#end(store, chain);
     this.#stores.delete(store.id);
-    this.#resize(store, -OVERHEAD_BYTES);
+    this.#resize(store, -this.#overhead);
     this.#changes.push({ key: `shelf/${store.id}`, value: undefined });
   }
 
@@ -360,12 +373,12 @@ export class KeeperStores {
     const chains = ofLargestOwner(
       all,
       ({ chain }) => this.#personOf(chain.by),
-      ({ chain }) => bytesOf(chain),
+      ({ chain }) => this.#bytesOf(chain),
     );
     const file = oldestFile(chains.map(({ store }) => store));
     if (file !== undefined) return this.#dropFile(file);
     const closed = chains.filter(({ store }) => store.isClosed);
-    const { store, chain } = maxBy(closed.length > 0 ? closed : chains, (one) => bytesOf(one.chain))!;
+    const { store, chain } = maxBy(closed.length > 0 ? closed : chains, (one) => this.#bytesOf(one.chain))!;
     const [oldest] = chain.items.keys();
     if (oldest === undefined) this.#end(store, chain);
     else this.#drop(store, chain, oldest);
@@ -418,7 +431,7 @@ export class KeeperStores {
    * keeper's storage. This happens when the previous owner is no longer a friend of the keeper's user.
    */
   #give(store: KeeperStore, by: string): void {
-    const bytes = [...store.chains.values()].reduce((sum, chain) => sum + bytesOf(chain), OVERHEAD_BYTES);
+    const bytes = [...store.chains.values()].reduce((sum, chain) => sum + this.#bytesOf(chain), this.#overhead);
     this.#resize(store, -bytes);
     store.by = by;
     this.#resize(store, bytes);
@@ -428,7 +441,7 @@ export class KeeperStores {
   #add(id: string, [by, usedMs, isClosed]: SavedKeeperStore): KeeperStore {
     const store: KeeperStore = { id, by, usedMs, isClosed, chains: new Map() };
     this.#stores.set(id, store);
-    this.#resize(store, OVERHEAD_BYTES);
+    this.#resize(store, this.#overhead);
     return store;
   }
 
@@ -447,14 +460,14 @@ export class KeeperStores {
       neededBytes: 0,
     };
     store.chains.set(name, chain);
-    this.#resize(store, OVERHEAD_BYTES);
+    this.#resize(store, this.#overhead);
     return chain;
   }
 
   #end(store: KeeperStore, chain: Chain): void {
     for (const number of [...chain.items.keys()]) this.#drop(store, chain, number);
     store.chains.delete(chain.name);
-    this.#resize(store, -OVERHEAD_BYTES - chain.summaryBytes);
+    this.#resize(store, -this.#overhead - chain.summaryBytes);
     const path = `${store.id}/${chain.name}`;
     this.#changes.push({ key: `chain/${path}`, value: undefined }, { key: `summary/${path}`, value: undefined });
     // Subscribers see the deleted chain as an empty one.
@@ -466,7 +479,7 @@ export class KeeperStores {
     chain.items.set(number, bytes);
     chain.itemBytes += bytes;
     if (number >= chain.whole) chain.neededBytes += bytes;
-    this.#resize(store, OVERHEAD_BYTES + bytes);
+    this.#resize(store, this.#overhead + bytes);
   }
 
   #drop(store: KeeperStore, chain: Chain, number: number): void {
@@ -474,7 +487,7 @@ export class KeeperStores {
     chain.items.delete(number);
     chain.itemBytes -= bytes;
     if (number >= chain.whole) chain.neededBytes -= bytes;
-    this.#resize(store, -OVERHEAD_BYTES - bytes);
+    this.#resize(store, -this.#overhead - bytes);
     this.#changes.push({ key: `item/${store.id}/${chain.name}/${number}`, value: undefined });
     this.#changed.set(chain, store);
   }
@@ -482,6 +495,10 @@ export class KeeperStores {
   #summarize(store: KeeperStore, chain: Chain, bytes: number): void {
     this.#resize(store, bytes - chain.summaryBytes);
     chain.summaryBytes = bytes;
+  }
+
+  #bytesOf({ itemBytes, summaryBytes, items }: Chain): number {
+    return itemBytes + summaryBytes + this.#overhead * (items.size + 1);
   }
 
   #resize({ by }: KeeperStore, bytes: number): void {
@@ -514,8 +531,4 @@ function statesOf(chains: Iterable<Chain>): KeeperStoreState['chains'] {
       return [name, [last, tip, mark, neededBytes, first > whole]] as const satisfies readonly [string, ChainState];
     }),
   );
-}
-
-function bytesOf({ itemBytes, summaryBytes, items }: Chain): number {
-  return itemBytes + summaryBytes + OVERHEAD_BYTES * (items.size + 1);
 }

@@ -2,9 +2,9 @@
  * A keeper's mailboxes: small sealed boxes that wait for one device, which deletes them once it has read them.
  * docs/protocol/sealed-boxes.md specifies them. Sans-I/O.
  *
- * Items do not expire, since a device may return after years. Counts bound them instead: the sender with the most items
- * loses one, so no sender can push out those of others. The evicted item is that sender's oldest one for the recipient
- * to whom it has posted most, so each recipient retains the sender's newest item.
+ * A friend's keeper lets no item expire, since a device may return after years. Counts bound them instead: the sender
+ * with the most items loses one, so no sender can push out those of others. The evicted item is that sender's oldest
+ * one for the recipient to whom it has posted most, so each recipient retains the sender's newest item.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { ofLargestOwner } from '../../../base/util/fair-eviction.ts';
@@ -41,6 +41,15 @@ export class Mailboxes {
     this.#limits = limits;
     this.#items = new Map([...saved].sort((a, b) => a.number - b.number).map((item) => [item.number, item] as const));
     for (const number of this.#items.keys()) this.#last = number;
+  }
+
+  get count(): number {
+    return this.#items.size;
+  }
+
+  /** Deletes the items that were posted before this time. */
+  expire(beforeMs: number): readonly KeeperWrite[] {
+    return [...this.#items.values()].filter(({ atMs }) => atMs < beforeMs).map((item) => this.#drop(item));
   }
 
   for(to: PeerId): readonly StoredMailboxItem[] {

@@ -146,6 +146,10 @@ export class SimulatedLinks implements AnyLinks {
     return this.#up.has(peer);
   }
 
+  rangeOf(peer: PeerId): string {
+    return peer;
+  }
+
   versionOf(): number {
     return VERSION;
   }

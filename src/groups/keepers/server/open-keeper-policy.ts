@@ -1,0 +1,65 @@
+/**
+ * The admission rules of a keeper that stores for anybody. It refuses what does not fit and evicts nothing, so no
+ * stranger can push out the data of others. Sans-I/O.
+ */
+import type { PeerId } from '../../../base/ids.ts';
+import { Headroom } from './headroom.ts';
+import type { KeeperStoreLimits, KeeperStores } from './keeper-stores.ts';
+import type { MailboxLimits, Mailboxes } from './mailboxes.ts';
+import { FILE_CHAIN } from './wire.ts';
+import type { Put } from './wire.ts';
+
+/** The sizes of a keeper that stores for anybody, for the option `storeForAnybody` of `createNode`. */
+export interface OpenKeeperOptions {
+  /** The size of all stores together, from 1,000,000 bytes. */
+  readonly maxBytes: number;
+  /**
+   * The size of the stores that one device has begun, from 64 KiB to `maxBytes`.
+   * @defaultValue a sixteenth of `maxBytes`, within 64 KiB and 64 MiB
+   */
+  readonly quotaBytes?: number;
+}
+
+/** Only a sender's own items make way for a new one. The policy bounds the rest, and the expiry frees it. */
+export const OPEN_MAILBOX_LIMITS: MailboxLimits = { maxWritten: 256, maxWaiting: Infinity, maxItems: Infinity };
+/** Boxes are in RAM: 64 MiB at most. */
+const MAX_BOXES = 16_384;
+const MAX_WAITING = 1_024;
+/** A device that returns later asks the members for the key. Many browser profiles never return. */
+export const OPEN_BOX_MS: number = 90 * 24 * 60 * 60 * 1000;
+/** Keeps the index in RAM well below the size of the store, even if a flood consists of empty items. */
+const OVERHEAD_BYTES = 512;
+/** The rest of a quota is for messages, which files must not crowd out. */
+const FILE_SHARE = 0.5;
+
+export class OpenKeeperPolicy {
+  readonly limits: Partial<KeeperStoreLimits> = {
+    maxBytes: Infinity,
+    maxStores: Infinity,
+    overheadBytes: OVERHEAD_BYTES,
+  };
+  readonly #quotaBytes: number;
+  readonly #bytes: Headroom;
+  readonly #boxes = new Headroom(MAX_BOXES, OPEN_MAILBOX_LIMITS.maxWritten);
+  readonly #rangeOf: (peer: PeerId) => string;
+
+  constructor({ maxBytes, quotaBytes }: Required<OpenKeeperOptions>, rangeOf: (peer: PeerId) => string) {
+    [this.#quotaBytes, this.#bytes, this.#rangeOf] = [quotaBytes, new Headroom(maxBytes, quotaBytes), rangeOf];
+  }
+
+  admitsPut(stores: KeeperStores, src: PeerId, put: Put): boolean {
+    const { bytes, ownerBytes } = stores.costOf(src, put);
+    const quota = this.#quotaBytes * (put.chain === FILE_CHAIN ? FILE_SHARE : 1);
+    return (bytes <= 0 || ownerBytes + bytes <= quota) && this.#bytes.take(this.#rangeOf(src), stores.bytes, bytes);
+  }
+
+  admitsPost(mailboxes: Mailboxes, src: PeerId, to: PeerId): boolean {
+    return mailboxes.for(to).length < MAX_WAITING && this.#boxes.take(this.#rangeOf(src), mailboxes.count, 1);
+  }
+
+  /** Call it once a day. */
+  renew(): void {
+    this.#bytes.renew();
+    this.#boxes.renew();
+  }
+}

@@ -1,0 +1,157 @@
+import { afterEach, expect, test } from '@jest/globals';
+import { MemoryLevel } from 'memory-level';
+import type { Agent, Effect, FactEffect } from '../../../../src/base/agent.ts';
+import { listOf } from '../../../../src/base/agent-effects-type-guards.ts';
+import type { PeerId } from '../../../../src/base/ids.ts';
+import { nodeLimits } from '../../../../src/base/limits.ts';
+import { hashOfItem } from '../../../../src/groups/keepers/server/item-hash.ts';
+import { keeperForAnybody } from '../../../../src/groups/keepers/server/keeper-database-adapter.ts';
+import { FILE_CHAIN } from '../../../../src/groups/keepers/server/wire.ts';
+import type { KeeperUsage, Put } from '../../../../src/groups/keepers/server/wire.ts';
+import { openStore } from '../../../../src/store/open-store.ts';
+import type { Store } from '../../../../src/store/store.ts';
+import { bowlOf, CHAIN } from './fixtures/items.ts';
+
+const SIZES = { maxBytes: 1_000_000, quotaBytes: 100_000 };
+const DAY_MS = 86_400_000;
+const ITEM = new Uint8Array(9_000).fill(7);
+const NONE = new Uint8Array(0);
+const stores: Store[] = [];
+afterEach(() => Promise.all(stores.splice(0).map((store) => store.close())));
+
+/** A peer's first two digits are its address range. */
+const peer = (range: number, number = 0): PeerId =>
+  (range.toString(16).padStart(2, '0') + number.toString(16).padStart(62, '0')) as PeerId;
+const storeOf = (owner: PeerId): string => owner.slice(0, 2) + owner.slice(-30);
+const [ANN, BOB, FLOOD] = [peer(1), peer(2), 9];
+
+class OpenKeeper {
+  nowMs = Date.UTC(2027, 0, 1);
+  readonly #database = new MemoryLevel();
+  readonly #begun = new Set<string>();
+  #agent!: Agent;
+
+  async start(): Promise<this> {
+    await stores.pop()?.close();
+    stores.push(await openStore({ level: this.#database }, nodeLimits(), Date.now));
+    this.#agent = keeperForAnybody(stores[0]!, SIZES, { about: () => ({}), rangeOf: (id) => id.slice(0, 2) });
+    await this.#agent.onLoad!(bowlOf(ANN, this.nowMs));
+    return this;
+  }
+
+  get bytes(): number {
+    return (this.#agent.onPeek!('/', bowlOf(ANN)) as KeeperUsage).bytes;
+  }
+
+  async poke(src: PeerId, mark: string, data: unknown): Promise<string | undefined> {
+    const effects = listOf((await this.#agent.onPoke!({ mark, data }, bowlOf(src, this.nowMs))) as Effect[]);
+    return effects.find((effect) => effect.type === 'refuse')?.reason;
+  }
+
+  async put(src: PeerId, given: Partial<Put> = {}): Promise<string | undefined> {
+    const { shelf = storeOf(src), chain = CHAIN } = given;
+    const after = this.#begun.has(shelf + chain) ? hashOfItem(ITEM) : '';
+    const put = { shelf, chain, after, item: ITEM, summary: NONE, mark: '', whole: 0, ...given };
+    const refusal = await this.poke(src, 'put', put);
+    if (refusal === undefined) this.#begun.add(shelf + chain);
+    return refusal;
+  }
+
+  /** Uploads until the keeper is full for this peer. @returns the number of accepted items */
+  async fill(src: PeerId, given: Partial<Put> = {}): Promise<number> {
+    for (let count = 0; count < 200; count += 1) {
+      const refusal = await this.put(src, given);
+      if (refusal === undefined) continue;
+      expect(refusal).toBe('full');
+      return count;
+    }
+    return Infinity;
+  }
+
+  post(src: PeerId, to: PeerId): Promise<string | undefined> {
+    return this.poke(src, 'post', { to, bytes: Uint8Array.of(1), shelf: '' });
+  }
+
+  async count(path: string, mark: string, src: PeerId): Promise<number> {
+    const facts = listOf((await this.#agent.onWatch!(path, bowlOf(src, this.nowMs))) as Effect[]) as FactEffect[];
+    return facts.filter((fact) => fact.mark === mark).length;
+  }
+
+  items(owner: PeerId): Promise<number> {
+    return this.count(`/shelf/${storeOf(owner)}/${CHAIN}/0`, 'item', owner);
+  }
+
+  boxes(to: PeerId): Promise<number> {
+    return this.count(`/letters/${to}`, 'letter', to);
+  }
+
+  async passDays(days: number): Promise<void> {
+    await this.#agent.onWake!('/tidy', bowlOf(ANN, (this.nowMs += days * DAY_MS)));
+  }
+}
+
+test('a quota covers all stores that a device began, refuses the rest, and holds after a restart', async () => {
+  const keeper = await new OpenKeeper().start();
+  expect(await keeper.fill(ANN)).toBe(10);
+  await keeper.start();
+  expect(await keeper.put(ANN, { shelf: 'a'.repeat(32) })).toBe('full');
+  expect(await keeper.put(BOB, { shelf: storeOf(ANN) })).toBe('full');
+  expect(await keeper.put(ANN, { after: '' })).toBe('behind');
+  expect(await keeper.items(ANN)).toBe(10);
+  expect(await keeper.fill(BOB)).toBe(10);
+});
+
+test('files take half of a quota at most, and count against their uploader', async () => {
+  const keeper = await new OpenKeeper().start();
+  await keeper.put(ANN);
+  expect(await keeper.fill(BOB, { shelf: 'f'.repeat(32), chain: FILE_CHAIN, beside: storeOf(ANN) })).toBe(5);
+  expect([await keeper.fill(BOB), await keeper.fill(ANN)]).toEqual([5, 9]);
+});
+
+test('empty uploads use up a quota, too', async () => {
+  const keeper = await new OpenKeeper().start();
+  const refusals = [];
+  for (let i = 0; i < 100; i += 1) refusals.push(await keeper.put(ANN, { shelf: storeOf(peer(1, i)), item: NONE }));
+  expect(refusals.indexOf('full')).toBe(97);
+});
+
+test('a flood of new identities from one address range pushes nothing out, and leaves room for others', async () => {
+  const keeper = await new OpenKeeper().start();
+  await keeper.put(ANN);
+  for (let i = 0; i < 30; i += 1) await keeper.fill(peer(FLOOD, i));
+  expect(keeper.bytes).toBeLessThanOrEqual(0.75 * SIZES.maxBytes + SIZES.quotaBytes);
+  expect([await keeper.put(ANN), await keeper.put(BOB)]).toEqual([undefined, undefined]);
+  expect(await keeper.items(ANN)).toBe(2);
+  expect(await keeper.put(peer(FLOOD, 99))).toBe('full');
+  await keeper.passDays(1);
+  expect(await keeper.put(peer(FLOOD, 99))).toBeUndefined();
+});
+
+test('a flood from many ranges fills the keeper to its size, and expires', async () => {
+  const keeper = await new OpenKeeper().start();
+  await keeper.put(ANN);
+  for (let range = 10; range < 30; range += 1) await keeper.fill(peer(range));
+  expect(keeper.bytes).toBeGreaterThan(SIZES.maxBytes - 11_000);
+  expect(keeper.bytes).toBeLessThanOrEqual(SIZES.maxBytes);
+  expect([await keeper.put(ANN), await keeper.items(ANN)]).toEqual(['full', 1]);
+  await keeper.passDays(31);
+  expect([keeper.bytes, await keeper.put(BOB)]).toEqual([0, undefined]);
+});
+
+test('strangers who fill a mailbox push out no sealed box, and boxes expire after 90 days', async () => {
+  const keeper = await new OpenKeeper().start();
+  for (let i = 0; i < 100; i += 1) await keeper.post(ANN, BOB);
+  await keeper.passDays(1);
+  const refusals = [];
+  for (let i = 0; i < 1_000; i += 1) refusals.push(await keeper.post(peer(FLOOD, i), BOB));
+  expect([refusals.indexOf('full'), await keeper.boxes(BOB)]).toEqual([924, 1_024]);
+  await keeper.passDays(90);
+  expect(await keeper.boxes(BOB)).toBe(924);
+});
+
+test('an item that looks like a stub of the database is refused', async () => {
+  const keeper = await new OpenKeeper().start();
+  const stub = Uint8Array.of(0xff, 0, 0, 4, 0);
+  expect(await keeper.put(ANN, { item: stub })).toBe('bad-form');
+  expect(await keeper.put(ANN, { summary: stub })).toBe('bad-form');
+});
