@@ -16,7 +16,10 @@ import { isEditable, textOf } from './render-payload-as-text.ts';
 const MAX_STORED = 100;
 
 /** The page leaves a group's retention to the app, and lengthens no history that the app has opened. */
-export const PAGE_GROUP_OPTIONS = { claim: false, latest: MAX_STORED } as const;
+export const PAGE_GROUP_OPTIONS: { readonly claim: false; readonly latest: number } = {
+  claim: false,
+  latest: MAX_STORED,
+};
 /**
  * The most attachments of one message that a page gets (our choice). The page itself attaches at most 20 files, and
  * this leaves a margin for messages from other apps.
