@@ -108,12 +108,32 @@ export interface Listening {
    * if that cannot happen.
    */
   readonly lost?: Promise<void>;
+  /**
+   * Present for an address at one of {@link Transport.brokers}, which stays valid while the broker is down.
+   * @internal
+   */
+  readonly broker?: BrokerStatus;
+}
+
+/** @internal */
+export interface BrokerStatus {
+  /** A sentence that says why nobody can dial the address now, or `undefined` if the broker is up. */
+  outage(): string | undefined;
+  /** Resolves once no attempt to connect to the broker is under way. */
+  settled(): Promise<void>;
+  /** Sets the callback for each time that the broker comes up. */
+  onUp(listener: () => void): void;
 }
 
 /** A way to reach other nodes, such as WebSockets. Give it to `createNode({ transports })`. */
 export interface Transport {
   /** The URL schemes that it serves, without the colon: `['ws', 'wss']`. */
   readonly schemes: readonly string[];
+  /**
+   * Brokers at which the node listens whatever its option `listen` says, as it does at relays.
+   * @internal
+   */
+  readonly brokers?: readonly string[];
   /**
    * Listens on an address.
    * @param address a URL without a peer id. Port 0 picks a free one.

@@ -12,6 +12,7 @@ import * as Y from 'yjs';
 import * as hearsay from '../../src/index.ts';
 import type { Effect, Group, HearsayNode } from '../../src/index.ts';
 import * as libp2p from '../../src/integrations/libp2p/index.ts';
+import * as mqtt from '../../src/integrations/mqtt/index.ts';
 import * as react from '../../src/integrations/react.ts';
 import * as stores from '../../src/integrations/stores/index.ts';
 import * as sim from '../../src/tools/sim/index.ts';
@@ -216,6 +217,7 @@ export const ENTRY_POINTS: Readonly<Record<string, Subject>> = {
       libp2pTransport: [required(undefined)],
     },
   ],
+  './mqtt': async () => [mqtt, { mqttTransport: [required(['wss://broker.example'], 'object')] }],
   './web': async ({ node }) => [
     web,
     {

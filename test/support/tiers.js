@@ -10,6 +10,7 @@ const TIERS = {
   mutation: [/\/mutants\.test\.ts$/],
   browser: [/^test\/browser\/chromium\.ts$/],
   releases: [/^test\/support\/version\.ts$/],
+  brokers: [/^test\/support\/brokers\.ts$/],
   slow: [
     /[./](slow|property|simulation|scenarios)\.test\.ts$/,
     /^(chaos|test\/chaos|test\/tools\/sim\/histories)\//,

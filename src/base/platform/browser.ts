@@ -81,6 +81,12 @@ export function onWake(run: () => void): () => void {
   return () => end.abort();
 }
 
+/** Calls `run` when the user leaves, reloads or closes the page. @returns a function that unsubscribes */
+export function onPageHide(run: () => void): () => void {
+  addEventListener('pagehide', run);
+  return () => removeEventListener('pagehide', run);
+}
+
 /** The addresses at which peers can dial this device. Always empty, since a page cannot listen for connections. */
 export function localHosts(): readonly string[] {
   return [];

@@ -96,3 +96,8 @@ export async function resolveTxt(
     signal.removeEventListener('abort', cancel);
   }
 }
+
+/** Does nothing: there is no page. */
+export function onPageHide(_run: () => void): () => void {
+  return () => undefined;
+}

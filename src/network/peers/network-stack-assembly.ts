@@ -35,6 +35,7 @@ import type { Candidate } from '../../transport/rtc/ice-dtls-parameters.ts';
 import { rtcTransport } from '../../transport/rtc/rtc-transport.ts';
 import type { Listening, Transport } from '../../transport/transport.ts';
 import { AddressManager } from './addresses/record-signing-and-persistence.ts';
+import { BrokerAddresses } from './addresses/broker-addresses.ts';
 import type { Reach } from './addresses/own-node-reachability.ts';
 import { DirectAddresses } from './addresses/own-direct-addresses.ts';
 import type { DirectAddressesConfig } from './addresses/own-direct-addresses.ts';
@@ -120,6 +121,7 @@ export class NetworkLayer {
    */
   readonly #meet: Transport['meet'];
   readonly #directAddresses: DirectAddresses;
+  readonly #brokerAddresses: BrokerAddresses;
   /**
    * Addresses that other peers gave for a peer without its signature, by that peer's id. They are only hints for dials.
    */
@@ -147,7 +149,9 @@ export class NetworkLayer {
       isPal,
       hasWorked: (peer, address) => this.#addresses.hasWorked(peer, address),
     });
-    this.#guard.named([...config.listen, ...config.announce, ...config.bootstrap]);
+    const brokers = options.transports?.flatMap((transport) => transport.brokers ?? []) ?? [];
+    this.#brokerAddresses = new BrokerAddresses(brokers);
+    this.#guard.named([...config.listen, ...config.announce, ...config.bootstrap, ...brokers]);
     this.#addresses = new AddressManager({
       identity,
       store,
@@ -209,7 +213,7 @@ export class NetworkLayer {
   }
 
   get reach(): Reach {
-    return this.#directAddresses.reachAt(this.addresses);
+    return this.#directAddresses.reachAt(this.#brokerAddresses.working(this.addresses));
   }
 
   /**
@@ -220,9 +224,11 @@ export class NetworkLayer {
   async reachableAt(): Promise<readonly string[]> {
     const hasFriends = (): boolean =>
       this.#options.config.bootstrap.length > 0 || [...this.#connections.all].some(({ isPal }) => isPal);
+    if (this.#brokerAddresses.all.length > 0) await this.#brokerAddresses.settled();
     await this.#driver.until(
       () => !(this.#connections.isReservationPending ?? (this.addresses.length === 0 && hasFriends())),
     );
+    this.#brokerAddresses.expectWorking(this.addresses);
     return this.addresses;
   }
 
@@ -306,12 +312,13 @@ export class NetworkLayer {
       store,
     } = this.#options;
     await this.#directAddresses.listen(this.#links, store);
+    await this.#brokerAddresses.listen(this.#links, () => this.#driver.dispatch({ type: 'Woken' }));
     // A browser usually cannot listen, so it has not loaded the relay server yet. It does so now if the app supplied a
     // transport that has opened a listener after all.
     if (this.#relayServer === undefined && this.#directAddresses.listening.length > 0) await this.#openRelayServer();
     if (this.#meet !== undefined && carry !== false) this.#stopStun = serveStunAt(this.#directAddresses.listening);
     // A relay reservation may have opened while the listeners were starting, so relay addresses are included.
-    this.#addresses.announce([...this.#directAddresses.direct, ...this.#connections.relayAddresses]);
+    this.#addresses.announce(this.#ownAddresses());
     this.#directAddresses.settle();
     for (const address of bootstrap) this.need(address, 'bootstrap');
   }
@@ -531,9 +538,13 @@ export class NetworkLayer {
     });
   }
 
+  #ownAddresses(): readonly string[] {
+    return [...this.#directAddresses.direct, ...this.#connections.relayAddresses, ...this.#brokerAddresses.all];
+  }
+
   #announce(): void {
     const { identity, events } = this.#options;
-    this.#addresses.announce([...this.#directAddresses.direct, ...this.#connections.relayAddresses]);
+    this.#addresses.announce(this.#ownAddresses());
     events.emit({ type: 'addresses', addresses: this.addresses.map((url) => formatAddress(url, identity.id)) });
   }
 

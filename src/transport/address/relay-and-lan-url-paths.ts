@@ -66,3 +66,10 @@ export function isRelayAddress(address: string): boolean {
   const path = pathSuffixIn(address);
   return path !== '' && path !== WAIT && nearbyKeyIn(path) === undefined;
 }
+
+/** Precedes a broker's WebSocket URL in an address: `mqtt+wss://broker.example/mqtt/to/<call>`. */
+export const BROKER_PREFIX = 'mqtt+';
+
+export function isBrokerAddress(address: string): boolean {
+  return address.startsWith(BROKER_PREFIX);
+}

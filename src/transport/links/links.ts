@@ -115,10 +115,10 @@ export class Links {
   }
 
   /**
-   * Listens through a reservation at the relay `friend`. The listener can be closed on its own.
+   * Listens through a reservation at the relay `friend`, or at a broker. The listener can be closed on its own.
    * @throws HearsayError as {@link listen}
    */
-  async listenAtRelay(address: string, friend: PeerId): Promise<Listening> {
+  async listenAtRelay(address: string, friend?: PeerId): Promise<Listening> {
     return this.#closable(await this.#listen(address, (socket) => this.#accept(socket, friend)));
   }
 
@@ -143,7 +143,8 @@ export class Links {
       return listening.close();
     };
     void listening.lost?.then(close);
-    return { address: listening.address, close, ...(listening.lost !== undefined && { lost: listening.lost }) };
+    const { address, lost, broker } = listening;
+    return { address, close, ...(lost && { lost }), ...(broker && { broker }) };
   }
 
   async #listen(

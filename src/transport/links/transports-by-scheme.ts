@@ -2,6 +2,7 @@
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { parseAddress } from '../address/address.ts';
+import { isBrokerAddress } from '../address/relay-and-lan-url-paths.ts';
 import { handshakeError } from '../channel/failure-reasons.ts';
 import { unreachable } from '../transport.ts';
 import type { Connection, Listening, Transport, Visitor } from '../transport.ts';
@@ -51,9 +52,12 @@ export class TransportsByScheme {
   #serving(scheme: string, address: string): Transport {
     const transport = this.#transports.get(scheme);
     if (transport !== undefined) return transport;
-    // URL schemes that contain a `+`, such as `door+ws`, are internal to the relay client
-    // (network/relay/relay-client.ts), so the error's list of valid schemes omits them.
-    const schemes = [...this.#transports.keys()].filter((each) => !each.includes('+'));
+    if (isBrokerAddress(address)) {
+      const message = `${address} is at an MQTT broker. To dial it, give this node \`mqttTransport\` from hearsay/mqtt.`;
+      throw new HearsayError('HEARSAY_NOT_SUPPORTED', { field: 'address', message, value: address });
+    }
+    // URL schemes such as `door+ws` are internal to the relay client (network/relay/relay-client.ts).
+    const schemes = [...this.#transports.keys()].filter((each) => !each.startsWith('door+'));
     const rule = `to begin with one of ${schemes.map((each) => `${each}://`).join(', ')}`;
     throw new HearsayError('HEARSAY_BAD_ADDRESS', { field: 'address', rule, value: address });
   }

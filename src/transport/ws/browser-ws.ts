@@ -5,6 +5,7 @@ import { MAX_MESSAGE_BYTES, unreachable } from '../transport.ts';
 import type { Connection, ConnectionListener, Transport } from '../transport.ts';
 import { MAX_WS_FRAME_BYTES, SUBPROTOCOL, wsAddress } from './options.ts';
 import type { WsTransportOptions } from './options.ts';
+import type { PlainWebSocket } from './plain-web-socket.ts';
 
 /** WebSocket close codes (RFC 6455, 7.4.1). */
 const NORMAL_CLOSURE = 1000;
@@ -27,6 +28,11 @@ export function wsTransport(_options: WsTransportOptions = {}): Transport {
     },
     dial: async (address, signal) => dial(wsAddress(address).url, signal),
   };
+}
+
+/** Dials a server that speaks another protocol than hearsay's. A browser cannot limit the size of a message. */
+export async function openWebSocket(url: string, subprotocol: string, _maxPayload: number): Promise<PlainWebSocket> {
+  return new WebSocket(url, subprotocol) as PlainWebSocket;
 }
 
 export function cannotListen(url: string): HearsayError {

@@ -24,6 +24,7 @@ import { SUBPROTOCOL, wsAddress } from './options.ts';
 import type { WsRefusal, WsTransportOptions } from './options.ts';
 import { PAGE_PROBE_PATH } from './page-probe-path.ts';
 import { limitPendingUpgrades } from './pending-http-upgrade-limit.ts';
+import type { PlainWebSocket } from './plain-web-socket.ts';
 import { WsConnection } from './ws-connection.ts';
 
 const DEFAULT_MAX_SOCKETS = 1024;
@@ -91,6 +92,13 @@ export function wsTransport(options: WsTransportOptions = {}): Transport {
     dial: async (address, signal, admits) => dialName(await loadWs(), wsAddress(address), signal, options, admits),
     announced: (addresses) => addresses.forEach((address) => hosts.add(parseAddress(address).host)),
   };
+}
+
+/** Dials a server that speaks another protocol than hearsay's. @internal */
+export async function openWebSocket(url: string, subprotocol: string, maxPayload: number): Promise<PlainWebSocket> {
+  const { WebSocket } = await loadWs();
+  const options = { maxPayload, perMessageDeflate: false, closeTimeout: 2_000 };
+  return new WebSocket(url, subprotocol, options) as PlainWebSocket;
 }
 
 /**

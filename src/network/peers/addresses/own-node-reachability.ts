@@ -1,6 +1,6 @@
 /** Classifies this node's reachability for `node.reach`, with advice in plain words for the user. */
 import { parseAddress, privateNetworkOf } from '../../../transport/address/address.ts';
-import { isRelayAddress } from '../../../transport/address/relay-and-lan-url-paths.ts';
+import { isBrokerAddress, isRelayAddress } from '../../../transport/address/relay-and-lan-url-paths.ts';
 
 /**
  * The result of asking the router to forward a port to this node.
@@ -49,6 +49,8 @@ export function reachOf(sure: readonly string[], all: readonly string[], router:
   const addresses = sure.some((address) => networkOf(address) !== 'loopback') ? sure : all;
   const networks = addresses.filter((address) => !isRelayAddress(address)).map(networkOf);
   if (networks.includes(undefined)) return { who: 'anybody', text: 'Others can reach you from everywhere.' };
+  if (addresses.some((address) => isBrokerAddress(address) && networkOf(address) === undefined))
+    return { who: 'through-friends', text: 'Others can reach you from everywhere, through a server of this app.' };
   const relays = addresses.filter(isRelayAddress).map(networkOf);
   if (relays.length > 0)
     return {

@@ -43,6 +43,7 @@ export async function connectPeer(
   throw (
     answered ??
     (dialled.length === 0 ? errors[0] : undefined) ??
+    (dialled.every((error) => error instanceof HearsayError && error.field === 'broker') ? dialled[0] : undefined) ??
     new HearsayError('HEARSAY_UNREACHABLE', {
       field: 'peer',
       message: `No answer at ${addresses.join(' or ')}. Is the other node running?`,

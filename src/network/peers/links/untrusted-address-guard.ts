@@ -9,14 +9,14 @@
  *     request could be a command to a printer or a router there.
  *   - No host more than `limits.maxDialsPerHost` times a minute, or ten times for a pal. Otherwise a thousand address
  *     records that name one victim would make us flood it. On hosts that our user named, we count each port by itself,
- *     because many peers may run there.
+ *     because many peers may run there, and at a broker each address.
  */
 import type { Clock } from '../../../base/clock.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { keepNewest } from '../../../base/util/fifo-eviction.ts';
 import { parseAddress, privateNetworkOf } from '../../../transport/address/address.ts';
 import type { PrivateNetwork } from '../../../transport/address/address.ts';
-import { pathSuffixIn } from '../../../transport/address/relay-and-lan-url-paths.ts';
+import { isBrokerAddress, pathSuffixIn } from '../../../transport/address/relay-and-lan-url-paths.ts';
 import type { Vetted } from '../../../transport/links/options.ts';
 
 const WINDOW_MS = 60_000;
@@ -138,6 +138,7 @@ export class UntrustedAddressGuard {
   }
 
   #keyOf(address: string): string {
+    if (isBrokerAddress(address)) return address;
     const { host, port } = parseAddress(address);
     return this.#hosts.has(host) ? `${host} ${port ?? ''}` : host;
   }
@@ -181,6 +182,8 @@ function isHarmless(address: string, host: string): boolean {
   // That is impossible with an `rtc://` or `libp2p://` address, whose path is never sent to the host: it only holds the
   // fingerprint of the listener's certificate, or a libp2p multiaddr.
   if (scheme === 'rtc' || scheme === 'libp2p') return true;
+  // A node contacts only the brokers that its app names.
+  if (isBrokerAddress(url)) return true;
   const path = /^[^:]+:\/\/[^/]*(.*)$/.exec(url)?.[1];
   return path === pathSuffixIn(url) || privateNetworkOf(host) === undefined;
 }

@@ -1,0 +1,3 @@
+/** `hearsay/mqtt`: a transport through MQTT brokers. */
+export { mqttTransport } from './mqtt-transport.ts';
+export type { MqttBroker } from './mqtt-client.ts';
