@@ -93,7 +93,7 @@ test('friends have a relayed link, and find each other again after both restart'
   expect(writer.node.addresses).toEqual(addresses);
 });
 
-test('six members of a group talk through one broker', async () => {
+test('six members of a group talk through one broker after their inviter has left', async () => {
   const { url } = (await startNats(1))[0]!;
   const founder = await start('founder', [url]);
   const founded = await founder.group<string>('chat');
@@ -101,6 +101,7 @@ test('six members of a group talk through one broker', async () => {
   for (let i = 0; i < 6; i += 1)
     groups.push(await (await start(`m${i}`, [url])).accept<string>(await founded.invite(), { as: 'chat' }));
   await Promise.all(groups.map(({ people$ }) => next(people$, ({ length }) => length === 7)));
+  await founder.close();
   await Promise.all(groups.map((group, i) => group.send(`from ${i}`)));
   for (const { history$ } of groups) {
     const history = await next(history$, ({ length }) => length === 6);

@@ -7,7 +7,7 @@ import type { ContactBook } from '../../hyparview/contacts/contact-book.ts';
 import type { OverlayContact } from '../../hyparview/messages.ts';
 import type { Store } from '../../../store/store.ts';
 import { isDialable, parseAddress } from '../../../transport/address/address.ts';
-import { isRelayAddress } from '../../../transport/address/relay-and-lan-url-paths.ts';
+import { isBrokerAddress, isRelayAddress } from '../../../transport/address/relay-and-lan-url-paths.ts';
 import type { Identity } from '../../../transport/identity.ts';
 import { AddressBook } from './address-book.ts';
 import type { LearnResult } from './address-book.ts';
@@ -244,7 +244,8 @@ export class AddressManager {
       seq: this.#lastSeq,
       expiresMs: this.#expiresMs,
       addresses: this.#own,
-      dialable: this.#own.some((address) => !isRelayAddress(address)),
+      // A friend's relay is spared the dials of a whole overlay. A broker is there for them.
+      dialable: this.#own.some((address) => !isRelayAddress(address) || isBrokerAddress(address)),
     });
   }
 
