@@ -12,7 +12,7 @@
 //   xvfb-run -a npm run chaos -- hidden [--minutes 8]: friends in tabs that nobody looks at
 //   npm run chaos -- surroundings [--only words]: wrong clocks, slow or picky networks, no files left, sleep
 //   npm run chaos -- attack [--only words]: prints the table of test/attacks.md
-//   npm run chaos -- bootstrap|partition|routers: see their files
+//   npm run chaos -- bootstrap|pages|partition|routers: see their files
 import { execSync } from 'node:child_process';
 import process from 'node:process';
 import { fileURLToPath } from 'node:url';
@@ -70,6 +70,13 @@ const RUNS = {
         restSeconds: Number(rest),
         progress: console.error,
       });
+    },
+  },
+  pages: {
+    options: {},
+    async run() {
+      const { runPages } = await import('./pages-behind-nat.js');
+      return runPages({ progress: console.error });
     },
   },
   partition: {
