@@ -49,6 +49,12 @@ export interface Tab {
   startProfiler(): Promise<() => Promise<string>>;
   /** Cuts the browser off from the network, or connects it again. */
   setOffline(offline: boolean): Promise<void>;
+  /** Freezes the page, as a phone does to a hidden one, or thaws it. */
+  setFrozen(isFrozen: boolean): Promise<void>;
+  /** Stops the page's scripts without notice, as a breakpoint does, or lets them go on. */
+  setPaused(isPaused: boolean): Promise<void>;
+  /** Kills the page's process. */
+  crash(): Promise<void>;
   /** Can be called twice. */
   close(): Promise<void>;
 }
@@ -297,6 +303,20 @@ export async function openBrowser(
           downloadThroughput: -1,
           uploadThroughput: -1,
         })),
+      setFrozen: async (isFrozen) =>
+        void (await tell('Page.setWebLifecycleState', { state: isFrozen ? 'frozen' : 'active' })),
+      setPaused: async (isPaused) => {
+        if (!isPaused) return void (await tell('Debugger.disable'));
+        const paused = new Promise<void>((resolve) =>
+          events.add(
+            (event) => void (event.sessionId === sessionId && event.method === 'Debugger.paused' && resolve()),
+          ),
+        );
+        await tell('Debugger.enable');
+        await tell('Runtime.evaluate', { expression: 'setTimeout(() => { debugger; })' });
+        await paused;
+      },
+      crash: async () => void (await tell('Page.crash').catch(() => undefined)),
       close: async () => void (await ask('Target.closeTarget', { targetId }).catch(() => undefined)),
     };
   };

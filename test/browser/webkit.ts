@@ -152,6 +152,9 @@ export async function openWebKit(): Promise<Browser> {
       press: (key) => type([KEYS[key] ?? key]),
       write: (text) => type([...text]),
       picture: async () => Buffer.from(await at<string>('GET', '/screenshot'), 'base64'),
+      setFrozen: () => Promise.reject(new Error('WebDriver cannot freeze a page.')),
+      setPaused: () => Promise.reject(new Error('WebDriver has no debugger.')),
+      crash: () => Promise.reject(new Error('WebDriver cannot crash a page.')),
       // WebDriver cannot cut the network. The page only hears that it is back.
       setOffline: async (offline) => void (offline || (await execute('dispatchEvent(new Event("online"))'))),
       close: async () => {

@@ -9,7 +9,7 @@ import { JournalInDatabase } from '../journal/journal-in-database.ts';
 import { rootCause, VIEW } from './abstract-level-operations.ts';
 import type { Database } from './abstract-level-operations.ts';
 import type { DatabaseHandle, RepairedDatabase } from './database-handle.ts';
-import { lockForTab } from './tab-lock.ts';
+import { isLockedHere, lockForTab } from './tab-lock.ts';
 
 /**
  * Opens the database.
@@ -58,13 +58,16 @@ class LockedDatabase {
     if (unlock === undefined) {
       throw new HearsayError('HEARSAY_LOCKED', {
         field: 'dir',
-        message: `Another tab is using ${dir}. Close it, or give \`wait: true\` to take over when it closes.`,
+        message: isLockedHere(dir)
+          ? `This page has opened ${dir} already, as after a hot reload or under React's StrictMode. Use \`tabNode\`, which opens it once, or close the first node.`
+          : `Another tab is using ${dir}. Use \`tabNode\` to share it among tabs, or give \`wait: true\` to take over when that tab closes.`,
         value: dir,
       });
     }
     this.#unlock = unlock;
     try {
       this.db = await open(dir);
+      if (this.#isLost) throw (await this.db.close(), new Error('another tab may have taken over'));
     } catch (error) {
       unlock();
       throw error;
@@ -87,7 +90,7 @@ class LockedDatabase {
 
   #lose(): void {
     this.#isLost = true;
-    void this.db.close();
+    void (this.db as Database | undefined)?.close();
   }
 }
 

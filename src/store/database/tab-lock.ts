@@ -6,6 +6,29 @@
 /** Releases a lock. */
 type Unlock = () => void;
 
+/** The locks that this page holds or waits for, with the means to give each up. */
+const claims = new Set<{ readonly dir: string; readonly isHeld: boolean; drop(): void }>();
+
+export function isLockedHere(dir: string): boolean {
+  return [...claims].some((claim) => claim.dir === dir && claim.isHeld);
+}
+
+/** Gives up the lock within this task, as if the page had crashed. */
+export function dropLock(dir: string): void {
+  for (const claim of claims) if (claim.dir === dir) claim.drop();
+}
+
+/** Whether no tab holds the lock or waits for it. Without Web Locks that is unknown, and the answer is `false`. */
+export async function isLockFree(dir: string): Promise<boolean> {
+  if (!('locks' in navigator)) return false;
+  const { held = [], pending = [] } = await navigator.locks.query();
+  return ![...held, ...pending].some(({ name }) => name === nameOf(dir));
+}
+
+function nameOf(dir: string): string {
+  return `hearsay-lock/${dir}`;
+}
+
 /**
  * Acquires the lock of `dir`.
  * @param wait whether to wait for the lock
@@ -13,16 +36,23 @@ type Unlock = () => void;
  * @returns `undefined` if another tab holds the lock
  */
 export async function lockForTab(dir: string, wait: boolean, lost: () => void): Promise<Unlock | undefined> {
-  const name = `hearsay-lock/${dir}`;
+  const [name, waiting] = [nameOf(dir), new AbortController()];
+  const request = { dir, isHeld: false, drop: () => waiting.abort() };
+  claims.add(request);
   // Browsers offer the Web Locks API only in a secure context. So a page that is served over plain HTTP from another
   // machine uses a lock built on IndexedDB instead.
-  const unlock = await ('locks' in navigator ? webLock(name, wait) : databaseLock(name, wait, lost));
-  if (unlock === undefined || !('document' in globalThis)) return unlock;
-  const stopWatching = watchPage(lost);
-  return () => {
-    stopWatching();
+  const locking = 'locks' in navigator ? webLock(name, wait, waiting.signal) : databaseLock(name, wait, lost);
+  const unlock = await locking.finally(() => claims.delete(request));
+  if (unlock === undefined) return undefined;
+  const stopWatching = 'document' in globalThis ? watchPage(lost) : undefined;
+  const release = (): void => {
+    claims.delete(claim);
+    stopWatching?.();
     unlock();
   };
+  const claim = { dir, isHeld: true, drop: () => (lost(), release()) };
+  claims.add(claim);
+  return release;
 }
 
 /**
@@ -37,14 +67,14 @@ function watchPage(lost: () => void): () => void {
   return () => end.abort();
 }
 
-function webLock(name: string, wait: boolean): Promise<Unlock | undefined> {
+function webLock(name: string, wait: boolean, signal: AbortSignal): Promise<Unlock | undefined> {
   return new Promise((resolve, reject) => {
     const hold = (lock: Lock | null): Promise<void> | undefined => {
       if (lock !== null) return new Promise((unlock) => resolve(unlock));
       resolve(undefined);
       return undefined;
     };
-    navigator.locks.request(name, { ifAvailable: !wait }, hold).catch(reject);
+    navigator.locks.request(name, wait ? { signal } : { ifAvailable: true }, hold).catch(reject);
   });
 }
 

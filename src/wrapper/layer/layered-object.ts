@@ -16,10 +16,20 @@ export interface LayeredWrappedObject extends WrappedObject {
   readonly layered?: LayeredObject;
 }
 
+/** What the call log does to the private object. */
+export type LogStep =
+  | readonly [type: 'rewind', state: unknown]
+  | readonly [type: 'append', mark: string, data: unknown, context: CallContext]
+  | readonly [type: 'settle'];
+
 export class LayeredObject {
   readonly object: object;
   readonly form: Form;
   readonly target: CheckedObject;
+  /** Hears each step before the replica takes it. */
+  onStep: ((step: LogStep) => void) | undefined;
+  /** A session on standby, which the next `open` continues. */
+  resumable: Session | undefined;
   readonly #reach: Reach;
   #current: Session | undefined;
   #chainLength = 0;
@@ -40,13 +50,13 @@ export class LayeredObject {
       snapshot: version === undefined ? undefined : { ...snapshot, version },
       replay: true,
       by: false,
-      adopt: () => this.#session.replica.adopt(),
+      adopt: () => (this.#session.isAttached ? [] : this.#session.replica.adopt()),
       layer: {
         allowsPass: reach.allowsPass,
         erases: form.erases,
         start: (bowl) => this.#session.start(bowl),
         accepts: (state) => this.#session.replica.accepts(state),
-        settle: () => saveAll(this.#session.settle()),
+        settle: () => (this.onStep?.(['settle']), saveAll(this.#session.settle())),
       },
     };
   }
@@ -63,16 +73,22 @@ export class LayeredObject {
 
   /** @throws HearsayError `HEARSAY_ALREADY_RUNNING` */
   open(name: string, port: SessionPort): Session {
+    const kept = this.resumable;
+    this.resumable = undefined;
+    if (kept !== undefined) return (kept.resume(port), kept);
     claim(this.object, { run: this, agent: name });
     return (this.#current = new Session(this.form, this.#reach, port));
   }
 
   /** The agent has stopped, or has failed to start. */
   release(session: Session): void {
-    session.close();
-    if (this.#current !== session) return;
+    if (!session.release() || this.#current !== session) return;
     this.#current = undefined;
     owners.delete(this.object);
+  }
+
+  get session(): Session | undefined {
+    return this.#current;
   }
 
   get #session(): Session {
@@ -84,6 +100,7 @@ export class LayeredObject {
   }
 
   #append(mark: string, data: unknown, context: CallContext): void {
+    this.onStep?.(['append', mark, data, context]);
     this.#session.replica.append(mark, data, context);
     this.#chainLength += 1;
     if (this.#chainLength === MAX_CHAIN && this.form.version !== undefined) this.#save();
@@ -97,6 +114,7 @@ export class LayeredObject {
   }
 
   #rewind(state?: unknown): void {
+    this.onStep?.(['rewind', state]);
     this.#session.replica.rewind(state);
     this.#chainLength = 0;
   }

@@ -15,13 +15,15 @@ export class Outbox {
   /** The number of calls that have been written or refused. */
   progress = 0;
   readonly #waiting: (readonly [LogCall, Batch])[] = [];
+  /** The calls added since `hold`. */
+  #held: (readonly [LogCall, Batch])[] | undefined;
   #write: ((...call: LogCall) => Promise<unknown>) | undefined;
   #inFlight = 0;
   /** Resolves when all changes so far are done, with the first error since the outbox was last empty. */
   #drained: Promise<Error | undefined> = Promise.resolve(undefined);
 
   get size(): number {
-    return this.#waiting.length + this.#inFlight;
+    return this.#waiting.length + this.#inFlight + (this.#held?.length ?? 0);
   }
 
   get drained(): Promise<Error | undefined> {
@@ -30,7 +32,18 @@ export class Outbox {
 
   open(write: (...call: LogCall) => Promise<unknown>): void {
     this.#write = write;
+    for (const entry of this.#held ?? []) this.#waiting.push(entry);
+    this.#held = undefined;
     this.#pump();
+  }
+
+  get isHeld(): boolean {
+    return this.#held !== undefined;
+  }
+
+  /** Later changes wait for the next `open`. */
+  hold(): void {
+    this.#held ??= [];
   }
 
   expectRoom(): void {
@@ -45,7 +58,7 @@ export class Outbox {
     const earlier = this.drained;
     const own = new Promise<Error | undefined>((resolve) => {
       const batch: Batch = { left: calls.length, done: (error) => (done?.(error), resolve(error)) };
-      for (const call of calls) this.#waiting.push([call, batch]);
+      for (const call of calls) (this.#held ?? this.#waiting).push([call, batch]);
     });
     this.#drained = Promise.all([earlier, own]).then(([first, second]) => first ?? second);
     // Not at once: the agent may be in the middle of an event.

@@ -36,14 +36,19 @@ export interface Reach {
   readonly pinsAudience: boolean;
 }
 
+export function appClosed(): HearsayError {
+  return new HearsayError('HEARSAY_CLOSED', { field: 'app', message: 'The app is closed, and saves no more changes.' });
+}
+
 export class Session implements ReplicaPort {
-  readonly maxTextBytes: number;
   readonly replica: Replica;
   /** The gossip config, as text. */
   config = '';
   /** Own changes that are not on disk yet. */
   unsaved = 0;
-  readonly #port: SessionPort;
+  /** If set, the session outlives its agent, and reports here until the next one starts. Own changes wait meanwhile. */
+  standby: SessionPort['updated'] | undefined;
+  #port: SessionPort;
   readonly #reach: Reach;
   readonly #outbox = new Outbox();
   readonly #events: AgentEvent[] = [];
@@ -60,8 +65,21 @@ export class Session implements ReplicaPort {
   constructor(form: Form, reach: Reach, port: SessionPort) {
     this.#port = port;
     this.#reach = reach;
-    this.maxTextBytes = port.limits.maxPayloadBytes - CALL_OVERHEAD_BYTES;
     this.replica = form.open(this);
+  }
+
+  get maxTextBytes(): number {
+    return this.#port.limits.maxPayloadBytes - CALL_OVERHEAD_BYTES;
+  }
+
+  get isAttached(): boolean {
+    return this.#phase === 'attached';
+  }
+
+  /** Continues with another agent, whose start replays the log. */
+  resume(port: SessionPort): void {
+    this.#port = port;
+    if (this.isAttached) this.replica.rewind();
   }
 
   start({ saved, group }: Bowl): void {
@@ -82,7 +100,7 @@ export class Session implements ReplicaPort {
   attach(poke: (...call: LogCall) => Promise<unknown>): void {
     this.expectOpen();
     this.#outbox.open(poke);
-    this.replica.attach();
+    if (!this.isAttached) this.replica.attach();
     this.#phase = 'attached';
     this.update();
   }
@@ -97,7 +115,7 @@ export class Session implements ReplicaPort {
       this.report({ name: 'failed', error: this.#refusal });
     }
     this.#isUpdating = false;
-    if (this.#unwritten.size > 0) this.#outbox.add([[SAVE_MARK, this.#takeWrites()]]);
+    if (this.#unwritten.size > 0 && !this.#outbox.isHeld) this.#outbox.add([[SAVE_MARK, this.#takeWrites()]]);
     this.#port.updated(this.#events.splice(0));
   }
 
@@ -111,11 +129,7 @@ export class Session implements ReplicaPort {
   }
 
   expectOpen(): void {
-    if (this.#phase === 'closed')
-      throw new HearsayError('HEARSAY_CLOSED', {
-        field: 'app',
-        message: 'The app is closed, and saves no more changes.',
-      });
+    if (this.#phase === 'closed') throw appClosed();
   }
 
   async saved(): Promise<void> {
@@ -133,7 +147,9 @@ export class Session implements ReplicaPort {
     const { clock, limits } = this.#port;
     await Promise.resolve();
     this.update();
-    const drained = this.#drain().then(() => true);
+    if (this.standby && this.#outbox.isHeld) return;
+    const drained = (this.standby ? this.#outbox.drained : this.#drain()).then(() => true);
+    if (this.standby) this.#outbox.hold();
     for (let before = -1; this.#phase === 'attached' && before !== this.#outbox.progress;) {
       before = this.#outbox.progress;
       let cancel = (): void => undefined;
@@ -144,13 +160,22 @@ export class Session implements ReplicaPort {
       cancel();
       if (isDone === true) break;
     }
-    this.close();
+    if (this.standby === undefined) this.close();
+  }
+
+  /** The agent has stopped. @returns whether the session has ended with it */
+  release(): boolean {
+    if (this.standby === undefined) return (this.close(), true);
+    this.#outbox.hold();
+    this.#port = { ...this.#port, updated: this.standby };
+    return false;
   }
 
   close(): void {
     if (this.#phase === 'closed') return;
     this.#phase = 'closed';
     this.replica.detach();
+    if (this.#outbox.isHeld) this.#outbox.open(() => Promise.reject(appClosed()));
   }
 
   me(): PeerId {

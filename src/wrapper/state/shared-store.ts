@@ -50,6 +50,9 @@ export interface StateRules<Store, State = unknown> {
   readonly narrowed?: 'fail' | 'hide';
 }
 
+/** The latest wrapper of each store. */
+const latest = new WeakMap<object, SharedStore>();
+
 export class SharedStore {
   readonly initial: unknown;
   readonly schemas: StateSchemas;
@@ -94,6 +97,14 @@ export class SharedStore {
     this.ready = loading && Promise.resolve(loading).then(keep);
     if (this.ready === undefined) keep();
     else this.ready.catch(() => undefined); // `node.run` rejects with it.
+    latest.set(store, this);
+  }
+
+  /** Ends a run. If the store was wrapped again meanwhile, as in a hot reload, this run has shared its edits so far. */
+  leave(value: unknown): void {
+    const next = latest.get(this.#store)!;
+    this.cache = value;
+    if (next !== this && next.cache !== undefined) next.cache = copyOf(next.get());
   }
 
   get(): unknown {

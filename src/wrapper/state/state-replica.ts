@@ -166,7 +166,7 @@ export class StateReplica implements Replica<Snapshot> {
   detach(): void {
     if (this.#unsubscribe === undefined) return;
     this.#unsubscribe();
-    this.#store.cache = this.#baseline ?? valueOf(this.#follower.tree.root!);
+    this.#store.leave(this.#baseline ?? valueOf(this.#follower.tree.root!));
   }
 
   #capture(): void {

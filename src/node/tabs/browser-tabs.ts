@@ -1,0 +1,18 @@
+/** I/O adapter. Connects a page to the other tabs of its origin, for as long as it lives. */
+import { dropLock, isLockFree } from '../../store/database/tab-lock.ts';
+import type { Tabs, TabsListener } from './tab-types.ts';
+
+/** Tabs poll, since a suspended one that stood in the lock's queue would get the lock, and keep it. */
+const POLL_MS = 1_000;
+
+/** @returns `undefined` outside a page */
+export function joinTabs<Message>(dir: string, listener: TabsListener<Message>): Tabs<Message> | undefined {
+  if (!('document' in globalThis)) return undefined;
+  const channel = new BroadcastChannel(`hearsay-tabs/${dir}`);
+  channel.onmessage = ({ data }) => listener.heard(data as Message);
+  addEventListener('focus', () => listener.due());
+  document.addEventListener('freeze', () => listener.freezing());
+  const poll = async (): Promise<unknown> => (await isLockFree(dir)) && listener.due();
+  setInterval(() => (listener.tick(), void poll().catch(() => undefined)), POLL_MS);
+  return { post: (message) => channel.postMessage(message), dropLock: () => dropLock(dir) };
+}

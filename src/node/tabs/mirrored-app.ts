@@ -1,0 +1,234 @@
+/**
+ * An app of `tabNode`. Its session outlives the node. While another tab has the node, the session takes that tab's
+ * steps of the call log, and its own changes wait on top of them, as they do for the disk.
+ */
+import { Subject } from 'rxjs';
+import type { Agent, AgentEvent } from '../../base/agent.ts';
+import { expectText } from '../../base/argument-checks.ts';
+import { systemClock } from '../../base/clock.ts';
+import { expect } from '../../base/errors.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { DEFAULT_LIMITS } from '../../base/limits.ts';
+import { seededRandom } from '../../base/random.ts';
+import type { LayeredObject, LayeredWrappedObject, LogStep } from '../../wrapper/layer/layered-object.ts';
+import { appClosed } from '../../wrapper/layer/session.ts';
+import type { Session, SessionPort } from '../../wrapper/layer/session.ts';
+import { owners } from '../../wrapper/object/one-agent-per-object-guard.ts';
+import type { StateApp } from '../app-handle.ts';
+import type { HearsayNode } from '../hearsay-node.ts';
+import { checkRun } from '../run-agent-options.ts';
+import { StatusStream } from '../status/status-stream.ts';
+import type { AppStatus } from '../status/status-stream.ts';
+import type { TabApp, TabNode, TabRunOptions } from './tab-types.ts';
+
+/** What the tab with the node tells the others. */
+export interface AppNews {
+  readonly key: string;
+  readonly status?: AppStatus;
+  /** `after`: the history that the steps continue. `format` differs if the tabs read the log differently. */
+  readonly log?: { readonly format: string; readonly after: string; readonly steps: readonly LogStep[] };
+}
+
+export interface Holder extends Pick<TabNode, 'use'> {
+  /** Brings the node to this tab, which then calls `sync`. */
+  need(): void;
+  post(news: AppNews): void;
+}
+
+export class MirroredApp {
+  readonly key: string;
+  readonly facade: TabApp;
+  readonly #layered: LayeredObject;
+  readonly #holder: Holder;
+  readonly #name: string;
+  readonly #format: string;
+  readonly #start: (node: HearsayNode) => Promise<unknown>;
+  readonly #changed = new Subject<void>();
+  readonly #events = new Subject<AgentEvent>();
+  readonly #status = new StatusStream(() => this.#readStatus());
+  readonly #ready = deferred();
+  readonly #ended = deferred();
+  #session: Session | undefined;
+  /** The app on this tab's node. */
+  #running: StateApp | undefined;
+  #isStarting = false;
+  #isStopExpected = false;
+  #phase: 'open' | 'closing' | 'ended' = 'open';
+  /** The status in the tab that has the node. */
+  #told: AppStatus = { online: [], unconfirmed: 0, isCaughtUp: false };
+  #steps: LogStep[] = [];
+  #onEnd: () => void = () => undefined;
+
+  constructor(name: string, agent: Agent, options: TabRunOptions | undefined, holder: Holder) {
+    expectText('name', name);
+    checkRun(agent, options);
+    const [layered, group] = [(agent.wrapped as LayeredWrappedObject | undefined)?.layered, options?.in];
+    const rule = 'to come from `withGossip` with `state` or `inPlace`, for `tabNode`';
+    expect(layered !== undefined, 'agent', rule, 'another form');
+    if (options !== undefined && 'in' in options) expectText('in', group);
+    [this.#layered, this.#holder, this.#name, this.key] = [layered, holder, name, JSON.stringify([name, group])];
+    this.#format = JSON.stringify([layered.form.version, ...layered.form.schemas.keys()]);
+    this.#start = async (node) => node.run(name, agent, group === undefined ? {} : { in: await node.group(group) });
+    const status = this.#status;
+    this.facade = Object.freeze({
+      ready: this.#ready.promise,
+      changed$: this.#changed.asObservable(),
+      events$: this.#events.asObservable(),
+      get status() {
+        return status.status;
+      },
+      status$: status.status$,
+      saved: () => this.#saved(),
+      close: () => this.close(),
+    });
+  }
+
+  get object(): object {
+    return this.#layered.object;
+  }
+
+  get needsNode(): boolean {
+    return this.#phase === 'closing' || this.#session?.isAttached !== true || this.#session.unsaved > 0;
+  }
+
+  open(onEnd: () => void): void {
+    this.#onEnd = onEnd;
+    // `inPlace` must catch the calls that come before the node does.
+    if (this.#layered.form.methods !== undefined && !owners.has(this.object)) this.#openSession();
+    this.#holder.use(() => undefined).catch(this.#ready.reject);
+  }
+
+  /** Starts or closes the app on the node that this tab holds. */
+  async sync(node: HearsayNode, isDropped: () => boolean): Promise<void> {
+    try {
+      if (this.#phase !== 'ended' && this.#running === undefined) await this.#run(node);
+    } catch (error) {
+      if (!isDropped()) this.end(error as Error);
+    }
+    if (this.#phase !== 'closing' || this.#running === undefined) return;
+    [this.#session!.standby, this.#isStopExpected] = [undefined, true];
+    await this.#running.close().catch(() => undefined);
+    this.end();
+  }
+
+  expectStop(): void {
+    this.#isStopExpected = true;
+  }
+
+  follow({ key, status, log }: AppNews): void {
+    const session = this.#session;
+    if (key !== this.key || session?.isAttached !== true) return;
+    this.#told = status ?? this.#told;
+    this.#status.review();
+    if (log?.format !== this.#format) return;
+    // This tab has missed steps. Its own start replays the log.
+    if (log.steps[0]![0] !== 'rewind' && log.after !== session.replica.log.staged.history) return this.#holder.need();
+    for (const step of log.steps) {
+      if (step[0] === 'rewind') session.replica.rewind(step[1]);
+      else if (step[0] === 'append') session.replica.append(step[1], step[2], step[3]);
+      else session.settle();
+    }
+  }
+
+  close(): Promise<void> {
+    if (this.#phase !== 'open') return this.#ended.promise;
+    this.#phase = 'closing';
+    this.#session?.update();
+    if (this.#running !== undefined || this.#isStarting || (this.#session?.unsaved ?? 0) > 0) this.#holder.need();
+    else this.end();
+    return this.#ended.promise;
+  }
+
+  /** Ends the app at once, and fails the changes that wait. */
+  end(error?: Error): void {
+    if (this.#phase === 'ended') return;
+    const session = this.#session;
+    this.#phase = 'ended';
+    if (session === undefined && this.#layered.session === undefined) this.#layered.onStep = undefined;
+    if (session !== undefined) {
+      session.standby = this.#layered.onStep = this.#layered.resumable = undefined;
+      this.#layered.release(session);
+    }
+    // Only a failure in a page is worth an unhandled rejection.
+    if (error === undefined || !('document' in globalThis)) this.#ready.promise.catch(() => undefined);
+    this.#ready.reject(error ?? appClosed());
+    if (error !== undefined) this.#events.next({ name: 'failed', error });
+    this.#events.complete();
+    this.#changed.complete();
+    this.#status.end();
+    this.#onEnd();
+    this.#ended.resolve();
+  }
+
+  async #run(node: HearsayNode): Promise<void> {
+    [this.#isStarting, this.#isStopExpected] = [true, false];
+    if (this.#layered.form.methods !== undefined && this.#session === undefined) this.#openSession();
+    this.#layered.resumable = this.#session;
+    if (this.#layered.session === this.#session) this.#layered.onStep = (step) => this.#tell(step);
+    const app = (await this.#start(node).finally(() => (this.#isStarting = false))) as StateApp;
+    this.#running = app;
+    this.#keep(this.#layered.session!);
+    app.events$.subscribe((event) => this.#events.next(event));
+    app.status$.subscribe((status) => this.#tellStatus(status));
+    app.changed$.subscribe({ next: () => this.#changed.next(), complete: () => this.#stopped() });
+    this.#changed.next();
+    this.#ready.resolve();
+  }
+
+  #stopped(): void {
+    this.#running = undefined;
+    this.#tellStatus({ ...this.#told, online: [] });
+    if (!this.#isStopExpected) this.end();
+  }
+
+  #openSession(): void {
+    const random = seededRandom(crypto.getRandomValues(new Uint32Array(4)).join());
+    // The node replaces all of these when it starts the app.
+    const port: SessionPort = { our: '' as PeerId, clock: systemClock, random, limits: DEFAULT_LIMITS, updated() {} };
+    this.#keep(this.#layered.open(this.#name, port));
+  }
+
+  #keep(session: Session): void {
+    this.#session = session;
+    session.standby = (events) => {
+      for (const event of events) this.#events.next(event);
+      this.#changed.next();
+      this.#status.review();
+      if (session.unsaved > 0) this.#holder.need();
+    };
+  }
+
+  #tell(step: LogStep): void {
+    if (step[0] === 'rewind') this.#steps = [];
+    this.#steps.push(step);
+    if (step[0] !== 'settle') return;
+    const after = this.#layered.session!.replica.log.settled.history;
+    this.#holder.post({ key: this.key, log: { format: this.#format, after, steps: this.#steps.splice(0) } });
+  }
+
+  #tellStatus(status: AppStatus): void {
+    this.#told = status;
+    this.#status.review();
+    this.#holder.post({ key: this.key, status });
+  }
+
+  #readStatus(): AppStatus {
+    if (this.#running !== undefined) return this.#running.status;
+    return { ...this.#told, unconfirmed: this.#told.unconfirmed + (this.#session?.unsaved ?? 0) };
+  }
+
+  async #saved(): Promise<void> {
+    await Promise.resolve(); // The caller may be inside an action.
+    this.#session?.update();
+    if (this.#phase !== 'ended' && this.#running === undefined && this.needsNode)
+      await this.#holder.use(() => undefined);
+    if (this.#phase === 'ended') throw appClosed();
+    await this.#session!.saved();
+  }
+}
+
+function deferred(): { readonly promise: Promise<void>; resolve(): void; readonly reject: (error: unknown) => void } {
+  let settle!: Omit<ReturnType<typeof deferred>, 'promise'>;
+  const promise = new Promise<void>((resolve, reject) => (settle = { resolve, reject }));
+  return { promise, ...settle };
+}

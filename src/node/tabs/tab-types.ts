@@ -1,0 +1,56 @@
+/** The public interface of `tabNode`, and its port to the browser. */
+import type { Observable } from 'rxjs';
+import type { Agent, AgentEvent } from '../../base/agent.ts';
+import type { HearsayNode } from '../hearsay-node.ts';
+import type { StatusSource } from '../status/status-stream.ts';
+
+/** One node for all tabs of a browser profile. It runs in the tab that acted last, and the others mirror its apps. */
+export interface TabNode {
+  /**
+   * Runs an app from `withGossip` with `state` or `inPlace`. It replaces this tab's app of the same name.
+   * @throws HearsayError `HEARSAY_BAD_CONFIG`
+   */
+  run(name: string, agent: Agent, options?: TabRunOptions): TabApp;
+  /**
+   * Moves the node to this tab, and calls `work` with it. Keep neither the node nor its groups afterwards.
+   * @throws HearsayError `HEARSAY_LOCKED` if another tab does not hand over, `HEARSAY_NOT_SUPPORTED` outside a page,
+   *   and the errors of `createNode`
+   * @example const link = await tab.use((node) => node.pals.invite());
+   */
+  use<T>(work: (node: HearsayNode) => T | PromiseLike<T>): Promise<T>;
+}
+
+export interface TabRunOptions {
+  /** The name of the group in which the app runs, as for `node.group`. `undefined` is refused. */
+  readonly in?: string;
+}
+
+/** An app in one tab, wherever the node runs. */
+export interface TabApp extends StatusSource {
+  /** Resolves once the app shows its stored data. Rejects as `use` and `node.run` do. */
+  readonly ready: Promise<void>;
+  readonly changed$: Observable<void>;
+  readonly events$: Observable<AgentEvent>;
+  /** Resolves once this tab's changes so far are on disk. */
+  saved(): Promise<void>;
+  /** Saves this tab's changes, and stops the app in this tab. */
+  close(): Promise<void>;
+}
+
+/** This page among the others that use one `dir`. */
+export interface Tabs<Message> {
+  /** Sends a copy to every other tab. */
+  post(message: Message): void;
+  /** Gives up the lock of `dir`, or the wait for it, within this task. */
+  dropLock(): void;
+}
+
+export interface TabsListener<Message> {
+  heard(message: Message): void;
+  /** The user has turned to this tab, or no tab has the node. */
+  due(): void;
+  /** About once a second. */
+  tick(): void;
+  /** No task runs after this one, for as long as the browser likes. */
+  freezing(): void;
+}

@@ -1,0 +1,253 @@
+/** `tabNode` in several tabs of one Chromium profile, with a friend in Node. */
+import { afterAll, afterEach, describe, expect, test } from '@jest/globals';
+import { MemoryLevel } from 'memory-level';
+import { createStore } from 'zustand/vanilla';
+import { createNode, withGossip, wsTransport } from '../../src/index.ts';
+import type { HearsayNode, TabApp, TabNode } from '../../src/index.ts';
+import { zustandState } from '../../src/integrations/stores/index.ts';
+import { createIdentity } from '../../src/transport/identity.ts';
+import { until } from '../wrapper/object/shared.ts';
+import { findChromium, openBrowser } from './chromium.ts';
+import type { Tab } from './chromium.ts';
+import { bundle, serve } from './web-server.ts';
+
+interface Setup {
+  readonly dir: string;
+  readonly form: 'state' | 'inPlace';
+  readonly group?: string;
+}
+
+/** A list and a counter, so that a lost change and a repeated one both show. */
+const PAGE = `
+  import { createStore } from 'zustand/vanilla';
+  import { createNode, tabNode, withGossip } from 'hearsay';
+  import { zustandState } from './src/integrations/stores/index.ts';
+  const empty = () => ({ items: [], count: 0 });
+  let store, list;
+  // A frame can show only what the store holds between two tasks.
+  const { port1: between, port2 } = new MessageChannel();
+  port2.onmessage = () => counts.push(store.getState().count);
+  Object.assign(globalThis, { createNode, events: [], counts: [] });
+  globalThis.start = ({ dir, form, group }, keepsStore) => {
+    if (!keepsStore) {
+      const own = (store = createStore(empty));
+      list = { add: (item) => own.setState(({ items, count }) => ({ items: [...items, item], count: count + 1 })) };
+      own.subscribe(between.postMessage.bind(between, 0, []));
+    }
+    const own = store;
+    const snapshot = { save: () => own.getState(), load: (state) => own.setState(state) };
+    const shared = form === 'state'
+      ? withGossip(own, { state: zustandState(['items', 'count']), counters: ['count'] })
+      : withGossip(list, { inPlace: true, methods: { add: String }, reset: () => own.setState(empty()), snapshot, adopt: () => own.getState().items.map((item) => ['add', item]) });
+    globalThis.tab = tabNode({ dir, name: 'Ann' });
+    globalThis.app = tab.run('list', shared, group ? { in: group } : {});
+    app.events$.subscribe(({ name, error }) => events.push(name + ' ' + error?.message));
+  };
+  globalThis.add = (item) => list.add(item);
+  globalThis.shown = async (count) => {
+    while (store.getState().count < count) await new Promise(store.subscribe);
+    return store.getState();
+  };
+  globalThis.statusWhen = (holds) => new Promise((end) => app.status$.subscribe((one) => holds(one) && end(one)));`;
+declare const [tab, app, events, counts]: [TabNode, TabApp, string[], number[]];
+declare const start: (setup: Setup, keepsStore?: boolean) => void;
+declare const add: (item: string) => void;
+declare const shown: (count: number) => Promise<{ items: string[]; count: number }>;
+declare const statusWhen: (holds: (status: TabApp['status']) => boolean) => Promise<TabApp['status']>;
+
+const chromium = await findChromium();
+const server = await serve({ '/page.js': await bundle(PAGE) });
+const browser = chromium && (await openBrowser(chromium, ['plain.example']));
+const [tabs, nodes] = [[] as Tab[], [] as HearsayNode[]];
+let dirs = 0;
+
+afterEach(() => Promise.all([...tabs.splice(0), ...nodes.splice(0)].map((one) => one.close())));
+afterAll(async () => (server.close(), browser?.close()));
+
+async function blank(host = '127.0.0.1'): Promise<Tab> {
+  tabs.push(await browser!.open(`http://${host}:${server.port}/`));
+  return tabs.at(-1)!;
+}
+
+async function open(setup: Setup, host?: string): Promise<Tab> {
+  const page = await blank(host);
+  await page.run((given) => (start(given), app.ready), setup);
+  return page;
+}
+
+const write = (page: Tab, item: string): Promise<void> => page.run((one) => (add(one), app.saved()), item);
+const itemsAt = async (page: Tab, count: number): Promise<string[]> => {
+  const state = await page.run((least) => shown(least), count);
+  expect(state.count).toBe(state.items.length);
+  return state.items;
+};
+
+async function friend({ form, group }: Setup) {
+  const transports = [wsTransport({ origins: ['*'] })];
+  const listen = 'ws://127.0.0.1:0';
+  const node = await createNode({
+    store: new MemoryLevel(),
+    identity: createIdentity(),
+    name: 'Bob',
+    listen,
+    transports,
+  });
+  nodes.push(node);
+  const empty = () => ({ items: [] as string[], count: 0 });
+  const store = createStore(empty);
+  const list = {
+    add: (item: string) => store.setState(({ items, count }) => ({ items: [...items, item], count: count + 1 })),
+  };
+  const shared =
+    form === 'state'
+      ? withGossip(store, { state: zustandState(['items', 'count']), counters: ['count'] })
+      : withGossip(list, { inPlace: true, methods: { add: String }, reset: () => store.setState(empty()) });
+  const circle = group === undefined ? undefined : await node.group(group);
+  const running = await node.run('list', shared, circle && { in: circle });
+  const link = await (circle ?? node.pals).invite();
+  return {
+    list,
+    has: async (count: number) => (await until([running], () => store.getState().count >= count), store.getState()),
+    welcome: (page: Tab) =>
+      page.run(
+        (url, as) => tab.use(async (own) => void (await (as ? own.accept(url, { as }) : own.pals.redeem(url)))),
+        link,
+        group,
+      ),
+  };
+}
+
+const suite = chromium === undefined ? describe.skip : describe;
+
+suite.each([
+  ['a store among friends', { form: 'state' }],
+  ['a store in a group', { form: 'state', group: 'trip' }],
+  ['a class among friends', { form: 'inPlace' }],
+  ['a class in a group', { form: 'inPlace', group: 'trip' }],
+] as const)('%s', (_title, kind) => {
+  const fresh = (): Setup => ({ ...kind, dir: `ann-${(dirs += 1)}` });
+
+  test('an invite opens in a second tab, and both show and change the state', async () => {
+    const setup = fresh();
+    const [bob, first] = [await friend(setup), await open(setup)];
+    await write(first, 'before');
+    const second = await open(setup);
+    await bob.welcome(second);
+    await bob.has(1);
+    bob.list.add('from Bob');
+    expect(await itemsAt(first, 2)).toEqual(['before', 'from Bob']);
+    const { online } = await first.run(() => statusWhen((status) => status.online.length > 0));
+    expect(online.map(({ name }) => name)).toEqual(['Bob']);
+    await write(first, 'one');
+    await write(second, 'two');
+    const all = ['before', 'from Bob', 'one', 'two'];
+    expect([await itemsAt(first, 4), await itemsAt(second, 4), (await bob.has(4)).items]).toEqual([all, all, all]);
+    // Chromium logs a dial that a hand-over aborts.
+    const complaints = [...first.complaints, ...second.complaints].filter((line) => !line.startsWith('WebSocket'));
+    expect([await first.run(() => events), complaints]).toEqual([[], []]);
+  });
+
+  test('three tabs and a friend write at once, and each change counts once', async () => {
+    const setup = fresh();
+    const [bob, pages] = [await friend(setup), [await open(setup), await open(setup), await open(setup)]];
+    await bob.welcome(pages[0]!);
+    const burst = async (name: string): Promise<void> => {
+      for (let at = 0; at < 100; at += 1) {
+        add(`${name}${at}`);
+        await (at % 25 === 0 ? app.saved() : new Promise((next) => setTimeout(next)));
+      }
+      await app.saved();
+    };
+    const writing = pages.map((page, at) => page.run(burst, 'abc'[at]!));
+    for (let at = 0; at < 20; at += 1) bob.list.add(`bob${at}`);
+    await Promise.all(writing);
+    const { items, count } = await bob.has(320);
+    expect([count, new Set(items).size]).toEqual([320, 320]);
+    for (const page of pages) expect(await itemsAt(page, 320)).toEqual(items);
+    // No hand-over shows a replay.
+    const seen = await pages[0]!.run(() => counts);
+    expect(seen).toEqual(seen.toSorted((a, b) => a - b));
+  });
+
+  test.each(['close', 'crash', 'freeze'] as const)(
+    'after a %s, an idle tab takes over with all saved changes',
+    async (end) => {
+      const setup = fresh();
+      const [bob, idle, holder] = [await friend(setup), await open(setup), await open(setup)];
+      await bob.welcome(holder);
+      await write(holder, 'saved');
+      await (end === 'freeze' ? holder.setFrozen(true) : holder[end]());
+      bob.list.add('later');
+      const items = await itemsAt(idle, 2);
+      expect(items.toSorted()).toEqual(['later', 'saved']);
+      expect((await bob.has(2)).items).toEqual(items);
+      if (end !== 'freeze') return;
+      await holder.setFrozen(false);
+      await write(holder, 'thawed');
+      for (const page of [holder, idle]) expect(await itemsAt(page, 3)).toEqual([...items, 'thawed']);
+      expect((await bob.has(3)).count).toBe(3);
+    },
+  );
+
+  test('a hot reload and a double mount keep the state, and the changes made around them', async () => {
+    const [setup, page] = [fresh(), await blank()];
+    await page.run(async (given) => {
+      start(given);
+      void app.close();
+      start(given, true);
+      add('early');
+      await app.ready;
+      add('old store');
+      start(given);
+      await app.ready;
+      start(given, true);
+      if (given.form === 'state') add('between');
+      await app.ready;
+      if (given.form !== 'state') add('between');
+      await app.saved();
+    }, setup);
+    const all = ['early', 'old store', 'between'];
+    expect([await itemsAt(page, 3), await itemsAt(await open(setup), 3)]).toEqual([all, all]);
+    expect(page.complaints).toEqual([]);
+  });
+});
+
+suite('tabNode', () => {
+  const fresh = (): Setup => ({ form: 'state', dir: `ann-${(dirs += 1)}` });
+
+  test('changes wait, and count as unconfirmed, while the tab with the node is paused', async () => {
+    const setup = fresh();
+    const [other, holder] = [await open(setup), await open(setup)];
+    await holder.setPaused(true);
+    await other.run(() => (add('waits'), statusWhen(({ unconfirmed }) => unconfirmed === 1)));
+    await holder.setPaused(false);
+    expect(await itemsAt(holder, 1)).toEqual(['waits']);
+  });
+
+  test('a tab that closes its app right after a change saves it first', async () => {
+    const setup = fresh();
+    const [other, holder] = [await open(setup), await open(setup)];
+    await other.run(() => (add('last'), app.close()));
+    expect(await itemsAt(holder, 1)).toEqual(['last']);
+  });
+
+  test('tabs share the node without Web Locks, as on plain HTTP', async () => {
+    const setup = fresh();
+    const [first, second] = [await open(setup, 'plain.example'), await open(setup, 'plain.example')];
+    await write(first, 'one');
+    await write(second, 'two');
+    expect(await itemsAt(first, 2)).toEqual(['one', 'two']);
+  });
+
+  test('createNode tells a second opening in the same page from another tab', async () => {
+    const [first, second] = [await blank(), await blank()];
+    const attempt = (): Promise<string> =>
+      (globalThis as unknown as { createNode: typeof createNode }).createNode({ dir: 'twice' }).then(
+        () => 'opened',
+        (error: Error) => error.message,
+      );
+    expect(await first.run(attempt)).toBe('opened');
+    expect(await first.run(attempt)).toMatch(/^This page has opened twice already.*tabNode/);
+    expect(await second.run(attempt)).toMatch(/^Another tab is using twice.*tabNode/);
+  });
+});
