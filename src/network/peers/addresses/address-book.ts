@@ -13,7 +13,7 @@ import { keepNewest } from '../../../base/util/fifo-eviction.ts';
 import { decodePayload, encodePayload } from '../../../marks/payload-cbor-codec.ts';
 import { ContactBook } from '../../hyparview/contacts/contact-book.ts';
 import { MAX_ADDRESS_LENGTH, parseAddress } from '../../../transport/address/address.ts';
-import { MAX_RECORD_LIFE_MS } from './address-record.ts';
+import { MAX_RECORD_LIFE_MS, readAddressRecord } from './address-record.ts';
 import type { AddressRecord, ReadRecord, RecordReason } from './address-record.ts';
 import { AddressRecordCache } from './verified-record-cache.ts';
 
@@ -130,7 +130,7 @@ export class AddressBook {
     const entry = this.#entries.get(peer);
     if (entry === undefined) return [];
     const trusted = this.#options.isPal(peer);
-    const told = liveRecord(entry, nowMs)?.read?.addresses ?? [];
+    const told = liveRecord(entry, nowMs)?.read?.addresses ?? (trusted ? lastAddresses(entry) : []);
     return [...new Set([...entry.worked, ...told.filter((address) => trusted || this.#options.allows(address))])];
   }
 
@@ -221,8 +221,8 @@ export class AddressBook {
   }
 
   /**
-   * Decodes a saved address book, and drops the records that have expired. It does not enforce the book's size limit,
-   * because pals are exempt from it, and a starting node does not know its pals yet. The next change of the book does.
+   * Decodes a saved address book. It does not enforce the book's size limit, because pals are exempt from it, and a
+   * starting node does not know its pals yet. The next change of the book does.
    * @throws HearsayError `HEARSAY_STORE_DAMAGED`
    */
   static fromBytes(bytes: Uint8Array, options: AddressBookOptions, nowMs: number): AddressBook {
@@ -242,7 +242,7 @@ export class AddressBook {
         workedMs: Math.min(workedMs, nowMs),
         writtenMs: Math.min(writtenMs, nowMs),
         from: '',
-        record: record === null || untilMs <= nowMs ? undefined : book.#unread(record, untilMs, nowMs),
+        record: record === null ? undefined : book.#unread(record, untilMs, nowMs),
       });
     }
     for (const { topic, peers, worked } of read.data.topics) {
@@ -291,6 +291,12 @@ export class AddressBook {
       order.splice(order.indexOf(next), 1);
     }
   }
+}
+
+/** Of an expired record. A pal who has always dialled us has no other address after a long weekend. */
+function lastAddresses({ record }: KnownPeer): readonly string[] {
+  const read = record && readAddressRecord(record.bytes, undefined);
+  return read?.ok === true ? read.record.addresses : [];
 }
 
 function liveRecord({ record }: KnownPeer, nowMs: number): KnownPeer['record'] {

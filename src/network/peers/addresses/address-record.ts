@@ -90,8 +90,8 @@ export function makeAddressRecord(identity: Identity, given: Omit<AddressRecord,
   });
 }
 
-/** Parses an address record, and checks its size, expiry and signature. Never throws. */
-export function readAddressRecord(bytes: Uint8Array, nowMs: number): ReadRecord {
+/** Parses an address record, and checks its size, its signature and, given a time, its expiry. Never throws. */
+export function readAddressRecord(bytes: Uint8Array, nowMs: number | undefined): ReadRecord {
   if (bytes.length > MAX_RECORD_BYTES) return no('too-large');
   const stated = bytes.subarray(STATED_AT);
   const decoded = decodePayload(stated);
@@ -101,7 +101,7 @@ export function readAddressRecord(bytes: Uint8Array, nowMs: number): ReadRecord 
   if (!read.success) return no('malformed');
   const [seq, expiresMs, dialable, addresses] = read.data;
   // The cheap checks come first: the signature costs a hundred times as much as all of them.
-  const untimely = untimelyReason({ expiresMs }, nowMs);
+  const untimely = nowMs === undefined ? undefined : untimelyReason({ expiresMs }, nowMs);
   if (untimely !== undefined) return no(untimely);
   const id = peerIdOf(bytes.subarray(0, ID_BYTES));
   if (!verify(id, concat([DOMAIN, stated]), bytes.subarray(ID_BYTES, STATED_AT))) return no('bad-signature');

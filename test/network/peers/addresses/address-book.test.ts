@@ -77,6 +77,17 @@ describe('an address book', () => {
     expect(addresses.learn(record(bob, 1, [at(1)]), NOW + 1_000)).toEqual({ ok: true, id: bob.id, changed: false });
   });
 
+  test("a pal's expired record is still dialled, also after a restart, and never forwarded", () => {
+    const addresses = book({ pals: [bob] });
+    for (const [n, identity] of [bob, cat].entries()) addresses.learn(record(identity, 1, [at(n)]), NOW);
+    const later = NOW + 10 * RECORD_LIFE_MS;
+    const options = { self: self.id, ...REST, maxRecords: 10, isPal: (peer: string) => peer === bob.id };
+    for (const one of [addresses, AddressBook.fromBytes(addresses.toBytes(), options, later)]) {
+      expect([bob, cat].map(({ id }) => one.addressesOf(id, later))).toEqual([[at(0)], []]);
+      expect(one.recordOf(bob.id, later)).toBeUndefined();
+    }
+  });
+
   test('bad records are refused with a reason, and so are those about ourselves', () => {
     const addresses = book();
     expect(addresses.learn(Uint8Array.of(1), NOW)).toEqual({ ok: false, reason: 'malformed' });
