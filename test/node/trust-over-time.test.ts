@@ -84,6 +84,26 @@ test('a note from `hops: 0` stays private after the injected clock has expired i
   expect(got).toEqual(['public']);
 });
 
+test('a friend who subscribed at `hops: 0` gets the answers when `hops` rises, as a new subscriber', async () => {
+  const { people, nodes } = await row('Ann', 'Bob');
+  const [inner, calls] = [board('note'), new Array<string>()];
+  const { app } = await run(nodes[0], {
+    ...inner,
+    onWatch: (path, bowl) => (calls.push(bowl.isReturning ? 'back' : 'new'), inner.onWatch!(path, bowl)),
+    onLeave: () => void calls.push('left'),
+  });
+  await app.poke('add', 'before');
+  await app.configure({ hops: 0 });
+  await app.poke('add', 'private');
+  const { got } = await run(nodes[1], board('note'));
+  await people.pass(2_000);
+  expect(got).toEqual([]);
+  for (const hops of [1, 2]) await app.configure({ hops });
+  await people.pass(2_000);
+  expect(got).toEqual(['before']);
+  expect(calls).toEqual(['new', 'left', 'new']);
+});
+
 test('an answer with its signature keeps its author and its hop limit', async () => {
   const { people, nodes } = await row('Ann', 'Bob', 'Cat', 'Dan');
   const all = [];

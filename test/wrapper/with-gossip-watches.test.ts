@@ -63,8 +63,8 @@ describe('subscribers', () => {
     expect(asked).toEqual([['/~/gossip/source', BOB]]);
     expect(effects).toEqual([
       BOB_IS_KNOWN,
-      answers('known', 3),
-      answers('new', 0),
+      answers(BOB, 'known', 3),
+      answers(BOB, 'new', 0),
       fact(['/log'], 'any', 1),
       save('asked', 1),
       { type: 'save', key: expect.stringContaining('/~/gossip/reach/'), value: 4 },
@@ -77,7 +77,7 @@ describe('subscribers', () => {
     { name: 'an Observable', given: of(marks.answer('say', 'hi')) },
   ] as { name: string; given: Effects }[])('first answers can come as $name', async ({ given }) => {
     const host = await started({ onWatch: () => given }, { tell: 'anybody' });
-    expect((await host.watch(GOSSIP, BOB)).effects).toEqual([BOB_IS_KNOWN, answers('hi', 0)]);
+    expect((await host.watch(GOSSIP, BOB)).effects).toEqual([BOB_IS_KNOWN, answers(BOB, 'hi', 0)]);
     await host.poke('gossip-config', { tell: 'targets' });
     expect(ofType(host.out, 'kick')).toEqual([kick([GOSSIP], BOB, 'gossip-forbidden')]);
   });
@@ -89,7 +89,7 @@ describe('subscribers', () => {
     later.next(marks.answer('say', 'one'));
     await host.poke('gossip-config', { tell: 'targets' });
     later.next(marks.answer('say', 'two'));
-    expect(ofType(host.out, 'answer')).toEqual([answers('one', 0)]);
+    expect(ofType(host.out, 'answer')).toEqual([answers(BOB, 'one', 0)]);
   });
 
   test('the inner agent can refuse a subscriber', async () => {

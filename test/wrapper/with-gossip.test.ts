@@ -222,8 +222,8 @@ describe('the rest', () => {
     const { effects } = await host.watch(GOSSIP, CAT);
     expect(effects).toEqual([
       save(`/~/gossip/subscriber/${CAT}`, true),
-      answers('far', 2),
-      answers('mine', 8),
+      answers(CAT, 'far', 2),
+      answers(CAT, 'mine', 8),
       ...[0, 3, 9].map((value) => ({ type: 'save', key: expect.stringContaining('/~/gossip/reach/'), value })),
     ]);
   });

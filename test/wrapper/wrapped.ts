@@ -31,8 +31,9 @@ export const tells = (text: string, hops: number): PublishEffect => ({
   isHidden: false,
 });
 /** The effect that sends a first answer. */
-export const answers = (text: string, hops: number): Effect => ({
+export const answers = (to: PeerId, text: string, hops: number): Effect => ({
   type: 'answer',
+  to,
   id: idOf(text),
   body: bodyOf(text),
   hops,

@@ -390,7 +390,7 @@ export class Host {
       case 'fact':
         return this.#fact(from, effect, answering);
       case 'answer':
-        return from.rumors?.answer(answering, effect);
+        return from.rumors?.answer(effect);
       case 'relay':
         return from.rumors?.relay(effect);
       case 'kick':

@@ -202,8 +202,7 @@ export type GossipEffect<Body> =
       readonly body: Body;
     }
   | { readonly type: 'ForgetHeld'; readonly id: RumorId }
-  /** Sends a rumor to one peer only: the new subscriber whose request to subscribe caused the current event. */
-  | { readonly type: 'Answer'; readonly id: RumorId; readonly hops: number; readonly body: Body }
+  | { readonly type: 'Answer'; readonly to: PeerId; readonly id: RumorId; readonly hops: number; readonly body: Body }
   /** Delivers a rumor to the inner agent, as an event of its own. */
   | { readonly type: 'Deliver'; readonly id: RumorId; readonly from: PeerId; readonly body: Body }
   /**

@@ -96,7 +96,7 @@ export class RumorRoutingDecisions<Body> {
     const isHidden = seen === undefined && this.#passing.has(id);
     if (config.hops === 0 || !this.#context.mayTell(to) || isHidden) return;
     const hops = seen === undefined ? 0 : Math.min(seen.hops, maxHops) - 1;
-    if (hops >= 0) this.#context.emit({ type: 'Answer', id, hops, body });
+    if (hops >= 0) this.#context.emit({ type: 'Answer', to, id, hops, body });
   }
 
   received({ id, from, hops, verdict, bytes, body }: In<Body, 'RumorHeard'>): void {

@@ -121,7 +121,7 @@ function rumorEffect(effect: RumorEffect, { our, seen, isFollowed }: Bowl): Effe
       return from === our ? publish : { ...publish, from };
     }
     case 'Answer':
-      return { type: 'answer', id: effect.id, body: bytesOf(effect.body), hops: effect.hops };
+      return { type: 'answer', to: effect.to, id: effect.id, body: bytesOf(effect.body), hops: effect.hops };
     case 'Deliver': {
       const { id, from, body } = effect;
       return {

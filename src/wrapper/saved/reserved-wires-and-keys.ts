@@ -33,6 +33,9 @@ const OVERLAY_TIMER = '/~/gossip/retry/overlay';
 
 export const CONFIG_KEY: string = CONFIG_PATH;
 export const TURNED_DOWN_KEY = '/~/gossip/turned-down';
+/** On these wires, a subscriber from a pause (`hops: 0`) leaves the wrapped agent, and subscribes to it again. */
+export const LEAVE_AGAIN_WIRE: Wire = '/~/gossip/again/leave';
+export const WATCH_AGAIN_WIRE: Wire = '/~/gossip/again/watch';
 export const OVERLAY_WIRE: Wire = '/~/gossip/overlay';
 
 export function isOurs(wire: Wire): boolean {

@@ -281,7 +281,7 @@ rows('first answers', [
     name: 'a first answer has one hop less than the rumor had',
     config: { hops: 9, tell: 'anybody' },
     input: answers(remembered(3)),
-    effects: [{ type: 'Answer', id: ID, hops: 2, body: 'latest' }],
+    effects: [{ type: 'Answer', to: BOB, id: ID, hops: 2, body: 'latest' }],
   },
   {
     name: 'with `hops: 0` there are no first answers',
@@ -299,7 +299,7 @@ rows('first answers', [
     name: 'a first answer of our own keeps the hops from its publication',
     config: { hops: 2, tell: 'anybody' },
     input: answers(remembered(2)),
-    effects: [{ type: 'Answer', id: ID, hops: 1, body: 'latest' }],
+    effects: [{ type: 'Answer', to: BOB, id: ID, hops: 1, body: 'latest' }],
   },
   {
     name: 'a rumor without hops left is not a first answer',
@@ -311,14 +311,14 @@ rows('first answers', [
     name: 'a first answer that we do not remember has 0 hops',
     config: { hops: 9, tell: 'anybody' },
     input: answers(undefined),
-    effects: [{ type: 'Answer', id: ID, hops: 0, body: 'latest' }],
+    effects: [{ type: 'Answer', to: BOB, id: ID, hops: 0, body: 'latest' }],
   },
   {
     name: 'a first answer never has more hops than `maxHops` allows',
     config: { hops: 2, tell: 'anybody' },
     setup: { maxHops: 3 },
     input: answers(remembered(14)),
-    effects: [{ type: 'Answer', id: ID, hops: 2, body: 'latest' }],
+    effects: [{ type: 'Answer', to: BOB, id: ID, hops: 2, body: 'latest' }],
   },
 ]);
 

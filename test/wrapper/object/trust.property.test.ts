@@ -1,20 +1,41 @@
-/** Seeded histories of changing trust, against a model of who must have each call, and who may. */
+/**
+ * Seeded histories of changing trust over weeks, against a model of who must have each call of an object and each note
+ * of an agent, and who may.
+ */
 import { expect, test } from '@jest/globals';
 import { seededRandom } from '../../../src/base/random.ts';
 import type { Random } from '../../../src/base/random.ts';
+import { defineMarks, save, withGossip } from '../../../src/index.ts';
+import type { Agent, GossipApp, SharingOptions } from '../../../src/index.ts';
 import { Timed } from '../../groups/support/timed.ts';
 import { Friend, numbered } from './friend.ts';
 
-const SEEDS = Array.from({ length: Number(process.env['HISTORIES'] ?? 6) }, (_, i) => i + 1);
+const [FIRST, LAST = FIRST] = (process.env['SEEDS'] ?? '1-6').split('-').map(Number) as [number, number?];
+const SEEDS = Array.from({ length: LAST - FIRST + 1 }, (_, i) => FIRST + i);
+const DAY_MS = 86_400_000;
+
+const marks = defineMarks({ note: String });
+/** Saves its notes, and offers them to each subscriber. They have no author, so a block only stops their sender. */
+const board: Agent = {
+  onPoke: ({ data }) => [save(String(data), true), marks.invent('note', String(data))],
+  onAgent(wire, sign) {
+    const heard = marks.heard(wire, sign);
+    return heard && save(heard.data as string, true);
+  },
+  onWatch: (_path, { saved }) => [...saved.keys()].map((text) => marks.answer('note', text)),
+  onPeek: (_path, { saved }) => [...saved.keys()],
+};
 
 interface Made {
   readonly items: readonly string[];
-  readonly by: Person;
+  /** `undefined` for a note. */
+  readonly by?: Person;
   /** `undefined` for everybody. */
-  readonly audience: readonly Person[] | undefined;
+  readonly audience?: readonly Person[] | undefined;
 }
 
 class Person extends Friend {
+  board!: GossipApp;
   hops = 2;
   pins = false;
   isOnline = true;
@@ -26,6 +47,18 @@ class Person extends Friend {
   readonly must = new Map<Made, number>();
   readonly may = new Map<Made, number>();
   readonly recalled = new Map<Made, number>();
+  readonly spent = new Set<Made>();
+
+  async boot(): Promise<void> {
+    await this.start({ hops: 2, pinAudience: this.pins });
+    const running = this.device.node.run('board', withGossip(board, { marks, hops: 2 }));
+    await this.do(running.then((app) => (this.board = app)));
+    this.board.events$.subscribe((event) => this.events.push(event));
+  }
+
+  configure(change: Pick<SharingOptions, 'hops' | 'tell'>): Promise<void> {
+    return this.do(Promise.all([this.app.configure(change), this.board.configure(change)]));
+  }
 
   tells(other: Person): boolean {
     return (this.tellsOnlyFamily ? this.family : this.friends).has(other) && !this.blocked.has(other);
@@ -35,15 +68,23 @@ class Person extends Friend {
     if (!this.isOnline || !to.isOnline || this.hops === 0 || !this.tells(to) || to.blocked.has(this)) return;
     for (const [made, left] of this[bound]) {
       const { by, audience } = made;
-      if (left === 0 || this.blocked.has(by) || (by === this && audience?.includes(to) === false)) continue;
-      let hops = to.hops === 0 ? 0 : Math.min(left, by === this ? this.hops : left) - 1;
-      if (bound === 'may') to.recalled.set(made, (hops = Math.max(hops, to.recalled.get(made) ?? 0)));
-      if (!to.blocked.has(by) || to[bound].has(made)) to[bound].set(made, Math.max(hops, to[bound].get(made) ?? 0));
+      if (left === 0 || this.blocked.has(by!) || (by === this && audience?.includes(to) === false)) continue;
+      to.take(made, to.hops === 0 ? 0 : Math.min(left, by === this ? this.hops : left) - 1, bound);
     }
+  }
+
+  take(made: Made, offered: number, bound: 'must' | 'may'): void {
+    let hops = offered;
+    const had = this[bound].get(made);
+    if (bound === 'may') this.recalled.set(made, (hops = Math.max(hops, this.recalled.get(made) ?? 0)));
+    // An agent does not ask again for a note that came during a pause.
+    if (bound === 'must' && made.by === undefined && this.hops === 0 && (had ?? 0) === 0) this.spent.add(made);
+    if (bound === 'must' && this.spent.has(made)) hops = 0;
+    if (!this.blocked.has(made.by!) || had !== undefined) this[bound].set(made, Math.max(hops, had ?? 0));
   }
 }
 
-type Step = (one: Person, other: Person, random: Random) => Promise<unknown>;
+type Step = (one: Person, other: Person, random: Random, world: Timed, all: readonly Person[]) => Promise<unknown>;
 
 const call: Step = (one, _, random) => {
   // Large calls fill segments, which need cursors.
@@ -56,15 +97,26 @@ const call: Step = (one, _, random) => {
 const STEPS: Readonly<Record<string, Step>> = {
   call,
   'call again': call,
-  restart: (one) => one.start(),
+  note(one, _, random) {
+    const made = { items: [`note-${random.below(2 ** 30)}`] };
+    for (const bound of [one.must, one.may]) bound.set(made, one.hops);
+    return one.do(one.board.poke('add', made.items[0]));
+  },
+  async days(_one, _other, random, world, all) {
+    const online = all.filter(({ isOnline }) => isOnline);
+    for (const one of online) await one.device.stop();
+    world.time.jump([1, 3, 8, 16][random.below(4)]! * DAY_MS);
+    for (const one of online) await one.boot();
+  },
+  restart: (one) => one.boot(),
   stop(one) {
     one.isOnline = false;
     return one.device.stop();
   },
-  hops: (one, _, random) => one.do(one.app.configure({ hops: (one.hops = random.below(4)) })),
+  hops: (one, _, random) => one.configure({ hops: (one.hops = random.below(4)) }),
   tell(one) {
     one.tellsOnlyFamily = !one.tellsOnlyFamily;
-    return one.do(one.app.configure({ tell: one.tellsOnlyFamily ? { label: 'family' } : 'mutuals' }));
+    return one.configure({ tell: one.tellsOnlyFamily ? { label: 'family' } : 'mutuals' });
   },
   async meet(one, other) {
     if (one.friends.has(other)) {
@@ -89,7 +141,9 @@ function befriend(one: Person, other: Person): Promise<void> {
   return one.befriend(other);
 }
 
-function faultsOf({ items, must, may, events }: Person): readonly string[] {
+function faultsOf({ items: calls, board, must, may, events, isOnline }: Person): readonly string[] {
+  if (!isOnline) return [];
+  const items = [...calls, ...(board.peek('/') as string[])];
   const itemsOf = (bound: Person['may']): string[] => [...bound.keys()].flatMap((made) => made.items);
   const allowed = itemsOf(may);
   return [
@@ -100,13 +154,13 @@ function faultsOf({ items, must, may, events }: Person): readonly string[] {
 }
 
 test.each(SEEDS)(
-  'each object has the calls that it is due, and no others (seed %i)',
+  'each node has the calls and notes that it is due, and no others (seed %i)',
   async (seed) => {
     const [world, random, all, history] = [new Timed(), seededRandom(seed), new Array<Person>(), new Array<string>()];
     while (all.length < 4) {
       const one = new Person(world);
       one.pins = random.below(3) === 0;
-      await one.start({ hops: one.hops, pinAudience: one.pins });
+      await one.boot();
       if (all.length > 0) await befriend(one, all.at(-1)!);
       all.push(one);
     }
@@ -116,7 +170,7 @@ test.each(SEEDS)(
       const b = (a + 1 + random.below(3)) % 4;
       const [name, step] = all[a]!.isOnline ? steps[random.below(steps.length)]! : ['start', STEPS['restart']!];
       all[a]!.isOnline = true;
-      await step(all[a]!, all[b]!, random);
+      await step(all[a]!, all[b]!, random, world, all);
       history.push(`${a} ${name} ${name === 'hops' ? all[a]!.hops : b}`);
       for (let hop = 0; hop < 3; hop += 1)
         for (const from of all)
