@@ -137,9 +137,9 @@ function faultsOf(section: Section): string[] {
 }
 
 describe('the exports', () => {
-  test('the compiler finds all eight entry points, and the members of their types', () => {
-    expect(new Set(api.map(({ entry }) => entry)).size).toBe(8);
-    expect(entryPoints().size).toBe(8);
+  test('the compiler finds all nine entry points, and the members of their types', () => {
+    expect(new Set(api.map(({ entry }) => entry)).size).toBe(9);
+    expect(entryPoints().size).toBe(9);
     expect(exportOf('Group').members.get('invite')?.words).toContain('anyMember');
     expect(exportOf('PalsHandle').members.get('invite')?.words).toContain('ttlMs');
     expect(exportOf('HearsayProvider').members.get('once')?.isInherited).toBe(false);
