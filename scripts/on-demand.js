@@ -17,6 +17,7 @@ export const WITH_NODE = [
   'src/base/util/earliest-deadline-timer.ts',
   'src/runtime/exchange/rumor-frame-format.ts',
   'src/marks/rumor-format.ts',
+  'src/marks/strip-undeclared-fields.ts',
 ];
 
 /**
