@@ -1,0 +1,29 @@
+import { tabNode, withGossip } from 'hearsay';
+import { zustandState } from 'hearsay/stores';
+import * as z from 'zod';
+import { COLUMNS, useBoard } from './store.ts';
+
+const name = localStorage.getItem('name') ?? (prompt('What is your name?')?.trim().slice(0, 16) || 'Somebody');
+localStorage.setItem('name', name);
+const relay = (import.meta.env.VITE_RELAY as string | undefined) ?? 'ws://127.0.0.1:7700';
+const tab = tabNode({ dir: 'board', name, keepers: [relay] });
+
+const shared = withGossip(useBoard, {
+  state: zustandState(['cards']),
+  schemas: { 'cards.*': z.object({ id: z.string(), title: z.string(), column: z.enum(COLUMNS) }) },
+  existing: 'share',
+});
+export const app = tab.run('board', shared, { in: 'board' });
+
+export async function invite(): Promise<string> {
+  const link = await tab.use(async (node) => (await node.group('board')).invite());
+  return `${location.origin}${location.pathname}#${link}`;
+}
+
+/** Joins the board of the invite in the page's address, if there is one. */
+export async function join(): Promise<void> {
+  const link = location.hash.slice(1);
+  if (!link.startsWith('hearsay:')) return;
+  await tab.use((node) => node.accept(link, { as: 'board' }));
+  history.replaceState(null, '', location.pathname);
+}
