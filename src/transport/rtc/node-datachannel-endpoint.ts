@@ -17,7 +17,8 @@ export type Library = typeof nodeDatachannel;
  */
 export const loadNative: () => Promise<Library> = lazily(async () => {
   try {
-    return (await import('node-datachannel')).default;
+    // Next.js would follow this import into native code when it renders a page on the server, and fail.
+    return (await import(/* webpackIgnore: true */ 'node-datachannel')).default;
   } catch (cause) {
     const isBinaryMissing = /\.node\b|native/i.test(String((cause as Error).message));
     const message = isBinaryMissing
