@@ -53,7 +53,7 @@ const CONTEXT = `
   })
     .flatMap(([type, names]) => names.split(' ').map((name) => `declare const ${name}: ${type};`))
     .join('\n')}
-  ${['@tiptap/*', 'codemirror', 'quill*', 'y-*', 'react-dom/client', '*.jsx'].map((name) => `declare module '${name}';`).join('\n')}
+  ${['@tiptap/*', 'codemirror', 'quill*', 'y-*', 'react-dom/client', '*.jsx', '*/store.js', '*/share.js'].map((name) => `declare module '${name}';`).join('\n')}
 `;
 const JAVASCRIPT_OPTIONS = {
   allowJs: true,
