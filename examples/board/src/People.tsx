@@ -7,17 +7,19 @@ export function People(): ReactNode {
   const { online, unconfirmed } = useStatus(app);
   const [link, setLink] = useState('');
   const [problem, setProblem] = useState('');
+  const [isReady, setReady] = useState(false);
   const fail = (error: Error): void => setProblem(error.message);
   useEffect(() => {
     const follow = (): void => void join().catch(fail);
     follow();
+    app.ready.then(() => setReady(true), fail);
     addEventListener('hashchange', follow);
     return () => removeEventListener('hashchange', follow);
   }, []);
   return (
     <>
       <span className={unconfirmed > 0 ? 'status unsent' : 'status'}>
-        {unconfirmed > 0 ? `${unconfirmed} unsent` : 'All sent'}
+        {!isReady ? 'Loading' : unconfirmed > 0 ? `${unconfirmed} unsent` : 'All sent'}
       </span>
       <ul className="online" aria-label="Online">
         {online.map(({ id, name }) => (
