@@ -30,6 +30,10 @@ const SHORT = {
   restore: ['--topics', '2', '--messages', '20'],
   groups: ['--topics', '2', '--messages', '500', '--seconds', '0.3'],
   chat: ['--nodes', '3', '--messages', '20', '--seconds', '0.3'],
+  lone: ['--nodes', '3', '--seconds', '0.3', '--systems', 'hypercore'],
+  app: ['--nodes', '3', '--messages', '20', '--seconds', '0.3'],
+  'long-log': ['--messages', '200'],
+  'app-tab': ['--messages', '200'],
   newcomer: ['--messages', '200'],
   tab: ['--messages', '200'],
   'cold-start': ['--topics', '2', '--messages', '300'],
@@ -50,9 +54,10 @@ async function check(name) {
 const faults = [];
 const began = performance.now();
 const names = /** @type {(keyof typeof SHORT)[]} */ ([...scenarios.keys()]);
-await Promise.all(names.filter((name) => name !== 'tab').map(check));
-// Alone, because it finds the browser as the one new child of this process.
+await Promise.all(names.filter((name) => !name.endsWith('tab')).map(check));
+// Alone, because each finds the browser as the one new child of this process.
 await check('tab');
+await check('app-tab');
 for (const fault of faults) console.error(`\n${fault}`);
 console.log(
   `\n${faults.length === 0 ? 'Every scenario delivered everything' : 'The check failed'}, in ${((performance.now() - began) / 1000).toFixed(0)} s.`,

@@ -26,14 +26,21 @@ export async function inChatProcess(body, profile) {
  * @param {string} system
  * @param {number} count
  */
-export async function startAuthor(system, count) {
-  const author = /** @type {ChatProcess} */ (new Child(PROGRAM));
-  try {
+export function startAuthor(system, count) {
+  return startChatProcess(async (author) => {
     await author.ask('start', { system, members: 1 });
     await author.ask('write', count);
-    return author;
+  });
+}
+
+/** Starts a process that the caller ends, unless `prepare` fails. @param {(process: ChatProcess) => unknown} prepare */
+export async function startChatProcess(prepare) {
+  const child = /** @type {ChatProcess} */ (new Child(PROGRAM));
+  try {
+    await prepare(child);
+    return child;
   } catch (error) {
-    await author.end();
+    await child.end();
     throw error;
   }
 }

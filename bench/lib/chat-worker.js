@@ -186,9 +186,9 @@ class ChatWorker {
   }
 }
 
-/** @param {string} system @returns {Promise<Chat>} */
+/** @param {string} system a file of `chats/`, unless it names its folder @returns {Promise<Chat>} */
 function load(system) {
-  return import(`../chats/${system}.js`);
+  return import(system.includes('/') ? `../${system}.js` : `../chats/${system}.js`);
 }
 
 /** The CPU time of all threads of this process. */

@@ -32,9 +32,10 @@ const PATIENCE_SECONDS = 180;
 export async function compare(scenario, setting, options, say) {
   /** @type {Map<string, Promise<Fixture | undefined>>} */
   const fixtures = new Map();
+  const seconds = PATIENCE_SECONDS + (options.seconds ?? 0);
   const fixtureOf = (/** @type {string} */ system) => {
     if (!fixtures.has(system) && scenario.prepare !== undefined)
-      fixtures.set(system, within(PATIENCE_SECONDS, scenario.prepare(system, setting)));
+      fixtures.set(system, within(seconds, scenario.prepare(system, setting)));
     return fixtures.get(system);
   };
   try {

@@ -2,7 +2,7 @@
 import { median } from './statistics.js';
 
 /** @import { Turn } from './compare.js' */
-/** @typedef {{ work: string, api: string, column: string, unit: string }} Figure one column of a scenario */
+/** @typedef {Record<'work' | 'api' | 'column' | 'unit', string> & { system?: string }} Figure a scenario's column */
 /** @typedef {{ median: number, min: number, max: number }} Spread */
 /** @typedef {ReturnType<typeof ratiosOf>} Ratios */
 
@@ -19,12 +19,13 @@ export function ratiosOf(figure, peer, turns) {
     if (!(value > 0 && value < Infinity)) throw new RangeError(`${system} has no ${figure.column} in one repetition.`);
     return value;
   };
+  const { system: ours = 'hearsay' } = figure;
   const over = (/** @type {string} */ system) =>
-    spreadOf(turns.map((turn) => valueOf(turn, 'hearsay') / valueOf(turn, system)));
+    spreadOf(turns.map((turn) => valueOf(turn, ours) / valueOf(turn, system)));
   return {
     ...figure,
     peer,
-    ours: spreadOf(turns.map((turn) => valueOf(turn, 'hearsay'))),
+    ours: spreadOf(turns.map((turn) => valueOf(turn, ours))),
     theirs: spreadOf(turns.map((turn) => valueOf(turn, peer))),
     ratio: over(peer),
     toBaseline: turns.some((turn) => 'baseline' in turn) ? over('baseline') : undefined,

@@ -33,7 +33,7 @@ export async function section(options, say) {
   return {
     text: tables.join('\n\n'),
     lines,
-    systems: new Set(results.map(({ system }) => `${folder}/${system}`)),
+    systems: new Set(folder === 'none' ? [] : results.map(({ system }) => `${folder}/${system}`)),
     disturbed: results.some(({ disturbed }) => disturbed > 0),
     // The burst measures what is lost.
     incomplete:
@@ -54,13 +54,18 @@ export async function setups(systems) {
   const [gossips, chats] = [/** @type {string[]} */ ([]), /** @type {string[]} */ ([])];
   for (const path of systems) {
     const system = /** @type {System | Chat} */ (await import(`../${path}.js`));
-    const [name, versions] = [path.split('/')[1], system.installs.map((one) => `${one} ${versionOf(one)}`).join(', ')];
+    const name = path === 'apps/hearsay' ? 'hearsay-call' : path.split('/')[1];
+    const versions = system.installs.map((one) => `${one} ${versionOf(one)}`).join(', ');
     if ('signs' in system)
       chats.push(`| ${[name, system.signs, system.encrypts, system.stores, system.setup, versions].join(' | ')} |`);
     else gossips.push(`- ${name}: ${system.setup}. ${versions}`.trimEnd());
   }
   if (chats.length > 0)
     chats.unshift('| system | signs | encrypts | stored by | setup | packages |', '|---|---|---|---|---|---|');
-  const parts = [`${cores} × ${cpu}, ${memoryGiB} GiB, ${os}, Node ${node}.`, gossips.join('\n'), chats.join('\n')];
+  const parts = [
+    `${cores} × ${cpu}, ${memoryGiB} GiB, ${os}, Node ${node}.`,
+    gossips.join('\n'),
+    [...new Set(chats)].join('\n'),
+  ];
   return parts.filter((part) => part !== '').join('\n\n');
 }

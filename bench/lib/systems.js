@@ -7,3 +7,6 @@ export const ALL = [...GOSSIPS, ...LIMITS];
 /** The systems that groups are compared with, from `chats/`. */
 export const STORING_CHATS = ['hearsay', 'hypercore', 'autobase', 'automerge', 'y-websocket'];
 export const CHATS = [...STORING_CHATS, 'gossipsub'];
+
+/** Wrapped apps and their peers, from `apps/`. */
+export const APPS = ['hearsay', 'hearsay-state', 'hearsay-in-group', 'hypercore', 'gossipsub', 'automerge'];

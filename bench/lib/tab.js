@@ -1,5 +1,6 @@
 /** A Chromium tab with an empty profile, which runs one bundled script. */
 import { createServer } from 'node:http';
+import { resolve } from 'node:path';
 import process from 'node:process';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
@@ -14,10 +15,10 @@ const DOCUMENT = '<!doctype html><script type="module" src="/stdin.js"></script>
 
 /**
  * @param {string} script the source of the page. Its imports start at the root of the checkout.
- * @param {{ minify?: boolean }} [options]
+ * @param {{ minify?: boolean, checkout?: string | undefined }} [options] `checkout` has the sources of hearsay
  * @returns `undefined` if no Chromium starts here
  */
-export async function openTab(script, { minify = true } = {}) {
+export async function openTab(script, { minify = true, checkout = root } = {}) {
   const driver = `${root}build/bench/chromium.js`;
   await build({
     entryPoints: [`${root}test/browser/chromium.ts`],
@@ -36,8 +37,8 @@ export async function openTab(script, { minify = true } = {}) {
   if (chromium === undefined) return undefined;
   const { outputFiles } = await build({
     stdin: { contents: script, resolveDir: root },
-    tsconfig: `${root}config/tsconfig.browser.json`,
-    alias: { hearsay: `${root}src/index.ts` },
+    tsconfig: resolve(checkout, 'config/tsconfig.browser.json'),
+    alias: { hearsay: resolve(checkout, 'src/index.ts') },
     bundle: true,
     minify,
     outdir: '/',
@@ -50,7 +51,7 @@ export async function openTab(script, { minify = true } = {}) {
     const type = file === undefined ? 'text/html' : url?.endsWith('.wasm') ? 'application/wasm' : 'text/javascript';
     response.writeHead(200, { 'Content-Type': type }).end(file?.contents ?? DOCUMENT);
   });
-  await new Promise((resolve) => server.listen(0, '127.0.0.1', () => resolve(undefined)));
+  await new Promise((done) => server.listen(0, '127.0.0.1', () => done(undefined)));
   const others = children();
   /** @type {Browser} */
   const browser = await openBrowser(chromium);

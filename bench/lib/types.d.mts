@@ -67,7 +67,7 @@ export interface ChatMember {
   close(): unknown;
 }
 
-/** A system that groups are compared with. Each is a file in `chats/`. */
+/** A system that groups are compared with. Each is a file in `chats/` or `apps/`. */
 export interface Chat extends Pick<System, 'installs' | 'setup'> {
   readonly signs: string;
   readonly encrypts: string;
@@ -148,8 +148,8 @@ export interface Column {
 export interface Scenario<F extends Fixture | undefined = Fixture | undefined> {
   readonly name: string;
   readonly about: string;
-  /** The folder of its systems. @defaultValue `'systems'` */
-  readonly folder?: 'chats';
+  /** The folder of its systems, or `'none'` if `about` describes them. @defaultValue `'systems'` */
+  readonly folder?: 'chats' | 'apps' | 'none';
   /** Whether `--baseline` applies. @defaultValue true if the scenario has other systems than hearsay */
   readonly hasBaseline?: boolean;
   /** In the order in which they take turns. */

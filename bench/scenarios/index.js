@@ -1,5 +1,7 @@
 /** All scenarios, by name. */
 import { scenario as absence } from './absence.js';
+import { scenario as appTab } from './app-tab.js';
+import { scenario as app } from './app.js';
 import { scenario as burst } from './burst.js';
 import { scenario as chat } from './chat.js';
 import { scenario as coldStart } from './cold-start.js';
@@ -9,6 +11,8 @@ import { scenario as idle } from './idle.js';
 import { scenario as join } from './join.js';
 import { scenario as latency } from './latency.js';
 import { scenario as link } from './link.js';
+import { scenario as lone } from './lone.js';
+import { scenario as longLog } from './long-log.js';
 import { scenario as lowRate } from './low-rate.js';
 import { scenario as newcomer } from './newcomer.js';
 import { scenario as restore } from './restore.js';
@@ -39,7 +43,11 @@ export const scenarios = new Map(
     devices,
     restore,
     groups,
+    app,
+    longLog,
+    appTab,
     chat,
+    lone,
     newcomer,
     tab,
     coldStart,

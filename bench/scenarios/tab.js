@@ -29,31 +29,40 @@ export const scenario = {
   ],
   settings: ({ messages = 10_000 }) => [{ messages }],
   prepare: (system, setting) => startAuthor(system, Number(setting['messages'])),
-  async measure(system, setting, { profile }, author) {
-    const script = `import { join } from './bench/chats/tabs/${system}.js';
+  measure: (system, setting, { profile }, author) =>
+    catchUpInTab(`chats/tabs/${system}`, author, Number(setting['messages']), { profile }),
+};
+
+/**
+ * @param {string} entry the module in bench that exports `join`
+ * @param {ChatProcess} author
+ * @param {number} count
+ * @param {{ profile: string | undefined, checkout?: string | undefined }} options
+ */
+export async function catchUpInTab(entry, author, count, { profile, checkout }) {
+  const script = `import { join } from './bench/${entry}.js';
       globalThis.catchUp = (invite, all) => new Promise((resolve, reject) => {
         const beganMs = performance.now();
         join(invite, (count) => count === all && resolve(performance.now() - beganMs)).catch(reject);
       });`;
-    // A profile needs the names of the functions.
-    const tab = await openTab(script, { minify: profile === undefined });
-    if (tab === undefined) throw new Error('No Chromium starts on this machine.');
-    try {
-      const invite = await author.ask('invite');
-      const before = await whenIdle(tab.cpuMs);
-      const stopProfiler = profile === undefined ? undefined : await tab.startProfiler();
-      const elapsedMs = await tab.call('catchUp', invite, Number(setting['messages']));
-      await sleep(DEFERRED_MS);
-      if (profile !== undefined && stopProfiler !== undefined) {
-        mkdirSync(profile, { recursive: true });
-        writeFileSync(join(profile, `tab-${system}-${Date.now()}.cpuprofile`), await stopProfiler());
-      }
-      return { cpuMs: (await whenIdle(tab.cpuMs)) - before, elapsedMs };
-    } finally {
-      await tab.close();
+  // A profile needs the names of the functions.
+  const tab = await openTab(script, { minify: profile === undefined, checkout });
+  if (tab === undefined) throw new Error('No Chromium starts on this machine.');
+  try {
+    const invite = await author.ask('invite');
+    const before = await whenIdle(tab.cpuMs);
+    const stopProfiler = profile === undefined ? undefined : await tab.startProfiler();
+    const elapsedMs = await tab.call('catchUp', invite, count);
+    await sleep(DEFERRED_MS);
+    if (profile !== undefined && stopProfiler !== undefined) {
+      mkdirSync(profile, { recursive: true });
+      writeFileSync(join(profile, `${entry.replaceAll('/', '-')}-${Date.now()}.cpuprofile`), await stopProfiler());
     }
-  },
-};
+    return { cpuMs: (await whenIdle(tab.cpuMs)) - before, elapsedMs };
+  } finally {
+    await tab.close();
+  }
+}
 
 /** @param {() => number} cpuMs */
 async function whenIdle(cpuMs) {
