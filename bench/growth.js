@@ -1,6 +1,6 @@
 /**
  * The cost of a long log of calls, among friends and in a group. Two people edit a board of 200 cards in turns, with
- * `snapshot`. Each person is a process, on disk and on loopback. docs/reference/storage.md has the figures.
+ * `snapshot`. Each person is a process, on disk and on loopback. BENCHMARKS.md has the figures.
  *
  *   npm run build && node bench/growth.js [calls] [friends] [group]
  */
@@ -40,7 +40,7 @@ async function serve(dir, audience, listen, link) {
   const board = withGossip(
     { set },
     {
-      methods: { set: (card) => /** @type {Card} */ (card) },
+      methods: { set: (/** @type {unknown} */ card) => /** @type {Card} */ (card) },
       reset: () => (state = empty()),
       snapshot: { save: () => state, load: (/** @type {typeof state} */ saved) => void (state = saved) },
       ...(audience === 'friends' && { hops: 2 }),

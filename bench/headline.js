@@ -14,40 +14,61 @@ const CHART = 'docs/pictures/headline.svg';
 const REPETITIONS = 5;
 const FLOOD = 'ws-sealed-batched';
 
-/** @type {readonly { run: string, peer: string, figures: readonly Figure[] }[]} */
+const PER_DELIVERY = 'CPU µs per delivery';
+
+/** @type {readonly { run: string, peers: readonly string[], figures: readonly Figure[] }[]} */
 const RUNS = [
   {
-    run: 'low-rate',
-    peer: FLOOD,
+    run: 'app',
+    peers: ['hypercore', 'gossipsub', 'automerge'],
     figures: [
-      figure('12 nodes, 20 messages a second', 'withGossip', 'cpuMicrosecondsPerDelivery', 'CPU µs per delivery'),
+      figure('five friends, busy', 'app.call', 'busyMicros', PER_DELIVERY),
+      { ...figure('five friends, busy', 'state', 'busyMicros', PER_DELIVERY), system: 'hearsay-state' },
     ],
   },
   {
+    run: 'long-log',
+    peers: ['short-log'],
+    figures: [figure('after 100,000 calls', 'app.call', 'busyMicros', PER_DELIVERY)],
+  },
+  {
+    run: 'low-rate',
+    peers: [FLOOD],
+    figures: [figure('12 nodes, 20 messages a second', 'withGossip', 'cpuMicrosecondsPerDelivery', PER_DELIVERY)],
+  },
+  {
     run: 'latency --seconds 3',
-    peer: FLOOD,
+    peers: [FLOOD],
     figures: [figure('30 nodes, 50 messages a second', 'withGossip', 'latencyMs.p50', 'p50 latency, ms')],
   },
   {
     run: 'throughput --nodes 30 --bytes 256 --processes 1 --seconds 2',
-    peer: FLOOD,
-    figures: [figure('30 busy nodes', 'withGossip', 'cpuMicrosecondsPerDelivery', 'CPU µs per delivery')],
+    peers: [FLOOD],
+    figures: [figure('30 busy nodes', 'withGossip', 'cpuMicrosecondsPerDelivery', PER_DELIVERY)],
   },
   {
     run: 'chat',
-    peer: 'hypercore',
+    peers: ['hypercore'],
     figures: [
-      figure('group of five, busy', 'group.send', 'busyMicros', 'CPU µs per delivery'),
+      figure('group of five, busy', 'group.send', 'busyMicros', PER_DELIVERY),
       figure('ten messages a second', 'group.send', 'steadyMs', 'CPU ms per message'),
-      figure('a lone message', 'group.send', 'loneMs', 'CPU ms per message'),
       figure('1,000 messages in one turn', 'group.send', 'burstMs', 'ms until all have them'),
     ],
   },
-  { run: 'newcomer', peer: 'automerge', figures: [figure('a newcomer gets 10,000', 'node.accept', 'cpuMs', 'CPU ms')] },
-  { run: 'tab', peer: 'automerge', figures: [figure('a tab gets 10,000', 'node.accept', 'cpuMs', 'CPU ms')] },
+  {
+    run: 'lone',
+    peers: ['hypercore'],
+    figures: [figure('a lone message', 'group.send', 'cpuMs', 'CPU ms per message')],
+  },
+  {
+    run: 'newcomer',
+    peers: ['automerge'],
+    figures: [figure('a newcomer gets 10,000', 'node.accept', 'cpuMs', 'CPU ms')],
+  },
+  { run: 'tab', peers: ['automerge'], figures: [figure('a tab gets 10,000', 'node.accept', 'cpuMs', 'CPU ms')] },
   {
     run: 'cold-start',
-    peer: 'hypercore',
+    peers: ['hypercore'],
     figures: [figure('cold start, ten full groups', 'node.group', 'cpuMs', 'CPU ms')],
   },
 ];
@@ -67,14 +88,18 @@ export async function headline(baseline, say) {
   /** @type {Ratios[]} */
   const rows = [];
   const commands = [];
-  for (const { run, peer, figures } of RUNS) {
-    const command = `${run} --systems ${peer}`;
+  for (const { run, peers, figures } of RUNS) {
+    const command = `${run} --systems ${[...figures.flatMap(({ system }) => system ?? []), ...peers].join()}`;
     // The table says how busy the machine was. Trying again could take all day.
-    const given = { repetitions: REPETITIONS, tolerateLoad: true, baseline: peer === FLOOD ? baseline : undefined };
+    const given = {
+      repetitions: REPETITIONS,
+      tolerateLoad: true,
+      baseline: peers.includes(FLOOD) ? baseline : undefined,
+    };
     const { text, lines, incomplete } = await section({ ...parseOptions(command.split(' ')), ...given }, say);
     say(text);
     if (incomplete) return undefined;
-    rows.push(...figures.map((one) => ratiosOf(one, peer, lines[0]?.turns ?? [])));
+    rows.push(...figures.flatMap((one) => peers.map((peer) => ratiosOf(one, peer, lines[0]?.turns ?? []))));
     commands.push(`\`${command}\``);
   }
   writeFileSync(new URL(`../${CHART}`, import.meta.url), chart(rows));
@@ -87,8 +112,14 @@ export async function headline(baseline, say) {
     `"Other load" is the median share of the machine that other processes used during a run. ${stateOf(rows)}`,
     `\`npm run bench -- headline${name === undefined ? '' : ` --baseline ../${name}`}\` measures these rows again, and writes the table and the chart.${name === undefined ? '' : ` The directory holds a build of \`${name}\`.`} To measure one scenario, give \`npm run bench --\` one of ${commands.join(', ')}. Without \`--systems\`, all peers run. [What bounds these figures](docs/internals/performance.md) has the profiles.`,
     '## The systems',
-    `\`${FLOOD}\` is a bare flood that encrypts its links. It authenticates, validates and stores nothing, so it shows what the machine can do. Messages have 256 bytes with \`withGossip\`, and 100 bytes of text in groups. All links are on loopback.`,
-    await setups(['systems/hearsay', `systems/${FLOOD}`, ...CHATS.map((system) => `chats/${system}`)]),
+    `\`${FLOOD}\` is a bare flood that encrypts its links. It authenticates, validates and stores nothing, so it shows what the machine can do. Messages have 256 bytes with \`withGossip\`, and 100 bytes of text elsewhere. \`short-log\` is hearsay itself with 5,000 calls. All links are on loopback.`,
+    await setups([
+      'systems/hearsay',
+      `systems/${FLOOD}`,
+      'apps/hearsay',
+      'apps/hearsay-state',
+      ...CHATS.map((system) => `chats/${system}`),
+    ]),
   ].join('\n\n');
 }
 

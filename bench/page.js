@@ -28,6 +28,8 @@ const RUNS = [
 ];
 
 const TITLE = '## Single runs';
+/** Written by hand from the output of single scripts, and kept. */
+const SCRIPTS = '## Scripts';
 const HEAD = `${TITLE}
 
 \`npm run bench -- all\` measures the headline and then everything below, and writes the whole page. \`headline\` alone leaves the figures below as they are, so they can come from an earlier commit. \`npm run bench\` lists the scenarios and their options.
@@ -55,7 +57,7 @@ export async function writeHeadline(baseline, say) {
  * @returns {Promise<boolean>} whether everything was measured
  */
 export async function writeSingleRuns(say) {
-  const { first } = parts();
+  const { first, scripts } = parts();
   const systems = new Set();
   const sections = [HEAD];
   let isComplete = true;
@@ -69,7 +71,7 @@ export async function writeSingleRuns(say) {
     // After each scenario, so that a run that ends early leaves what it has.
     writeFileSync(
       PAGE,
-      `${first}${[...sections, `## Machine and versions\n\n${await setups(systems)}`].join('\n\n')}\n`,
+      `${first}${[...sections, `## Machine and versions\n\n${await setups(systems)}`].join('\n\n')}\n\n${scripts}`,
     );
   }
   return isComplete;
@@ -78,5 +80,6 @@ export async function writeSingleRuns(say) {
 function parts() {
   const page = readFileSync(PAGE, 'utf8');
   const at = page.includes(TITLE) ? page.indexOf(TITLE) : page.length;
-  return { first: page.slice(0, at), second: page.slice(at) };
+  const scripts = page.includes(SCRIPTS) ? page.slice(page.indexOf(SCRIPTS)) : '';
+  return { first: page.slice(0, at), second: page.slice(at), scripts };
 }

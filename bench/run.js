@@ -17,7 +17,7 @@ const USAGE_ERROR = 2;
 const DISTURBED = 3;
 const INCOMPLETE = 4;
 /** For everything on the page. */
-const MAX_MINUTES = 60;
+const MAX_MINUTES = 120;
 /** The commands that write BENCHMARKS.md. */
 const WRITERS = ['headline', 'all'];
 

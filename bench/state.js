@@ -12,8 +12,9 @@ import { zustandState } from '../dist/integrations/stores/index.js';
 const [ROUNDS, EDITS] = [7, 40];
 const card = z.object({ id: z.string(), title: z.string(), likes: z.number(), done: z.boolean() });
 
+/** @param {number} size @param {string} kind */
 async function msPerEdit(size, kind) {
-  const fix = kind === 'frozen' ? Object.freeze : (value) => value;
+  const fix = kind === 'frozen' ? Object.freeze : (/** @type {any} */ value) => value;
   const cards = Array.from({ length: size }, (_, n) =>
     fix({ id: randomUUID(), title: `Card ${n}`, likes: 0, done: false }),
   );
@@ -36,7 +37,7 @@ async function msPerEdit(size, kind) {
   }
   await node.close();
   rmSync(dir, { recursive: true });
-  return rounds.sort((a, b) => a - b)[ROUNDS >> 1];
+  return rounds.sort((a, b) => a - b)[ROUNDS >> 1] ?? NaN;
 }
 
 await msPerEdit(1_000, 'frozen');
