@@ -282,7 +282,10 @@ export class GroupCore {
 
   /** Saves values for the app and the group's handle, on this device only. A value of `undefined` deletes its key. */
   save(values: Readonly<Record<string, unknown>>): void {
-    for (const [key, value] of Object.entries(values)) this.#parts.event.save(APP_VALUES + key, value);
+    for (const [key, value] of Object.entries(values)) {
+      this.#parts.event.save(APP_VALUES + key, value);
+      this.outbox.saved(APP_VALUES + key, value);
+    }
   }
 
   /**

@@ -3,11 +3,20 @@
  * confirmed a copy. Sans-I/O.
  */
 import type { PeerId } from '../../base/ids.ts';
+import { encodePayload } from '../../marks/payload-cbor-codec.ts';
 import type { EffectCollector } from '../core/effect-collector.ts';
+import { APP_VALUES } from '../core/storage-keys-and-loader.ts';
+import type { KeeperSelection } from '../keepers/client/keeper-selection.ts';
+import { intactChainIn } from '../keepers/client/remote-store-state.ts';
+import { shortHash } from '../keys/group-crypto.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import type { MessageLog } from '../messages/message-log.ts';
 import { numbersOf } from '../messages/receipts.ts';
+import type { AntiEntropy } from './anti-entropy.ts';
+import type { AppReplicas } from './app-replicas.ts';
 import type { LogProgress } from './log-progress.ts';
+import { SHARED } from './replica-names.ts';
+import { isSame } from './summaries.ts';
 
 /** The key of `[device, confirmed]`. It names the device, since a backup brings the value to another one. */
 const CONFIRMED = 'outbox';
@@ -20,9 +29,53 @@ export interface OutboxPort {
   readonly log: Pick<MessageLog, 'high'>;
   readonly logProgress: Pick<LogProgress, 'confirmed' | 'askNeighbours'>;
   readonly kept: { prune(): void };
+  readonly shared: Pick<AppReplicas, 'summaryOf'>;
+  readonly sync: Pick<AntiEntropy, 'neighbours' | 'summaryAt'>;
+  readonly keepers: Pick<KeeperSelection, 'connected'>;
+}
+
+/** A durable map of one kind of item. It lies among the app's values, so that a merge of groups takes it along. */
+class Items<Value> {
+  readonly #all = new Map<string, Value>();
+  readonly #prefix: string;
+  readonly #event: OutboxPort['event'];
+
+  constructor(kind: string, event: OutboxPort['event']) {
+    this.#prefix = `${APP_VALUES}outbox/${kind}/`;
+    this.#event = event;
+  }
+
+  get all(): ReadonlyMap<string, Value> {
+    return this.#all;
+  }
+
+  has(id: string): boolean {
+    return this.#all.has(id);
+  }
+
+  add(id: string, value: Value): void {
+    if (!this.has(id)) this.#event.save(this.#keyOf(id), [id, value]);
+    this.#all.set(id, value);
+  }
+
+  delete(id: string): void {
+    if (this.#all.delete(id)) this.#event.save(this.#keyOf(id), undefined);
+  }
+
+  /** Adds the item that is saved under this key, if it is one of this kind. */
+  restore(key: string, read: (key: string) => unknown): void {
+    const item = key.startsWith(this.#prefix) ? (read(key) as readonly [string, Value] | undefined) : undefined;
+    if (item !== undefined) this.#all.set(...item);
+  }
+
+  #keyOf(id: string): string {
+    return this.#prefix + shortHash(encodePayload(id));
+  }
 }
 
 export class Outbox {
+  /** The documents with unconfirmed changes, by the names of their replicas. */
+  readonly documents: Items<true>;
   readonly #port: OutboxPort;
   #confirmed: number;
   #saved: number;
@@ -34,6 +87,14 @@ export class Outbox {
     const [device, number = 0] = (port.saved.get(CONFIRMED) ?? []) as readonly [PeerId?, number?];
     this.#port = port;
     this.#confirmed = this.#saved = device === port.our ? number : 0;
+    this.documents = new Items('documents', port.event);
+    const read = (key: string): unknown => port.saved.get(key);
+    for (const key of port.saved.keys()) this.documents.restore(key, read);
+  }
+
+  /** Call it with each value that the app saves, which a merge may have copied from another outbox. */
+  saved(key: string, value: unknown): void {
+    this.documents.restore(key, () => value);
   }
 
   /** The sequence number up to which another device or a keeper has this device's entries. */
@@ -70,10 +131,22 @@ export class Outbox {
     this.save();
   }
 
-  /** Confirmations are saved lazily: one that a crash loses only keeps its entries longer. */
+  /** Saves the confirmations, which is done lazily: one that a crash loses only keeps its item here longer. */
   save(): void {
     const { our, event } = this.#port;
+    for (const name of this.documents.all.keys()) if (this.#hasCopy(name)) this.documents.delete(name);
     if (this.#saved !== this.#confirmed) event.save(CONFIRMED, [our, (this.#saved = this.#confirmed)]);
+  }
+
+  /** Whether a member, or a store on another device, has the same state of a document. */
+  #hasCopy(document: string): boolean {
+    const { our, members, shared, sync, keepers } = this.#port;
+    const name = SHARED + document;
+    const copies = [
+      ...sync.neighbours.map((peer) => members.isIn(peer) && sync.summaryAt(peer, name)),
+      ...keepers.connected.map((store) => store.keeper !== our && intactChainIn(store, name)?.summary),
+    ];
+    return copies.some((summary) => Array.isArray(summary) && isSame(summary, shared.summaryOf(document)));
   }
 
   #confirm(claimed: number): void {

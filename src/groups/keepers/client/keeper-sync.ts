@@ -66,6 +66,7 @@ import {
 } from './remote-store-state.ts';
 import type { RemoteChain, ChainJob, ChainCursor, RemoteStore } from './remote-store-state.ts';
 import type { Replica } from '../../sync/anti-entropy.ts';
+import { SHARED } from '../../sync/replica-names.ts';
 
 /**
  * The most keepers at which this device stores one group (our choice). It uses several, because any one of them may be
@@ -705,6 +706,8 @@ export class KeeperSync {
   #add(store: RemoteStore, chain: RemoteChain, replica: Replica, ours: unknown, nowMs: number): void {
     if (!this.#isForOthers(store, chain)) return markDone(chain);
     const { summary, claimed, isOpen } = chain;
+    // Computing a delta would load a closed document at each tick, for a store that takes nothing.
+    if (chain.name.startsWith(SHARED) && summary === null && !this.#mayPut(store)) return markIncomplete(chain);
     const delta = replica.missing(summary, MAX_DELTA_BYTES);
     // Decide whether this upload may replace the summary that the keeper stores to describe the chain's contents. If
     // items were missing or altered when this device read the chain, it may lack some of those contents, so it first
