@@ -82,6 +82,8 @@ export class Outbox {
   /** This device's last sequence number at the previous tick, and when it last asked for version vectors. */
   #awaited = 0;
   #askedFor = 0;
+  /** Set by each event that leaves data here, and cleared only by {@link save}, so that it rarely changes. */
+  hasUnsent: boolean | undefined;
 
   constructor(port: OutboxPort) {
     const [device, number = 0] = (port.saved.get(CONFIRMED) ?? []) as readonly [PeerId?, number?];
@@ -102,6 +104,10 @@ export class Outbox {
     return this.#confirmed;
   }
 
+  get isEmpty(): boolean {
+    return (this.#last <= this.#confirmed && this.documents.all.size === 0) || !this.#hasRecipients;
+  }
+
   /** Whether retention must spare this entry. */
   holds(author: PeerId, number: number): boolean {
     return author === this.#port.our && number > this.#confirmed && this.#hasRecipients;
@@ -110,6 +116,7 @@ export class Outbox {
   /** Reads the confirmations that the current event has brought. */
   review(): void {
     const { our, members, event, logProgress } = this.#port;
+    if (this.hasUnsent !== true && !this.isEmpty) this.hasUnsent = true;
     if (this.#last <= this.#confirmed) return;
     for (const update of event.outcome.updates) {
       if (update.type === 'keepers') this.#confirm(logProgress.confirmed);
@@ -136,6 +143,7 @@ export class Outbox {
     const { our, event } = this.#port;
     for (const name of this.documents.all.keys()) if (this.#hasCopy(name)) this.documents.delete(name);
     if (this.#saved !== this.#confirmed) event.save(CONFIRMED, [our, (this.#saved = this.#confirmed)]);
+    this.hasUnsent = !this.isEmpty;
   }
 
   /** Whether a member, or a store on another device, has the same state of a document. */

@@ -1,5 +1,7 @@
 /** What a device does with data of which it has the only copy, on whole nodes. */
 import { describe, expect, test } from '@jest/globals';
+import type { Group } from '../../../src/index.ts';
+import { openDoc, whenSaved } from '../../../src/integrations/yjs/index.ts';
 import { Timed } from '../support/timed.ts';
 import type { Device } from '../support/timed.ts';
 
@@ -99,5 +101,52 @@ describe('retention', () => {
     await meter.start();
     await ann.say('more');
     expect(meter.texts).toEqual([7, 8, 9, 'more']);
+  });
+});
+
+describe('a group that the app does not open after a restart', () => {
+  /** Ann writes in "home", and restarts. Bob has that group open. */
+  async function restarted(isBobAway: boolean, act: (home: Group) => Promise<void>) {
+    const world = new Timed(3);
+    const [ann, bob] = await world.group('Ann', 'Bob');
+    const home = await ann.node.group('home');
+    await world.until(bob.node.accept(await world.until(home.invite())));
+    if (isBobAway) await bob.stop();
+    await world.until(act(home));
+    if (!isBobAway) await world.settle();
+    await ann.stop();
+    if (isBobAway) await bob.start();
+    const atBob = await bob.node.group('home');
+    await ann.start();
+    return { world, ann, atBob };
+  }
+
+  test('delivers its unsent message', async () => {
+    const { world, atBob } = await restarted(true, (home) => home.send('platform 4'));
+    await world.settle();
+    expect(atBob.history).toMatchObject([{ data: 'platform 4' }]);
+  });
+
+  test('delivers its unsent change of a document', async () => {
+    const { world, atBob } = await restarted(true, async (home) => {
+      openDoc(home).getText('t').insert(0, 'eggs');
+      await whenSaved(openDoc(home));
+    });
+    const text = openDoc(atBob).getText('t');
+    await world.settle();
+    expect(text.toString()).toBe('eggs');
+  });
+
+  test('stays paused if the app has closed it', async () => {
+    const { world, ann, atBob } = await restarted(true, (home) => home.send('platform 4'));
+    await (await ann.node.group('home')).close();
+    await world.settle();
+    expect(atBob.history).toEqual([]);
+  });
+
+  test('stays on disk if its outbox is empty', async () => {
+    const { world, atBob } = await restarted(false, (home) => home.send('platform 4'));
+    await world.settle();
+    expect(atBob.people.filter(({ online }) => online)).toMatchObject([{ me: true }]);
   });
 });
