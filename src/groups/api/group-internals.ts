@@ -70,9 +70,6 @@ export interface DocumentGroup
   caughtUp(withinMs: number): Promise<void>;
 }
 
-/** `hearsay/yjs` sets `shareStored` when it is imported. Groups cannot import it, since Yjs is optional. */
-export const documentLibrary: { shareStored?: (group: DocumentGroup) => void } = {};
-
 /**
  * The methods and fields of a group's handle that the web page and the `hearsay` command use to check whether an
  * action, such as removing a person, is allowed before they offer it to the user.

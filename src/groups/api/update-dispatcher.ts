@@ -10,7 +10,7 @@ import type { GroupCore } from '../core/group-core.ts';
 import type { AttachmentLifecycle } from '../attachments/attachment-lifecycle.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import type { GroupEvent } from '../group-types.ts';
-import { documentLibrary } from './group-internals.ts';
+import { documentLibrary } from './document-library.ts';
 import type { Companion } from './group-handle-ports.ts';
 import { updatesForFiles } from '../attachments/app-entry-message-adapter.ts';
 import { PRESENCE_KINDS } from '../presence/heartbeat-sender-and-receiver.ts';

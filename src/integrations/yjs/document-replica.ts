@@ -6,7 +6,7 @@
 import { unref } from '#platform';
 import type * as Y from 'yjs';
 import { HearsayError } from '../../base/errors.ts';
-import { documentLibrary } from '../../groups/api/group-internals.ts';
+import { documentLibrary } from '../../groups/api/document-library.ts';
 import type { DocumentGroup } from '../../groups/api/group-internals.ts';
 import type { Companion } from '../../groups/api/group-handle-ports.ts';
 import { shortHash } from '../../groups/keys/group-crypto.ts';
@@ -579,7 +579,7 @@ export class DocumentReplica implements Companion {
 }
 
 // Importing this module is what lets a node's groups sync the documents that the app has not opened.
-documentLibrary.shareStored = (group) => DocumentReplica.shareStored(group);
+documentLibrary.shareStored = (group: DocumentGroup) => DocumentReplica.shareStored(group);
 
 function summaryOf({ doc, yjs }: Pick<Attached, 'doc' | 'yjs'>): Summary {
   return [yjs.encodeStateVector(doc), shortHash(yjs.encodeSnapshot(yjs.snapshot(doc)))];

@@ -1,6 +1,6 @@
 /** Persistence for a Yjs document whose provider is disconnected. */
 import type * as Y from 'yjs';
-import { documentLibrary } from '../../groups/api/group-internals.ts';
+import { documentLibrary } from '../../groups/api/document-library.ts';
 import type { DocumentGroup } from '../../groups/api/group-internals.ts';
 import type { Companion } from '../../groups/api/group-handle-ports.ts';
 import type { Yjs } from './apps-copy-of-yjs.ts';
