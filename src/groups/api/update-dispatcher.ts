@@ -144,6 +144,7 @@ export class UpdateDispatcher<T> {
     // Browsers throttle the timers of a hidden tab. If the group's periodic tick is overdue, run it now.
     if (clock.now() > this.#nextTickMs + MAX_TIMER_DELAY_MS) void this.#tick();
     for (const part of updatesForFiles(update, this.shell)) group.files.onUpdate(part, joining.isLive);
+    if (endsSilence(update)) heartbeats.presence.active(clock.now());
     group.updates$.next(update);
     switch (update.type) {
       case 'all':
@@ -211,4 +212,8 @@ export class UpdateDispatcher<T> {
     } else if (PRESENCE_KINDS.has(kind)) heartbeats.receive(ephemeral, nowMs);
     else if (view.history.personOf(author) !== undefined) this.ephemeral$.next(ephemeral);
   }
+}
+
+function endsSilence(update: GroupUpdate): boolean {
+  return update.type === 'now' ? !PRESENCE_KINDS.has(update.message.kind) : ['messages', 'apps'].includes(update.type);
 }

@@ -5,6 +5,7 @@
  *   - Each heartbeat announces the deadline of the next. The interval grows with the number of online devices, so an
  *     idle group costs each device the same, whatever its size. Release 8aa7245 expects a heartbeat every 10 s, and
  *     while such a device is online, all keep to that.
+ *   - In a silent group, the interval backs off to a minute. A link that ends still shows at once.
  *   - A device whose heartbeat is overdue is asked for one, and is offline only if it does not answer. So a hidden
  *     browser tab stays online even if its timers are throttled, since messages still wake it.
  */
@@ -16,6 +17,8 @@ import { keepNewest } from '../../base/util/fifo-eviction.ts';
  * runs the old release 8aa7245 is online, since that release expects this fixed interval.
  */
 const HEARTBEAT_MS = 10_000;
+/** After this long without messages a group is silent, and its heartbeats back off to this interval (our choice). */
+const SILENT_MS = 60_000;
 /** The interval of a group's tick, which checks whether a heartbeat is due, in ms. */
 export const TICK_MS: number = HEARTBEAT_MS / 2;
 /** A device of release 8aa7245 is offline after this long without a heartbeat, in ms: two may get lost. */
@@ -117,6 +120,7 @@ export class FailureDetector {
    */
   #isAsked = false;
   #wasRoutine = false;
+  #activeMs = -Infinity;
   /**
    * The wall-clock time that was last passed to this detector, in ms. An earlier time shows that the clock was set
    * back.
@@ -193,6 +197,12 @@ export class FailureDetector {
     this.#heartbeats.delete(device);
   }
 
+  /** Notes a message of the group, own or not, which ends its silence. */
+  active(nowMs: number): void {
+    this.#followClock(nowMs);
+    this.#activeMs = nowMs;
+  }
+
   /** Whether this device's next heartbeat is due. */
   isDue(nowMs: number): boolean {
     this.#followClock(nowMs);
@@ -206,6 +216,7 @@ export class FailureDetector {
    */
   next(isNew: boolean, nowMs: number): HeartbeatPlan {
     this.#followClock(nowMs);
+    if (isNew) this.#activeMs = nowMs;
     const late = this.#late(nowMs);
     this.#ask(late, nowMs);
     const wasAway = late.length > MAX_ASKED;
@@ -247,13 +258,13 @@ export class FailureDetector {
   }
 
   /**
-   * The longest interval between this device's heartbeats, in ms. It grows with the number of online devices, unless
-   * one of them runs release 8aa7245, which expects a fixed interval.
+   * The longest interval between this device's heartbeats, in ms. It grows with silence and with the number of online
+   * devices, unless one of them runs release 8aa7245, which expects a fixed interval.
    */
   #intervalMs(nowMs: number): number {
     if (this.hasLegacy(nowMs)) return HEARTBEAT_MS;
     const online = [...this.#heartbeats.keys()].filter((device) => this.isOnline(device, nowMs));
-    return Math.max(HEARTBEAT_MS, APART_MS * (online.length + 1));
+    return Math.max(nowMs - this.#activeMs < SILENT_MS ? HEARTBEAT_MS : SILENT_MS, APART_MS * (online.length + 1));
   }
 
   #ask(devices: readonly PeerId[], nowMs: number): void {
@@ -284,6 +295,7 @@ export class FailureDetector {
     // If the clock was set back by more than timer jitter can explain, the elapsed time is unknown. Then this device
     // sends a heartbeat at once, and treats the heartbeat of every other device as overdue.
     const isJump = backMs > JITTER_MS;
+    this.#activeMs -= backMs;
     this.#sentMs = isJump || this.#sentMs === undefined ? undefined : this.#sentMs - backMs;
     for (const heartbeat of this.#heartbeats.values()) {
       heartbeat.atMs -= backMs;

@@ -166,7 +166,7 @@ describe('a routine heartbeat', () => {
     }
     await cat.stop();
     await world.settle();
-    expect(await hopsIn(world, wait(30_000))).toEqual(new Set([undefined]));
+    expect(await hopsIn(world, wait(70_000))).toEqual(new Set([undefined]));
   });
 
   test('is no answer to a device that asks, however recent it is', () => {

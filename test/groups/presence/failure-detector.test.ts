@@ -1,4 +1,4 @@
-import { expect, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
 import type { Group } from '../../../src/index.ts';
 import { FailureDetector, TICK_MS } from '../../../src/groups/presence/failure-detector.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
@@ -13,6 +13,7 @@ class Cluster {
   nowMs = START_MS;
   readonly devices: Device[] = [];
   signs = 0;
+  isSilent = false;
 
   constructor(...kinds: readonly ('new' | 'old' | 'hidden')[]) {
     this.devices = kinds.map((kind, i) => new Device(this, idOf(i + 1), kind));
@@ -55,6 +56,7 @@ class Device {
     const isDue = this.#kind !== 'hidden' || isWoken || nowMs >= this.#tickedMs + 60_000;
     if (this.isGone || !isDue) return;
     this.#tickedMs = nowMs;
+    if (!this.#cluster.isSilent) this.presence.active(nowMs);
     if (this.#kind === 'old' ? nowMs % SIGN_MS < TICK_MS : this.presence.isDue(nowMs)) this.sign();
   }
 
@@ -146,6 +148,66 @@ test('with one member of the first version, all give signs as often as it expect
   old.isGone = true;
   cluster.pass(300_000);
   expect(first.silentMs).toBeGreaterThan(50_000);
+});
+
+test.each([
+  { others: ['new', 'hidden'], leastMs: 55_000, mostMs: 65_000 },
+  { others: ['new', 'old'], leastMs: 5_000, mostMs: 15_000 },
+] as const)('in a silent group with $others, heartbeats are up to $mostMs ms apart', ({ others, leastMs, mostMs }) => {
+  const cluster = new Cluster('new', ...others);
+  const [first, ...rest] = cluster.devices as [Device, ...Device[]];
+  cluster.pass(60_000);
+  cluster.isSilent = true;
+  for (let second = 0; second < 600; second += 1) {
+    cluster.pass(1_000);
+    expect(rest.every((device) => device.sees(first) && first.sees(device))).toBe(true);
+  }
+  expect(first.silentMs).toBeGreaterThanOrEqual(leastMs);
+  expect(first.silentMs).toBeLessThanOrEqual(mostMs);
+});
+
+test('in a silent group, a device whose link ended is offline within two ticks', () => {
+  const cluster = new Cluster('new', 'new', 'new');
+  const [first, there, gone] = cluster.devices as [Device, Device, Device];
+  cluster.isSilent = true;
+  cluster.pass(300_000);
+  gone.sign();
+  gone.isGone = true;
+  first.presence.lost(gone.id, cluster.nowMs);
+  cluster.pass(2 * TICK_MS);
+  expect([first.sees(there), first.sees(gone), there.sees(gone)]).toEqual([true, false, false]);
+});
+
+test('a silent group sends few heartbeats, many again after a message, and notices who vanishes', async () => {
+  let link = '';
+  await using simulation = await simulateApp<Group>({
+    people: 3,
+    run: async (node, person) => {
+      const group = person === 0 ? await node.group('trip') : await node.accept(link);
+      if (person === 0) link = await group.invite({ people: 2 });
+      return group;
+    },
+  });
+  const [first, second] = simulation.apps as [Group, Group];
+  const beats = jest.spyOn(FailureDetector.prototype, 'next');
+  const beatsIn = async (ms: number): Promise<number> => {
+    beats.mockClear();
+    await simulation.pass(ms);
+    return beats.mock.calls.length / 3;
+  };
+  try {
+    await simulation.pass(300_000);
+    expect(await beatsIn(600_000)).toBeCloseTo(10, -0.5);
+    await second.send('hello');
+    expect(await beatsIn(50_000)).toBeGreaterThanOrEqual(4);
+  } finally {
+    beats.mockRestore();
+  }
+  await simulation.pass(300_000);
+  expect(first.people.filter(({ online }) => online)).toHaveLength(3);
+  simulation.away([2]);
+  await simulation.pass(45_000);
+  expect(first.people.filter(({ online }) => online)).toHaveLength(2);
 });
 
 test('after its clock was set back, a device still gives signs, and sees who has gone', () => {
