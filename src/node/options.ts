@@ -278,7 +278,7 @@ const ROUTER = 'router';
 
 /**
  * Validates the options, and fills in defaults.
- * @param fixed internal limits that only tests override
+ * @param fixed internal limits, which tests and `hearsay relay` override
  * @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_BAD_ADDRESS`, `HEARSAY_BAD_PEER_ID`
  */
 export async function checkOptions(given: NodeOptions, fixed: Partial<NodeLimits> = {}): Promise<CheckedOptions> {

@@ -151,6 +151,7 @@ const main: Subject = async ({ node, bob, dir }) => {
       openOptions({
         tls: optional('object', 'null', 'text'),
         maxSockets: optional(),
+        maxSocketsPerAddress: optional(),
         page: optional('function', 'null', 'text'),
         origins: optional('text'),
         proxies: optional('text'),

@@ -106,9 +106,19 @@ export function builtFile(path: string): string {
  * Starts any module.
  * @param path its path after a build: `build/examples/demo/demo.js`, `scripts/example.js`
  * @param cwd the folder it works in
+ * @param env more environment variables
  */
-export function spawnModule(path: string, args: readonly string[] = [], cwd?: string): Running {
-  const child = spawn(process.execPath, [join(own ?? shared, path), ...args], { stdio: 'pipe', cwd });
+export function spawnModule(
+  path: string,
+  args: readonly string[] = [],
+  cwd?: string,
+  env?: NodeJS.ProcessEnv,
+): Running {
+  const child = spawn(process.execPath, [join(own ?? shared, path), ...args], {
+    stdio: 'pipe',
+    cwd,
+    env: env && { ...process.env, ...env },
+  });
   const output: string[] = [];
   let read = 0;
   let wake: () => void = () => undefined;

@@ -65,6 +65,9 @@ export type NodeEvent =
    */
   | { readonly type: 'damaged'; readonly error: HearsayError };
 
+/** Bounds the reasons that are counted, since a custom transport may report any. */
+const MAX_REASONS = 64;
+
 type Counted = Extract<NodeEvent, { count: number }>;
 
 /** The stream behind `node.events$`. */
@@ -72,6 +75,7 @@ export class NodeEvents {
   readonly #events = new Subject<NodeEvent>();
   readonly #tally = new BoundedCounters();
   readonly #totals = new Map<NodeEvent['type'], number>();
+  readonly #refusals = new Map<string, number>();
   readonly stream: Observable<NodeEvent> = this.#events.asObservable();
 
   emit(event: NodeEvent): void {
@@ -82,6 +86,11 @@ export class NodeEvents {
   /** The number of events of a type so far, including those that rate limiting suppressed. */
   total(type: NodeEvent['type']): number {
     return this.#totals.get(type) ?? 0;
+  }
+
+  /** The refused connections so far, by reason. */
+  get refusals(): Readonly<Record<string, number>> {
+    return Object.fromEntries(this.#refusals);
   }
 
   #add(type: NodeEvent['type'], more: number): void {
@@ -101,6 +110,10 @@ export class NodeEvents {
     more = 1,
   ): void {
     this.#add(event.type, more);
+    if (event.type === 'refused') {
+      const reason = this.#refusals.has(event.reason) || this.#refusals.size < MAX_REASONS ? event.reason : 'other';
+      this.#refusals.set(reason, (this.#refusals.get(reason) ?? 0) + more);
+    }
     const isLoss = event.type === 'dropped';
     const who = isLoss ? '' : 'peer' in event ? event.peer : event.host;
     const count = this.#tally.add(`${event.type} ${event.reason} ${who}`, more);

@@ -6,7 +6,7 @@ import { isCodeLocal } from '#platform';
 import { wsTransport } from '#ws';
 import { RESERVATION_AGENT, RESERVE_WIRE } from '../relay/reservation-agent.ts';
 import type { ReservationPort, ReservationRequest } from '../relay/reservation-agent.ts';
-import type { RelayServer, Carry } from '../relay/relay-server.ts';
+import type { RelayLoad, RelayServer, Carry } from '../relay/relay-server.ts';
 import { withRelayClient } from '../relay/relay-client.ts';
 import type { Clock } from '../../base/clock.ts';
 import { SIGNALLING_AGENT, SIGNAL_WIRE } from '../hole-punch/signalling-agent.ts';
@@ -252,7 +252,7 @@ export class NetworkLayer {
       reserve: (peer, call) =>
         this.#relayServer === undefined || this.#directAddresses.listening.length === 0
           ? 'forbidden'
-          : this.#relayServer.reserve(peer, call, this.isPal(peer)),
+          : this.#relayServer.reserve(peer, call, this.isPal(peer), this.#links.rangeOf(peer)),
       answered: (peer, refused) => this.#driver.answered(peer, refused),
     };
   }
@@ -284,6 +284,11 @@ export class NetworkLayer {
       });
   }
 
+  /** The relay's load, and this node's refusals by reason. */
+  get relayed(): Partial<RelayLoad> & { readonly refused: Readonly<Record<string, number>> } {
+    return { ...this.#relayServer?.load, refused: this.#options.events.refusals };
+  }
+
   get links(): Pick<Links, 'list' | 'rangeOf' | 'traffic'> {
     return this.#links;
   }
@@ -298,8 +303,9 @@ export class NetworkLayer {
   }
 
   async #openRelayServer(): Promise<void> {
-    const { config, clock } = this.#options;
-    this.#relayServer ??= new (await loadRelayServer()).RelayServer(config.carry, clock, config.limits);
+    const { config, clock, events } = this.#options;
+    const refused = (reason: string, host: string): void => events.count({ type: 'refused', reason, host });
+    this.#relayServer ??= new (await loadRelayServer()).RelayServer(config.carry, clock, config.limits, refused);
   }
 
   /**

@@ -31,11 +31,8 @@ const IDLE_ROUNDS = 3;
 const IDLE_CALL_ROUNDS = 9;
 /** The most standby connections of one peer with a reservation (our choice). A correct peer opens half as many. */
 const MAX_WAITING = 4;
-/**
- * The most idle (standby) connections whose peers have not yet presented the secret that proves their reservation. Each
- * has `SECRET_TIMEOUT_MS` to do so.
- */
-const MAX_UNIDENTIFIED = 16;
+/** Standby connections that have yet to present their secret, as a share of `maxHalfOpen`. */
+const UNIDENTIFIED_SHARE = 1 / 4;
 const SECRET_TIMEOUT_MS = 5_000;
 /**
  * How long the relay waits for a standby connection of the called peer, and then again for that peer to accept the
@@ -50,9 +47,21 @@ const ANSWER_TIMEOUT_MS = 2_000;
  */
 const SHORT_CALL_MS = 10_000;
 
+/** The limit that made the relay refuse a request, or evict another for it. */
+export type RelayRefusal = 'reservations-full' | 'circuits-full' | 'callee-full' | 'half-open';
+
+/** The peers with a reservation, and the circuits to them. */
+export interface RelayLoad {
+  readonly reservations: number;
+  readonly circuits: number;
+}
+
 interface Callee {
   readonly peer: PeerId;
   readonly isPal: boolean;
+  readonly hostPrefix: string;
+  /** The circuits to this peer, oldest first. */
+  readonly calls: Set<Call>;
   /** The idle (standby) connections on which the peer with this reservation waits for callers, oldest first. */
   readonly waiting: StandbyConnection[];
   /** The callers that wait until the peer with this reservation opens another idle (standby) connection. */
@@ -93,6 +102,7 @@ export class RelayServer {
   readonly #carry: Carry;
   readonly #clock: Clock;
   readonly #limits: NodeLimits;
+  readonly #refused: (reason: RelayRefusal, hostPrefix: string) => void;
   /** The reservations, by the reservation id in their relay address, `…/to/<id>`. */
   readonly #callees = new Map<string, Callee>();
   /** All circuits, oldest first, including those that the called peer has not accepted yet. */
@@ -107,24 +117,44 @@ export class RelayServer {
   #cancelRound: (() => void) | undefined;
   #closed = false;
 
-  constructor(carry: Carry, clock: Clock, limits: NodeLimits) {
+  constructor(
+    carry: Carry,
+    clock: Clock,
+    limits: NodeLimits,
+    refused: (reason: RelayRefusal, hostPrefix: string) => void = () => undefined,
+  ) {
     this.#carry = carry;
     this.#clock = clock;
     this.#limits = limits;
+    this.#refused = refused;
+  }
+
+  get load(): RelayLoad {
+    return { reservations: this.#callees.size, circuits: this.#calls.size };
   }
 
   /**
    * Grants `peer` a relay reservation. `call` is the reservation id, which becomes part of its relay address. A peer
    * has one reservation, so a new id replaces its earlier one.
+   * @param prefix the peer's IP address range
    * @returns the reason, if the request is refused
    */
-  reserve(peer: PeerId, call: string, isPal: boolean): 'forbidden' | 'full' | undefined {
+  reserve(peer: PeerId, call: string, isPal: boolean, prefix: string = ''): 'forbidden' | 'full' | undefined {
     if (this.#closed || this.#carry === false || (this.#carry === 'pals' && !isPal)) return 'forbidden';
     const known = this.#callees.get(call);
     if (known !== undefined) return known.peer === peer ? undefined : 'forbidden';
     this.forget(peer);
-    if (!this.#hasRoom(isPal)) return 'full';
-    this.#callees.set(call, { peer, isPal, waiting: [], callers: [], isAway: false, idleRounds: 0 });
+    if (!this.#hasRoom(isPal, prefix)) return 'full';
+    this.#callees.set(call, {
+      peer,
+      isPal,
+      hostPrefix: prefix,
+      calls: new Set(),
+      waiting: [],
+      callers: [],
+      isAway: false,
+      idleRounds: 0,
+    });
     this.#cancelRound ??= this.#clock.after(KEEPALIVE_MS, () => this.#round());
     return undefined;
   }
@@ -136,7 +166,7 @@ export class RelayServer {
       this.#callees.delete(name);
       for (const { connection } of callee.waiting) connection.terminate();
       for (const caller of callee.callers.splice(0)) caller.take(undefined);
-      for (const call of this.#calls) if (call.callee === callee) this.#end(call);
+      for (const call of callee.calls) this.#end(call);
     }
   }
 
@@ -159,21 +189,40 @@ export class RelayServer {
     for (const { standby } of this.#unidentified) standby.connection.terminate();
   }
 
-  /** Whether there is room for another reservation. A pal's reservation evicts a stranger's. */
-  #hasRoom(isPal: boolean): boolean {
+  /** Whether there is room for another reservation. A pal evicts any stranger, and a stranger one of a busier range. */
+  #hasRoom(isPal: boolean, prefix: string): boolean {
     const { maxCarried, maxCarriedStrangers } = this.#limits;
-    const callees = [...this.#callees.values()];
-    if (callees.length < (this.#carry === 'anybody' ? maxCarriedStrangers : maxCarried)) return true;
-    const stranger = isPal ? callees.find((callee) => !callee.isPal) : undefined;
-    if (stranger !== undefined) this.forget(stranger.peer);
-    return stranger !== undefined;
+    if (this.#callees.size < (this.#carry === 'anybody' ? maxCarriedStrangers : maxCarried)) return true;
+    const strangers = [...this.#callees.values()].filter((callee) => !callee.isPal);
+    const evicted = isPal ? strangers[0] : circuitToEvict(strangers, prefix);
+    this.#refused('reservations-full', evicted?.hostPrefix ?? prefix);
+    if (evicted !== undefined) this.forget(evicted.peer);
+    return evicted !== undefined;
+  }
+
+  /** Whether `items` has room for one more from the range `prefix`, if need be after ending one of a busier range. */
+  #makeRoom<Item extends { readonly hostPrefix: string }>(
+    items: ReadonlySet<Item>,
+    [max, reason]: readonly [number, RelayRefusal],
+    prefix: string,
+    end: (item: Item) => void,
+    shortCalls?: (hostPrefix: string) => number,
+  ): boolean {
+    if (items.size < max) return true;
+    const evicted = circuitToEvict([...items], prefix, shortCalls);
+    this.#refused(reason, evicted?.hostPrefix ?? prefix);
+    if (evicted !== undefined) end(evicted);
+    return evicted !== undefined;
   }
 
   // Admitting the idle (standby) connections on which peers with a reservation wait for callers.
 
   #admitCallee(visitor: Visitor): void {
     const prefix = hostPrefix(visitor.remoteHost);
-    if (!makeRoom([...this.#unidentified], MAX_UNIDENTIFIED, prefix, ({ standby }) => standby.connection.terminate()))
+    const max = this.#limits.maxHalfOpen * UNIDENTIFIED_SHARE;
+    if (
+      !this.#makeRoom(this.#unidentified, [max, 'half-open'], prefix, ({ standby }) => standby.connection.terminate())
+    )
       return visitor.refuse();
     const admitted = visitor.admit();
     if (admitted === undefined) return;
@@ -234,6 +283,7 @@ export class RelayServer {
       idleRounds: 0,
     };
     this.#calls.add(call);
+    callee.calls.add(call);
     // If the caller is a browser, accept its connection without waiting for the callee to accept the circuit, because a
     // browser opens no other connection to this relay while one is still being established. If the callee then does not
     // answer, the caller's connection is closed instead of refused.
@@ -256,11 +306,10 @@ export class RelayServer {
   #hasRoomFor(callee: Callee, prefix: string): boolean {
     const { maxCalls, maxCallsPerCallee } = this.#limits;
     const end = (call: Call): void => this.#end(call);
-    const ofCallee = [...this.#calls].filter((call) => call.callee === callee);
     const shortCalls = (hostPrefix: string): number => this.#countShortCalls(hostPrefix);
     return (
-      makeRoom(ofCallee, maxCallsPerCallee, prefix, end, shortCalls) &&
-      makeRoom([...this.#calls], maxCalls, prefix, end, shortCalls)
+      this.#makeRoom(callee.calls, [maxCallsPerCallee, 'callee-full'], prefix, end, shortCalls) &&
+      this.#makeRoom(this.#calls, [maxCalls, 'circuits-full'], prefix, end, shortCalls)
     );
   }
 
@@ -273,6 +322,7 @@ export class RelayServer {
   #ended(call: Call): void {
     // `Math.abs`, because the wall clock may have been set back since the circuit began.
     const tookMs = Math.abs(this.#clock.now() - call.sinceMs);
+    call.callee.calls.delete(call);
     if (this.#calls.delete(call) && tookMs < SHORT_CALL_MS) this.#shortCalls[0].add(call.hostPrefix);
   }
 
@@ -328,30 +378,11 @@ export class RelayServer {
       call.idleRounds = call.joined?.wasUsed() === false ? call.idleRounds + 1 : 0;
       if (call.idleRounds >= IDLE_CALL_ROUNDS) this.#end(call);
     }
-    const inUse = new Set([...this.#calls].map(({ callee }) => callee));
     for (const callee of [...this.#callees.values()]) {
       for (const standby of callee.waiting) standby.sendKeepalive();
-      callee.idleRounds = callee.waiting.length === 0 && !inUse.has(callee) ? callee.idleRounds + 1 : 0;
+      callee.idleRounds = callee.waiting.length === 0 && callee.calls.size === 0 ? callee.idleRounds + 1 : 0;
       if (callee.idleRounds >= IDLE_ROUNDS) this.forget(callee.peer);
     }
     this.#cancelRound = this.#callees.size === 0 ? undefined : this.#clock.after(KEEPALIVE_MS, () => this.#round());
   }
-}
-
-/**
- * Whether there is room for one more circuit or pending connection from the IP address range `prefix`. If there are
- * already `max` of them, it makes room by ending one from the range that has the most, provided that this range has
- * more than `prefix` would have.
- */
-function makeRoom<Item extends { readonly hostPrefix: string }>(
-  items: readonly Item[],
-  max: number,
-  prefix: string,
-  end: (item: Item) => void,
-  shortCalls: (hostPrefix: string) => number = () => 0,
-): boolean {
-  if (items.length < max) return true;
-  const surplus = circuitToEvict(items, prefix, shortCalls);
-  if (surplus !== undefined) end(surplus);
-  return surplus !== undefined;
 }

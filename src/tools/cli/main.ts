@@ -12,6 +12,7 @@ import { addLink } from './commands/link-device.ts';
 import { addMe } from './commands/backup.ts';
 import { addNode } from './commands/node-status-queries.ts';
 import { addPals } from './commands/pals.ts';
+import { addRelay } from './commands/relay.ts';
 import { addService } from './commands/print-systemd-unit.ts';
 import type { Simulator } from './commands/sim.ts';
 import { addStore } from './commands/database-inspection.ts';
@@ -97,6 +98,7 @@ function program(terminal: Terminal, failed: () => void): Command {
   addPals(hearsay, terminal);
   addConfig(hearsay, terminal);
   addStore(hearsay, terminal);
+  addRelay(hearsay, terminal);
   addService(hearsay, terminal);
   return hearsay;
 }

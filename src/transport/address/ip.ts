@@ -31,3 +31,17 @@ export function isInRange(ip: Ip, range: Ip, bits: number): boolean {
     return (group ^ range[i]!) >>> (16 - compared) === 0;
   });
 }
+
+/** An address range: the first `bits` of 128 bits of `ip`. */
+export interface IpRange {
+  readonly ip: Ip;
+  readonly bits: number;
+}
+
+/** Parses an address, or a range in CIDR notation such as `10.0.0.0/8`. @returns `undefined` for anything else */
+export function parseIpRange(text: string): IpRange | undefined {
+  const [, host = '', length] = /^([^/]*)(?:\/(\d{1,3}))?$/.exec(text) ?? [];
+  const ip = parseIp(host);
+  const bits = length === undefined ? 128 : Number(length) + (host.includes(':') ? 0 : 96);
+  return ip === undefined || bits > 128 ? undefined : { ip, bits };
+}

@@ -26,6 +26,11 @@ export interface WsTransportOptions {
    */
   readonly maxSockets?: number;
   /**
+   * The most WebSockets of one IPv4 address or IPv6 /64. Addresses in `proxies` are exempt.
+   * @defaultValue no limit
+   */
+  readonly maxSocketsPerAddress?: number;
+  /**
    * Serves a web page at the listening addresses, as a listener for `node:http` does. The page may then dial the node
    * that it came from.
    * @example wsTransport({ page: sirv('public') })
@@ -38,8 +43,8 @@ export interface WsTransportOptions {
    */
   readonly origins?: readonly string[];
   /**
-   * IP addresses of proxies in front of this node, such as `127.0.0.1`. They have to name the caller in
-   * `X-Forwarded-For`. Without this option, all callers that come through a proxy share the limits of one address.
+   * IP addresses or ranges of proxies in front of this node, such as `127.0.0.1` or `10.0.0.0/8`. They have to name the
+   * caller in `X-Forwarded-For`. Otherwise all callers that come through a proxy share the limits of one address.
    */
   readonly proxies?: readonly string[];
   /**
@@ -68,7 +73,14 @@ export interface WebResponse {
  * {@link WsTransportOptions.origins} does not list.
  */
 export type WsRefusal =
-  'accept-failed' | 'bad-http' | 'bad-upgrade' | 'foreign-page' | 'other-protocol' | 'plain-http' | 'too-many-sockets';
+  | 'accept-failed'
+  | 'address-full'
+  | 'bad-http'
+  | 'bad-upgrade'
+  | 'foreign-page'
+  | 'other-protocol'
+  | 'plain-http'
+  | 'too-many-sockets';
 
 /**
  * Parses an address, which must begin with `ws://` or `wss://`.

@@ -20,6 +20,7 @@ import { handshakeError, isNotHearsay } from '../channel/failure-reasons.ts';
 import { firstToAnswer } from '../happy-eyeballs.ts';
 import { bindFailed, listenFailed, MAX_MESSAGE_BYTES, unlessAborted, unreachable } from '../transport.ts';
 import type { Connection, Listening, Transport, Visitor } from '../transport.ts';
+import { Callers } from './callers.ts';
 import { SUBPROTOCOL, wsAddress } from './options.ts';
 import type { WsRefusal, WsTransportOptions } from './options.ts';
 import { PAGE_PROBE_PATH } from './page-probe-path.ts';
@@ -76,8 +77,10 @@ const loadWs = lazily(() => import('ws'));
 
 /** The Node implementation of the WebSocket transport. The public `wsTransport` in ws-transport.ts calls it. */
 export function wsTransport(options: WsTransportOptions = {}): Transport {
-  const { maxSockets = DEFAULT_MAX_SOCKETS } = options;
-  expect(Number.isSafeInteger(maxSockets) && maxSockets >= 1, 'maxSockets', 'to be a whole number from 1', maxSockets);
+  for (const field of ['maxSockets', 'maxSocketsPerAddress'] as const) {
+    const { [field]: max = 1 } = options;
+    expect(Number.isSafeInteger(max) && max >= 1, field, 'to be a whole number from 1', max);
+  }
   /** The hosts in the node's option `announce`, at which other peers reach this node. */
   const hosts = new Set<string>();
   return {
@@ -188,6 +191,9 @@ function acceptUpgrades(
   options: WsTransportOptions,
 ): void {
   const { onRefused } = options;
+  const callers = new Callers(options);
+  const callerOf = ({ socket, headers }: IncomingMessage): string =>
+    callers.hostOf(hostOf(socket), String(headers['x-forwarded-for'] ?? ''));
   const upgrades = new WebSocketServer({
     ...SOCKET_OPTIONS,
     noServer: true,
@@ -195,12 +201,12 @@ function acceptUpgrades(
     handleProtocols: () => SUBPROTOCOL,
     verifyClient: ({ req }, verified) => {
       if (isForeignPage(req, options, hosts)) {
-        onRefused?.('foreign-page', hostOf(req.socket));
+        onRefused?.('foreign-page', callerOf(req));
         return verified(false, 403, 'This page may not talk to the node. See origins in the options of wsTransport.');
       }
       const offered = (req.headers['sec-websocket-protocol'] ?? '').split(',').map((name) => name.trim());
       if (offered.includes(SUBPROTOCOL)) return verified(true);
-      onRefused?.('other-protocol', hostOf(req.socket));
+      onRefused?.('other-protocol', callerOf(req));
       verified(false, 400, `Expected the subprotocol ${SUBPROTOCOL}`);
     },
   });
@@ -209,7 +215,13 @@ function acceptUpgrades(
     socket.destroy();
   });
   server.on('upgrade', (request, socket, head) => {
-    const remoteHost = callerOf(request, options);
+    const remoteHost = callerOf(request);
+    const release = callers.admit(remoteHost);
+    if (release === undefined) {
+      onRefused?.('address-full', remoteHost);
+      return refuseUpgrade(socket);
+    }
+    socket.once('close', release);
     const upgrade = (done: (connection: Connection) => void): void =>
       upgrades.handleUpgrade(request, socket, head, (webSocket) =>
         done(new WsConnection(webSocket, socket, remoteHost, false)),
@@ -233,9 +245,9 @@ const OWN_COMPUTER = /^https?:\/\/(localhost|127\.0\.0\.1|\[::1\])(:\d+)?$/;
 /**
  * Whether a request comes from a web page that may not dial this node. Browsers always send the page's origin, and
  * nodes never do. Against DNS rebinding, the node's own page is trusted only at an IP address and at the host names in
- * the option `announce`.
+ * the option `announce`. @internal
  */
-function isForeignPage(
+export function isForeignPage(
   { headers: { origin, host = '' } }: IncomingMessage,
   { page, origins = [] }: WsTransportOptions,
   hosts: ReadonlySet<string>,
@@ -250,12 +262,12 @@ function isForeignPage(
   return !isOurs;
 }
 
-/** The caller's IP address. Callers can forge `X-Forwarded-For`, so only entries from trusted proxies count. */
-function callerOf({ headers, socket }: IncomingMessage, { proxies = [] }: WsTransportOptions): string {
-  const named = String(headers['x-forwarded-for'] ?? '').split(',');
-  const way = [...named.map((host) => host.trim()), hostOf(socket)];
-  const caller = way.findLast((host) => !proxies.includes(host)) ?? '';
-  return isIP(caller) > 0 ? caller : hostOf(socket);
+/** Answers an upgrade request with an error. Destroys the socket, since the caller may never close its half. */
+function refuseUpgrade(socket: Duplex): void {
+  socket.on('error', () => undefined);
+  socket.end('HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\nContent-Length: 0\r\n\r\n', () =>
+    socket.destroy(),
+  );
 }
 
 function visitor(
@@ -275,7 +287,7 @@ function visitor(
       upgrade((connection) => (admitted = connection)); // Calls back at once, or never.
       return admitted;
     },
-    refuse: () => void socket.end('HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\nContent-Length: 0\r\n\r\n'),
+    refuse: () => refuseUpgrade(socket),
   };
 }
 

@@ -7,6 +7,7 @@ import { relayListenAddress, withRelayClient } from '../../../src/network/relay/
 import type { PeerId } from '../../../src/base/ids.ts';
 import { nodeLimits } from '../../../src/base/limits.ts';
 import type { NodeLimits } from '../../../src/base/limits.ts';
+import { hostPrefix } from '../../../src/transport/address/address.ts';
 import { MemoryNetwork } from '../../../src/transport/memory-transport.ts';
 import type { Connection, Listening } from '../../../src/transport/transport.ts';
 import { ManualClock } from '../../support/clock.ts';
@@ -30,9 +31,12 @@ class World {
   readonly clock = new ManualClock();
   readonly network = new MemoryNetwork();
   readonly relay: RelayServer;
+  readonly refusals: string[] = [];
 
   constructor(carry: Carry = 'pals', limits: Partial<NodeLimits> = {}) {
-    this.relay = new RelayServer(carry, this.clock, nodeLimits(limits));
+    this.relay = new RelayServer(carry, this.clock, nodeLimits(limits), (...what) =>
+      this.refusals.push(what.join(' ')),
+    );
     relays.push(this.relay);
     void this.network.transport('ann').listen(
       'memory://ann',
@@ -122,6 +126,19 @@ describe('whom it carries', () => {
     expect(relay.reserve(idOf(4), reservationIdOf(secretOf(4)), true)).toBe('full');
   });
 
+  test('an address that took all reservations loses its newest to a newcomer, and each refusal is reported', () => {
+    const { relay, refusals } = new World('anybody', { maxCarriedStrangers: 3 });
+    const reserve = (digit: number, host: string): string | undefined =>
+      relay.reserve(idOf(digit), reservationIdOf(secretOf(digit)), false, hostPrefix(host));
+    expect([1, 2, 3, 4].map((digit) => reserve(digit, `2001:db8::${digit}`)).at(-1)).toBe('full');
+    expect([reserve(5, '192.0.2.5'), reserve(3, '2001:db8::3')]).toEqual([undefined, 'full']);
+    expect([reserve(6, '192.0.2.6'), reserve(7, '192.0.2.7')]).toEqual([undefined, 'full']);
+    expect(refusals).toEqual([
+      ...new Array<string>(4).fill('reservations-full 2001:db8:0:0::/64'),
+      'reservations-full 192.0.2.7',
+    ]);
+  });
+
   test('a peer cannot take the call of another one', () => {
     const { relay } = new World();
     relay.reserve(idOf(1), reservationIdOf(secretOf(1)), true);
@@ -165,6 +182,7 @@ describe('callers', () => {
     await turns();
     expect(ends.map(({ closed }) => closed)).toEqual([undefined, undefined, 'lost']);
     expect(calls).toHaveLength(4);
+    expect(world.refusals).toEqual(['callee-full eve', 'callee-full eve', 'callee-full eve']);
   });
 
   test('callers that hang up and call again make room for one that did not', async () => {

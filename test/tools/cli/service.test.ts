@@ -18,20 +18,38 @@ test('the unit runs a daemon, and systemd expands nothing in a name', async () =
   ]);
 });
 
-test.each([[['-p', '0']], [['--user', 'a\nUser=root']], [['--name', 'a\nb']], [['-a', 'a b']]])(
-  'service refuses %j',
-  async (args) => {
-    expect(await run(['service', ...args])).toMatchObject({ code: 2, output: [] });
-  },
-);
+test('the unit of a relay has the options that were typed, and enough file descriptors', async () => {
+  const typed = ['--origin', 'https://a.example', 'https://b.example', '--host', '127.0.0.1', '--max-users', '9000'];
+  const { output } = await run(['service', '--relay', ...typed]);
+  expect(output.find((line) => line.startsWith('ExecStart='))?.replace(/.*? relay /, '')).toBe(
+    `--dir /var/lib/hearsay --port 7700 ${typed.join(' ')}`,
+  );
+  expect(Number(/^LimitNOFILE=(\d+)$/m.exec(output.join('\n'))?.[1])).toBeGreaterThan(9_000 * 8);
+});
+
+test.each([
+  [['--origin', 'https://a.example']],
+  [['--relay', '--origin', 'a']],
+  [['--relay', '--name', 'Cat']],
+  [['-p', '0']],
+  [['--user', 'a\nUser=root']],
+  [['--name', 'a\nb']],
+  [['-a', 'a b']],
+])('service refuses %j', async (args) => {
+  expect(await run(['service', ...args])).toMatchObject({ code: 2, output: [] });
+});
 
 if (existsSync(ANALYZE)) {
-  test.each(['7700', '443'])('systemd-analyze verify accepts the unit for port %s', async (port) => {
-    const { output } = await run(['service', '-p', port, '--name', 'Cat "100%" $HOME']);
-    const unit = file('hearsay.service', `${output.join('\n')}\n`);
-    const { status, stderr } = spawnSync(ANALYZE, ['verify', unit], { encoding: 'utf8' });
-    expect([status, stderr.split('\n').filter((line) => line.includes('hearsay'))]).toEqual([0, []]);
-  });
+  const NAME = ['--name', 'Cat "100%" $HOME'];
+  test.each([[['-p', '7700', ...NAME]], [['-p', '443', ...NAME]], [['--relay', '--origin', '*']]])(
+    'systemd-analyze verify accepts the unit for %j',
+    async (args) => {
+      const { output } = await run(['service', ...args]);
+      const unit = file('hearsay.service', `${output.join('\n')}\n`);
+      const { status, stderr } = spawnSync(ANALYZE, ['verify', unit], { encoding: 'utf8' });
+      expect([status, stderr.split('\n').filter((line) => line.includes('hearsay'))]).toEqual([0, []]);
+    },
+  );
 } else {
   test.skip('needs systemd-analyze: it accepts the unit', () => undefined);
 }

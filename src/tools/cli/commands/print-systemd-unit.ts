@@ -1,10 +1,13 @@
-/** `hearsay service`: prints a systemd unit for a keeper and relay. It installs nothing. */
+/** `hearsay service`: prints a systemd unit for a friend's keeper or an app's relay. It installs nothing. */
 import { realpath } from 'node:fs/promises';
+import { Option } from 'commander';
 import type { Command } from 'commander';
 import { expect } from '../../../base/errors.ts';
 import { expectPersonName } from '../../../node/options.ts';
 import { hostOption, parseNumber } from '../shared-command-options.ts';
 import { isPort, listenOptions, MAX_PORT } from '../listen-options.ts';
+import type { RelayOptions } from '../relay/options.ts';
+import { relayOptions } from './relay.ts';
 import { line, note } from '../terminal-output.ts';
 import type { Terminal } from '../terminal-output.ts';
 
@@ -13,11 +16,23 @@ interface ServiceOptions {
   readonly hostAlias?: string;
   readonly name?: string;
   readonly user: string;
+  readonly relay?: true;
+}
+
+/** What a unit runs. */
+interface Service {
+  readonly description: string;
+  readonly command: readonly string[];
+  readonly options: readonly string[];
+  /** More lines of the section `[Service]`. */
+  readonly settings: readonly string[];
 }
 
 const DEFAULT_PORT = 7_700;
 /** The lowest unprivileged TCP port. Binding a lower one needs `CAP_NET_BIND_SERVICE`. */
 const FIRST_FREE_PORT = 1_024;
+/** File descriptors besides the sockets, mostly for LevelDB. */
+const SPARE_FILES = 2_048;
 /** The node's directory, which systemd creates for `StateDirectory=hearsay`. */
 const DIR = '/var/lib/hearsay';
 /** Paths that `ProtectHome` and `PrivateTmp` hide from the service. */
@@ -51,26 +66,34 @@ const HARDENING: readonly string[] = [
 ];
 
 export function addService(program: Command, terminal: Terminal): void {
-  program
+  const service = program
     .command('service')
     .description('print a systemd unit for a node that is always on, as a keeper and relay for your friends')
     .option('-p, --port <port>', 'port to listen on', parseNumber, DEFAULT_PORT)
     .addOption(hostOption())
     .option('--name <name>', 'what friends call the node')
     .option('--user <user>', 'the system user that runs it', 'hearsay')
-    .action(async (options: ServiceOptions) => {
-      await check(options);
-      // Resolve the path: `hearsay` on the PATH is a symlink, which may be in a folder that the sandboxed service
-      // cannot read.
-      const command = await realpath(process.argv[1]!);
-      for (const text of unitOf(options, [process.execPath, command])) line(terminal, text);
-      for (const path of [process.execPath, command].filter((each) => HIDDEN.test(each)))
-        note(
-          terminal,
-          `The service cannot read ${path}. Install Node and hearsay for all users, and print the unit again.`,
-          'yellow',
-        );
-    });
+    .addOption(
+      new Option('--relay', 'run `hearsay relay` for a web app instead, with the options below').conflicts([
+        'hostAlias',
+        'name',
+      ]),
+    );
+  for (const option of relayOptions()) service.addOption(option);
+  service.action(async (options: ServiceOptions & RelayOptions) => {
+    await check(options);
+    const runs = await serviceOf(options, relayFlags(service));
+    // Resolve the path: `hearsay` on the PATH is a symlink, which may be in a folder that the sandboxed service
+    // cannot read.
+    const command = await realpath(process.argv[1]!);
+    for (const text of unitOf(options, runs, [process.execPath, command])) line(terminal, text);
+    for (const path of [process.execPath, command].filter((each) => HIDDEN.test(each)))
+      note(
+        terminal,
+        `The service cannot read ${path}. Install Node and hearsay for all users, and print the unit again.`,
+        'yellow',
+      );
+  });
 }
 
 /** Rejects options that would make the service fail at every start. */
@@ -81,18 +104,41 @@ async function check({ port, hostAlias, name, user }: ServiceOptions): Promise<v
   if (name !== undefined) expectPersonName(name);
 }
 
-/** @param program the paths of the Node executable and of the `hearsay` script */
-export function unitOf({ port, hostAlias, name, user }: ServiceOptions, program: readonly string[]): readonly string[] {
-  const words = [
-    ...program,
-    ...['up', '--daemon', '--dir', DIR, '--port', String(port)],
+/** The options of `hearsay relay` that the user typed. */
+function relayFlags(service: Command): readonly string[] {
+  return relayOptions().flatMap((option) => {
+    const name = option.attributeName();
+    if (service.getOptionValueSource(name) !== 'cli') return [];
+    return [option.long!, ...[service.getOptionValue(name) as unknown].flat().map(String)];
+  });
+}
+
+async function serviceOf(given: ServiceOptions & RelayOptions, flags: readonly string[]): Promise<Service> {
+  const { relay, hostAlias, name } = given;
+  if (relay === true) {
+    const { maxSockets } = (await import('../relay/options.ts')).relayConfig({ ...given, dir: DIR }).ws;
+    return {
+      description: 'relay',
+      command: ['relay'],
+      options: flags,
+      settings: [`LimitNOFILE=${maxSockets + SPARE_FILES}`],
+    };
+  }
+  expect(flags.length === 0, '--relay', `to be given with ${flags[0]}`, relay);
+  const options = [
     ...(hostAlias === undefined ? [] : ['--host-alias', hostAlias]),
     ...(name === undefined ? [] : ['--name', name]),
   ];
+  return { description: 'keeper and relay', command: ['up', '--daemon'], options, settings: [] };
+}
+
+/** @param program the paths of the Node executable and of the `hearsay` script */
+function unitOf({ port, user }: ServiceOptions, service: Service, program: readonly string[]): readonly string[] {
+  const words = [...program, ...service.command, '--dir', DIR, '--port', String(port), ...service.options];
   const capabilities = port < FIRST_FREE_PORT ? 'CAP_NET_BIND_SERVICE' : '';
   return [
     '[Unit]',
-    'Description=hearsay keeper and relay',
+    `Description=hearsay ${service.description}`,
     'Wants=network-online.target',
     'After=network-online.target',
     'StartLimitIntervalSec=0',
@@ -108,6 +154,7 @@ export function unitOf({ port, hostAlias, name, user }: ServiceOptions, program:
     // Exit code 2 is a usage error, which no restart fixes.
     'RestartPreventExitStatus=2',
     'TimeoutStopSec=30',
+    ...service.settings,
     `CapabilityBoundingSet=${capabilities}`,
     ...(capabilities === '' ? [] : [`AmbientCapabilities=${capabilities}`]),
     ...HARDENING,

@@ -1,0 +1,47 @@
+/** Registers `hearsay relay` and its options. The command itself is loaded on demand. */
+import { Option } from 'commander';
+import type { Command } from 'commander';
+import type { RelayOptions } from '../relay/options.ts';
+import { dirOption, jsonOption, parseNumber } from '../shared-command-options.ts';
+import type { Terminal } from '../terminal-output.ts';
+
+const DEFAULT_PORT = 7_700;
+
+export function addRelay(program: Command, terminal: Terminal): void {
+  const command = program
+    .command('relay')
+    .description('run the relay of a web app, for all its users, on one port behind a TLS proxy')
+    .addOption(
+      new Option('-p, --port <port>', 'port to listen on').env('PORT').argParser(parseNumber).default(DEFAULT_PORT),
+    );
+  for (const option of relayOptions()) command.addOption(option);
+  command
+    .addOption(dirOption())
+    .option('-v, --verbose', 'log events to standard error')
+    .addOption(jsonOption())
+    .addHelpText(
+      'after',
+      '\nHEARSAY_SEED is its key, from `openssl rand -hex 32`. Keep it the same in every deployment.',
+    )
+    .action(async (options: RelayOptions) => (await import('../relay/relay.ts')).relay(options, terminal));
+}
+
+/** The options that `hearsay service --relay` passes on. The defaults of the limits are our choices for one core. */
+export function relayOptions(): readonly Option[] {
+  const limit = (flags: string, text: string, value: number): Option =>
+    new Option(flags, text).argParser(parseNumber).default(value);
+  return [
+    new Option('--origin <url...>', 'web pages that may connect, such as https://app.example, or * for all'),
+    new Option('--url <url>', 'address at which pages reach the relay, such as wss://relay.example'),
+    new Option('--host <ip>', 'IP address to listen on').default('0.0.0.0'),
+    new Option(
+      '--proxy <range...>',
+      'addresses or ranges of the proxies whose X-Forwarded-For counts, `private` for all private ranges, or `none`',
+    ).default(['private'], 'private'),
+    limit('--max-users <count>', 'devices that are online at once', 2_000),
+    limit('--max-circuits <count>', 'relayed links in all', 8_000),
+    limit('--max-circuits-per-user <count>', 'relayed links that lead to one device', 64),
+    limit('--max-sockets-per-address <count>', 'sockets of one IPv4 address or IPv6 /64', 512),
+    limit('--max-rate <KiB>', 'KiB a second of each relayed link, per direction', 512),
+  ];
+}

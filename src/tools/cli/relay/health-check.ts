@@ -1,0 +1,38 @@
+/** Answers the relay's plain HTTP requests: a host's health checks, and a page that asks why its dial failed. */
+import type { IncomingMessage, RequestListener } from 'node:http';
+import { privateNetworkOf } from '../../../transport/address/address.ts';
+import { isForeignPage } from '../../../transport/ws/ws.ts';
+import type { RelayCounts, RelayLog } from './relay-log.ts';
+
+/** Matches the end of the path only, since a proxy may serve the relay under a prefix. */
+const HEALTH_PATH = /\/(healthz?)?(\?|$)/;
+
+export function healthCheck(
+  origins: readonly string[],
+  counts: () => RelayCounts | undefined,
+  log: Pick<RelayLog, 'advise'>,
+): RequestListener {
+  return (request, response) => {
+    const answer = (code: number, status: string, more?: RelayCounts): void => {
+      response.writeHead(code, {
+        'Content-Type': 'application/json',
+        'Cache-Control': 'no-store',
+        'Access-Control-Allow-Origin': '*',
+      });
+      response.end(`${JSON.stringify({ hearsay: 'relay', status, ...more })}\n`);
+    };
+    if (request.headers['sec-websocket-key'] !== undefined) {
+      log.advise('no-upgrade');
+      answer(426, 'no-upgrade');
+    } else if (!HEALTH_PATH.test(request.url ?? '')) answer(404, 'not-found');
+    else if (isForeignPage(request, { origins }, new Set())) answer(403, 'foreign-page');
+    else answer(200, 'ok', isOperator(request) ? counts() : undefined);
+  };
+}
+
+/** Whether a program on this machine asks, and neither a page nor a proxy. */
+function isOperator({ socket, headers }: IncomingMessage): boolean {
+  const isLocal = (host = ''): boolean => privateNetworkOf(host) === 'loopback';
+  const isDirect = headers['x-forwarded-for'] === undefined && headers.origin === undefined;
+  return isDirect && isLocal(socket.remoteAddress);
+}

@@ -1,0 +1,113 @@
+/** Checks the options of `hearsay relay`, and turns them into those of a node. */
+import { expect } from '../../../base/errors.ts';
+import type { NodeLimits } from '../../../base/limits.ts';
+import type { NodeOptions } from '../../../node/options.ts';
+import { parseIp, parseIpRange } from '../../../transport/address/ip.ts';
+import { identityFromSeed } from '../../../transport/identity.ts';
+import type { Identity } from '../../../transport/identity.ts';
+import type { WsTransportOptions } from '../../../transport/ws/options.ts';
+import { isPort, MAX_PORT } from '../listen-options.ts';
+
+export interface RelayOptions {
+  readonly port: number;
+  readonly host: string;
+  readonly url?: string;
+  readonly origin?: readonly string[];
+  readonly proxy: readonly string[];
+  readonly maxUsers: number;
+  readonly maxCircuits: number;
+  readonly maxCircuitsPerUser: number;
+  readonly maxSocketsPerAddress: number;
+  /** KiB a second. */
+  readonly maxRate: number;
+  readonly dir?: string;
+  readonly verbose?: true;
+  readonly json?: true;
+}
+
+export interface RelayConfig {
+  readonly node: NodeOptions;
+  readonly limits: Partial<NodeLimits>;
+  readonly ws: WsTransportOptions & Required<Pick<WsTransportOptions, 'origins' | 'maxSockets'>>;
+}
+
+const KIB = 1024;
+const MAX_LIMIT = 1_000_000;
+/** Loopback, RFC 1918, RFC 6598 and RFC 4193: where a host's own proxy runs, and no caller from the internet. */
+const PRIVATE = ['127.0.0.0/8', '::1', '10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '100.64.0.0/10', 'fc00::/7'];
+/** A user's link to the relay, and the most standby connections that the relay accepts. */
+const SOCKETS_PER_USER = 5;
+/** All users return at once after a redeploy, so far more handshakes may be pending than on another node. */
+const MAX_HALF_OPEN = 1_024;
+
+/** @throws HearsayError `HEARSAY_BAD_CONFIG` */
+export function relayConfig(given: RelayOptions): RelayConfig {
+  const { port, host, url, maxUsers, maxCircuits, maxSocketsPerAddress } = given;
+  expect(isPort(port), '--port', `to be a whole number from 0 to ${MAX_PORT}`, port);
+  expect(parseIp(host) !== undefined, '--host', 'to be an IP address such as 127.0.0.1', host);
+  for (const name of ['maxUsers', 'maxCircuits', 'maxCircuitsPerUser', 'maxSocketsPerAddress', 'maxRate'] as const) {
+    const [flag, value] = [`--${name.replace(/[A-Z]/g, '-$&').toLowerCase()}`, given[name]];
+    const fits = Number.isInteger(value) && value >= 1 && value <= MAX_LIMIT;
+    expect(fits, flag, `to be a whole number from 1 to ${MAX_LIMIT}`, value);
+  }
+  return {
+    node: {
+      listen: `ws://${host.includes(':') ? `[${host}]` : host}:${port}`,
+      ...(url !== undefined && { announce: [addressIn(url)] }),
+      relay: 'anybody',
+      discover: false,
+      storeForFriends: false,
+    },
+    limits: {
+      // The spare links are for newcomers, so that the limit which refuses them is that of reservations.
+      maxLinks: maxUsers + 64,
+      maxCarriedStrangers: maxUsers,
+      maxCalls: maxCircuits,
+      maxCallsPerCallee: given.maxCircuitsPerUser,
+      maxCarriedBytesPerSecond: given.maxRate * KIB,
+      maxCarriedBufferedBytes: 64 * KIB,
+      maxHalfOpen: MAX_HALF_OPEN,
+      maxHalfOpenPerPrefix: 64,
+    },
+    ws: {
+      origins: (given.origin ?? []).map(originIn),
+      proxies: given.proxy.flatMap(rangesIn),
+      // Above the sum of the other limits, which evict fairly while this one refuses everybody.
+      maxSockets: 2 * (SOCKETS_PER_USER * maxUsers + 2 * maxCircuits + 2 * MAX_HALF_OPEN),
+      maxSocketsPerAddress,
+    },
+  };
+}
+
+/** @throws HearsayError `HEARSAY_BAD_CONFIG`, which never quotes the seed */
+export function identityIn(seed: string): Identity {
+  const digits = seed.trim();
+  const rule = 'to be 64 hex digits, as from `openssl rand -hex 32`';
+  expect(/^[\da-f]{64}$/i.test(digits), 'HEARSAY_SEED', rule, `${digits.length} characters`);
+  return identityFromSeed(Buffer.from(digits, 'hex'));
+}
+
+/** A browser sends only a page's origin, so the path of a pasted address is dropped. */
+function originIn(text: string): string {
+  if (text === '*') return text;
+  const isUrl = /^[a-z][\w+.-]*:\/\/[^/*]+(\/|$)/i.test(text) && !/^wss?:/i.test(text) && URL.canParse(text);
+  expect(isUrl, '--origin', 'to be the address of a page, such as https://app.example, or *', text);
+  const { protocol, host } = new URL(text);
+  return `${protocol}//${host}`;
+}
+
+/** Hosts show the address of a service with `https://`. */
+function addressIn(url: string): string {
+  const address = url.replace(/^http/, 'ws').replace(/\/$/, '');
+  const isAddress = /^wss?:\/\/[^#?]+$/.test(address) && URL.canParse(address);
+  expect(isAddress, '--url', 'to be an address such as wss://relay.example', url);
+  return address;
+}
+
+function rangesIn(text: string): readonly string[] {
+  if (text === 'private') return PRIVATE;
+  if (text === 'none') return [];
+  const rule = 'to be an IP address, a range such as 10.0.0.0/8, private or none';
+  expect(parseIpRange(text) !== undefined, '--proxy', rule, text);
+  return [text];
+}

@@ -1,0 +1,50 @@
+/** Identifies the caller behind reverse proxies, and bounds the sockets of each caller's address range. */
+import { hostPrefix } from '../address/address.ts';
+import { isInRange, parseIp, parseIpRange } from '../address/ip.ts';
+import type { IpRange } from '../address/ip.ts';
+import type { WsTransportOptions } from './options.ts';
+
+export class Callers {
+  readonly #proxies: readonly IpRange[];
+  readonly #maxSockets: number;
+  /** Open sockets by address range. */
+  readonly #sockets = new Map<string, number>();
+
+  constructor({ proxies = [], maxSocketsPerAddress = Infinity }: WsTransportOptions) {
+    this.#proxies = proxies.flatMap((text) => parseIpRange(text) ?? []);
+    this.#maxSockets = maxSocketsPerAddress;
+  }
+
+  /** The caller's IP address. Callers can forge `X-Forwarded-For`, so only entries from trusted proxies count. */
+  hostOf(socketHost: string, forwardedFor: string): string {
+    let caller = socketHost;
+    for (const named of forwardedFor.split(',').reverse()) {
+      // Some proxies append the caller's port.
+      const host = named.trim().replace(/^(?:\[(.*)\]|([\d.]+))(?::\d+)?$/, '$1$2');
+      if (!this.#isProxy(caller) || parseIp(host) === undefined) break;
+      caller = host;
+    }
+    return caller;
+  }
+
+  /**
+   * Counts a socket of `host`. A proxy that names no caller stands for many, and has no limit.
+   * @returns the function to call when the socket has closed, or `undefined` if the range is at its limit
+   */
+  admit(host: string): (() => void) | undefined {
+    const prefix = hostPrefix(host);
+    const count = this.#sockets.get(prefix) ?? 0;
+    if (count >= this.#maxSockets && !this.#isProxy(host)) return undefined;
+    this.#sockets.set(prefix, count + 1);
+    return () => {
+      const left = this.#sockets.get(prefix)! - 1;
+      if (left === 0) this.#sockets.delete(prefix);
+      else this.#sockets.set(prefix, left);
+    };
+  }
+
+  #isProxy(host: string): boolean {
+    const ip = parseIp(host);
+    return ip !== undefined && this.#proxies.some((range) => isInRange(ip, range.ip, range.bits));
+  }
+}

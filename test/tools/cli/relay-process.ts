@@ -1,0 +1,33 @@
+/** Starts `hearsay relay` in a process of its own, on loopback. */
+import { spawnModule } from '../../support/child.ts';
+import type { Running } from '../../support/child.ts';
+
+export const SEED: string = '5e'.repeat(32);
+
+export interface Counts {
+  readonly users: number;
+  readonly circuits: number;
+  readonly refused: Readonly<Record<string, number>>;
+}
+
+export interface Relay extends Running {
+  readonly id: string;
+  readonly port: number;
+  readonly url: string;
+  counts(): Promise<Counts>;
+}
+
+export function spawnRelay(args: readonly string[], env: NodeJS.ProcessEnv = {}): Running {
+  return spawnModule('src/tools/cli/bin.js', ['relay', '--host', '127.0.0.1', ...args], undefined, {
+    PORT: '0',
+    ...env,
+  });
+}
+
+export async function startRelay(args: readonly string[] = [], env?: NodeJS.ProcessEnv): Promise<Relay> {
+  const running = spawnRelay(['--json', ...args], env);
+  const { id, port, url } = JSON.parse(await running.line()) as Relay;
+  const counts = async (): Promise<Counts> =>
+    (await fetch(`http://127.0.0.1:${port}/health`)).json() as Promise<Counts>;
+  return Object.assign(running, { id, port, url, counts });
+}
