@@ -136,14 +136,14 @@ describe('the pals agent', () => {
 
   test('a new run starts from the saved records', () => {
     const agent = make();
-    agent.onPoke({ mark: 'pals-command', data: { type: 'meet', peer: BOB, lists: [] } }, bowl(ANN, new Map(), {}));
+    void agent.onPoke({ mark: 'pals-command', data: { type: 'meet', peer: BOB, lists: [] } }, bowl(ANN, new Map(), {}));
     expect(agent.onPeek('/targets', bowl(ANN, new Map(), {}))).toEqual([]);
   });
 
   test('after a failed event the agent starts from the saved records, and watches the links again', () => {
     const agent = make();
     const context = bowl(ANN);
-    agent.onPoke({ mark: 'pals-command', data: { type: 'meet', peer: BOB, lists: [] } }, context);
+    void agent.onPoke({ mark: 'pals-command', data: { type: 'meet', peer: BOB, lists: [] } }, context);
     expect(agent.onFail(new Error('too large'), context).map(({ type }) => type)).toEqual(['leave', 'watch']);
     expect(agent.onPeek('/targets', context)).toEqual([]);
   });

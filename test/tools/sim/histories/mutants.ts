@@ -113,8 +113,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
       ),
       change(
         'groups/keepers/server/keeper-agent.ts',
-        '...this.#stores.tidy(now)]',
-        '...this.#stores.tidy(now), ...this.#mailboxes.tidy(now)]',
+        '...this.#stores.tidy(now),',
+        '...this.#stores.tidy(now), ...this.#mailboxes.tidy(now),',
       ),
       change(
         'groups/keys/distribution-through-mailboxes.ts',
@@ -159,7 +159,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
       change(
         'groups/keepers/server/keeper-stores.ts',
         'chains.get(FILE_CHAIN)!.wholeMs',
-        '-bytesOf(chains.get(FILE_CHAIN))',
+        '-chains.get(FILE_CHAIN).itemBytes',
       ),
     ],
     checker: 'files-arrive',
