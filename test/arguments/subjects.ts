@@ -139,6 +139,7 @@ const main: Subject = async ({ node, bob, dir }) => {
     rest: effect(path),
     rtcTransport: [],
     save: effect(name, payload),
+    tabNode: [options({ dir: name })],
     verifyAgent: asks(false, peer, name, bytes, required(new Uint8Array(64))),
     wait: effect(path, required(1)),
     watch: effect(path, peer, name, path),
