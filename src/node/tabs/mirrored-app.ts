@@ -21,7 +21,7 @@ import { StatusStream } from '../status/status-stream.ts';
 import type { AppStatus } from '../status/status-stream.ts';
 import type { TabApp, TabNode, TabRunOptions } from './tab-types.ts';
 
-/** What the tab with the node tells the others. */
+/** An update from the tab with the node to the others. */
 export interface AppNews {
   readonly key: string;
   readonly status?: AppStatus;

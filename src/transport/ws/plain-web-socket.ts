@@ -1,4 +1,4 @@
-/** What the WebSocket of browsers and that of the `ws` package have in common, for protocols other than hearsay's. */
+/** The common part of the browsers' WebSocket and that of `ws`, for protocols other than hearsay's. */
 export interface PlainWebSocket {
   binaryType: string;
   readonly bufferedAmount: number;

@@ -16,7 +16,7 @@ export interface LayeredWrappedObject extends WrappedObject {
   readonly layered?: LayeredObject;
 }
 
-/** What the call log does to the private object. */
+/** An operation of the call log on the private object. */
 export type LogStep =
   | readonly [type: 'rewind', state: unknown]
   | readonly [type: 'append', mark: string, data: unknown, context: CallContext]

@@ -32,7 +32,7 @@ export interface KeeperStoreLimits {
    * items that the others have not read.
    */
   readonly replacedMs: number;
-  /** What each store, chain and item counts beside its content, for its RAM and disk. @defaultValue 128 */
+  /** Bytes charged for each store, chain and item beside its content, for RAM and disk. @defaultValue 128 */
   readonly overheadBytes?: number;
 }
 

@@ -19,7 +19,7 @@ interface ServiceOptions {
   readonly relay?: true;
 }
 
-/** What a unit runs. */
+/** The command of a systemd unit. */
 interface Service {
   readonly description: string;
   readonly command: readonly string[];
