@@ -173,6 +173,16 @@ const ELSEWHERE = {
     'Sealed boxes that wait for one device': 'groups/keepers/server/keeper-agent.ts MAILBOX_LIMITS.maxWaiting',
     'Sealed boxes of one writer': 'groups/keepers/server/keeper-agent.ts MAILBOX_LIMITS.maxWritten',
     'One sealed box. Larger content is split.': 'groups/keepers/server/wire.ts MAX_MAILBOX_ITEM_BYTES',
+    'Default quota of one device at a keeper for anybody, at most': 'node/options.ts DEFAULT_QUOTA_BYTES',
+    'Share of that quota up to which it takes files': 'groups/keepers/server/open-keeper-policy.ts FILE_SHARE',
+    'Size that it adds for each store, chain and item': 'groups/keepers/server/open-keeper-policy.ts OVERHEAD_BYTES',
+    'Share of its capacity past which one IP address may add only one quota a day':
+      'groups/keepers/server/headroom.ts UNRATIONED_SHARE',
+    'IP addresses whose daily amounts it remembers': 'groups/keepers/server/headroom.ts MAX_RANGES',
+    'Sealed boxes at a keeper for anybody': 'groups/keepers/server/open-keeper-policy.ts MAX_BOXES',
+    'Those that wait for one device': 'groups/keepers/server/open-keeper-policy.ts MAX_WAITING',
+    'Those of one writer': 'groups/keepers/server/open-keeper-policy.ts OPEN_MAILBOX_LIMITS.maxWritten',
+    'Time after which it deletes a sealed box': 'groups/keepers/server/open-keeper-policy.ts OPEN_BOX_MS',
     'Friends whom a group asks to be keepers': 'groups/keepers/client/keeper-selection.ts MAX_ASKED',
     'Keepers for one group. A device uploads to no further one that lacks data of the group.':
       'groups/keepers/client/keeper-sync.ts MAX_KEEPERS',

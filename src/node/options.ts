@@ -268,9 +268,9 @@ const MAX_ANNOUNCED = 8;
 const MAX_STUN_SERVERS = 4;
 /** As many keepers as a group uses. */
 const MAX_KEEPERS = 4;
-const MIN_STORE_BYTES = 1_000_000;
+export const MIN_STORE_BYTES = 1_000_000;
 /** Enough for the largest upload. */
-const MIN_QUOTA_BYTES = 65_536;
+export const MIN_QUOTA_BYTES = 65_536;
 const DEFAULT_QUOTA_BYTES = 64 * 2 ** 20;
 const MAX_NETWORK_BYTES = 64;
 /** The value in `announce` that asks the home router for a port mapping. */

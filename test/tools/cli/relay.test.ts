@@ -61,9 +61,23 @@ test.each([
   ['--proxy', '10.0.0.0/33'],
   ['--port', '65536'],
   ['--max-users', '0'],
+  ['--store', '2000000'],
+  ['--store', '999KB'],
+  ['--store', '9999999TB'],
   ['--max-sockets-per-address', '1.5'],
 ])('it refuses %s %s', async (flag, value) => {
   const ran = await run(['relay', '--host', '127.0.0.1', flag, value]);
+  expect(ran).toEqual({ code: 2, output: [], errors: [expect.stringContaining(`Expected \`${flag}\``)] });
+});
+
+test.each([
+  [['--store', '1GB'], '--dir'],
+  [['--quota', '1MB'], '--store'],
+  [['--store', '1MB', '--quota', '1MiB'], '--quota'],
+  [['--store', '1MB', '--quota', '64KB'], '--quota'],
+  [['--store', '1MB', '--quota', 'half'], '--quota'],
+])('it refuses %j, and names %s', async (args, flag) => {
+  const ran = await run(['relay', '--host', '127.0.0.1', ...args]);
   expect(ran).toEqual({ code: 2, output: [], errors: [expect.stringContaining(`Expected \`${flag}\``)] });
 });
 

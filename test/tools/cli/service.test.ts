@@ -19,7 +19,7 @@ test('the unit runs a daemon, and systemd expands nothing in a name', async () =
 });
 
 test('the unit of a relay has the options that were typed, and enough file descriptors', async () => {
-  const typed = ['--origin', 'https://a.example', 'https://b.example', '--host', '127.0.0.1', '--max-users', '9000'];
+  const typed = ['--origin', 'https://a.example', 'https://b.example', '--store', '2GB', '--max-users', '9000'];
   const { output } = await run(['service', '--relay', ...typed]);
   expect(output.find((line) => line.startsWith('ExecStart='))?.replace(/.*? relay /, '')).toBe(
     `--dir /var/lib/hearsay --port 7700 ${typed.join(' ')}`,
@@ -31,6 +31,7 @@ test.each([
   [['--origin', 'https://a.example']],
   [['--relay', '--origin', 'a']],
   [['--relay', '--name', 'Cat']],
+  [['--relay', '--store', '2']],
   [['-p', '0']],
   [['--user', 'a\nUser=root']],
   [['--name', 'a\nb']],

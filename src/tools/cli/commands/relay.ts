@@ -38,6 +38,11 @@ export function relayOptions(): readonly Option[] {
       '--proxy <range...>',
       'addresses or ranges of the proxies whose X-Forwarded-For counts, `private` for all private ranges, or `none`',
     ).default(['private'], 'private'),
+    new Option(
+      '--store <size>',
+      "hold this much of the users' groups in --dir, such as 2GB, for members who are offline",
+    ),
+    new Option('--quota <size>', 'the part of --store for one device (default: a sixteenth, at most 64MiB)'),
     limit('--max-users <count>', 'devices that are online at once', 2_000),
     limit('--max-circuits <count>', 'relayed links in all', 8_000),
     limit('--max-circuits-per-user <count>', 'relayed links that lead to one device', 64),

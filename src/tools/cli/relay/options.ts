@@ -1,6 +1,7 @@
 /** Checks the options of `hearsay relay`, and turns them into those of a node. */
 import { expect } from '../../../base/errors.ts';
 import type { NodeLimits } from '../../../base/limits.ts';
+import { MIN_QUOTA_BYTES, MIN_STORE_BYTES } from '../../../node/options.ts';
 import type { NodeOptions } from '../../../node/options.ts';
 import { parseIp, parseIpRange } from '../../../transport/address/ip.ts';
 import { identityFromSeed } from '../../../transport/identity.ts';
@@ -20,6 +21,9 @@ export interface RelayOptions {
   readonly maxSocketsPerAddress: number;
   /** KiB a second. */
   readonly maxRate: number;
+  /** A size with its unit, such as `2GB`. */
+  readonly store?: string;
+  readonly quota?: string;
   readonly dir?: string;
   readonly verbose?: true;
   readonly json?: true;
@@ -57,6 +61,7 @@ export function relayConfig(given: RelayOptions): RelayConfig {
       relay: 'anybody',
       discover: false,
       storeForFriends: false,
+      ...storeIn(given),
     },
     limits: {
       // The spare links are for newcomers, so that the limit which refuses them is that of reservations.
@@ -85,6 +90,25 @@ export function identityIn(seed: string): Identity {
   const rule = 'to be 64 hex digits, as from `openssl rand -hex 32`';
   expect(/^[\da-f]{64}$/i.test(digits), 'HEARSAY_SEED', rule, `${digits.length} characters`);
   return identityFromSeed(Buffer.from(digits, 'hex'));
+}
+
+function storeIn({ store, quota, dir }: RelayOptions): Pick<NodeOptions, 'storeForAnybody'> {
+  expect(store !== undefined || quota === undefined, '--store', 'to be given with --quota', store);
+  if (store === undefined) return {};
+  const maxBytes = bytesIn(store);
+  expect(maxBytes >= MIN_STORE_BYTES, '--store', 'to be a size from 1MB, such as 500MB or 2GiB', store);
+  const quotaBytes = quota === undefined ? undefined : bytesIn(quota);
+  const fits = quotaBytes === undefined || (quotaBytes >= MIN_QUOTA_BYTES && quotaBytes <= maxBytes);
+  expect(fits, '--quota', `to be a size from 64KiB to ${store}`, quota);
+  expect(dir !== undefined, '--dir', 'to name a directory on a persistent volume, for --store', dir);
+  return { storeForAnybody: { maxBytes, ...(quotaBytes !== undefined && { quotaBytes }) } };
+}
+
+/** @returns `NaN` unless the text is a size such as `500MB` or `1.5GiB` */
+function bytesIn(text: string): number {
+  const [, count, prefix = '', binary] = /^(\d+(?:\.\d+)?) ?([kmgt])(i)?b$/.exec(text.toLowerCase()) ?? [];
+  const bytes = Math.round(Number(count) * (binary === undefined ? 1_000 : KIB) ** ('kmgt'.indexOf(prefix) + 1));
+  return Number.isSafeInteger(bytes) ? bytes : NaN;
 }
 
 /** A browser sends only a page's origin, so the path of a pasted address is dropped. */

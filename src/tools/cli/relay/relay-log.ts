@@ -4,6 +4,7 @@ import type { HearsayNode } from '../../../node/hearsay-node.ts';
 import { parseAddress } from '../../../transport/address/address.ts';
 import { note, print } from '../terminal-output.ts';
 import type { Terminal } from '../terminal-output.ts';
+import type { RelayConfig } from './options.ts';
 
 export interface RelayCounts {
   readonly users: number;
@@ -33,15 +34,16 @@ export class RelayLog {
     this.#json = json;
   }
 
-  /** @param isAnnounced whether the node's first address is the value of `--url` */
-  started({ id, addresses }: HearsayNode, origins: readonly string[], isAnnounced: boolean): void {
+  started({ id, addresses }: HearsayNode, { node, ws: { origins } }: RelayConfig): void {
+    const isAnnounced = node.announce !== undefined;
+    const option = node.storeForAnybody === undefined ? 'bootstrap' : 'keepers';
     const parsed = addresses.map(parseAddress);
     const { port } = parsed.at(-1)!;
     const { url } = (isAnnounced ? undefined : parsed.find(({ host }) => host === '127.0.0.1')) ?? parsed[0]!;
     const pages = origins.includes('*') ? 'all pages' : `pages from ${[...origins, 'localhost'].join(', ')}`;
     print(this.#terminal, this.#json, { type: 'started', id, port, url, origins }, [
       `The relay ${id.slice(0, 8)} listens on port ${port}, for ${pages}. In the page:`,
-      `  createNode({ dir: 'app', bootstrap: ['${url}'] })`,
+      `  createNode({ dir: 'app', ${option}: ['${url}'] })`,
       ...(isAnnounced ? [] : ['A page on HTTPS needs the wss:// address of your TLS proxy there. --url prints it.']),
     ]);
   }

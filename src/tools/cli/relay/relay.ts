@@ -44,7 +44,7 @@ export async function relay(given: RelayOptions, terminal: Terminal): Promise<vo
     );
     node.events$.subscribe((event) => log.event(event));
     if (isKeyNew) log.newKey(given.dir === undefined ? undefined : dir);
-    log.started(node, config.ws.origins, given.url !== undefined);
+    log.started(node, config);
     reporting = setInterval(() => log.counts(countsOf(node!)), REPORT_MS);
     await shutdown.requested;
     log.counts(countsOf(node));

@@ -1,0 +1,45 @@
+/** `hearsay relay --store` as the keeper of users who are never online together. */
+import { rmSync } from 'node:fs';
+import { expect, test } from '@jest/globals';
+import { next } from '../../support/nodes.ts';
+import { run } from './command.ts';
+import { end, newDir } from './processes.ts';
+import { SEED, spawnRelay, startRelay } from './relay-process.ts';
+import { pair, visit } from './relay-users.ts';
+
+test('it tells a page to name it in keepers', async () => {
+  const relay = spawnRelay(['--store', '1.5 gib', '-d', newDir(), '--url', 'wss://relay.example']);
+  await relay.line();
+  expect(await relay.line()).toBe("  createNode({ dir: 'app', keepers: ['wss://relay.example'] })");
+  await end(relay);
+});
+
+test('users who are never online together get all changes, also after kill -9 and after a wiped volume', async () => {
+  const dir = newDir();
+  const deploy = (port: number) => startRelay(['--store', '16MB', '-d', dir], { HEARSAY_SEED: SEED, PORT: `${port}` });
+  const first = await deploy(0);
+  const [ann, bob] = await pair({ keepers: [first.url] });
+  expect([await visit(ann, 3), await visit(bob, 2)]).toEqual([0, 3]);
+
+  first.process.kill('SIGKILL');
+  await first.ended;
+  const second = await deploy(first.port);
+  expect(await visit(ann, 1)).toBe(5);
+
+  await end(second);
+  rmSync(dir, { recursive: true });
+  const third = await deploy(first.port);
+  expect([await visit(bob, 4), await visit(ann, 0), await visit(bob, 0)]).toEqual([5, 10, 10]);
+  expect((await run(['status', '-d', dir])).output).toContainEqual(expect.stringMatching(/^keeps +[\d.]+ kB /));
+  await end(third);
+});
+
+test('a user past --quota is refused', async () => {
+  const relay = await startRelay(['--store', '16MB', '--quota', '64KiB', '-d', newDir()]);
+  const [ann] = await pair({ keepers: [relay.url] });
+  const { node, group } = await ann();
+  const refused = next(node.events$, ({ type }) => type === 'keeper-refused');
+  await group.send('x'.repeat(100_000));
+  expect(await refused).toEqual({ type: 'keeper-refused', peer: relay.id, reason: 'full' });
+  await end(relay);
+});
