@@ -8,7 +8,7 @@ import { builtFile, spawnModule } from '../support/child.ts';
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
 const readme = read('README.md');
 const blocks = [...readme.matchAll(/^```(?:js|ts)\n(.*?)^```$/gms)].map(([, code = '']) => code);
-const [tips = '', trust = '', restart = '', chat = ''] = blocks;
+const [board = '', tips = '', trust = '', restart = '', ratings = '', chat = ''] = blocks;
 const directory = mkdtempSync(join(tmpdir(), 'hearsay-front-page-'));
 afterAll(() => rmSync(directory, { recursive: true }));
 
@@ -28,8 +28,18 @@ async function expectCommentedOutput(program: string): Promise<void> {
 }
 
 describe('the programs in the README', () => {
-  test('the README has no program besides the four that these tests run', () => {
-    expect(blocks).toHaveLength(4);
+  test('the README has no program besides the six that these tests run', () => {
+    expect(blocks).toHaveLength(6);
+  });
+
+  test('two terminals share a store', async () => {
+    writeFileSync(builtFile('board.js'), board);
+    const ann = spawnModule('board.js', ['Ann'], directory);
+    const bob = spawnModule('board.js', ['Bob', await ann.line((line) => line.startsWith('hearsay:'))], directory);
+    const hasBoth = (line: string): boolean => line.includes('Hello from Ann') && line.includes('Hello from Bob');
+    expect(await bob.line(hasBoth)).toBe(await ann.line(hasBoth));
+    await Promise.all([ann.kill(), bob.kill()]);
+    expect([ann.errors, bob.errors]).toEqual(['', '']);
   });
 
   test('a call travels two hops, a narrower `tell` stops the next, and a restart repeats none', async () => {
@@ -37,6 +47,8 @@ describe('the programs in the README', () => {
     const withTrust = addAboveLastLine(tips, trust);
     for (const program of [tips, withTrust, addAboveLastLine(withTrust, restart)]) await expectCommentedOutput(program);
   });
+
+  test('an agent saves a message of a friend, and a stream emits it', () => expectCommentedOutput(ratings));
 
   test('a newcomer to the group chat reads its history, also at a second start', async () => {
     await expectCommentedOutput(chat);
