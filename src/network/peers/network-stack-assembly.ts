@@ -140,16 +140,17 @@ export class NetworkLayer {
     const discovers = (): boolean => this.#discovers;
     const isPal = (peer: PeerId): boolean => this.isPal(peer);
     this.#options = options;
+    const brokers = options.transports?.flatMap((transport) => transport.brokers ?? []) ?? [];
     this.#guard = new UntrustedAddressGuard({
       clock,
       maxDialsPerHost: limits.maxDialsPerHost,
+      appRelays: [...config.bootstrap.map((address) => parseAddress(address).url), ...brokers],
       get discover() {
         return discovers();
       },
       isPal,
       hasWorked: (peer, address) => this.#addresses.hasWorked(peer, address),
     });
-    const brokers = options.transports?.flatMap((transport) => transport.brokers ?? []) ?? [];
     this.#brokerAddresses = new BrokerAddresses(brokers);
     this.#guard.named([...config.listen, ...config.announce, ...config.bootstrap, ...brokers]);
     this.#addresses = new AddressManager({
@@ -160,6 +161,7 @@ export class NetworkLayer {
       maxTopicRecords: limits.maxTopicRecords,
       isPal,
       allows: (address) => this.#guard.allows(address),
+      isAtAppRelay: (address) => this.#guard.isAtAppRelay(address),
       renewed: (record) => this.#recordRenewed(record),
     });
     this.#directAddresses = new DirectAddresses(config, () => {

@@ -7,7 +7,7 @@ import type { ContactBook } from '../../hyparview/contacts/contact-book.ts';
 import type { OverlayContact } from '../../hyparview/messages.ts';
 import type { Store } from '../../../store/store.ts';
 import { isDialable, parseAddress } from '../../../transport/address/address.ts';
-import { isBrokerAddress, isRelayAddress } from '../../../transport/address/relay-and-lan-url-paths.ts';
+import { isRelayAddress } from '../../../transport/address/relay-and-lan-url-paths.ts';
 import type { Identity } from '../../../transport/identity.ts';
 import { AddressBook } from './address-book.ts';
 import type { LearnResult } from './address-book.ts';
@@ -51,6 +51,8 @@ export interface AddressManagerOptions {
    * directing dials into private networks.
    */
   allows(address: string): boolean;
+  /** Whether the address leads through a relay or broker that the app names. */
+  isAtAppRelay(address: string): boolean;
   /** This node has signed a new address record, which all linked peers must get. */
   renewed(record: Uint8Array): void;
 }
@@ -244,8 +246,8 @@ export class AddressManager {
       seq: this.#lastSeq,
       expiresMs: this.#expiresMs,
       addresses: this.#own,
-      // A friend's relay is spared the dials of a whole overlay. A broker is there for them.
-      dialable: this.#own.some((address) => !isRelayAddress(address) || isBrokerAddress(address)),
+      // A friend's relay is spared the dials of a whole overlay. The app's own is there for them.
+      dialable: this.#own.some((address) => !isRelayAddress(address) || this.#options.isAtAppRelay(address)),
     });
   }
 

@@ -9,14 +9,15 @@
  *     request could be a command to a printer or a router there.
  *   - No host more than `limits.maxDialsPerHost` times a minute, or ten times for a pal. Otherwise a thousand address
  *     records that name one victim would make us flood it. On hosts that our user named, we count each port by itself,
- *     because many peers may run there, and at a broker each address.
+ *     because many peers may run there.
+ *   - A relay or broker that the app names is there for all its users, so each address at it counts as a host.
  */
 import type { Clock } from '../../../base/clock.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { keepNewest } from '../../../base/util/fifo-eviction.ts';
 import { parseAddress, privateNetworkOf } from '../../../transport/address/address.ts';
 import type { PrivateNetwork } from '../../../transport/address/address.ts';
-import { isBrokerAddress, pathSuffixIn } from '../../../transport/address/relay-and-lan-url-paths.ts';
+import { isRelayAddress, pathSuffixIn } from '../../../transport/address/relay-and-lan-url-paths.ts';
 import type { Vetted } from '../../../transport/links/options.ts';
 
 const WINDOW_MS = 60_000;
@@ -42,6 +43,8 @@ const MAX_DIALS_FOR_PAL = 10;
 export interface DialGuardOptions {
   readonly clock: Clock;
   readonly maxDialsPerHost: number;
+  /** The URLs of the app's bootstrap nodes and brokers. */
+  readonly appRelays: readonly string[];
   /** Whether this node may dial peers that are no pals, at addresses that it learned from other peers. */
   readonly discover: boolean;
   /** Whether our user added that peer. */
@@ -88,6 +91,11 @@ export class UntrustedAddressGuard {
     keepNewest(this.#hosts, MAX_HOSTS);
   }
 
+  /** Whether the address leads through a relay or broker that the app names. */
+  isAtAppRelay(address: string): boolean {
+    return isRelayAddress(address) && this.#options.appRelays.includes(address.slice(0, -pathSuffixIn(address).length));
+  }
+
   /**
    * Whether a stranger's address is public, or on a private IP network that this node trusts, such as that of an
    * address which the user gave. A host name is judged as written, without a DNS lookup.
@@ -103,12 +111,14 @@ export class UntrustedAddressGuard {
   vet(peer: PeerId | undefined, address: string): Vetted {
     const { isPal, hasWorked, discover } = this.#options;
     const { host } = parseAddress(address);
-    if (peer !== undefined && isPal(peer)) {
-      if (hasWorked(peer, address)) return { ok: true };
+    const isFriend = peer !== undefined && isPal(peer);
+    if (isFriend && hasWorked(peer, address)) return { ok: true };
+    if (this.isAtAppRelay(address))
+      return { ok: isFriend ? this.#take(address, MAX_DIALS_FOR_PAL) : discover && this.#take(address) };
+    if (isFriend)
       return isHarmless(address, host) && this.#take(this.#keyOf(address), MAX_DIALS_FOR_PAL)
         ? { ok: true, admits: (ip) => isHarmless(address, ip) }
         : { ok: false };
-    }
     // An address at which this peer was reached before stays allowed, even on a private network that is not trusted
     // otherwise. Group members on the same LAN need this, since they are often no pals.
     if (discover && peer !== undefined && hasWorked(peer, address))
@@ -138,7 +148,6 @@ export class UntrustedAddressGuard {
   }
 
   #keyOf(address: string): string {
-    if (isBrokerAddress(address)) return address;
     const { host, port } = parseAddress(address);
     return this.#hosts.has(host) ? `${host} ${port ?? ''}` : host;
   }
@@ -182,8 +191,6 @@ function isHarmless(address: string, host: string): boolean {
   // That is impossible with an `rtc://` or `libp2p://` address, whose path is never sent to the host: it only holds the
   // fingerprint of the listener's certificate, or a libp2p multiaddr.
   if (scheme === 'rtc' || scheme === 'libp2p') return true;
-  // A node contacts only the brokers that its app names.
-  if (isBrokerAddress(url)) return true;
   const path = /^[^:]+:\/\/[^/]*(.*)$/.exec(url)?.[1];
   return path === pathSuffixIn(url) || privateNetworkOf(host) === undefined;
 }

@@ -36,6 +36,7 @@ function stage(
     maxTopicRecords: 10,
     isPal: () => isPal,
     allows: () => true,
+    isAtAppRelay: (address) => address.startsWith('wss://app.example/'),
     renewed: () => undefined,
   };
   return { addresses: new AddressManager(options), clock, written, disk };
@@ -146,4 +147,13 @@ test.each([
   clock.jump(hours * HOUR_MS);
   addresses.woke();
   expect(addresses.record !== before).toBe(renewed);
+});
+
+test.each([
+  ['wss://app.example', true],
+  ['wss://friend.example', false],
+])('a node that has only an address at the relay %s is a contact for overlays: %s', (relay, isContact) => {
+  const { addresses } = stage();
+  addresses.announce([`${relay}/to/${'0'.repeat(32)}`]);
+  expect(addresses.checkContact(addresses.record).ok).toBe(isContact);
 });

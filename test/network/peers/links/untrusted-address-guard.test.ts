@@ -5,12 +5,14 @@ import { ManualClock } from '../../../support/clock.ts';
 
 const PAL = 'a'.repeat(64) as PeerId;
 const REACHED = 'ws://192.0.2.9:7700';
+const APP_RELAYS = ['wss://relay.example', 'ws://10.0.0.1:8080/relay', 'mqtt+ws://10.0.0.2:9001/mqtt'];
 
 function guard(named: readonly string[] = []): { guard: UntrustedAddressGuard; clock: ManualClock } {
   const clock = new ManualClock();
   const made = new UntrustedAddressGuard({
     clock,
     maxDialsPerHost: 3,
+    appRelays: APP_RELAYS,
     discover: true,
     isPal: (peer) => peer === PAL,
     hasWorked: (_peer, address) => address === REACHED,
@@ -95,6 +97,7 @@ test('a stranger is dialled on a private network where we reached it before, and
   const made = new UntrustedAddressGuard({
     clock,
     maxDialsPerHost: 3,
+    appRelays: APP_RELAYS,
     discover: true,
     isPal: () => false,
     hasWorked: (peer, address) => peer === stranger && address === 'ws://192.168.1.9:7700',
@@ -150,6 +153,26 @@ describe('limits.maxDialsPerHost', () => {
       true,
       false,
     ]);
+  });
+
+  const callees = (relay: string): string[] =>
+    Array.from({ length: 20 }, (_, i) => `${relay}/to/${String(i).padStart(32, '0')}`);
+
+  test.each(APP_RELAYS)('at %s, which the app names, each address has a limit of its own', (relay) => {
+    const { guard: made } = guard();
+    const [first = ''] = callees(relay);
+    expect(callees(relay).map((address) => made.vet(undefined, address))).toEqual(Array(20).fill({ ok: true }));
+    expect([1, 2, 3].map(() => made.vet(undefined, first).ok)).toEqual([true, true, false]);
+    expect(made.vet(PAL, first)).toEqual({ ok: true });
+  });
+
+  test.each([
+    ['wss://other.example', 3],
+    ['wss://relay.example/admin', 3],
+    ['ws://10.0.0.1:8080/relay/admin', 0],
+  ])('the addresses at %s, which the app does not name, get %i dials in all', (relay, count) => {
+    const { guard: made } = guard(APP_RELAYS);
+    expect(callees(relay).filter((address) => made.vet(undefined, address).ok)).toHaveLength(count);
   });
 
   test('past a thousand hosts that our user named or a friend was at, the one named longest ago counts as any other', () => {
