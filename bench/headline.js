@@ -14,6 +14,14 @@ const CHART = 'docs/pictures/headline.svg';
 const REPETITIONS = 5;
 const FLOOD = 'ws-sealed-batched';
 
+export const HEADLINE_SYSTEMS = [
+  'systems/hearsay',
+  `systems/${FLOOD}`,
+  'apps/hearsay',
+  'apps/hearsay-state',
+  ...CHATS.map((system) => `chats/${system}`),
+];
+
 const PER_DELIVERY = 'CPU µs per delivery';
 
 /** @type {readonly { run: string, peers: readonly string[], figures: readonly Figure[] }[]} */
@@ -113,13 +121,7 @@ export async function headline(baseline, say) {
     `\`npm run bench -- headline${name === undefined ? '' : ` --baseline ../${name}`}\` measures these rows again, and writes the table and the chart.${name === undefined ? '' : ` The directory holds a build of \`${name}\`.`} To measure one scenario, give \`npm run bench --\` one of ${commands.join(', ')}. Without \`--systems\`, all peers run. [What bounds these figures](docs/internals/performance.md) has the profiles.`,
     '## The systems',
     `\`${FLOOD}\` is a bare flood that encrypts its links. It authenticates, validates and stores nothing, so it shows what the machine can do. Messages have 256 bytes with \`withGossip\`, and 100 bytes of text elsewhere. \`short-log\` is hearsay itself with 5,000 calls. All links are on loopback.`,
-    await setups([
-      'systems/hearsay',
-      `systems/${FLOOD}`,
-      'apps/hearsay',
-      'apps/hearsay-state',
-      ...CHATS.map((system) => `chats/${system}`),
-    ]),
+    await setups(HEADLINE_SYSTEMS),
   ].join('\n\n');
 }
 
@@ -127,5 +129,5 @@ export async function headline(baseline, say) {
 function stateOf(rows) {
   return rows.every(({ foreignShare }) => foreignShare <= MAX_FOREIGN_SHARE)
     ? 'The machine was quiet.'
-    : '**The machine was not quiet.** Other load raises all CPU times and widens their spread, so differences of less than a fifth mean little. The latency and the time for 1,000 messages are wall-clock times, which also include the wait for a core.';
+    : `**Rows with more than ${MAX_FOREIGN_SHARE * 100} % are rough:** other load raises all CPU times and widens their spread, so differences of less than a fifth mean little there. The latency and the time for 1,000 messages are wall-clock times, which also include the wait for a core.`;
 }

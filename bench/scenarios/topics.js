@@ -14,7 +14,7 @@ const SETTLE_MS = 4_000;
 export const scenario = {
   name: 'topics',
   about:
-    'Strangers in one process join all topics through the first node, one after another or all at once, and leave them again. Two nodes need only one connection for all their topics, so there is at most 1 per pair. Memory is that of live objects after garbage collection. "Left over" is the difference between before joining and after leaving.',
+    'Strangers in one process join all topics through the first node, one after another or all at once, and leave them again. Two nodes need only one connection for all their topics, so there is at most 1 per pair. Memory is that of live objects after garbage collection. "Left over" is the value after leaving minus that before joining, so it is negative if fewer connections remain.',
   systems: ['hearsay'],
   headline: 'liveKibPerTopic',
   columns: [
