@@ -25,6 +25,7 @@ export function createInvites(
       name,
       now: () => clock.now(),
       addresses: () => peers.reachableAt(),
+      explainNoAddress: () => peers.bootstrapFailures.explainNoAddress(),
       addressesOf: (peer) => peers.addressesOf(peer),
       connect: (addresses, peer) => peers.connect(addresses, peer),
       barrier: (peer) =>

@@ -41,6 +41,7 @@ const NODE_LEVELS: Partial<Record<NodeEvent['type'], Level>> = {
   'nearby-failed': 'warn',
   dropped: 'warn',
   'keeper-refused': 'warn',
+  'invite-failed': 'warn',
   'no-commands': 'warn',
   damaged: 'error',
   stopped: 'error',

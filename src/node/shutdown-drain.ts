@@ -5,6 +5,7 @@
 import type { Clock } from '../base/clock.ts';
 import type { Host } from '../runtime/host/host.ts';
 import type { PeerId } from '../base/ids.ts';
+import type { RunningApp } from './app-handle.ts';
 
 /** How many rumors each connected peer has not acknowledged. */
 type Unacknowledged = ReadonlyMap<PeerId, number>;
@@ -40,6 +41,16 @@ export class ShutdownDrain {
         resolve();
       });
     });
+  }
+
+  /** Flushes all apps. Each reports its unacknowledged rumors as `undelivered`. */
+  async drain(apps: ReadonlyMap<string, RunningApp>): Promise<void> {
+    const reason = 'not acknowledged within limits.closeTimeoutMs';
+    for (const [name, left] of await this.flushAll([...apps.keys()]))
+      for (const [peer, count] of left)
+        apps.get(name)?.report({ type: 'event', event: { name: 'undelivered', peer, count, reason } });
+    const statuses = [...apps.values()].flatMap(({ friendsStatus }) => friendsStatus ?? []);
+    await Promise.all(statuses.map((status) => this.atMost((done) => status.afterSaving(done))));
   }
 
   /** Waits for the queued events of one agent, then for connected peers to acknowledge its rumors. */

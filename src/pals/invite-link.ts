@@ -8,7 +8,7 @@
  * version 1 tell their users to update, without using up the link. Base64url has only letters, digits, `-` and `_`, so
  * chat programs do not break the link. Anybody who reads the link can redeem it, so it is a secret until used.
  */
-import { Buffer } from '#platform';
+import { Buffer, pageHost } from '#platform';
 import * as z from 'zod/mini';
 import { HearsayError } from '../base/errors.ts';
 import { isBytes } from '../base/util/is-bytes.ts';
@@ -105,8 +105,11 @@ export function createInvite({
 }: InviteContent): string {
   const dialable = addresses.map(parseAddress).filter(isDialable).slice(0, MAX_INVITE_ADDRESSES);
   if (dialable.length === 0) {
-    const message =
-      'Others cannot dial this node, so nobody could redeem the invite. Redeem the invite of a friend who can be dialled: that friend then carries links for you. Or start the node with `listen`, and with `announce` if others reach it at another address.';
+    const remedy =
+      pageHost() === undefined
+        ? 'Redeem the invite of a friend who can be dialled: that friend then carries links for you. Or name a relay in `bootstrap`. Or start the node with `listen`, and with `announce` if others reach it at another address.'
+        : "A page needs a relay: run `hearsay relay`, and give its address, as in `bootstrap: ['wss://relay.example']`. Or use a broker with `hearsay/mqtt`, or redeem the invite of a friend who can be dialled.";
+    const message = `Others cannot dial this node, so nobody could redeem the invite. ${remedy}`;
     throw new HearsayError('HEARSAY_NO_ADDRESS', { field: 'addresses', message, value: addresses });
   }
   const signed = encodePayload({

@@ -28,6 +28,8 @@ export interface InvitePort {
   now(): number;
   /** Where others can dial this node, best first. May wait for the first address. */
   addresses(): Promise<readonly string[]>;
+  /** The error that names the relays which give this node no address, if it has any. */
+  explainNoAddress?(): Promise<HearsayError | undefined>;
   /** Where this node would dial a peer, best first. */
   addressesOf(peer: PeerId): readonly string[];
   /**
@@ -116,6 +118,8 @@ export class Invites {
   ): Promise<string> {
     const { identity } = this.port;
     const { addresses = await this.port.addresses() } = link;
+    const failure = addresses.length === 0 ? await this.port.explainNoAddress?.() : undefined;
+    if (failure !== undefined) throw failure;
     return createInvite({ identity, name: this.port.name?.(), ...link, addresses });
   }
 

@@ -53,6 +53,13 @@ export interface PeopleLookup {
   readmit?(): Promise<void>;
 }
 
+/** The invites whose inviters the node waits for. */
+export interface InviteWaits {
+  readonly links: readonly string[];
+  wait(invite: { readonly link: string }): Promise<PeerId>;
+  cancel(link: string): Promise<void> | undefined;
+}
+
 const NO_LOOKUP: PeopleLookup = { devicesOf: (peer) => [peer], isOurs: () => false, nameOf: () => undefined };
 
 /**
@@ -76,9 +83,11 @@ export class PalsHandle {
   readonly #app: PalsCommandPort;
   readonly #invites: Invites;
   readonly #known: PeopleLookup;
+  readonly #waits: InviteWaits | undefined;
   readonly #labelled = new Subject<void>();
 
-  constructor(app: PalsCommandPort, invites: Invites, known: PeopleLookup = NO_LOOKUP) {
+  constructor(app: PalsCommandPort, invites: Invites, known: PeopleLookup = NO_LOOKUP, waits?: InviteWaits) {
+    this.#waits = waits;
     this.#app = app;
     this.#invites = invites;
     this.#known = known;
@@ -259,24 +268,30 @@ export class PalsHandle {
 
   /**
    * Revokes an invite link that this node made, or all but those of `me.link` if `link` is left out. People who have
-   * already redeemed it stay your friends.
+   * already redeemed it stay your friends. With one of {@link waiting}, it ends that wait.
    * @throws HearsayError `HEARSAY_BAD_INVITE` for a link that another node made
    */
-  uninvite(link?: string): Promise<void> {
-    return this.#invites.revoke(link);
+  async uninvite(link?: string): Promise<void> {
+    await ((link === undefined ? undefined : this.#waits?.cancel(link)) ?? this.#invites.revoke(link));
+  }
+
+  /** The links whose inviters this node waits for, after `redeem` or `node.accept` with `wait`. */
+  waiting(): readonly string[] {
+    return this.#waits?.links ?? [];
   }
 
   /**
    * Accepts an invite. Resolves with the inviter's id once you are mutuals and your apps have subscribed to each other.
    *
    * If the connection to the inviter breaks meanwhile, the inviter stays a target, and you can redeem the invite again.
+   * @param options with `wait`, the node saves the link, and retries until the inviter is online, also after a restart
    * @throws HearsayError `HEARSAY_BAD_INVITE`, `HEARSAY_INVITE_EXPIRED`, `HEARSAY_INVITE_USED`, `HEARSAY_UNREACHABLE`,
    *   `HEARSAY_OVERLOADED`, `HEARSAY_HANDSHAKE_FAILED` (another network, password or program), `HEARSAY_CLOCK_SKEW`,
    *   `HEARSAY_REFUSED`, `HEARSAY_TIMEOUT`
    * @example const ann = await node.pals.redeem('hearsay:invite?v=1&i=…');
    */
-  redeem(link: string): Promise<PeerId> {
-    return this.#invites.redeem(link);
+  async redeem(link: string, options?: { readonly wait?: boolean }): Promise<PeerId> {
+    return flagsOf(options, { wait: false }).wait ? this.#waits!.wait({ link }) : this.#invites.redeem(link);
   }
 }
 

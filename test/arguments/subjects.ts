@@ -255,7 +255,7 @@ export const OBJECTS: Readonly<Record<string, Subject>> = {
   node: async ({ node, group }) => [
     node,
     {
-      accept: [required(await group.invite()), openOptions({ as: optional(), ...groupOptions })],
+      accept: [required(await group.invite()), openOptions({ as: optional(), wait: optional(), ...groupOptions })],
       close: [],
       group: [name, openOptions({ create: truthy, ...groupOptions })],
       join: [options({ name, bootstrap: optional(), hops: optional(), maxMessageBytes: optional(), repeat: flag })],
@@ -281,10 +281,11 @@ export const OBJECTS: Readonly<Record<string, Subject>> = {
       people: [optional('text')],
       placesLeft: [name],
       receipts: [],
-      redeem: [name],
+      redeem: [name, openOptions({ wait: optional() })],
       targets: [optional('text')],
       unblock: [required(bob)],
       uninvite: [optional()],
+      waiting: [],
     },
   ],
   'node.me': async ({ node, bob }) => [

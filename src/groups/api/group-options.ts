@@ -36,7 +36,7 @@ export function groupOptionsOf<Options extends GroupOptions>(given: Options | un
 }
 
 const KNOWN_OPTIONS: Readonly<Record<string, readonly string[]>> = {
-  options: ['schema', 'retention', 'keep', 'latest', 'files', 'claim', 'create', 'as'],
+  options: ['schema', 'retention', 'keep', 'latest', 'files', 'claim', 'create', 'as', 'wait'],
   retention: ['messages', 'bytes'],
   keep: ['messages', 'bytes'],
   files: ['load', 'quota', 'keep'],

@@ -40,10 +40,16 @@ export class GroupJoiner {
    * Joins the group to which this node was invited, and waits for the group's earlier messages to arrive.
    * @param as the local name for the group. It defaults to the name that the inviter uses for the group
    * @param keep the app's retention, or `undefined` if the page or the command joins the group
+   * @param wasHere whether a local group had the name `as` when the app chose it
    */
-  async join(inviter: JoinRoute, as: string | undefined, keep: Retention | undefined): Promise<AnyHandle> {
+  async join(
+    inviter: JoinRoute,
+    as: string | undefined,
+    keep: Retention | undefined,
+    wasHere: boolean = as !== undefined && this.#directory.groups.has(as),
+  ): Promise<AnyHandle> {
     try {
-      return await this.#join(inviter, as, keep);
+      return await this.#join(inviter, as, keep, wasHere);
     } catch (error) {
       // The group may already be saved with the hash of this invite. Delete the hash, or a retry with the same link
       // would skip asking the inviter, open the group that the failed join left on disk, and appear to succeed. If that
@@ -54,8 +60,12 @@ export class GroupJoiner {
     }
   }
 
-  async #join(inviter: JoinRoute, as: string | undefined, keep: Retention | undefined): Promise<AnyHandle> {
-    const wasHere = as !== undefined && this.#directory.groups.has(as);
+  async #join(
+    inviter: JoinRoute,
+    as: string | undefined,
+    keep: Retention | undefined,
+    wasHere: boolean,
+  ): Promise<AnyHandle> {
     await this.#expectFreeNameFor(inviter, as);
     await inviter.redeem();
     const welcome = await this.#welcome(inviter);

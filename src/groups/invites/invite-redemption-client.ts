@@ -191,11 +191,17 @@ export function isWelcome(data: unknown): data is GroupWelcome {
 }
 
 /**
- * Rewords `HEARSAY_UNREACHABLE` for a newcomer, and leaves other errors as they are.
+ * Rewords `HEARSAY_UNREACHABLE` for a newcomer, unless it blames a relay or a broker.
  * @param name the inviter's name
  */
 function explained(error: unknown, name: string | undefined): unknown {
-  return (error as HearsayError).code === 'HEARSAY_UNREACHABLE' ? unreachable(name, error) : error;
+  return (error as HearsayError).code === 'HEARSAY_UNREACHABLE' && !blamesServer(error)
+    ? unreachable(name, error)
+    : error;
+}
+
+export function blamesServer(error: unknown): boolean {
+  return ['relay', 'broker'].includes((error as HearsayError).field);
 }
 
 /**

@@ -54,6 +54,8 @@ export type NodeEvent =
   | { readonly type: 'dropped'; readonly peer: PeerId; readonly reason: string; readonly count: number }
   /** A peer of the option `keepers` does not store for this node (`forbidden`), or has no room for it (`full`). */
   | { readonly type: 'keeper-refused'; readonly peer: PeerId; readonly reason: 'forbidden' | 'full' }
+  /** The node has stopped waiting for an inviter, for another reason than that it is away. */
+  | { readonly type: 'invite-failed'; readonly peer: PeerId; readonly error: HearsayError }
   /** The node could not open its control socket, so the `hearsay` command cannot reach it. */
   | { readonly type: 'no-commands'; readonly error: HearsayError }
   /** An agent stopped after a disk failure. `node.run` starts it again. */

@@ -35,6 +35,7 @@ import type { Candidate } from '../../transport/rtc/ice-dtls-parameters.ts';
 import { rtcTransport } from '../../transport/rtc/rtc-transport.ts';
 import type { Listening, Transport } from '../../transport/transport.ts';
 import { AddressManager } from './addresses/record-signing-and-persistence.ts';
+import { BootstrapFailures } from './addresses/bootstrap-failures.ts';
 import { BrokerAddresses } from './addresses/broker-addresses.ts';
 import type { Reach } from './addresses/own-node-reachability.ts';
 import { DirectAddresses } from './addresses/own-direct-addresses.ts';
@@ -103,6 +104,7 @@ export class NetworkLayer {
   readonly router: MessageRouter;
   readonly overlays: Overlays;
   readonly bulkTransfers: BulkTransfers;
+  readonly bootstrapFailures: BootstrapFailures;
   readonly #linkChanges = new LinkChangeSource(() => this.peers);
   readonly #options: NetworkLayerOptions;
   readonly #connections: ConnectionManager;
@@ -152,6 +154,7 @@ export class NetworkLayer {
       hasWorked: (peer, address) => this.#addresses.hasWorked(peer, address),
     });
     this.#brokerAddresses = new BrokerAddresses(brokers);
+    this.bootstrapFailures = new BootstrapFailures(config.bootstrap);
     this.#guard.named([...config.listen, ...config.announce, ...config.bootstrap, ...brokers]);
     this.#addresses = new AddressManager({
       identity,
@@ -225,7 +228,7 @@ export class NetworkLayer {
    */
   async reachableAt(): Promise<readonly string[]> {
     const hasFriends = (): boolean =>
-      this.#options.config.bootstrap.length > 0 || [...this.#connections.all].some(({ isPal }) => isPal);
+      this.bootstrapFailures.hasHope || [...this.#connections.all].some(({ isPal }) => isPal);
     if (this.#brokerAddresses.all.length > 0) await this.#brokerAddresses.settled();
     await this.#driver.until(
       () => !(this.#connections.isReservationPending ?? (this.addresses.length === 0 && hasFriends())),
@@ -352,7 +355,11 @@ export class NetworkLayer {
 
   /** Dials a peer at addresses that our user gave, and resolves once there is a link to it at one of them. */
   async connect(addresses: readonly string[], peer: PeerId): Promise<void> {
-    await connectPeer(this.#links, peer, addresses);
+    try {
+      await connectPeer(this.#links, peer, addresses);
+    } catch (error) {
+      throw (await this.bootstrapFailures.explainNoAnswer(addresses)) ?? error;
+    }
     // Addresses that come from strangers are dialled only if they are public, or on a private IP network that this node
     // trusts. Trust the host and the network of the address that just worked, which is now first in the address book,
     // because other peers may be on that network, too.
@@ -529,6 +536,7 @@ export class NetworkLayer {
       identity,
       links: this.#links,
       found: (peer, address) => {
+        this.bootstrapFailures.dialled(address);
         events.emit({ type: 'bootstrapped', peer, address });
         this.overlays.hostUp(peer);
       },
@@ -561,7 +569,10 @@ export class NetworkLayer {
     const { events } = this.#options;
     return {
       onRefused: (reason, host) => events.count({ type: 'refused', reason, host }),
-      onDialFailed: (peer, address, error) => events.emit({ type: 'dial-failed', peer, address, error }),
+      onDialFailed: (peer, address, error) => {
+        this.bootstrapFailures.dialled(address, error);
+        events.emit({ type: 'dial-failed', peer, address, error });
+      },
       onUp: (peer, { dialled, host, isRelayed }) => {
         if (dialled === undefined && !isRelayed) this.#directAddresses.inboundFrom(host);
         const at = dialled === undefined ? undefined : parseAddress(dialled).url;

@@ -6,8 +6,10 @@ import { joinTabs } from '#tabs';
 import { expectFunction } from '../../base/argument-checks.ts';
 import { systemClock } from '../../base/clock.ts';
 import { HearsayError } from '../../base/errors.ts';
+import { implementationOf } from '../../base/util/public-api-facade.ts';
 import { createNode } from '../create-node.ts';
 import type { HearsayNode } from '../hearsay-node.ts';
+import type { Node } from '../node.ts';
 import type { NodeOptions } from '../options.ts';
 import { MirroredApp } from './mirrored-app.ts';
 import type { AppNews, Holder } from './mirrored-app.ts';
@@ -32,6 +34,8 @@ export class RovingNode implements Holder {
   /** In the order of `run`. An app stays until it has closed. */
   readonly #apps = new Set<MirroredApp>();
   readonly #jobs = new Set<Job>();
+  /** Work that a hand-over took from its wait for an inviter. It runs again when the node is back. */
+  readonly #parked = new Set<Job>();
   /** `dropped`: the page froze, and the node has lost its database. */
   #phase: 'idle' | 'waiting' | 'holding' | 'leaving' | 'dropped' = 'idle';
   /** Only work retries a failed start. */
@@ -41,7 +45,7 @@ export class RovingNode implements Holder {
   constructor(dir: string) {
     this.#tabs = joinTabs<Message>(dir, {
       heard: (message) => this.#heard(message),
-      due: () => !this.#isBroken && this.#apps.size > 0 && this.need(),
+      due: () => !this.#isBroken && this.#apps.size + this.#parked.size > 0 && this.need(),
       tick: () => this.#ask(), // A paused tab misses messages.
       freezing: () => this.#drop(),
     });
@@ -61,12 +65,14 @@ export class RovingNode implements Holder {
     if (this.#tabs === undefined) throw notInPage();
     return new Promise((resolve, reject) => {
       const fail = (error: unknown): void => (cancel(), this.#jobs.delete(job), reject(error as Error));
-      const run = (node: HearsayNode): Promise<void> => (
-        cancel(),
-        Promise.resolve(node).then(work).then(resolve, fail)
-      );
+      const failOrPark = (error: unknown): unknown =>
+        isInterruptedWait(error) && !this.#isHolding ? this.#parked.add(job) : fail(error);
+      const run = async (node: HearsayNode): Promise<void> => {
+        cancel();
+        await Promise.resolve(node).then(work).then(resolve, failOrPark);
+      };
       const cancel = systemClock.after(PATIENCE_MS, () => this.#phase !== 'holding' && fail(notHandedOver()));
-      const job = { run, fail };
+      const job: Job = { run, fail };
       this.#jobs.add(job);
       this.need();
     });
@@ -94,6 +100,8 @@ export class RovingNode implements Holder {
   }
 
   async #takeTurn(): Promise<void> {
+    for (const job of this.#parked) this.#jobs.add(job);
+    this.#parked.clear();
     const node = await this.#open();
     if (node === undefined) return;
     const running = new Set<Promise<void>>();
@@ -108,6 +116,7 @@ export class RovingNode implements Holder {
       }
       if (this.#isHolding) await woken;
     } while (this.#isHolding);
+    (implementationOf(node) as Node).waitingInvites.release();
     if (this.#phase === 'leaving') await atMost(GRACE_MS, Promise.all(running));
     for (const app of this.#apps) app.expectStop();
     // A failed store has been reported to the apps, and the lock is free all the same.
@@ -150,6 +159,10 @@ export class RovingNode implements Holder {
     this.#tabs!.dropLock();
     this.#wake();
   }
+}
+
+function isInterruptedWait(error: unknown): boolean {
+  return error instanceof HearsayError && error.code === 'HEARSAY_CLOSED' && error.field === 'wait';
 }
 
 function atMost(delayMs: number, work: Promise<unknown>): Promise<void> {

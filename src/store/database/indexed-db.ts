@@ -2,6 +2,7 @@
  * The database backend for browsers: `dir` names an IndexedDB database of the page's origin. It exports the same names
  * as level-folder.ts.
  */
+import { systemClock } from '../../base/clock.ts';
 import { HearsayError } from '../../base/errors.ts';
 import { restoreSeed } from '../../base/platform/browser.ts';
 import { IndexedDbLevel } from '../../base/platform/leveldb-api-on-indexeddb.ts';
@@ -10,6 +11,9 @@ import { rootCause, VIEW } from './abstract-level-operations.ts';
 import type { Database } from './abstract-level-operations.ts';
 import type { DatabaseHandle, RepairedDatabase } from './database-handle.ts';
 import { isLockedHere, lockForTab } from './tab-lock.ts';
+
+/** Longer than a node takes to close, with the default `limits.closeTimeoutMs`. */
+const OWN_WAIT_MS = 4_000;
 
 /**
  * Opens the database.
@@ -54,12 +58,13 @@ class LockedDatabase {
 
   async open(wait: boolean): Promise<void> {
     const dir = this.#dir;
-    const unlock = await lockForTab(dir, wait, () => this.#lose());
+    const stopWarning = wait ? systemClock.after(OWN_WAIT_MS, () => warnOfOwnLock(dir)) : undefined;
+    const unlock = await lockForTab(dir, wait, () => this.#lose()).finally(stopWarning);
     if (unlock === undefined) {
       throw new HearsayError('HEARSAY_LOCKED', {
         field: 'dir',
         message: isLockedHere(dir)
-          ? `This page has opened ${dir} already, as after a hot reload or under React's StrictMode. Use \`tabNode\`, which opens it once, or close the first node.`
+          ? openedTwice(dir)
           : `Another tab is using ${dir}. Use \`tabNode\` to share it among tabs, or give \`wait: true\` to take over when that tab closes.`,
         value: dir,
       });
@@ -92,6 +97,16 @@ class LockedDatabase {
     this.#isLost = true;
     void (this.db as Database | undefined)?.close();
   }
+}
+
+function openedTwice(dir: string): string {
+  return `This page has opened ${dir} already, as after a hot reload or under React's StrictMode. Use \`tabNode\`, which opens it once, or close the first node.`;
+}
+
+/** No error, since the page may still close its first node. */
+function warnOfOwnLock(dir: string): void {
+  // eslint-disable-next-line no-console -- There is no node yet that could emit an event.
+  if (isLockedHere(dir)) console.warn(`hearsay: \`createNode\` is waiting. ${openedTwice(dir)}`);
 }
 
 function refused(dir: string, cause: unknown): HearsayError {

@@ -15,7 +15,7 @@ import type { Identity } from '../../../transport/identity.ts';
 import { idOfGroup, isBelow, NEWEST_PROTOCOL } from '../../keys/group-credentials.ts';
 import { LINK_PATH } from '../group-registry-agent.ts';
 import type { PeerContact, InvitedTo, SavedGroup, GroupWelcome } from '../group-registry-agent.ts';
-import { answerOf, isInvitedTo, isWelcome } from '../invite-redemption-client.ts';
+import { answerOf, blamesServer, isInvitedTo, isWelcome } from '../invite-redemption-client.ts';
 import type { JoinRoute } from '../invite-redemption-client.ts';
 import { withSiblings } from '../sibling-devices.ts';
 import { hasValidSignature } from '../../keys/group-crypto.ts';
@@ -263,7 +263,7 @@ function isLocal({ code }: HearsayError): boolean {
  */
 function nobodyError(errors: readonly HearsayError[]): HearsayError {
   const refusal = errors.find(({ field, value }) => field === 'link' && value !== 'unreachable');
-  const isSilent = ({ code }: HearsayError): boolean => code === 'HEARSAY_UNREACHABLE';
+  const isSilent = (error: HearsayError): boolean => error.code === 'HEARSAY_UNREACHABLE' && !blamesServer(error);
   // Every attempt failed, but not because the member refused the invite or was unreachable. Other causes, such as a
   // wrong network id, password or clock, make the attempts at all members fail in the same way, so report the first
   // error.

@@ -1,0 +1,154 @@
+/** The option `wait` of `pals.redeem` and `node.accept`: saves a link, and retries it until its inviter is online. */
+import { nextTurn } from '#platform';
+import type { Clock } from '../base/clock.ts';
+import { HearsayError } from '../base/errors.ts';
+import type { PeerId } from '../base/ids.ts';
+import type { WaitingJoin } from '../groups/open-and-join-groups.ts';
+import { dataIn, encodePayload } from '../marks/payload-cbor-codec.ts';
+import type { NodeEvents } from '../network/peers/diagnostic-events-for-apps.ts';
+import { isDeviceLink, parseInvite } from '../pals/invite-link.ts';
+import { tokenHash } from '../pals/invite-table.ts';
+import type { Store } from '../store/store.ts';
+
+const KEY = 'waiting-invites';
+/** Our choice. */
+const MAX_WAITING = 16;
+/** A pause is a tenth of the time waited so far, within these bounds (our choice). */
+const [MIN_PAUSE_MS, MAX_PAUSE_MS] = [1_000, 30_000];
+
+export interface WaitingInvite {
+  readonly link: string;
+  readonly group?: WaitingJoin;
+}
+
+type Attempt = (invite: WaitingInvite) => Promise<unknown>;
+
+interface Wait {
+  readonly invite: WaitingInvite;
+  readonly inviter: PeerId;
+  readonly callers: ((error?: HearsayError) => void)[];
+  /** Ends the current pause. */
+  wake(): void;
+}
+
+export class WaitingInvites {
+  readonly #store: Store;
+  readonly #clock: Clock;
+  readonly #events: NodeEvents;
+  readonly #attempt: Attempt;
+  /** By the hash of the token, since one invite has many spellings. */
+  readonly #waits = new Map<string, Wait>();
+  #isReleased = false;
+  #isClosed = false;
+
+  constructor(store: Store, clock: Clock, events: NodeEvents, attempt: Attempt) {
+    [this.#store, this.#clock, this.#events, this.#attempt] = [store, clock, events, attempt];
+    events.stream.subscribe((event) => {
+      if (event.type === 'link-up')
+        for (const wait of this.#waits.values()) if (wait.inviter === event.peer) wait.wake();
+    });
+  }
+
+  get links(): readonly string[] {
+    return Array.from(this.#waits.values(), ({ invite }) => invite.link);
+  }
+
+  async resume(): Promise<void> {
+    const saved = dataIn(await this.#store.readMeta(KEY));
+    for (const invite of Array.isArray(saved) ? (saved as WaitingInvite[]) : [])
+      try {
+        this.#start(invite);
+      } catch {
+        // A later release has saved a link that this one cannot read.
+      }
+  }
+
+  /** @throws HearsayError `HEARSAY_OVERLOADED`, `HEARSAY_CLOSED`, and an attempt's error that waiting cannot cure */
+  async wait(invite: WaitingInvite): Promise<PeerId> {
+    if (this.#isClosed) throw stillWaiting();
+    const wait = this.#waits.get(keyOf(invite)) ?? this.#start(invite);
+    this.#save();
+    wait.wake();
+    if (this.#isReleased) throw stillWaiting();
+    await new Promise<void>((resolve, reject) => wait.callers.push((error) => (error ? reject(error) : resolve())));
+    return wait.inviter;
+  }
+
+  /** @returns `undefined` unless the node was waiting with this link */
+  cancel(link: string): Promise<void> | undefined {
+    if (this.#waits.size === 0 || isDeviceLink(link)) return undefined;
+    const keys = [keyOf({ link }), keyOf({ link, group: true })].filter((key) => this.#waits.has(key));
+    const message = '`uninvite` has ended the wait for the inviter.';
+    for (const key of keys) this.#end(key, new HearsayError('HEARSAY_CLOSED', { field: 'link', message }));
+    return keys.length === 0 ? undefined : this.#store.flush();
+  }
+
+  /** Rejects the callers from now on, as a node does that is about to close. The links stay saved. */
+  release(): void {
+    this.#isReleased = true;
+    for (const { callers } of this.#waits.values()) for (const caller of callers.splice(0)) caller(stillWaiting());
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.release();
+    for (const wait of this.#waits.values()) wait.wake();
+  }
+
+  #start(invite: WaitingInvite): Wait {
+    if (this.#waits.size === MAX_WAITING) {
+      const message = `${MAX_WAITING} invites are waiting already. End one with \`pals.uninvite(link)\`.`;
+      throw new HearsayError('HEARSAY_OVERLOADED', { field: 'link', message });
+    }
+    const wait: Wait = { invite, inviter: parseInvite(invite.link, 0).inviter, callers: [], wake() {} };
+    this.#waits.set(keyOf(invite), wait);
+    void this.#retry(keyOf(invite), wait);
+    return wait;
+  }
+
+  async #retry(key: string, wait: Wait): Promise<void> {
+    const isOver = (): boolean => this.#isClosed || this.#waits.get(key) !== wait;
+    for (let waitedMs = 0; !isOver();) {
+      const error = await this.#attempt(wait.invite).then(
+        () => undefined,
+        (thrown: HearsayError) => thrown,
+      );
+      if (isOver()) return;
+      if (error?.code !== 'HEARSAY_UNREACHABLE' && error?.code !== 'HEARSAY_TIMEOUT') {
+        // In a later turn, so that the caller of `createNode` can subscribe first.
+        if (error !== undefined)
+          nextTurn(() => this.#events.emit({ type: 'invite-failed', peer: wait.inviter, error }));
+        return this.#end(key, error);
+      }
+      const pauseMs = Math.min(Math.max(waitedMs / 10, MIN_PAUSE_MS), MAX_PAUSE_MS);
+      waitedMs += pauseMs;
+      await new Promise<void>((resolve) => {
+        const cancel = this.#clock.after(pauseMs, resolve);
+        wait.wake = () => (cancel(), resolve());
+      });
+    }
+  }
+
+  #end(key: string, error?: HearsayError): void {
+    const wait = this.#waits.get(key);
+    if (wait === undefined) return;
+    this.#waits.delete(key);
+    this.#save();
+    wait.wake();
+    for (const caller of wait.callers) caller(error);
+  }
+
+  #save(): void {
+    const invites = Array.from(this.#waits.values(), ({ invite }) => invite);
+    this.#store.writeMeta(KEY, invites.length === 0 ? new Uint8Array() : encodePayload(invites, Infinity));
+  }
+}
+
+function keyOf({ link, group }: { readonly link: string; readonly group?: unknown }): string {
+  return `${tokenHash(parseInvite(link, 0).token)} ${group === undefined ? 'pal' : 'group'}`;
+}
+
+function stillWaiting(): HearsayError {
+  const message = 'The node has closed. It goes on waiting for the inviter at its next start.';
+  return new HearsayError('HEARSAY_CLOSED', { field: 'wait', message });
+}
