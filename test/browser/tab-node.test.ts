@@ -3,7 +3,7 @@ import { afterAll, afterEach, describe, expect, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
 import { createStore } from 'zustand/vanilla';
 import { createNode, withGossip, wsTransport } from '../../src/index.ts';
-import type { HearsayNode, TabApp, TabNode } from '../../src/index.ts';
+import type { Agent, HearsayNode, TabApp, TabNode } from '../../src/index.ts';
 import { zustandState } from '../../src/integrations/stores/index.ts';
 import { createIdentity } from '../../src/transport/identity.ts';
 import { until } from '../wrapper/object/shared.ts';
@@ -15,11 +15,13 @@ interface Setup {
   readonly dir: string;
   readonly form: 'state' | 'inPlace';
   readonly group?: string;
+  readonly persists?: boolean;
 }
 
 /** A list and a counter, so that a lost change and a repeated one both show. */
 const PAGE = `
   import { createStore } from 'zustand/vanilla';
+  import { persist } from 'zustand/middleware';
   import { createNode, tabNode, withGossip } from 'hearsay';
   import { zustandState } from './src/integrations/stores/index.ts';
   const empty = () => ({ items: [], count: 0 });
@@ -28,16 +30,16 @@ const PAGE = `
   const { port1: between, port2 } = new MessageChannel();
   port2.onmessage = () => counts.push(store.getState().count);
   Object.assign(globalThis, { createNode, events: [], counts: [] });
-  globalThis.start = ({ dir, form, group }, keepsStore) => {
+  globalThis.start = ({ dir, form, group, persists }, keepsStore) => {
     if (!keepsStore) {
-      const own = (store = createStore(empty));
+      const own = (store = createStore(persists ? persist(empty, { name: dir }) : empty));
       list = { add: (item) => own.setState(({ items, count }) => ({ items: [...items, item], count: count + 1 })) };
       own.subscribe(between.postMessage.bind(between, 0, []));
     }
     const own = store;
     const snapshot = { save: () => own.getState(), load: (state) => own.setState(state) };
     const shared = form === 'state'
-      ? withGossip(own, { state: zustandState(['items', 'count']), counters: ['count'] })
+      ? withGossip(own, { state: zustandState(['items', 'count']), counters: ['count'], existing: 'share' })
       : withGossip(list, { inPlace: true, methods: { add: String }, reset: () => own.setState(empty()), snapshot, adopt: () => own.getState().items.map((item) => ['add', item]) });
     globalThis.tab = tabNode({ dir, name: 'Ann' });
     globalThis.app = tab.run('list', shared, group ? { in: group } : {});
@@ -82,17 +84,15 @@ const itemsAt = async (page: Tab, count: number): Promise<string[]> => {
   return state.items;
 };
 
+/** Call it while the page cannot get the node, so that the change is not saved before the reload. */
+async function reloadAfterEarly(page: Tab, setup: Setup, item: string): Promise<void> {
+  const change = (given: Setup, one: string) => (start(given), add(one), app.status.unconfirmed);
+  expect(await page.run(change, setup, item)).toBe(1);
+  await page.reload();
+}
+
 async function friend({ form, group }: Setup) {
-  const transports = [wsTransport({ origins: ['*'] })];
-  const listen = 'ws://127.0.0.1:0';
-  const node = await createNode({
-    store: new MemoryLevel(),
-    identity: createIdentity(),
-    name: 'Bob',
-    listen,
-    transports,
-  });
-  nodes.push(node);
+  const options = { store: new MemoryLevel(), identity: createIdentity(), name: 'Bob' };
   const empty = () => ({ items: [] as string[], count: 0 });
   const store = createStore(empty);
   const list = {
@@ -102,16 +102,26 @@ async function friend({ form, group }: Setup) {
     form === 'state'
       ? withGossip(store, { state: zustandState(['items', 'count']), counters: ['count'] })
       : withGossip(list, { inPlace: true, methods: { add: String }, reset: () => store.setState(empty()) });
-  const circle = group === undefined ? undefined : await node.group(group);
-  const running = await node.run('list', shared, circle && { in: circle });
+  const startAt = async (listen: string) => {
+    const own = await createNode({ ...options, listen, transports: [wsTransport({ origins: ['*'] })] });
+    nodes.push(own);
+    const circle = group === undefined ? undefined : await own.group(group);
+    return { node: own, circle, running: await own.run('list', shared, circle && { in: circle }) };
+  };
+  const { node, circle, running } = await startAt('ws://127.0.0.1:0');
+  const address = node.addresses[0]!.split('#')[0]!;
   const link = await (circle ?? node.pals).invite();
   return {
     list,
     has: async (count: number) => (await until([running], () => store.getState().count >= count), store.getState()),
-    welcome: (page: Tab) =>
+    leave: () => node.close(),
+    comeBack: () => startAt(address),
+    welcome: (page: Tab, isPatient = false) =>
       page.run(
-        (url, as) => tab.use(async (own) => void (await (as ? own.accept(url, { as }) : own.pals.redeem(url)))),
+        (url, wait, as) =>
+          tab.use(async (own) => void (await (as ? own.accept(url, { as, wait }) : own.pals.redeem(url, { wait })))),
         link,
+        isPatient,
         group,
       ),
   };
@@ -189,6 +199,47 @@ suite.each([
     },
   );
 
+  test('changes before the start survive reloads, and count once', async () => {
+    const setup = fresh();
+    const [holder, page] = [await open(setup), await blank()];
+    await write(holder, 'stored');
+    await holder.setPaused(true);
+    await reloadAfterEarly(page, setup, 'first');
+    await reloadAfterEarly(page, setup, 'second');
+    await holder.setPaused(false);
+    await page.run((given) => (start(given), app.saved()), setup);
+    expect((await itemsAt(page, 3)).toSorted()).toEqual(['first', 'second', 'stored']);
+    expect(await itemsAt(await open(setup), 3)).toHaveLength(3);
+  });
+
+  test('a change that waits for the node survives its tab', async () => {
+    const setup = fresh();
+    const [page, holder] = [await open(setup), await open(setup)];
+    await holder.setPaused(true);
+    await page.run(() => add('waits'));
+    await page.reload();
+    await holder.setPaused(false);
+    expect(await itemsAt(await open(setup), 1)).toEqual(['waits']);
+  });
+
+  test('an invite waits for its inviter across a hand-over and a reload', async () => {
+    const setup = fresh();
+    const [bob, first] = [await friend(setup), await open(setup)];
+    bob.list.add('from Bob');
+    await bob.leave();
+    const joining = bob.welcome(first, true);
+    const waiting = () => tab.use((node) => node.pals.waiting().length);
+    expect(await first.run(waiting)).toBe(1);
+    const second = await open(setup);
+    await second.reload();
+    await second.run((given) => (start(given), app.ready), setup);
+    expect(await second.run(waiting)).toBe(1);
+    await bob.comeBack();
+    expect(await itemsAt(second, 1)).toEqual(['from Bob']);
+    await second.close();
+    await joining;
+  }, 60_000);
+
   test('a hot reload and a double mount keep the state, and the changes made around them', async () => {
     const [setup, page] = [fresh(), await blank()];
     await page.run(async (given) => {
@@ -229,6 +280,43 @@ suite('tabNode', () => {
     const [other, holder] = [await open(setup), await open(setup)];
     await other.run(() => (add('last'), app.close()));
     expect(await itemsAt(holder, 1)).toEqual(['last']);
+  });
+
+  test('closing an app before its start saves the edits so far', async () => {
+    const [setup, page] = [fresh(), await blank()];
+    await page.run((given) => (start(given), add('early'), app.close()), setup);
+    expect(await itemsAt(await open(setup), 1)).toEqual(['early']);
+  });
+
+  test('close rejects if the running app fails to close', async () => {
+    const [setup, page] = [fresh(), await open(fresh())];
+    const outcome = await page.run(async (given) => {
+      start(given);
+      await app.close();
+      await tab.use((node) => {
+        const { run } = node;
+        const failing = { close: () => Promise.reject(new Error('No disk.')) };
+        Object.assign(node, {
+          run: async (name: string, agent: Agent) => Object.assign(await run(name, agent), failing),
+        });
+      });
+      start(given);
+      await app.ready;
+      return app.close().then(String, (error: Error) => [error.message, events]);
+    }, setup);
+    expect(outcome).toEqual(['No disk.', ['failed No disk.']]);
+  });
+
+  test('a store that persists itself has an early edit once, also at its first start', async () => {
+    const [setup, page] = [{ ...fresh(), persists: true }, await blank()];
+    await page.run(
+      ({ dir }) =>
+        (globalThis as unknown as { createNode: typeof createNode }).createNode({ dir }).then(() => undefined),
+      setup,
+    );
+    await reloadAfterEarly(page, setup, 'early');
+    await page.run((given) => (start(given), app.saved()), setup);
+    expect([await itemsAt(page, 1), await page.run(() => events)]).toEqual([['early'], []]);
   });
 
   test('tabs share the node without Web Locks, as on plain HTTP', async () => {

@@ -11,6 +11,7 @@ import type { PeerId } from '../../base/ids.ts';
 import { DEFAULT_LIMITS } from '../../base/limits.ts';
 import { seededRandom } from '../../base/random.ts';
 import type { LayeredObject, LayeredWrappedObject, LogStep } from '../../wrapper/layer/layered-object.ts';
+import type { Unsaved } from '../../wrapper/layer/replica.ts';
 import { appClosed } from '../../wrapper/layer/session.ts';
 import type { Session, SessionPort } from '../../wrapper/layer/session.ts';
 import { owners } from '../../wrapper/object/one-agent-per-object-guard.ts';
@@ -19,7 +20,7 @@ import type { HearsayNode } from '../hearsay-node.ts';
 import { checkRun } from '../run-agent-options.ts';
 import { StatusStream } from '../status/status-stream.ts';
 import type { AppStatus } from '../status/status-stream.ts';
-import type { TabApp, TabNode, TabRunOptions } from './tab-types.ts';
+import type { Stash, TabApp, TabNode, TabRunOptions } from './tab-types.ts';
 
 /** An update from the tab with the node to the others. */
 export interface AppNews {
@@ -30,6 +31,7 @@ export interface AppNews {
 }
 
 export interface Holder extends Pick<TabNode, 'use'> {
+  readonly stash: Stash;
   /** Brings the node to this tab, which then calls `sync`. */
   need(): void;
   post(news: AppNews): void;
@@ -58,6 +60,7 @@ export class MirroredApp {
   #told: AppStatus = { online: [], unconfirmed: 0, isCaughtUp: false };
   #steps: LogStep[] = [];
   #onEnd: () => void = () => undefined;
+  #stopWatching: (() => void) | undefined;
 
   constructor(name: string, agent: Agent, options: TabRunOptions | undefined, holder: Holder) {
     expectText('name', name);
@@ -95,6 +98,7 @@ export class MirroredApp {
     this.#onEnd = onEnd;
     // `inPlace` must catch the calls that come before the node does.
     if (this.#layered.form.methods !== undefined && !owners.has(this.object)) this.#openSession();
+    this.#stopWatching = this.#layered.form.early?.subscribe(() => this.#status.review());
     this.#holder.use(() => undefined).catch(this.#ready.reject);
   }
 
@@ -107,8 +111,10 @@ export class MirroredApp {
     }
     if (this.#phase !== 'closing' || this.#running === undefined) return;
     [this.#session!.standby, this.#isStopExpected] = [undefined, true];
-    await this.#running.close().catch(() => undefined);
-    this.end();
+    await this.#running.close().then(
+      () => this.end(),
+      (error: Error) => this.end(error),
+    );
   }
 
   expectStop(): void {
@@ -134,16 +140,28 @@ export class MirroredApp {
     if (this.#phase !== 'open') return this.#ended.promise;
     this.#phase = 'closing';
     this.#session?.update();
-    if (this.#running !== undefined || this.#isStarting || (this.#session?.unsaved ?? 0) > 0) this.#holder.need();
-    else this.end();
+    if (this.#running === undefined && !this.#isStarting && this.#waitingCount === 0) this.end();
+    else this.#holder.use(() => undefined).catch(this.#ended.reject);
     return this.#ended.promise;
+  }
+
+  /** Stashes the changes that a closing page cannot save any more, and ends if there are any. */
+  leave(): boolean {
+    this.#session?.update();
+    const unsaved = this.#unsaved;
+    if (unsaved.edits.length + unsaved.calls.length === 0) return false;
+    this.#holder.stash.put(this.key, unsaved);
+    this.end();
+    return true;
   }
 
   /** Ends the app at once, and fails the changes that wait. */
   end(error?: Error): void {
     if (this.#phase === 'ended') return;
     const session = this.#session;
+    if (this.#phase === 'closing' && error !== undefined) this.#ended.reject(error);
     this.#phase = 'ended';
+    this.#stopWatching?.();
     if (session === undefined && this.#layered.session === undefined) this.#layered.onStep = undefined;
     if (session !== undefined) {
       session.standby = this.#layered.onStep = this.#layered.resumable = undefined;
@@ -164,9 +182,12 @@ export class MirroredApp {
     [this.#isStarting, this.#isStopExpected] = [true, false];
     if (this.#layered.form.methods !== undefined && this.#session === undefined) this.#openSession();
     this.#layered.resumable = this.#session;
+    this.#layered.inherited = this.#holder.stash.read(this.key);
     if (this.#layered.session === this.#session) this.#layered.onStep = (step) => this.#tell(step);
     const app = (await this.#start(node).finally(() => (this.#isStarting = false))) as StateApp;
     this.#running = app;
+    this.#stopWatching?.();
+    this.#stopWatching = undefined;
     this.#keep(this.#layered.session!);
     app.events$.subscribe((event) => this.#events.next(event));
     app.status$.subscribe((status) => this.#tellStatus(status));
@@ -214,7 +235,22 @@ export class MirroredApp {
 
   #readStatus(): AppStatus {
     if (this.#running !== undefined) return this.#running.status;
-    return { ...this.#told, unconfirmed: this.#told.unconfirmed + (this.#session?.unsaved ?? 0) };
+    return { ...this.#told, unconfirmed: this.#told.unconfirmed + this.#waitingCount };
+  }
+
+  /** A store's edits before the start count as one change. */
+  get #waitingCount(): number {
+    if (this.#phase === 'ended') return 0;
+    if (this.#session?.isAttached === true) return this.#session.unsaved;
+    const { edits, calls } = this.#unsaved;
+    return edits.length + calls.length;
+  }
+
+  get #unsaved(): Unsaved {
+    const { form, session } = this.#layered;
+    const edit = session?.isAttached === true ? undefined : form.early?.edit();
+    const calls = (this.#session?.unwritten ?? []).filter(([mark]) => form.schemas.has(mark));
+    return { edits: edit === undefined ? [] : [edit], calls };
   }
 
   async #saved(): Promise<void> {

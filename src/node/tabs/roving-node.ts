@@ -13,7 +13,7 @@ import type { Node } from '../node.ts';
 import type { NodeOptions } from '../options.ts';
 import { MirroredApp } from './mirrored-app.ts';
 import type { AppNews, Holder } from './mirrored-app.ts';
-import type { TabApp, TabNode, Tabs } from './tab-types.ts';
+import type { Stash, TabApp, TabNode, Tabs } from './tab-types.ts';
 
 /** How long running work may delay a hand-over (our choice). */
 const GRACE_MS = 10_000;
@@ -48,13 +48,16 @@ export class RovingNode implements Holder {
       due: () => !this.#isBroken && this.#apps.size + this.#parked.size > 0 && this.need(),
       tick: () => this.#ask(), // A paused tab misses messages.
       freezing: () => this.#drop(),
+      leaving: () => [...this.#apps].filter((app) => app.leave()).length > 0,
     });
   }
 
   #run(...[name, agent, options]: Parameters<TabNode['run']>): TabApp {
     const app = new MirroredApp(name, agent, options, this);
     if (this.#tabs === undefined) return (app.end(notInPage()), app.facade);
-    for (const old of this.#apps) if (old.key === app.key || old.object === app.object) void old.close();
+    // The old app reports a failure as an event.
+    for (const old of this.#apps)
+      if (old.key === app.key || old.object === app.object) old.close().catch(() => undefined);
     this.#apps.add(app);
     app.open(() => this.#apps.delete(app));
     return app.facade;
@@ -89,6 +92,10 @@ export class RovingNode implements Holder {
 
   post(news: AppNews): void {
     if (!this.#isDropped) this.#tabs!.post(news);
+  }
+
+  get stash(): Stash {
+    return this.#tabs!.stash;
   }
 
   get #isHolding(): boolean {

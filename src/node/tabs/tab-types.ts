@@ -1,6 +1,7 @@
 /** The public interface of `tabNode`, and its port to the browser. */
 import type { Observable } from 'rxjs';
 import type { Agent, AgentEvent } from '../../base/agent.ts';
+import type { Inherited, Unsaved } from '../../wrapper/layer/replica.ts';
 import type { HearsayNode } from '../hearsay-node.ts';
 import type { StatusSource } from '../status/status-stream.ts';
 
@@ -33,12 +34,19 @@ export interface TabApp extends StatusSource {
   readonly events$: Observable<AgentEvent>;
   /** Resolves once this tab's changes so far are on disk. */
   saved(): Promise<void>;
-  /** Saves this tab's changes, and stops the app in this tab. */
+  /** Saves this tab's changes, and stops the app in this tab. Rejects if that fails, or as `use` does. */
   close(): Promise<void>;
+}
+
+/** The changes that pages left unsaved, by app. */
+export interface Stash {
+  put(app: string, unsaved: Unsaved): void;
+  read(app: string): Inherited;
 }
 
 /** This page among the others that use one `dir`. */
 export interface Tabs<Message> {
+  readonly stash: Stash;
   /** Sends a copy to every other tab. */
   post(message: Message): void;
   /** Gives up the lock of `dir`, or the wait for it, within this task. */
@@ -53,4 +61,6 @@ export interface TabsListener<Message> {
   tick(): void;
   /** No task runs after this one, for as long as the browser likes. */
   freezing(): void;
+  /** The page closes or reloads. @returns whether it has stashed changes */
+  leaving(): boolean;
 }

@@ -89,6 +89,10 @@ export class InPlaceReplica implements Replica<Snapshot> {
       );
   }
 
+  get earlyCalls(): readonly LogCall[] {
+    return (this.#early ?? []).map(({ method, id, args }) => [method.mark, { id, args }]);
+  }
+
   adopt(): readonly LogCall[] {
     if (this.#rules.adopt === undefined) return [];
     const rule = 'to return a list of [method, ...arguments], as `methods` declares them';

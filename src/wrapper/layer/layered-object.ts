@@ -5,7 +5,7 @@ import { HearsayError } from '../../base/errors.ts';
 import type { CallContext } from '../object/layer.ts';
 import { claim, owners } from '../object/one-agent-per-object-guard.ts';
 import type { CheckedObject } from '../object/options.ts';
-import type { Form } from './replica.ts';
+import type { Form, Inherited } from './replica.ts';
 import { SAVE_MARK, Session } from './session.ts';
 import type { Reach, SavedValues, SessionPort } from './session.ts';
 
@@ -30,6 +30,8 @@ export class LayeredObject {
   onStep: ((step: LogStep) => void) | undefined;
   /** A session on standby, which the next `open` continues. */
   resumable: Session | undefined;
+  /** Changes for the next `open` to take over. */
+  inherited: Inherited | undefined;
   readonly #reach: Reach;
   #current: Session | undefined;
   #chainLength = 0;
@@ -73,11 +75,13 @@ export class LayeredObject {
 
   /** @throws HearsayError `HEARSAY_ALREADY_RUNNING` */
   open(name: string, port: SessionPort): Session {
-    const kept = this.resumable;
-    this.resumable = undefined;
-    if (kept !== undefined) return (kept.resume(port), kept);
-    claim(this.object, { run: this, agent: name });
-    return (this.#current = new Session(this.form, this.#reach, port));
+    const { resumable: kept, inherited } = this;
+    this.resumable = this.inherited = undefined;
+    if (kept === undefined) claim(this.object, { run: this, agent: name });
+    else kept.resume(port);
+    const session = kept ?? (this.#current = new Session(this.form, this.#reach, port));
+    if (inherited !== undefined) session.inherit(inherited);
+    return session;
   }
 
   /** The agent has stopped, or has failed to start. */

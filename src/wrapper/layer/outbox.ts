@@ -26,6 +26,11 @@ export class Outbox {
     return this.#waiting.length + this.#inFlight + (this.#held?.length ?? 0);
   }
 
+  /** The calls that have not been handed to the log. */
+  get unwritten(): readonly LogCall[] {
+    return [...this.#waiting, ...(this.#held ?? [])].map(([call]) => call);
+  }
+
   get drained(): Promise<Error | undefined> {
     return this.size === 0 ? Promise.resolve(undefined) : this.#drained;
   }

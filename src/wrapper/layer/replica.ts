@@ -10,6 +10,21 @@ import { Invalid } from './values.ts';
 
 export type LogCall = readonly [mark: string, data: unknown];
 
+/** A store's value before and after edits, as text. */
+export type Edit = readonly [before: string, after: string];
+
+/** Own changes that no log has, as JSON. They take the form of calls only once the app has started. */
+export interface Unsaved {
+  readonly edits: readonly Edit[];
+  readonly calls: readonly LogCall[];
+}
+
+/** The unsaved changes of earlier pages. */
+export interface Inherited extends Unsaved {
+  /** Called when they have become this session's changes. */
+  taken(): void;
+}
+
 export interface Form {
   /** The marks of its calls. */
   readonly schemas: ReadonlyMap<string, Schema>;
@@ -22,6 +37,8 @@ export interface Form {
   readonly methods?: readonly string[];
   /** A call as the streams of rumors show it. */
   shown?(mark: string, data: unknown): LogCall;
+  /** The app's edits before its start. */
+  readonly early?: { edit(): Edit | undefined; subscribe(listener: () => void): () => void };
   open(port: ReplicaPort): Replica;
 }
 
@@ -61,6 +78,12 @@ export interface Replica<Snapshot = unknown> {
   /** Runs when the stored log has been read. Touches nothing, and throws if the app must not start. */
   check?(): void;
   attach(): void;
+  /** The calls made before `attach`. */
+  readonly earlyCalls?: readonly LogCall[];
+  /** Before the start: returns the inherited edits that the app's own storage has not brought back. */
+  missing?(edits: readonly Edit[]): readonly Edit[];
+  /** After `attach`: shares inherited edits. */
+  redo?(edits: readonly Edit[]): void;
   /** Takes the app's changes, and shows it the log. */
   update(): void;
   detach(): void;

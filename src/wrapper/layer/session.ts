@@ -9,7 +9,7 @@ import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import { GOSSIP_CONFIG_MARK } from '../../marks/reserved-paths.ts';
 import { errorOf } from '../object/object-events.ts';
 import { Outbox } from './outbox.ts';
-import type { Form, LogCall, Replica, ReplicaPort } from './replica.ts';
+import type { Form, Inherited, LogCall, Replica, ReplicaPort } from './replica.ts';
 import { hash } from './values.ts';
 
 /** A local poke that saves a replica's values. */
@@ -55,6 +55,7 @@ export class Session implements ReplicaPort {
   readonly #ownIds = new Set<string>();
   readonly #unwritten = new Map<string, unknown>();
   #reported = new Set<string>();
+  #inherited: Inherited | undefined;
   #bowl: Pick<Bowl, 'saved' | 'group'> | undefined;
   #phase: 'starting' | 'checked' | 'attached' | 'closed' = 'starting';
   #isDue = false;
@@ -74,6 +75,16 @@ export class Session implements ReplicaPort {
 
   get isAttached(): boolean {
     return this.#phase === 'attached';
+  }
+
+  get unwritten(): readonly LogCall[] {
+    return this.isAttached ? this.#outbox.unwritten : (this.replica.earlyCalls ?? []);
+  }
+
+  /** Makes these changes own ones at the next `attach`. */
+  inherit(changes: Inherited): void {
+    const edits = this.isAttached ? changes.edits : (this.replica.missing?.(changes.edits) ?? []);
+    this.#inherited = { ...changes, edits };
   }
 
   /** Continues with another agent, whose start replays the log. */
@@ -100,7 +111,13 @@ export class Session implements ReplicaPort {
   attach(poke: (...call: LogCall) => Promise<unknown>): void {
     this.expectOpen();
     this.#outbox.open(poke);
+    const inherited = this.#inherited;
+    this.#inherited = undefined;
+    for (const call of inherited?.calls ?? [])
+      this.send([call], (error) => error && this.refuse({ reason: 'not-saved', error }));
     if (!this.isAttached) this.replica.attach();
+    if (inherited?.edits.length) this.replica.redo?.(inherited.edits);
+    inherited?.taken();
     this.#phase = 'attached';
     this.update();
   }

@@ -3,7 +3,8 @@ import { expect } from '../../base/errors.ts';
 import { isSchema } from '../../marks/schema-validation.ts';
 import type { Schema } from '../../marks/schema-validation.ts';
 import { publicError } from '../layer/replica.ts';
-import { copyOf, isBranch, kindOf, membersOf } from '../layer/values.ts';
+import type { Edit } from '../layer/replica.ts';
+import { copyOf, isBranch, kindOf, membersOf, textOf } from '../layer/values.ts';
 import { applyChange, defaultsFor } from './changes.ts';
 import { beforeRehydration, hydrationOf } from './hydration.ts';
 import { LocalFields } from './local-fields.ts';
@@ -111,6 +112,16 @@ export class SharedStore {
     return this.#displaced ?? this.#local.box(this.#access.get());
   }
 
+  /** The change since {@link cache}, if there is one that can be shared. */
+  edit(): Edit | undefined {
+    try {
+      const edit = [textOf(this.cache), textOf(this.get())] as const;
+      return this.cache === undefined || edit[0] === edit[1] ? undefined : edit;
+    } catch {
+      return undefined; // The start reports it.
+    }
+  }
+
   set(boxed: unknown, old: unknown): void {
     const next = this.#local.unbox(boxed);
     const removed =
@@ -132,9 +143,14 @@ export class SharedStore {
       this.#displaced = this.get();
       queueMicrotask(restore); // A store that notifies at once has been restored by then.
     });
-    const subscription = this.#access.subscribe(() => (restore(), listener()));
+    const stop = this.watch(() => (restore(), listener()));
+    return () => (stopGuard(), stop());
+  }
+
+  /** Only listens, whereas {@link subscribe} also undoes a rehydration. */
+  watch(listener: () => void): () => void {
+    const subscription = this.#access.subscribe(listener);
     return () => {
-      stopGuard();
       if (typeof subscription === 'function') subscription();
       else subscription?.unsubscribe?.();
     };

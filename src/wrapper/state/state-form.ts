@@ -12,6 +12,7 @@ export function stateForm(object: object, rules: StateRules<object>): Form {
     schemas: new Map([[STATE_MARK, checkPart]]),
     version: store.schemas.fingerprint,
     ready: store.ready,
+    early: { edit: () => store.edit(), subscribe: (listener) => store.watch(listener) },
     open: (port) => new StateReplica(store, port),
   };
 }

@@ -6,8 +6,8 @@ import { HearsayError } from '../../base/errors.ts';
 import { ChangeLog, ORIGIN } from '../layer/change-log.ts';
 import type { Entry } from '../layer/change-log.ts';
 import { publicError } from '../layer/replica.ts';
-import type { LogCall, Replica, ReplicaPort } from '../layer/replica.ts';
-import { copyOf, hash, Invalid, textOf } from '../layer/values.ts';
+import type { Edit, LogCall, Replica, ReplicaPort } from '../layer/replica.ts';
+import { copyOf, decode, hash, Invalid, parse, textOf } from '../layer/values.ts';
 import type { CallContext } from '../object/layer.ts';
 import { errorOf } from '../object/object-events.ts';
 import { adoptionOf, newFields, outlineOf } from './adoption.ts';
@@ -157,6 +157,23 @@ export class StateReplica implements Replica<Snapshot> {
     this.#unsubscribe = this.#store.subscribe(() => this.#port.schedule());
   }
 
+  missing(edits: readonly Edit[]): readonly Edit[] {
+    const left = [...edits];
+    // A store that persists itself has them still. Against the earlier baseline, they are edits again.
+    while (left.at(-1)?.[1] === textOf(this.#baseline)) this.#baseline = decode(parse(left.pop()![0]));
+    return left;
+  }
+
+  redo(edits: readonly Edit[]): void {
+    this.#baseline ??= valueOf(this.#follower.tree.root!);
+    for (const [before, after] of edits)
+      this.#share(() => {
+        this.#rebase();
+        this.#diff(decode(parse(before)));
+        return decode(parse(after));
+      });
+  }
+
   update(): void {
     this.#capture();
     if (this.#shown !== this.log.tip.history) this.#show();
@@ -175,8 +192,13 @@ export class StateReplica implements Replica<Snapshot> {
       this.#diff(this.#baseline);
       [this.#baseline, this.#shown] = [undefined, undefined];
     }
+    this.#share(() => this.#store.get());
+  }
+
+  /** Publishes the difference between the tree and a value. */
+  #share(read: () => unknown): void {
     try {
-      const steps = this.#diff(this.#store.get());
+      const steps = this.#diff(read());
       if (steps.length === 0) return;
       this.#publish(changeText(Rank.edit, [...groundworkOf(this.#follower.tree, steps, this.#unshared), ...steps]));
     } catch (thrown) {
