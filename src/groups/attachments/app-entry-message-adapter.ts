@@ -5,19 +5,13 @@
 import type { GroupShell } from '../core/group-shell.ts';
 import type { GroupUpdate } from '../core/group-update-types.ts';
 
-/**
- * Presents the log entries of apps that run in the group as ordinary messages, so that their attached files are
- * replicated and retained whether the app runs or not.
- */
+/** Presents app entries as messages, so that their files spread and stay whether the app runs or not. */
 export function updatesForFiles(
   update: GroupUpdate,
   { apps, members }: Pick<GroupShell, 'apps' | 'members'>,
 ): readonly GroupUpdate[] {
   if (update.type === 'all') {
-    // Collect the entries that apps have written to the group's log, except void entries (those written by a person
-    // with the reader role). Some blocks of saved entries are not decoded when the group opens, so their entries are
-    // missing from this list. No attached file is overlooked, because every block that contains an attachment is
-    // decoded.
+    // Void entries are left out. Closed blocks stay undecoded, since none of their entries names a file.
     const lines = [...apps.log.lines.values()].map((line) =>
       line.filter((one) => !members.roles?.isVoid(one.author, one.number)),
     );

@@ -7,33 +7,21 @@ import type { LazyGroupFiles } from '../files/group-files-lazy-import.ts';
 
 export interface CrossGroupFileCopierPort {
   readonly files: Pick<LazyGroupFiles, 'take'>;
-  /**
-   * Whether this device has sent a message with this file as an attachment to the group that the file would be copied
-   * into, and has not taken that message back.
-   */
+  /** Whether a message of this device has the file, and is not taken back. */
   isSentHere(file: string): boolean;
-  /**
-   * The node's other open groups from which the file might be copied. For each, `files` gives access to that group's
-   * files, and `isNamed` is true if one of its messages has this file as an attachment.
-   */
+  /** The node's other open groups that may have the file, and whether a message there names it. */
   sources(file: string): readonly { readonly files: Pick<LazyGroupFiles, 'lend'>; readonly isNamed: boolean }[];
   now(): number;
   failed(cause: unknown): void;
 }
 
-/**
- * A member may request a forwarded file that this node is still downloading in the group that the file came from. For
- * this long, in ms, the member is told to retry soon, instead of being told that the file is missing (our choice).
- */
+/** How long members are told to ask again soon for a file that another group loads, in ms (our choice). */
 const COMING_MS = 30_000;
 
 export class CrossGroupFileCopier {
   readonly #port: CrossGroupFileCopierPort;
   readonly #copying = new Map<string, Promise<void>>();
-  /**
-   * The files that will be copied into this group once another of the node's groups has downloaded them, each with the
-   * time at which that download was requested.
-   */
+  /** Files that another group has yet to download, with the time at which the wait began. */
   readonly #awaited = new Map<string, number>();
 
   constructor(port: CrossGroupFileCopierPort) {
@@ -41,9 +29,8 @@ export class CrossGroupFileCopier {
   }
 
   /**
-   * Copies a file from another of the node's groups into this one, provided that this device has sent a message with
-   * that file in this group. If no other group has the whole file yet, it resolves without copying. Another group whose
-   * messages name the file then downloads it, and the file is copied after that download. Rejects if copying fails.
+   * Resolves once the file is copied, or no other group has all of it. In that case one downloads it, and the copy
+   * follows. Rejects if the copy fails.
    */
   copy(file: string): Promise<void> {
     if (!this.#port.isSentHere(file)) return Promise.resolve();
@@ -52,10 +39,7 @@ export class CrossGroupFileCopier {
     return copying;
   }
 
-  /**
-   * Copies a file from another group of the node, and reports a failure through the port instead of rejecting.
-   * @returns whether another group is still downloading the file, so that it is likely to be here soon
-   */
+  /** Like {@link copy}, but reports a failure. @returns whether the file is likely to be here soon */
   async tryCopy(file: string): Promise<boolean> {
     await this.copy(file).catch((cause: unknown) => this.#port.failed(cause));
     return this.#port.now() < (this.#awaited.get(file) ?? -Infinity) + COMING_MS;
@@ -72,13 +56,9 @@ export class CrossGroupFileCopier {
       .finally(() => this.#awaited.delete(file));
   }
 
-  /**
-   * Copies a file from one other group into this group.
-   * @returns whether the other group had the file
-   */
+  /** @returns whether the source group had the file */
   async #copyFrom(source: Pick<LazyGroupFiles, 'lend'>, file: string, mayLoad: boolean): Promise<boolean> {
-    // Reading the file fails if the other group closes, or stops downloading it. Ignore that: the copy is attempted
-    // again when the file is next requested.
+    // If the source group closes or stops downloading, the next request for the file starts anew.
     const blob = await source.lend(file, mayLoad).catch(() => undefined);
     if (blob === undefined) return false;
     await this.#port.files.take(blob, () => this.#port.isSentHere(file));

@@ -63,8 +63,7 @@ interface Candidate {
 }
 
 /**
- * Reads files for a backup: those in the user's messages, and any others that this device attached. If they do not all
- * fit, files of groups with no other person have priority, and then the newest.
+ * Reads the files that the user sent or attached. If not all fit, private groups come first, and then the newest.
  * @throws HearsayError `HEARSAY_STORE_FAILED`
  */
 export async function readOwnFiles(
@@ -132,8 +131,7 @@ function candidatesIn({ name, credentials, values, members }: GroupOnDisk, store
     const keys = [...saved.keys()].filter((key) => key.startsWith(APP_VALUES + prefix));
     return Object.fromEntries(keys.map((key) => [key.slice(APP_VALUES.length), saved.get(key)]));
   };
-  // Leave the user's taken-back files out of the backup. They are still on disk if the take-back has just arrived, or
-  // the group has not run since.
+  // Taken-back files are still on disk if the take-back has just arrived, or the group has not run since.
   const { files } = new FileGarbageCollector(index, {
     our,
     hasFolder: true,

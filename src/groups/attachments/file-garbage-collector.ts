@@ -17,33 +17,15 @@ import { isBytes } from '../../base/util/is-bytes.ts';
 import type { FileIndex, FileUse } from './file-index.ts';
 import { DISCARDED_FILES, ERASED_FILES } from '../core/storage-keys-and-loader.ts';
 
-/**
- * The key prefix of the saved notes that record where a taken-back message's files have been deleted already: on this
- * device, and at which keepers. The message's id follows the prefix.
- */
+/** The key prefix of the notes. The id of the message follows it. */
 const ERASED = 'erased/';
-/**
- * Stands for this device in the list of locations where a message's files are deleted. The other locations are ids of
- * keepers.
- */
+/** Stands for this device in a note, whose other locations are ids of keepers. */
 const HERE = 'here';
-/**
- * For each message that was taken back, this device records where the attached files have already been deleted: on this
- * device, and at which keepers. This is the maximum length of that list. It has room for this device and all keepers
- * that a group can use.
- */
+/** The most locations in one note: this device, and all keepers that a group can ask. */
 const MAX_LOCATIONS = 32;
-/**
- * The database key of a list that identifies the attachments of messages that were taken back. It holds the first
- * characters of each attachment's encryption key, so that this device can recognise the attachment even when it no
- * longer stores the message.
- */
+/** The saved list of taken-back attachments, each by a prefix of its `key`. The list outlasts their messages. */
 const SPENT = 'spent';
-/**
- * When a message is taken back, this device saves the first characters of the encryption key of each of its
- * attachments, so that it can tell later that the attachment was taken back. `MAX_SPENT` is the most key prefixes to
- * save, and `SPENT_CHARACTERS` is the length of each (our choice).
- */
+/** The length of the {@link SPENT} list, and the characters of each prefix in it (our choice). */
 const MAX_SPENT = 256;
 const SPENT_CHARACTERS = 8;
 /** The database key of the list of keepers to which this device may have uploaded files. */
@@ -55,20 +37,14 @@ export interface TakenBackPort {
   readonly hasFolder: boolean;
   /** The values that are saved for this group on this device, including Yjs documents, under keys with this prefix. */
   saved(prefix: string): Readonly<Record<string, unknown>>;
-  /**
-   * Saves values for this group on this device. `undefined` deletes a key.
-   * @param isErasure true if deleted values must also be purged from the database's files
-   */
+  /** @param isErasure true if deleted values must also be purged from the database's files */
   save(values: Readonly<Record<string, unknown>>, isErasure?: boolean): void;
 }
 
 export class FileGarbageCollector {
   readonly #index: FileIndex;
   readonly #port: TakenBackPort;
-  /**
-   * For each taken-back message, where its files have been deleted already: on this device, and at which keepers.
-   * Loaded from the saved values at the first use.
-   */
+  /** For each message, the locations where its files are deleted. It is read at the first use. */
   #notes: Map<string, readonly string[]> | undefined;
   #spentKeys: readonly string[] | undefined;
   #keeperIds: readonly PeerId[] | undefined;
@@ -79,18 +55,14 @@ export class FileGarbageCollector {
     this.#port = port;
   }
 
-  /**
-   * Clears the cached list of messages that were taken back. Call it whenever the set of files that are attached to the
-   * group's messages may have changed.
-   */
+  /** Call it when the file index has changed. */
   changed(): void {
     this.#messages = undefined;
   }
 
   /**
-   * Whether the attachment was in a message that was taken back, and no other message or document refers to its file.
-   * Once such a message is no longer stored, or its content is erased, the answer relies on a saved list of the last
-   * {@link MAX_SPENT} attachments that were taken back. For older ones it is false.
+   * Whether the attachment was in a message that was taken back, and nothing else names its file. Once that message is
+   * erased or no longer stored, only the latest such attachments are recognised.
    */
   had({ file, key }: Attachment): boolean {
     if (this.#takenBack.size > 0 && this.#lostUsesOf([file]).some(({ attachment }) => attachment.key === key))
@@ -98,19 +70,13 @@ export class FileGarbageCollector {
     return this.#spent.includes(key.slice(0, SPENT_CHARACTERS)) && !this.#isNamed(file);
   }
 
-  /**
-   * Whether the file is still referenced, either as the attachment of a message, or from the group's saved values,
-   * which include its Yjs documents.
-   */
+  /** Whether a message or a document names the file. */
   #isNamed(file: string): boolean {
     if (this.#index.usesOf(file).length > 0) return true;
     return filesIn(Object.values(this.#port.saved(''))).has(file.slice(0, HASH_DIGITS));
   }
 
-  /**
-   * The files that this device has yet to delete because nothing refers to them any more: their messages were taken
-   * back, or they are left over from a merge of groups. Call the returned `done` once they are deleted.
-   */
+  /** The files that are still to be deleted on this device. Call `done` once they are. */
   erasures(): { readonly files: readonly Erasure[]; done(): void } {
     const messages = this.#lacking(HERE);
     const files = new Map<string, Erasure>();
@@ -132,10 +98,7 @@ export class FileGarbageCollector {
     return { files: [...files.values()], done };
   }
 
-  /**
-   * The files that the user attached to messages which were since taken back, and that have yet to be deleted at this
-   * keeper. Call the result's `done` once they are deleted.
-   */
+  /** The next files of this user to delete at a keeper. Call `done` once they are deleted. */
   nextAt(keeper: PeerId): { readonly attachments: readonly Attachment[]; done(): void } | undefined {
     const messages = this.#lacking(keeper);
     if (messages.length === 0) return undefined;
@@ -144,20 +107,14 @@ export class FileGarbageCollector {
     return { attachments: ours.map(({ attachment }) => attachment), done: () => this.#note(ids, keeper) };
   }
 
-  /**
-   * Adds the group's current keepers to a saved list of the keepers to which this user's files may have been uploaded.
-   * When the user takes back a message, its files have to be deleted at those keepers, too.
-   */
+  /** Records the group's current keepers, which may get this user's files. */
   keptAt(keepers: readonly PeerId[]): void {
     if (!this.#port.hasFolder || keepers.every((keeper) => this.#keepers.includes(keeper))) return;
     this.#keeperIds = [...new Set([...this.#keepers, ...keepers])].slice(1 - MAX_LOCATIONS);
     this.#port.save({ [KEEPERS]: this.#keeperIds });
   }
 
-  /**
-   * When an entry is erased, the hashes and encryption keys of its files are saved so that the files can be deleted
-   * later. This drops those records once the files are gone from this device, and from the keepers that it uploads to.
-   */
+  /** Deletes the saved hashes and keys of erased entries whose files are gone wherever this device has put them. */
   forgetSettled(): void {
     const { our, hasFolder } = this.#port;
     const isSettled = (key: string): boolean => {
@@ -170,11 +127,7 @@ export class FileGarbageCollector {
     if (!hasFolder) this.#delete(Object.keys(this.#port.saved(DISCARDED_FILES)));
   }
 
-  /**
-   * Deletes the group's saved values with these keys, and also purges the old data from the database's files on disk.
-   * Does nothing if `keys` is empty.
-   * @param more other values to save atomically with the deletion
-   */
+  /** Deletes saved values, and purges them from the database's files. @param more values to save in the same commit */
   #delete(keys: readonly string[], more: object = {}): void {
     if (keys.length > 0) this.#port.save({ ...more, ...Object.fromEntries(keys.map((key) => [key, undefined])) }, true);
   }
@@ -205,10 +158,7 @@ export class FileGarbageCollector {
     return [...this.#takenBack].filter(([id]) => this.#noted.get(id)?.includes(location) !== true);
   }
 
-  /**
-   * Records that the files of these taken-back messages are now deleted at a location, which is this device or a
-   * keeper. It also drops the records of messages that are no longer stored.
-   */
+  /** Records that these messages' files are deleted at a location. Drops the notes of messages no longer stored. */
   #note(ids: readonly string[], location: string, more: object = {}): void {
     if (ids.length === 0) return;
     const noted = this.#noted;
@@ -243,9 +193,8 @@ const HASH_DIGITS = 64;
 const DASH = '-'.charCodeAt(0);
 
 /**
- * The hashes of the files that saved Yjs documents may name. A file's content address has the form `<hash>-<size>`, and
- * Yjs stores it verbatim, so a scan of the bytes for that pattern finds them all without opening a document. A false
- * positive only retains a file.
+ * The hashes of the files that saved documents may name. Yjs writes a file's name verbatim, so a search for the dash
+ * between hash and size finds them all without opening a document. A false positive only retains a file.
  */
 function filesIn(values: readonly unknown[]): ReadonlySet<string> {
   const hashes = new Set<string>();

@@ -19,46 +19,32 @@ export interface FileUse {
   readonly entry: Entry;
 }
 
-/**
- * The most copies of one message that are indexed. A copy is a message that its author signed again, after a fork of
- * the author's log or a merge of groups.
- */
+/** The most copies of one message that are indexed. A copy is signed again after a fork or a merge. */
 const MAX_COPIES = 32;
 
 export class FileIndex {
   /** The person who owns each device. */
   #people: ReadonlyMap<string, PeerId> = new Map();
   #unread: readonly Entry[] = [];
-  /**
-   * The index is built only at the first query. These are the ids of the entries that were removed from the message log
-   * before then, and that the index must therefore skip.
-   */
+  /** The ids of entries that were dropped before they were indexed. */
   readonly #gone = new Set<string>();
-  /**
-   * Maps the id of an indexed log entry to the id of the message that it is, edits or takes back. Only entries with
-   * files, edits and take-backs are indexed.
-   */
+  /** For each entry that has files or is a change: the id of its message, by the entry's id. */
   readonly #indexed = new Map<string, string>();
   readonly #byFile = new Lists<FileUse>();
   readonly #byMessage = new Lists<FileUse>();
   /** Edits and take-backs, by the id of their message. */
   readonly #changes = new Lists<Entry>();
-  /**
-   * The ids of messages with files that are copies of one original, by the original's id. An author signs a message
-   * again, as a copy, after a fork of the author's log or a merge of groups.
-   */
+  /** The ids of messages with files that are copies of each other, by their origin. */
   readonly #copies = new Lists<string>();
 
   readonly #erasedFilesOf: (id: string) => unknown;
   readonly #isVoid: (entry: Entry) => boolean;
 
   /**
-   * Creates an empty index of the files that the group's messages have as attachments.
-   * @param erasedFilesOf given the id of a log entry whose content was erased, returns the attachments that the entry
-   *   had. They were saved separately at the erasure, without their file names
-   * @param isVoid whether a log entry's author had the role `reader`, and so was not allowed to write it. The files of
-   *   such an entry do not count as in use. They are indexed only so that they can be deleted if the message is taken
-   *   back
+   * Creates an empty index.
+   * @param erasedFilesOf looks up the attachments, without file names, that were saved when an entry's content was
+   *   erased
+   * @param isVoid whether a reader wrote the entry. Its files then matter only for deletion after a take-back
    */
   constructor(
     erasedFilesOf: (id: string) => unknown = () => undefined,
@@ -82,36 +68,24 @@ export class FileIndex {
     return this.#people.get(device) ?? device;
   }
 
-  /**
-   * Clears the index of which messages refer to which files, and sets the entries of the message log from which to
-   * rebuild it. The entries are not decoded and indexed until the index is first queried.
-   */
+  /** Resets the index to these stored entries, which are decoded at the first query. */
   restore(entries: readonly Entry[]): void {
     for (const all of [this.#gone, this.#indexed, this.#byFile, this.#byMessage, this.#changes, this.#copies])
       all.clear();
     this.#unread = entries;
   }
 
-  /**
-   * Adds log entries to the index.
-   * @returns whether any of them has a file, or edits or takes back a message
-   */
+  /** @returns whether any of the entries has a file or changes a message */
   add(entries: readonly Entry[]): boolean {
     return entries.filter((entry) => this.#add(entry)).length > 0;
   }
 
-  /**
-   * Removes log entries from the index.
-   * @returns whether any of them was in it
-   */
+  /** @returns whether any of the entries was in the index */
   drop(entries: readonly Entry[]): boolean {
     return entries.filter((entry) => this.#drop(entry)).length > 0;
   }
 
-  /**
-   * The attachments of a file in messages that are neither void nor taken back. It includes those in earlier versions
-   * of edited messages.
-   */
+  /** The uses of a file in messages that are neither void nor taken back, also in their earlier versions. */
   usesOf(file: string): readonly FileUse[] {
     this.#read();
     return this.#byFile
@@ -121,20 +95,13 @@ export class FileIndex {
       );
   }
 
-  /**
-   * Maps the id of a log entry with files to the id of its message: for an edit, the edited message, and otherwise the
-   * entry itself. `undefined` until the index has that entry.
-   */
+  /** The message that an entry with files is, or edits. `undefined` until the index has that entry. */
   messageOf(entry: string): string | undefined {
     this.#read();
     return this.#indexed.get(entry);
   }
 
-  /**
-   * Lists the files that a person has attached to messages, oldest first. `device` is any one of that person's devices.
-   * For an edited message, only the files of its latest edit are listed. Void entries and messages that were taken back
-   * are skipped.
-   */
+  /** The files in the current version of each message by the person who has that device, oldest first. */
   sentBy(device: PeerId): readonly FileUse[] {
     this.#read();
     const person = this.personOf(device);
@@ -149,10 +116,7 @@ export class FileIndex {
       .sort((a, b) => inOrder(a.entry, b.entry));
   }
 
-  /**
-   * The references to this file from messages that were taken back. The list is empty as long as some message that was
-   * not taken back also has the file attached.
-   */
+  /** The uses of a file in messages that were taken back. None while another message names it. */
   lostUsesOf(file: string): readonly FileUse[] {
     if (this.usesOf(file).length > 0) return [];
     return this.#byFile.at(file).filter(({ entry, message }) => this.#counts(entry, message));
@@ -174,8 +138,7 @@ export class FileIndex {
       try {
         if (!this.#gone.has(idOf(entry.author, entry.number))) this.#add(entry);
       } catch {
-        // The entry cannot be decoded, because it was just deleted from disk. Skip it, since the group's state machine
-        // is about to report that the entry is no longer in the message log.
+        // The entry has just left the disk, and its `dropped` update is on its way.
       }
     this.#gone.clear();
   }
@@ -188,9 +151,7 @@ export class FileIndex {
     );
     if (changes === undefined && attachments.length === 0) return false;
     const id = idOf(entry.author, entry.number);
-    // An entry is ignored while its author counts as a reader, a member who may not write. If later membership
-    // statements show that the author was allowed to write it, the entry is added a second time. It is indexed already,
-    // but report a change, since its attachments are no longer ignored.
+    // An entry is added a second time when it stops being void, which changes the uses of its files.
     if (this.#indexed.has(id)) return true;
     const message = changes?.id ?? id;
     this.#indexed.set(id, message);
@@ -225,10 +186,7 @@ export class FileIndex {
     return this.#byMessage.at(message).some(isErased) || this.#changesOf(message).some(isFinal);
   }
 
-  /**
-   * The valid edits and take-backs of a message. If its author signed it more than once, after a fork or a merge of
-   * groups, a change to any of those copies applies to all.
-   */
+  /** A change of one copy of a message counts for all. */
   #changesOf(message: string): Entry[] {
     if (this.#changes.size === 0) return [];
     const copies = this.#copies.at(this.#originOf(message) ?? '');
@@ -267,10 +225,7 @@ class Lists<T> extends Map<string, T[]> {
   }
 }
 
-/**
- * The edit or take-back that an entry makes, if any. An entry written by an app that runs in the group is encoded like
- * an edit but edits nothing, so it counts here as a message.
- */
+/** An entry's edit or take-back. An app entry is only encoded as an edit, and counts here as a message. */
 function changeIn(entry: Entry): Entry['changes'] {
   return isOfApp(entry) ? undefined : entry.changes;
 }

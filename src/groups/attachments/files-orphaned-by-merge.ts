@@ -8,18 +8,12 @@ import type { GroupCore } from '../core/group-core.ts';
 import type { MessageFields } from '../messages/message-log.ts';
 import { DISCARDED_FILES } from '../core/storage-keys-and-loader.ts';
 
-/**
- * When a merge of groups drops a message, each of its attachments is listed for deletion under a database key. That key
- * includes this many characters of the attachment's encryption key. A deleted database key can linger in the database's
- * files, so it must not reveal the whole encryption key.
- */
+/** The characters of an attachment's key that name its record. The name outlasts a purge, so it is only a prefix. */
 const NAME_CHARACTERS = 8;
 
 /**
- * When a joined group replaces a private group (a merge), some messages, or earlier versions of edited ones, are
- * dropped instead of copied. This marks their attached files for deletion, except those that a message in the group's
- * log still uses. Call it in the same commit that drops the messages.
- * @param pending the messages that are still to be copied into the joined group. Their files are not deleted either
+ * Lists the files of dropped messages or versions for deletion. Call it in the commit that drops them.
+ * @param pending the messages that have yet to be sent. Their files stay, as do those of stored entries
  */
 export function discardFiles(
   core: GroupCore,

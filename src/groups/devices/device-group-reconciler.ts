@@ -42,23 +42,16 @@ export interface DeviceGroupReconcilerPort extends RunningPort, FriendListSyncPo
   readonly linked$: Observable<PeerId>;
 }
 
-/**
- * The minimal message retention for the device group, which has no messages: its data are in its key-value map, which
- * is held in memory.
- */
+/** The device group has no messages: its data are in the map, which is held in memory. */
 const RETENTION = { messages: 1, bytes: 1_024 };
 /**
- * The user's devices take turns to admit a new device to a group, so that normally only one does. Each waits this much
- * longer than the one before it, in ms (our choice). That is enough time for the earlier device's `add` statement to
- * arrive.
+ * One device is enough to admit another one to a group. If it does not, the next device takes over after this time, in
+ * ms (our choice: longer than a statement takes to arrive).
  */
 const TAKEOVER_DELAY_MS = 2_000;
 /** The longest pause before a failed reconciliation is tried again, in ms (our choice). */
 const MAX_PAUSE_MS = 300_000;
-/**
- * How long a newly linked device waits for the device map, and for each group's history, in ms. A newcomer who joins a
- * group by an invite link waits equally long for its history.
- */
+/** How long a new device waits for the map and for each group, in ms: as long as a newcomer to a group. */
 const HISTORY_MS = 5_000;
 
 const short = (device: PeerId): string => device.slice(0, 8);
@@ -78,10 +71,7 @@ export class DeviceGroupReconciler implements OwnDevices {
   #reconciling: Promise<void> = Promise.resolve();
   #isDue = false;
   #isNew: boolean;
-  /**
-   * How many reconciliations with the device map in a row were incomplete, because they failed or left a step to
-   * another device of the user.
-   */
+  /** The reconciliations in a row that have failed, or waited for another device. */
   #retries = 0;
   #cancelWait: () => void = () => undefined;
 
@@ -176,10 +166,8 @@ export class DeviceGroupReconciler implements OwnDevices {
   }
 
   /**
-   * For a device that was just restored from a backup: resolves once another of the user's devices has recorded this
-   * device's id in the device map, or after a timeout. It is not enough to wait until anti-entropy has nothing left to
-   * fetch. The other devices do not sync the map with this device until they have learnt of its admission, so it would
-   * appear up to date before it had received anything.
+   * For a restored device: resolves once the map has an entry that another device wrote after it learnt of this one, or
+   * after a timeout. Being caught up proves less, since no device offers the map to one that it does not know yet.
    */
   async answered(): Promise<void> {
     const { our, clock } = this.#port;
@@ -195,10 +183,7 @@ export class DeviceGroupReconciler implements OwnDevices {
     await firstValueFrom(merge(answers$, after(clock, HISTORY_MS)));
   }
 
-  /**
-   * Merges membership statements about the user's own devices that this device had missed, and that a friend has sent.
-   * Strangers are ignored, so that they cannot make this node verify signatures.
-   */
+  /** Merges statements about the user's devices from a friend. Strangers cannot make this node verify signatures. */
   async onMissingStatements(peer: PeerId, data: unknown): Promise<void> {
     if (!this.#port.pals.targets().includes(peer)) return;
     const statements = returnedStatements(this.#group, data);
@@ -223,10 +208,8 @@ export class DeviceGroupReconciler implements OwnDevices {
   }
 
   /**
-   * Links a new device of the user. The device is admitted to the user's groups before it learns of them, so their
-   * members already accept it when it first asks them for data.
-   * @param speaks the newest group protocol version that the device speaks. It is not admitted to groups of a newer
-   *   version
+   * Links a new device. It is admitted to all groups before it learns of them, so it gets everything at once.
+   * @param speaks the newest group protocol version of the device. It stays out of newer groups
    */
   async admit(device: PeerId, speaks: number): Promise<DeviceWelcome> {
     const { our, name, pals } = this.#port;
@@ -236,16 +219,12 @@ export class DeviceGroupReconciler implements OwnDevices {
     await Promise.all(
       groups.map((group) => this.#groups.admitTo(group, isSpoken(group.shell!, speaks) ? [device] : [])),
     );
-    // Sync this device's state with the device map before replying to the new device, so that it finds the user's read
-    // marks there (how far the user has read in each group).
+    // Reconcile first, so that the new device finds the user's read marks in the map.
     await this.reconciled();
     return { ...credentialsOf(this.#group), person: this.#group.person ?? our, name };
   }
 
-  /**
-   * For a newly linked device: resolves once it has received the device map, and the history of each of the user's
-   * groups. Each of these waits ends after a timeout.
-   */
+  /** For a new device: resolves once it has the map and all groups, or after a timeout for each. */
   async joined(): Promise<void> {
     await this.#handle.joined(HISTORY_MS);
     this.#isNew = false;
@@ -259,11 +238,7 @@ export class DeviceGroupReconciler implements OwnDevices {
     return idOfGroup(group) === idOfGroup(this.#group);
   }
 
-  /**
-   * Records in the device map that some of the user's devices are leaving the group with the local name `name`, so that
-   * those devices do not rejoin it automatically. Any other device of the user keeps the group's data, but no longer
-   * lists the group in `node.groups`.
-   */
+  /** Records that the user leaves a group with these devices. So they do not join it again, and the others hide it. */
   async leaves(name: string, devices: readonly PeerId[]): Promise<void> {
     const group = this.#port.directory.groups.get(name);
     if (group === undefined || !this.inside.includes(this.#port.our)) return;
@@ -271,11 +246,7 @@ export class DeviceGroupReconciler implements OwnDevices {
     await this.#map.write(Object.fromEntries(keys.map((key) => [key, true])));
   }
 
-  /**
-   * Records in the device map that this device is leaving a group in order to merge it into another, in the belief that
-   * the user is its only member. If another of the user's devices finds that the user has invited somebody to the old
-   * group meanwhile, it deletes this record, and this device rejoins that group.
-   */
+  /** Records that this device replaces a private group with another. It rejoins if the group turns out to be shared. */
   async merges(name: string): Promise<void> {
     const { our, directory } = this.#port;
     const group = directory.groups.get(name);
@@ -283,10 +254,7 @@ export class DeviceGroupReconciler implements OwnDevices {
     await this.#map.write({ [leftKey(idOfGroup(group), our)]: true, [mergedKey(idOfGroup(group), our)]: true });
   }
 
-  /**
-   * Removes a lost device of the user from all groups and from the pals, for `node.me.remove`.
-   * @returns the groups in which it is still a member
-   */
+  /** Removes a lost device from all groups and from the pals. Returns the groups in which it is still a member. */
   async remove(lost: PeerId, isUrgent: boolean): Promise<readonly StillThere[]> {
     const { our, pals } = this.#port;
     if (lost === our || !this.inside.includes(lost))
@@ -342,10 +310,8 @@ export class DeviceGroupReconciler implements OwnDevices {
   }
 
   /**
-   * The delay before an incomplete reconciliation with the device map is retried. The first retries may be normal: the
-   * user's devices take turns at tasks that only one should do, such as admitting a new device to a group, and each
-   * turn lasts one retry. So the delay is constant for as many retries as the user has devices. After those, the cause
-   * must be a failure, such as a full disk, and the delay doubles with each retry.
+   * The delay before a retry. It is constant until each device has had its turn, and then doubles: the cause must be a
+   * failure, such as a full disk.
    */
   get #pauseMs(): number {
     return backoff(TAKEOVER_DELAY_MS, Math.max(0, this.#retries - this.inside.length), MAX_PAUSE_MS);
@@ -357,10 +323,9 @@ export class DeviceGroupReconciler implements OwnDevices {
   }
 
   /**
-   * Runs one pass that reconciles this device's name and the user's name, friends and groups with the device map. It
-   * also retries any unfinished revocation of a backup, which stops the backup's spare key from admitting new devices.
-   * @returns `false` if another pass is needed, because a step has failed, or because this device is waiting for
-   *   another of the user's devices to act first
+   * Reconciles this device's name, the user's name, the friends and the groups with the device map, once. Also
+   * retries unfinished revocations of backups.
+   * @returns `false` if something has failed, or waits for another device
    */
   async #reconcile(): Promise<boolean> {
     const { our, deviceName } = this.#port;
@@ -372,8 +337,7 @@ export class DeviceGroupReconciler implements OwnDevices {
       [DEVICE + our]: isAhead ? deviceName + UPDATE_NOTICE : deviceName,
     });
     await this.#reconcileName();
-    // Sync the user's friend list with the device map, and retry any unfinished revocation of a backup. If either
-    // fails, the user's groups must still be synced afterwards.
+    // A failure with the friends or with a revocation must not keep the groups from being reconciled.
     const [friends, revoked] = await Promise.allSettled([this.#friends.reconcile(), this.revocation.retry()]);
     const isDone = friends.status === 'fulfilled' && revoked.status === 'fulfilled' && revoked.value;
     return (await this.#groups.reconcile(this.#retries)) && isDone;

@@ -27,22 +27,13 @@ export interface DeviceLinkServerPort {
 interface Link {
   readonly confirm: Parameters<Me['link']>[0]['confirm'];
   readonly expiresMs: number;
-  /**
-   * The devices that have used this invite link to ask to become one of the user's devices, each with this node's
-   * latest reply: a confirmation code while the user decides, and then an admission or a refusal.
-   */
+  /** The devices that have presented this link, each with the latest answer to it. */
   readonly requests: Map<PeerId, DeviceLinkAnswer>;
-  /**
-   * The end of a promise chain that handles the devices which present this invite link, one after another. So the user
-   * is asked to approve only one new device at a time.
-   */
+  /** Serialises the confirmations, so that the user is asked about one device at a time. */
   queue: Promise<void>;
 }
 
-/**
- * The most device invite links that are valid at once, and the most devices that may present one link: more devices
- * mean that the link has leaked (our choice).
- */
+/** The most links at once, and the most devices that may present one link: more means that it leaked (our choice). */
 const MAX_LINKS = 16;
 const MAX_REQUESTS = 8;
 
@@ -93,8 +84,7 @@ export class DeviceLinkServer {
       const isOurs = isOpen() && (await link.confirm({ name, code } satisfies Newcomer));
       if (isOurs === true && isOpen()) answer = { type: 'welcome', welcome: await this.#port.admit(device, speaks) };
     } catch {
-      // If asking the user (the app's `confirm` callback) or admitting the new device has failed, the device is
-      // refused.
+      // A failure, in the app's `confirm` or in the admission, counts as a refusal.
     }
     link.requests.set(device, answer);
     this.#port.answer(path, answer);
@@ -105,11 +95,7 @@ function isUsed({ requests }: Link): boolean {
   return [...requests.values()].some(({ type }) => type === 'welcome');
 }
 
-/**
- * Generates the random six-digit code that the user compares on both screens when linking a new device. It is generated
- * only after the new device has asked to be linked, so an attacker cannot pick an identity key that yields a given
- * code.
- */
+/** A six-digit confirmation code. It is drawn after the request, so nobody can choose a key that matches it. */
 function newCode(): string {
   const [a = 0, b = 0, c = 0, d = 0] = primitives().randomBytes(4);
   const digits = String((a * 2 ** 24 + b * 2 ** 16 + c * 2 ** 8 + d) % 1_000_000).padStart(6, '0');

@@ -12,31 +12,21 @@ import type { PeerId } from '../../base/ids.ts';
 export const ME = 'hearsay/me';
 /** The mark of the poke in which a friend sends its signed device list. */
 export const DEVICES = 'devices';
-/**
- * The mark of the poke in which a friend sends this device the membership statements about the user's own devices that
- * it has missed, such as the removal of a lost one.
- */
+/** The mark by which a friend returns statements about the user's devices that this device lacks. */
 export const YOUR_DEVICES = 'your-devices';
 const LINK_PATH = '/link';
-/**
- * How long an invite link for a new device of the user is valid, in ms (our choice). An hour gives the user time to
- * fetch the new device and open the link on it.
- */
+/** How long a device link is valid, in ms (our choice: long enough to find the phone). */
 export const LINK_MS: number = 60 * 60 * 1000;
 /** The prefix of the storage keys under which the agent `hearsay/me` saves each friend's list of devices. */
 export const FRIEND = 'friend/';
 
 /**
- * The storage key prefixes of the settings that are replicated between the user's devices: the blocked peers, and each
- * app's gossip settings, such as `hear` and `tell`. `TRUST` is the prefix of both kinds. The longer prefix `APP_TRUST`,
- * declared next, matches only the gossip settings.
+ * The storage key prefixes of the registers that `trust-settings-sync.ts` replicates: `TRUST` covers both, and
+ * `APP_TRUST` only the app configs.
  */
 export const TRUST = 'trust/';
 export const APP_TRUST = 'trust/app/';
-/**
- * The storage key of a flag that restoring a backup sets. The backup's blocked peers and app configs may be outdated,
- * so the flag stays until another of the user's devices has answered this one, or a timeout has passed.
- */
+/** The key of the flag of a restore. Blocks and configs may be stale until another device answers, or a timeout. */
 export const IS_RESTORED = 'restored';
 /** The storage key of the credentials of the device group. */
 export const OUR_GROUP = 'group';
@@ -59,9 +49,6 @@ export type DeviceLinkAnswer =
   | { readonly type: 'welcome'; readonly welcome: unknown };
 
 export interface DeviceLinkRequest {
-  /**
-   * The subscription path on which the new device gets the answers to its request to become one of the user's devices.
-   */
   readonly path: string;
   readonly token: string;
   readonly device: PeerId;
@@ -81,11 +68,7 @@ export interface MeAgentPort {
    * @returns the effects that save it, or `undefined` if it is not accepted
    */
   onDeviceList(peer: PeerId, data: unknown, saved: Bowl['saved']): Promise<readonly Effect[] | undefined>;
-  /**
-   * Handles membership statements about the user's own devices that this device had missed, such as the removal of a
-   * lost device. This device sends friends a signed list of the user's devices. A friend who finds that list outdated
-   * sends back the statements that it lacks.
-   */
+  /** A peer returns statements about the user's devices that this device's list lacked. */
   onMissingStatements(peer: PeerId, data: unknown): Promise<void>;
 }
 
@@ -103,8 +86,7 @@ export function meAgent(port: MeAgentPort): Agent {
       try {
         return (await port.onDeviceList(bowl.src, data, bowl.saved)) ?? refuse('forbidden');
       } catch (error) {
-        // A friend has sent the list of its devices, but adding them as pals would exceed the node's limit on pals. The
-        // friend sends the list again when it next connects.
+        // The friend sends the list again on its next connection.
         if ((error as HearsayError).code === 'HEARSAY_OVERLOADED') return refuse('full');
         throw error;
       }

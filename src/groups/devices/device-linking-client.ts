@@ -21,10 +21,7 @@ export interface DeviceLinkClientPort {
   readonly our: PeerId;
   readonly clock: Clock;
   readonly peers: RemoteAgents;
-  /**
-   * The network name (a hash) of `hearsay/me`, the built-in agent that runs on every node and receives a new device's
-   * request to become one of the user's devices.
-   */
+  /** The name by which peers address the agent `hearsay/me` on the network. */
   readonly topic: string;
   readonly deviceName: string;
   connect(addresses: readonly string[], peer: PeerId): Promise<void>;
@@ -36,23 +33,16 @@ export interface DeviceWelcome extends GroupCredentials {
   readonly person: PeerId;
   /** The user's name. */
   readonly name: string;
-  /**
-   * The user's blocked peers and app configs, each setting as a CRDT register with a version vector (see
-   * `trust-settings-sync.ts`). Release 9ff840f neither sends nor reads them.
-   */
+  /** Blocks and configs, as in `trust-settings-sync.ts`. Release 9ff840f neither sends nor reads them. */
   readonly trust?: unknown;
 }
 
-/**
- * How long the device that made the invite link may be unreachable while its user is asked to confirm the new device,
- * in ms (our choice). A phone may suspend the app, and this gives the user time to return to it.
- */
+/** How long the other device may be unreachable while its user is asked, in ms (our choice: a phone's app wakes up). */
 const ABSENT_MS = 5 * 60_000;
 
 /**
- * Redeems an invite link that another device of the user has made: asks that device to admit this one to the user's
- * device group.
- * @returns the device group's credentials and the user's settings, and in `by` the device that made the invite link
+ * Asks to be linked.
+ * @returns the welcome, and in `by` the device that made the link
  */
 export async function requestDeviceLink(
   port: DeviceLinkClientPort,
@@ -60,8 +50,7 @@ export async function requestDeviceLink(
   showCode: (code: string) => void,
 ): Promise<DeviceWelcome & { readonly by: PeerId }> {
   const { our, clock, peers, topic, deviceName, connect } = port;
-  // Pass 0 as the current time to skip the expiry check, because this device's clock may be ahead. The device that made
-  // the invite link checks whether it has expired.
+  // The other device decides whether the link has expired: this device's clock may be ahead.
   const { inviter, addresses, token } = parseInvite(link, 0, 'device');
   if (inviter === our) throw failed('HEARSAY_BAD_INVITE', 'This device made the link. Open it on the new one.');
   await connect(addresses, inviter);
@@ -104,8 +93,7 @@ export async function requestDeviceLink(
         resolve({ ...welcome, by: inviter });
       },
       rumors: () => undefined,
-      // Losing the connection to the device that made the invite link is no failure yet. This device goes on waiting
-      // for its answer, provided that it reconnects before the timeout.
+      // No failure yet: the subscription is renewed with the next connection.
       lost: () => void (cancelAbsence ??= clock.after(ABSENT_MS, gone)),
       kicked: gone,
     });

@@ -29,11 +29,7 @@ export interface DevicePort {
   device(): NodeOnDisk;
   /** The user's name, if one was given. */
   givenName(): string | undefined;
-  /**
-   * Called when another device of the user has blocked or unblocked a peer, or changed an app's config. Also called
-   * when this node starts or stops warning that one of the user's devices lacks such changes, because it runs an old
-   * release or because a change could not be written.
-   */
+  /** Called when another device has changed a block or a config, or when the warnings have changed. */
   trustChanged(): void;
   readonly hold: PauseApp;
 }
@@ -74,10 +70,7 @@ export class DeviceLinking {
     return this.#open(group, false);
   }
 
-  /**
-   * Loads the user's blocked peers and app configs. After a restore from a backup, it first gives the user's other
-   * devices some seconds to send newer ones.
-   */
+  /** Loads blocks and configs. After a restore, the other devices first get some seconds to send newer ones. */
   async learnTrust(myDevices: DeviceGroupReconciler): Promise<void> {
     const isRestored = this.#app.peek(IS_RESTORED) === true;
     if (isRestored) await myDevices.answered().then(() => myDevices.reconciled());
@@ -98,8 +91,7 @@ export class DeviceLinking {
       answer: (path, answer) => void this.#command({ type: 'answer', path, answer }).catch(() => undefined),
     });
     const link = await this.linkServer.open(confirm);
-    // Start updating the device map (the key-value map that the user's devices share) with this device's groups and
-    // friends now, so that the new device finds them all there when it joins.
+    // Reconcile now, so that the device map is complete when the new device comes.
     void myDevices.reconciled();
     return link;
   }
@@ -121,8 +113,7 @@ export class DeviceLinking {
     const invite = memberHash(token);
     const before = this.#app.peek(OUR_GROUP) as SavedGroup | undefined;
     if (before?.invite === invite) return;
-    // If this device is already linked to other devices, it accepts a device invite link only from one of them. That
-    // exception is needed because they may have removed this device without its knowledge, and now invite it back.
+    // This device may have been removed without knowing it, so it also follows a new link of a device that it knows.
     const devices = this.#list.devices();
     const isKnown = devices.some(({ id, isThis }) => id === inviter && !isThis);
     if (devices.length > 1 && !isKnown)
@@ -131,12 +122,9 @@ export class DeviceLinking {
         message: 'This device is linked to others already. Remove it there first.',
       });
     const { by, name, person, trust, ...credentials } = await requestDeviceLink(this.#port, link, showCode);
-    // Save the user's blocked peers and app configs before saving that this device is linked, so that even after a
-    // crash it never runs an app without them.
+    // Save blocks and configs before this device is linked on disk, so that it never runs an app without them.
     await this.trust.reconciled(trust);
-    // Backups that this device made before it was linked still give access to the user's groups. The old device map,
-    // which lists them, is about to be deleted, so read those entries now, to copy them into the new device group's
-    // map.
+    // Backups from before the link go on working in their groups, so they have to stay in the list.
     const backups = this.myDevices?.is(credentials) === false ? this.myDevices.revocation.backupEntries : {};
     await (this.myDevices?.is(credentials) === true && isKnown ? this.myDevices.close() : this.myDevices?.wipe());
     // Adopt the user's name from the other device before friends see this device.
@@ -154,10 +142,7 @@ export class DeviceLinking {
     return (this.#beginning ??= this.#beginNow().finally(() => (this.#beginning = undefined)));
   }
 
-  /**
-   * Creates a new device group (the hidden group of the user's devices) if this device has none, or was removed from
-   * its old one, for example by somebody who stole another of the user's devices.
-   */
+  /** Creates a device group if this device has none, or was removed from its old one. */
   async #beginNow(): Promise<DeviceGroupReconciler> {
     const { our, newSecret } = this.#port;
     if (this.myDevices?.inside.includes(our) === true) return this.myDevices;

@@ -13,10 +13,7 @@ export interface GroupEntry extends GroupCredentials {
   readonly name: string;
   /** The user's id in the listed group, which is the id of the user's first device there. */
   readonly person: PeerId;
-  /**
-   * Set if the user chose to merge another group into the group that this entry lists. It is the id of that replaced
-   * group, in which only the user had written.
-   */
+  /** The id of the private group that the user chose to merge into this one. */
   readonly replaces?: string | undefined;
 }
 
@@ -34,10 +31,7 @@ export function withoutGroup(id: string): Readonly<Record<string, null>> {
   return { [GROUP + id]: null, [NEWER_GROUP + id]: null };
 }
 
-/**
- * Whether one of the user's devices is known to support this version of the group protocol. All devices support v1 and
- * v2. For a later version, the device must have recorded its support in the device map.
- */
+/** Whether a device has declared that it speaks this version. Up to v2, it need not declare that. */
 export function speaks(map: DeviceMap, device: PeerId, version: number): boolean {
   return !isAboveV2({ rules: version }) || isSpoken({ rules: version }, Number(map.get(SPEAKS + device)));
 }
@@ -47,10 +41,7 @@ export function missesGroups(map: DeviceMap, device: PeerId): boolean {
   return [...groupEntries(map).values()].some((group) => isTooOld(map, device, versionOf(group)));
 }
 
-/**
- * Whether a device is known not to speak this version of the group protocol. False for a device that was just linked,
- * and has written nothing to the map that the user's devices replicate yet.
- */
+/** Whether a device is known not to speak this version. A device that was just linked has written nothing yet. */
 export function isTooOld(map: DeviceMap, device: PeerId, version: number): boolean {
   return map.get(DEVICE + device) !== undefined && !speaks(map, device, version);
 }

@@ -14,10 +14,7 @@ export interface DeviceLoss {
   readonly lost: readonly PeerId[];
   /** The devices that a friend still uses, according to that friend's report that other devices of theirs are lost. */
   readonly inside: readonly PeerId[];
-  /**
-   * The groups from which the friend's remaining devices will remove the friend's lost devices, so that this node need
-   * not. Each group is identified by a hash that only a member of that group can recognise ({@link groupTag}).
-   */
+  /** The groups in which the friend's other devices remove the lost ones, each as a {@link groupTag}. */
   readonly covered: readonly string[];
 }
 
@@ -27,27 +24,20 @@ interface LossPort {
   readonly running: RunningGroups;
 }
 
-/**
- * A hash that identifies a group to one friend, who can recognise it only as a member of that group. It differs for
- * each friend, so two friends cannot compare their lists.
- */
+/** A hash that names a group to one friend, who recognises it only as a member. Friends cannot compare lists. */
 export function groupTag(friend: PeerId, group: string): string {
   return shortHash(new TextEncoder().encode(`hearsay/2 covered group\0${friend}${group}`)).slice(0, 12);
 }
 
 /**
- * The key in a group's shared map that marks a friend's device as lost, so that it is not admitted again automatically.
- * When a removed person is invited back, their node also readmits their other devices. The membership log cannot
- * prevent that for a lost device that another person removed, because it does not record why a device was removed.
+ * The key in a group's shared map that marks a friend's device as lost. In the membership log, its removal looks like
+ * that of a whole person, whose devices return with the next invite.
  */
 export function lostKey(device: PeerId): string {
   return `lost/${device}`;
 }
 
-/**
- * Removes a friend's lost devices from the groups in which no other device of the friend can do so. In a group where
- * this device lacks the authority, it raises the event `lost-device`.
- */
+/** Removes a friend's lost devices where no device of the friend can. Without the authority, raises `lost-device`. */
 export async function removeLost(port: LossPort, loss: DeviceLoss): Promise<void> {
   await Promise.all(
     [...port.directory.groups].map(([name, saved]) =>
@@ -65,8 +55,7 @@ async function removeFrom(
   const { lost, inside } = loss;
   const group = await running.openForFriends(name);
   const { departures } = group;
-  // Catch up with the online members first. Removing a device invalidates those of its messages that this device has
-  // not seen, and this device may have missed some, since the group may have been closed until now.
+  // The group may have been closed until now, and the removal keeps only the messages that this device has seen.
   if (lost.some((device) => group.shell!.members.isIn(device))) await departures.unheard(() => [], true);
   const { members } = group.shell!;
   // A device that was admitted but never signed a profile may not know that the group exists.

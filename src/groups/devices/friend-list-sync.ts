@@ -19,17 +19,11 @@ export interface FriendListSyncPort {
   readonly our: PeerId;
   readonly pals: PalsHandle;
   readonly peers: RemoteAgents;
-  /**
-   * The name by which peers address `hearsay/me` on the network. Every node runs that built-in agent, which receives
-   * each friend's list of their devices.
-   */
+  /** The name by which peers address the agent `hearsay/me` on the network. */
   readonly topic: string;
 }
 
-/**
- * A snapshot of the device group, the hidden group of the user's own devices. The field `inside` lists the devices that
- * are members of it now.
- */
+/** A snapshot of the device group. `inside` has the user's current devices. */
 export interface OwnDeviceState {
   readonly inside: readonly PeerId[];
   /** The user's devices, including those that were removed. */
@@ -38,35 +32,22 @@ export interface OwnDeviceState {
   groups(): readonly string[];
   /** The signed list of the user's own devices, which is sent to friends. */
   deviceList(): SignedDeviceList;
-  /**
-   * `false` while the removal of one of the user's devices is still being written to disk. During that time two fields
-   * of this object disagree: `deviceList`, the signed list of devices that is sent to friends, already includes the
-   * removal, while `inside`, the user's current devices, still has the removed device.
-   */
+  /** `false` while the device list has a removal that is still being written, and `inside` does not reflect it yet. */
   readonly isCurrent: boolean;
 }
 
 /** The user's labels for a friend. */
 type Labels = readonly string[];
 
-/**
- * The writes that result from reconciling friends. `entries` go to the replicated device map. `agreed` has the labels
- * as now reconciled, and is saved only on this device, as the base of the next three-way merge.
- */
+/** Values for the map, and for {@link DeviceMap.agreed}. */
 interface Writes {
   readonly entries: Record<string, unknown>;
   readonly agreed: Record<string, Labels | undefined>;
 }
 
-/**
- * The key prefix under which this device records locally that a friend was dropped, while the device map is too full to
- * record it.
- */
+/** The prefix under which this device records locally that a friend was dropped, while the map has no room for that. */
 const DROPPED = 'dropped/';
-/**
- * Connected peers are remembered so that friends among them can be sent the user's device list when it changes. This is
- * the limit on their number (our choice). It equals the default limit on a node's links.
- */
+/** The most connected peers to remember: as many as a node has links (our choice). */
 const MAX_LINKS = 256;
 
 export class FriendListSync {
@@ -75,10 +56,7 @@ export class FriendListSync {
   readonly #ours: () => OwnDeviceState;
   /** Peers that have connected, and may still be connected. */
   readonly #links = new Set<PeerId>();
-  /**
-   * Friends are sent a signed list of the user's own devices. For each friend, this has the hash of the list that was
-   * last sent, and whether the friend accepted it.
-   */
+  /** The hash of the last device list that each friend was sent, and whether the friend accepted it. */
   readonly #sentLists = new Map<PeerId, { readonly hash: string; isTaken: boolean }>();
   #changes: Subscription | undefined;
   /** The user's devices, as of the last time that the friends were reconciled with the device map. */
@@ -91,9 +69,7 @@ export class FriendListSync {
   }
 
   linked(peer: PeerId): void {
-    // This node sends each friend the list of the user's devices. If this peer refused the last list or never
-    // acknowledged it, send the list again on this new link. In the meantime the peer may have updated to a release
-    // that understands such lists, or added this node as a pal.
+    // Send a refused list again: the friend may have updated, or added this node.
     if (this.#sentLists.get(peer)?.isTaken !== true) this.#sentLists.delete(peer);
     this.#links.delete(peer);
     this.#links.add(peer);
@@ -128,17 +104,12 @@ export class FriendListSync {
       }),
     ]);
     await this.#map.write(writes.entries, writes.agreed);
-    // Publish local changes of pals only after the first reconciliation. Before that, this device may still have a
-    // friend whom the user has dropped elsewhere, and would tell the other devices to add that friend again.
+    // Follow changes only now, or this device would tell the others to add a friend whom it still had to drop.
     this.#changes ??= this.#follow();
     for (const peer of this.#links) this.#sendDeviceList(peer);
   }
 
-  /**
-   * Merges one friend's local labels with those in the device map, by a three-way merge.
-   * @param ours the local labels. `undefined` for a peer who is no friend here
-   * @param agreed the labels at the last reconciliation
-   */
+  /** A three-way merge of one friend's labels. `ours` is `undefined` for a peer who is no friend here. */
   async #reconcileFriend(pal: PeerId, ours: Labels | undefined, agreed: Labels, writes: Writes): Promise<void> {
     const noted = this.#map.get(PAL + pal) as Labels | false | undefined;
     const cause = noted === undefined ? takeCause(this.#port.pals, pal) : undefined;
@@ -153,11 +124,7 @@ export class FriendListSync {
     }
     const [added, all] = [without(ours ?? [], before), merged(noted ?? ours!, before, ours ?? before)];
     const next = all.filter((label) => added.includes(label) || !isEnded(label));
-    // When the user drops a friend or one of a friend's labels, a tombstone in the device map records that. This friend
-    // remains a friend after merging this device's list of friends with the device map's, so any tombstones for the
-    // friend, or for the labels that the friend still has, must be cleared. Collect them before awaiting the update of
-    // the friend's labels on this device, so that a tombstone that arrives from another device during that wait is not
-    // cleared with them.
+    // Clear only the tombstones that are here now: one that arrives while this waits for the disk is not overruled.
     const overruled = ['', ...next]
       .flatMap((label) => [pal, ...scope].map((one) => endedKey(one, label)))
       .filter((key) => this.#map.get(key) === true);
@@ -170,13 +137,8 @@ export class FriendListSync {
   }
 
   /**
-   * When the user drops a friend or one of a friend's labels, the device map records a tombstone under the id of one of
-   * that friend's devices. This returns the ids under which to look for tombstones that apply to the friend's device
-   * `pal`:
-   * - `pal` itself. It is left out while any device of the user runs release 9ff840f. That release cannot delete a
-   *   tombstone, so the user could never add the friend or the label again on such a device.
-   * - If `pal` was added automatically, as a further device of an existing friend, the id of that friend's device from
-   *   which `pal` inherited its labels.
+   * The devices whose tombstones apply to this friend's device. Its own do not while a device of the user runs release
+   * 9ff840f, which cannot clear one, and so could never add that friend or label again.
    */
   #scopeOf(pal: PeerId, cause: FriendChangeCause | undefined): readonly string[] {
     const isOutdated = (id: PeerId): boolean => this.#map.isOutdated(id);
@@ -184,10 +146,7 @@ export class FriendListSync {
     return [...(this.#inside.some(isOutdated) ? [] : [pal]), ...(via === undefined ? [] : [via])];
   }
 
-  /**
-   * Sets a friend's labels in this device's friend graph, and adds the friend if necessary.
-   * @param before the current labels, or `undefined` for a peer who is no friend yet
-   */
+  /** Sets a friend's labels, and adds the friend if `before` is `undefined`. */
   async #label(pal: PeerId, before: Labels | undefined, next: Labels): Promise<void> {
     const { pals } = this.#port;
     const [added, gone] = [without(next, before ?? []), without(before ?? [], next)];
@@ -218,40 +177,28 @@ export class FriendListSync {
         if (isFriend === (type === 'meet')) return;
         const { entries, agreed } =
           type === 'meet' ? met(peer, this.#lists.get(peer) ?? [], cause) : parted(peer, cause);
-        // If the write to the device map fails, record locally that the friend was dropped. Otherwise the next
-        // reconciliation would find the friend in the map, and add them again. An added friend needs no such record:
-        // the reconciliation writes it to the map anyway.
+        // `reconcile` records a new friend anyway, but would take a dropped one for an addition by another device.
         const forLater = type === 'part' ? { [DROPPED + peer]: cause === undefined ? [] : [cause] } : {};
         this.#map
           .write(entries, agreed)
           .catch(() => this.#map.write({}, forLater))
-          // If this second write fails too, the disk has failed. The node reports disk failures itself, so ignore the
-          // error here.
+          // The disk has failed, which the node reports.
           .catch(() => undefined);
       },
       error: () => undefined,
     });
   }
 
-  /**
-   * Sends a friend the signed list of the user's devices, unless the friend was sent the same list before. A friend
-   * whose release is too old to support several devices refuses the list.
-   */
+  /** Sends a friend the signed device list, unless it has this one. Releases without `hearsay/me` refuse it. */
   #sendDeviceList(peer: PeerId): void {
     const { pals, peers, topic } = this.#port;
     const { all, inside, deviceList, groups, isCurrent } = this.#ours();
-    // Do not send the friend the list of the user's devices while the removal of a lost device is still being written
-    // to disk. Along with that list go the groups from which the user's remaining devices will remove the lost one
-    // themselves, and until the write ends, this node may get those groups wrong. A later correction would be ignored,
-    // since a friend acts on a lost device only when first told of it.
+    // A friend acts on a loss only when it first learns of it, so `covered` has to be right by then.
     if (!isCurrent || all.includes(peer) || !pals.targets().includes(peer)) return;
     const devices = deviceList();
-    // A user with only one device has no need to send friends a device list, unless the user has revoked a backup.
-    // Friends must learn of that, so that they do not accept a device that is restored from it.
+    // A single device sends no list, unless it has revoked a backup, which must not become the friend's friend.
     if (all.length < 2 && !devices.statements.some(isRemoval)) return;
-    // If one of the user's devices was removed, as after its loss, also tell the friend which groups the user's
-    // remaining devices are in. They remove the lost device from those groups themselves, and the friend's node removes
-    // it from any other group that it shares with the lost device.
+    // A friend needs the covered groups only if a device was lost.
     const ids = all.length > inside.length ? groups() : undefined;
     const isListed = ids !== undefined && ids.length <= MAX_COVERED;
     const payload = encodePayload({ ...devices, ...(isListed && { covered: ids.map((id) => groupTag(peer, id)) }) });
@@ -263,12 +210,7 @@ export class FriendListSync {
   }
 }
 
-/**
- * Returns the entries to write to the device map when a peer has become a friend on this device. The map may have
- * tombstones that record that the user once took a label off this friend. If the user added the friend by hand, the
- * entries clear the tombstones of the labels that the friend has now. If the node added the friend automatically, those
- * tombstones stay.
- */
+/** The writes for a device that became a friend here. Only the user's own action clears tombstones of its labels. */
 function met(pal: PeerId, lists: Labels, cause: FriendChangeCause | undefined): Writes {
   const cleared = ['', ...(cause === undefined ? lists : [])].map((label) => [endedKey(pal, label), null] as const);
   return {
@@ -277,20 +219,12 @@ function met(pal: PeerId, lists: Labels, cause: FriendChangeCause | undefined): 
   };
 }
 
-/**
- * The writes to the device map for a peer that is no longer a pal. If the user dropped the peer (`cause` is undefined),
- * they include a tombstone, a record of that decision. The tombstone also drops the same friend's other devices, if
- * they became pals automatically because this peer listed them. If the peer was dropped only because the friend
- * reported that device as lost, no tombstone is written, and the friend's other devices stay pals.
- */
+/** The writes for a device that is no friend now. If the friend lost it, the devices that inherited from it stay. */
 function parted(pal: PeerId, cause?: FriendChangeCause): Writes {
   return { entries: { [PAL + pal]: false, ...(cause === undefined && { [endedKey(pal, '')]: true }) }, agreed: {} };
 }
 
-/**
- * A three-way merge of a friend's labels. It starts from those in the device map (`noted`), and applies the user's
- * changes on this device: the difference between the labels at the last reconciliation (`before`) and now (`ours`).
- */
+/** A three-way merge: the labels in the map, with the user's local changes since the last reconciliation. */
 function merged(noted: Labels, before: Labels, ours: Labels): Labels {
   const added = without(ours, before);
   return [...without(without(noted, without(before, ours)), added), ...added].sort();

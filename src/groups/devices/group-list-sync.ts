@@ -37,10 +37,7 @@ export interface GroupListSyncPort {
  */
 export interface DeviceGroupView {
   readonly members: MembershipLog;
-  /**
-   * The user's devices that are currently members of the device group. The spare keys in the user's backups have grants
-   * in that group too, but are not listed.
-   */
+  /** The user's current devices, without backup keys. */
   readonly inside: readonly PeerId[];
   /** Requests another reconciliation of this device's groups with those of the user's other devices. */
   changed(): void;
@@ -53,23 +50,15 @@ export interface OpenedGroup {
   readonly handle: DeviceGroup | undefined;
 }
 
-/**
- * How long this device waits to learn the members of a group that another device of the user has created under the same
- * name as one of this device's groups, in ms. It needs the members because the two groups are merged only if the user
- * is alone in both. The timeout is the same as that of a newcomer who waits for a group's history.
- */
+/** How long to wait for the members of a group before merging a private one into it, in ms: as long as a newcomer. */
 const VISIT_MS = 5_000;
 
 /**
- * The key of a flag in the device map: the device left the group only to merge it into another, believing that nobody
- * but the user was in it. The flag is set together with the record that the device left ({@link leftKey}).
+ * The map key that is set beside {@link leftKey} if the device gave the group up only because it took it for private.
  */
 export const mergedKey = (group: string, device: PeerId): string => `merged/${group}/${device}`;
 
-/**
- * A group's latest warnings, such as that a lost device is still a member, are remembered so that they are not
- * repeated. This is the limit for each group: as many as one reconciliation with the device map can report.
- */
+/** The most failures that one reconciliation can report for a group. */
 const MAX_REPORTS = 4;
 
 const FAILURES = {
@@ -81,22 +70,12 @@ export class GroupListSync {
   readonly #port: GroupListSyncPort;
   readonly #map: DeviceMap;
   readonly #devices: DeviceGroupView;
-  /**
-   * Ids of the groups that have been open at some time since the user's devices last changed. Reconciling with the
-   * device map does not open these again, so a group that the app closes stays closed.
-   */
+  /** Ids of groups that were open since the user's devices last changed. If the app closes one, it stays closed. */
   readonly #wereOpen = new Set<string>();
   readonly #followed = new WeakSet<DeviceGroup>();
-  /**
-   * For each of the user's groups, the texts of the latest warnings that the app was given, such as that one of the
-   * user's devices could not be admitted. They are remembered so that a retry that fails in the same way does not
-   * repeat the warning.
-   */
+  /** The reasons of each group's latest warnings, which `reconcile` would otherwise repeat. */
   readonly #lastReports = new WeakMap<DeviceGroup, Set<string>>();
-  /**
-   * The ids of the groups that this device was in when it last reconciled its groups with the device map. A group that
-   * has appeared since then is taken to be one that the user joined by hand.
-   */
+  /** Ids of the groups that this device had at the last reconciliation. */
   #had: ReadonlySet<string> | undefined;
   readonly #closed$ = new ReplaySubject<void>(1);
 
@@ -111,10 +90,7 @@ export class GroupListSync {
     return this.#devices.inside.length + this.#out.length > 1;
   }
 
-  /**
-   * The ids of the devices, and of the spare keys in backups, that were once added to the user's device group but are
-   * not members now: they were removed, or the membership rules reject their admission.
-   */
+  /** Devices and backup keys that are no longer the user's. */
   get #out(): readonly PeerId[] {
     const { members, uncounted } = this.#devices.members;
     return [...[...members.values()].flatMap(({ device, isIn }) => (isIn ? [] : device)), ...uncounted];
@@ -126,20 +102,14 @@ export class GroupListSync {
     return [...new Set([...noted, ...this.#here.keys()])];
   }
 
-  /**
-   * The user's groups, according to the device map, that this device is not in, but of which the given other device may
-   * be a member.
-   */
+  /** The groups in the map that this device is not in, and that `device` may be in. */
   elsewhere(device: PeerId): readonly GroupEntry[] {
     const here = this.#here;
     const all = [...groupEntries(this.#map)];
     return all.flatMap(([id, noted]) => (here.has(id) || this.#staysOut(id, noted, device) ? [] : noted));
   }
 
-  /**
-   * Call it when the user's devices have changed. The next reconciliation then checks that each group has exactly those
-   * devices of the user, and for that also opens the groups that the app has closed.
-   */
+  /** Call it when the user's devices have changed. Every group is then checked, also one that the app has closed. */
   devicesChanged(): void {
     this.#wereOpen.clear();
   }
@@ -159,45 +129,32 @@ export class GroupListSync {
     return all;
   }
 
-  /**
-   * Admits devices to a group at the user's explicit request. Unlike the automatic admission, this includes devices
-   * that were removed from the group before.
-   */
+  /** Admits devices to a group at the user's request, so also devices that were removed before. */
   async admitTo(group: DeviceGroup, devices: readonly PeerId[]): Promise<void> {
     const { name } = this.#port;
-    // Failures are ignored: if a device is still not in the group, the next reconciliation with the device map admits
-    // it, or reports why it cannot.
+    // If a device is still missing, the next `reconcile` admits it, or reports why it cannot.
     await Promise.allSettled(devices.map((device) => group.command((core) => core.letIn(device, true, name))));
   }
 
-  /**
-   * Removes lost devices from a group, together with any device that they added there as the user's own, and that the
-   * user's other devices do not know.
-   */
+  /** Removes lost devices from a group, together with the devices that only they vouch for. */
   async removeFrom(group: DeviceGroup, id: string, lost: readonly PeerId[]): Promise<void> {
     const unseen = this.#map.backupGrantsOf(lost, id);
     await group.command((core) => {
       const devices = withDependentDevices(core.members, this.#devices.members, lost, unseen);
       const removable = devices.filter((device) => core.members.mayRemove(device));
-      // The user has reported devices as lost. If this device is not allowed to remove any of them from the group, it
-      // tries anyway, so that the command fails with an error that gives the reason.
+      // If no device is removable, try all, so that the refusal says why.
       if (devices.length > 0) core.remove(removable.length > 0 ? removable : devices, unseen);
     });
   }
 
   /**
-   * Reconciles this device's groups with the list of the user's groups in the device map: joins or upgrades the groups
-   * that are listed there, and adds this device's new groups to the list. Also admits the user's other devices to those
-   * groups.
-   * @param retries how many calls in a row have left work unfinished. Some steps, such as merging two groups of the
-   *   same name, are first left to another of the user's devices. This count decides when this device stops waiting and
-   *   performs them itself
-   * @returns `false` if work is unfinished, because a step has failed or is still left to another device
+   * Applies the device map to this device's groups, and lists new ones there.
+   * @param retries how often this device has waited for another one to act
+   * @returns `false` if something has failed, or waits for another device
    */
   async reconcile(retries: number): Promise<boolean> {
     const hasAll = await this.#reconcileList(retries);
-    // The rest of this method opens groups to admit the user's other devices. A user with one device has none to admit,
-    // so groups then open only when the app opens them.
+    // A single device has nobody to admit, so it opens only the groups that the app opens.
     if (!this.#hasSiblings) return hasAll;
     const open = new Set(this.#port.running.handles.filter(({ isClosed }) => !isClosed).map(({ name }) => name));
     const due = [...this.#here].filter(([id, [name]]) => open.has(name) || !this.#wereOpen.has(id));
@@ -232,9 +189,8 @@ export class GroupListSync {
   }
 
   /**
-   * Reconciles this device's list of groups with the one in the device map: joins the groups that it lacks, and lists
-   * those that the map lacks.
-   * @returns whether this device is now in all of the user's groups
+   * Reconciles the list of groups.
+   * @returns whether this device is in all groups
    */
   async #reconcileList(retries: number): Promise<boolean> {
     const { our, directory, running } = this.#port;
@@ -252,17 +208,12 @@ export class GroupListSync {
     );
     const taken = new Set(directory.groups.keys());
     const joined = await Promise.allSettled(missing.map(([, noted]) => this.#join(noted, taken, retries)));
-    // `#had` holds the groups that this device was in at its last reconciliation with the device map. If a group is
-    // outside that set, and the map says that this device left it, `#reconcileLeft` concludes that the user has
-    // rejoined it by hand, and deletes the map's records of leaving it. Add to the set the groups that this method has
-    // just tried to join automatically, so that those records survive if the user has left one of these groups in the
-    // meantime.
+    // The user did not ask for these groups, so a `left/` entry that came meanwhile stands.
     if (this.#had !== undefined) this.#had = new Set([...this.#had, ...missing.map(([id]) => id)]);
     await this.#reconcileLeft(others);
     const here = this.#here;
     const news = [...here].filter(([id, [, group]]) => !entries.has(id) || isBelow(entries.get(id)!, versionOf(group)));
-    // Admit the user's other devices to each new group before listing it in the device map, where they learn of it. The
-    // group's members then already accept those devices when they first ask for data.
+    // Admit the other devices before they learn of the group, so that they get everything at once.
     if (others.length > 0)
       await Promise.allSettled(
         news.map(async ([id, [name]]) => this.#reconcileMembers(await this.#open(id, name), id)),
@@ -271,8 +222,7 @@ export class GroupListSync {
       const { person = our, replaces } = group;
       return [groupKey(id, group), { name, ...credentialsOf(group), person, replaces } satisfies GroupEntry] as const;
     });
-    // Delete the device map's entries for groups that all of the user's devices have left: an entry holds the group's
-    // secret, which must not outlive the user's last device in that group.
+    // An entry holds the group secret, which must not outlive the user's last device in that group.
     const over = [...entries].flatMap(([id, group]) => (!here.has(id) && this.#haveAllLeft(id, group) ? id : []));
     const gone = [...this.#map.all(STATE).keys()]
       .map((key) => key.split('/'))
@@ -285,17 +235,11 @@ export class GroupListSync {
     return hasAll && upgraded.every(({ status }) => status === 'fulfilled');
   }
 
-  /**
-   * Hides the groups that the user left on another device: their data stay, but `node.groups` no longer lists them. The
-   * device map records which device left which group. If the user had left a group on this device and has now rejoined
-   * it here, this method first deletes those records for that group, so that no device goes on hiding it.
-   */
+  /** Hides the groups that the user left on another device, and clears the `left/` entries of those joined again. */
   async #reconcileLeft(others: readonly PeerId[]): Promise<void> {
     const { our, directory } = this.#port;
     const here = this.#here;
-    // Find the groups that the user has rejoined: the device map says that this device left them, and yet they have
-    // appeared here since the last reconciliation. A group that was here all along does not qualify: this device is
-    // still about to leave it, so the map's record must stay.
+    // A group that is about to be left is here, too, but is not new.
     const again = [...here.keys()].filter((id) => this.#had?.has(id) === false && this.#hasLeft(id, our));
     await this.#forgetLeft(again);
     this.#had = new Set(here.keys());
@@ -312,20 +256,16 @@ export class GroupListSync {
   }
 
   /**
-   * After a user who was removed from a group has accepted a new invite to it, readmits the user's other devices that
-   * were removed at the same time. It skips a device that the user removed individually, or that a friend has marked as
-   * lost in the group's shared map. That check is needed because this device's list of the user's devices may be
-   * outdated and still include a lost one, as after a restore from a backup. The periodic reconciliation with the
-   * device map never readmits a removed device.
+   * After the user has accepted a new invite to a group, admits those of the user's other devices that went out of that
+   * group with the user. A device stays out if the user removed it, or a friend marked it as lost: this device's list
+   * may be from before the loss, as after a restore. The periodic reconciliation never readmits a removed device.
    */
   async #readmit(group: DeviceGroup): Promise<void> {
     const saved = this.#port.directory.groups.get(group.name);
-    // Readmit the user's other devices only if this device is still a member of the user's device group. If it was
-    // removed from there, an invite that it accepts is for this device alone.
+    // A device that the user has removed is on its own, so its invite is not one for the remaining devices.
     if (saved === undefined || !this.#devices.inside.includes(this.#port.our)) return;
     const id = idOfGroup(saved);
-    // Clear the record that this device left the group. If that fails, the user's other devices go on hiding the group
-    // until the next reconciliation tries again.
+    // If this fails, the group stays hidden on the other devices, and `reconcile` tries again.
     if (this.#hasLeft(id, this.#port.our)) await this.#forgetLeft([id]).catch(() => undefined);
     const { members, map } = group.shell!;
     const mayBeLost = (device: PeerId): boolean => members.isSingledOut(device) || map.has(lostKey(device));
@@ -335,11 +275,7 @@ export class GroupListSync {
     await this.admitTo(group, out);
   }
 
-  /**
-   * Joins a group that another device of the user is in.
-   * @returns `false` if joining is postponed: this device has its own group of that name, and first gives the other
-   *   device a chance to merge the two by joining this device's group
-   */
+  /** Joins a group that another device is in. @returns `false` if it has to wait */
   async #join(
     { name, person, replaces, ...credentials }: GroupEntry,
     taken: Set<string>,
@@ -351,9 +287,7 @@ export class GroupListSync {
     const same = directory.groups.get(name);
     const verdict = same && (await this.#mayReplace(name, same, group, replaces));
     return running.enter(id, async () => {
-      // Do not join the group if this device is already in it. The user may have joined it by an invite link in the
-      // meantime, for example while this method was checking whether the group should replace a local group of the same
-      // name.
+      // The user may have accepted a link to the group meanwhile.
       if (this.#here.has(id)) return true;
       if (verdict === 'yes') {
         (await running.replace(name, group)).release();
@@ -371,10 +305,8 @@ export class GroupListSync {
   }
 
   /**
-   * Whether this device's group `same` may be merged into `other`, a group from another device of the user that has the
-   * same name. An app that calls `node.group(name)` on two devices before they sync creates two such groups. A merge
-   * requires that both are private (only the user was ever in them), unless the user explicitly chose to copy this
-   * device's group into the other.
+   * Whether the local group of that name may be merged into `other`. The same line of code may have made a group on two
+   * devices. Both must be private, unless the user chose to copy this very group.
    */
   async #mayReplace(
     name: string,
@@ -386,9 +318,7 @@ export class GroupListSync {
     const [ours, local] = [idOfGroup(same), await running.openForFriends(name)];
     if (replaces === ours && this.#isOnlyOurs(local.shell!)) return 'yes';
     if (!this.#isPrivate(local.shell!) || !this.#devices.members.members.has(other.creator)) return 'no';
-    // Two of the user's devices each have a private group of this name, and exactly one of the groups must be merged
-    // into the other. A group of protocol v3 survives rather than one of an older version. Otherwise the group with the
-    // lower id survives. If that is this device's group, wait for the other device to do the merge.
+    // Tie-break: v3 survives an older version, and otherwise the lower id. The other device then does the merge.
     const isFirst = this.#map.isPublished(groupKey(ours, same)) && idOfGroup(other) > ours;
     if (isAboveV2(same) === isAboveV2(other) ? isFirst : isAboveV2(same)) return 'later';
     if (this.#here.has(idOfGroup(other))) return 'no';
@@ -413,10 +343,8 @@ export class GroupListSync {
   }
 
   /**
-   * Whether nobody but the user was ever in a group, or invited to it. The roster and the shared map's `invited` flag,
-   * which is set when an invite link is made, are not enough to tell: removing a device can invalidate both the `add`
-   * statements that it signed and the flag that it set. So this also looks for other people's devices in `add`
-   * statements that no longer count.
+   * Whether nobody else was ever in a group, or invited to it. Removing an inviter can void both its admissions and its
+   * `INVITED` flag, so admissions that do not count are checked, too.
    */
   #isPrivate(shell: GroupShell): boolean {
     const ours = [...this.#devices.members.members.keys(), ...this.#out];
@@ -430,8 +358,7 @@ export class GroupListSync {
     if (this.#followed.has(handle)) return handle;
     this.#followed.add(handle);
     let grants: unknown;
-    // `people$` lists the group's members, and also emits when one of them goes online or offline. Ignore those
-    // emissions, and react only when the membership has changed.
+    // `people$` also emits for each change of presence.
     const hasOtherMembers = (): boolean => grants !== (grants = handle.shell!.members.members);
     merge(handle.people$.pipe(filter(hasOtherMembers)), handle.personal.changes$)
       .pipe(takeUntil(this.#closed$))
@@ -440,18 +367,14 @@ export class GroupListSync {
   }
 
   /**
-   * Admits and removes devices so that one group has the user's current devices. It also synchronises the user's read
-   * marks, receipts and mutes for that group with the user's other devices, through the device map.
-   * @returns `false` if the caller must retry later. For example, the user's devices try in a fixed order to admit a
-   *   new device to the group, and this device may still be waiting for an earlier one to do so
+   * Reconciles the members and the personal state of one group.
+   * @returns `false` if something waits for another device
    */
   async #reconcileGroup(group: DeviceGroup, id: string, retries: number): Promise<boolean> {
     const { our } = this.#port;
-    // This device no longer has the group with this id: another group has taken its local name meanwhile. The device
-    // map's entries for the id must not be applied to that other group.
+    // Another group has taken the name meanwhile, and the entries for this id say nothing about that one.
     if (!this.#here.has(id)) return false;
-    // On another device, the user has chosen to leave this group with all devices. That has already ended this device's
-    // membership, so leave here, too, which deletes the local copy.
+    // The user left with all devices, on another one.
     if (this.#hasLeft(id, our) && group.shell!.members.members.get(our)?.isIn === false) {
       await group.leave();
       return true;
@@ -464,11 +387,7 @@ export class GroupListSync {
     return isDone;
   }
 
-  /**
-   * Undoes a mistaken merge of the group `id`. Other devices of the user may have left that group to merge it into
-   * another of the same name, believing that the user was its only member. If the user has meanwhile invited somebody
-   * to the group, this method makes those devices rejoin it.
-   */
+  /** Brings back the devices that gave a group up as private, if the user has invited somebody to it meanwhile. */
   async #recallMerged(shell: GroupShell, id: string): Promise<void> {
     const merged = this.#devices.inside.filter((device) => device !== this.#port.our && this.#hasMerged(id, device));
     if (merged.length === 0 || this.#isPrivate(shell)) return;
@@ -476,19 +395,13 @@ export class GroupListSync {
     if (!isBroughtAlong || !this.#isOnlyOurs(shell)) await this.#forgetLeft([id], merged);
   }
 
-  /**
-   * Makes a group's members match the user's current devices: admits those that are missing, and removes those that
-   * were lost. Removals happen at once. An admission needs only one signer, so the user's devices in the group take
-   * turns in a fixed order: the first signs on its first attempt, the second only once `retries` is 1, the third once
-   * it is 2, and so on.
-   */
+  /** Makes the user's devices in a group match the device group. One device is enough for that, so they take turns. */
   async #reconcileMembers(group: DeviceGroup, id: string, retries: number = Infinity): Promise<boolean> {
     const { our, name } = this.#port;
     const { members } = group.shell!;
     const { version } = group.protocol;
     const staying = this.#devices.inside.filter((device) => !this.#hasLeft(id, device));
-    // Do not admit a device whose release lacks the group's protocol version: it would be a member that never takes
-    // part.
+    // A device that cannot run the group would be a member that never takes part.
     const wanted = staying.filter((device) => members.members.has(device) || speaks(this.#map, device, version));
     const tooOld = staying.filter((device) => !wanted.includes(device) && isTooOld(this.#map, device, version));
     if (tooOld.length > 0) {
@@ -497,9 +410,7 @@ export class GroupListSync {
     }
     const { missing, apart, lost } = differencesIn(members, our, wanted, this.#out, group.protocol);
     if (missing.length + apart.length + lost.length === 0) return true;
-    // Remove from the group the devices and spare keys that no longer belong to the user, as after a device was lost.
-    // Do so at once. When a device has to be added to the group, the user's devices take turns to sign its admission,
-    // which avoids duplicate statements, but a removal must not wait for this device's turn.
+    // A lost device is removed at once, without waiting for this device's turn.
     if (lost.length > 0) await this.#reported(group, 'lost-device', this.removeFrom(group, id, lost));
     const person = members.members.get(our)?.person;
     const present = this.#devices.inside.filter((device) => members.isIn(device));
@@ -507,8 +418,7 @@ export class GroupListSync {
     // Perhaps only this device can sign a claim in `apart`, so that waits for no turn.
     if (turn > retries && apart.length === 0) return false;
     const claimed = group.command((core) => {
-      // Work out again which of the user's devices still have to be added to the group as the user's own. This callback
-      // may have been delayed by a write to disk, and the membership log may have grown meanwhile.
+      // The log may have grown while this waited for the disk.
       const now = differencesIn(core.members, our, wanted, [], group.protocol);
       for (const device of now.missing) if (core.members.mayAdd(true)) core.membership.claim(device, name);
       for (const { device, under } of now.apart)
@@ -520,10 +430,7 @@ export class GroupListSync {
     return true;
   }
 
-  /**
-   * Awaits the admission or removal of one of the user's devices, and reports a failure as an event of the group. Such
-   * changes run in the background, so no call of the app could reject with the error.
-   */
+  /** Reports a failed change as an event of the group, since no caller waits for `reconcile`. */
   async #reported(group: DeviceGroup, name: keyof typeof FAILURES, change: Promise<void>): Promise<void> {
     try {
       await change;

@@ -8,19 +8,10 @@ import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import type { PalsHandle } from '../../pals/pals-handle.ts';
 
-/**
- * Why this node automatically added or dropped one of a friend's devices as a pal. For an added device, the value is
- * the id of another device of that friend, which was already a pal, and whose labels the new one inherits. The value is
- * `lost` for a device that was dropped because the friend removed it from their list of devices.
- */
+/** For a new device of a friend: the device whose labels it got. `lost` for a device that the friend removed. */
 export type FriendChangeCause = PeerId | 'lost';
 
-/**
- * The most devices for which this node remembers that it added or dropped them as pals automatically, because a
- * friend's list of devices changed (our choice). An entry is deleted when the code that syncs friends between the
- * user's devices reads it. If the user has no other devices, nothing reads the entries, and only this limit bounds
- * them.
- */
+/** The most causes that wait to be read (our choice). A node without other devices reads none. */
 const MAX_CAUSES = 256;
 const CAUSES = new WeakMap<PalsHandle, Map<PeerId, FriendChangeCause>>();
 
@@ -31,10 +22,7 @@ export function noteCause(pals: PalsHandle, device: PeerId, cause: FriendChangeC
   keepNewest(causes, MAX_CAUSES);
 }
 
-/**
- * Returns why a friend's device was added or dropped automatically, and forgets that record.
- * @returns `undefined` if the user made the change, and at a second call
- */
+/** Returns and forgets the cause of an automatic change. `undefined` if the user made it. */
 export function takeCause(pals: PalsHandle, device: PeerId): FriendChangeCause | undefined {
   const cause = CAUSES.get(pals)?.get(device);
   CAUSES.get(pals)?.delete(device);

@@ -52,16 +52,10 @@ const PUBLIC_MEMBERS: Readonly<Record<keyof Me, true>> = {
   revoke: true,
 };
 
-/**
- * The storage key of the user's name as of the last reconciliation with the user's other devices: the base of a
- * three-way merge.
- */
+/** The key of the user's name as of the last reconciliation with the other devices. */
 const NAME = 'name';
 
-/**
- * The error for removing a device or revoking a backup while the user has no device group, so that the id cannot be
- * known. Callers throw it at once, because a call that fails must not create a device group as a side effect.
- */
+/** The error for a call that needs a device group when there is none. A refused call must not create one. */
 function noneYet(code: ErrorCode, what: string, id: string): HearsayError {
   return new HearsayError(code, { field: 'id', message: `You have no ${what} with this id.`, value: id });
 }
@@ -76,12 +70,7 @@ export class MeHandle implements Me {
   readonly #friends = new Map<PeerId, Pick<KnownDevices, 'creator' | 'inside'>>();
   /** The devices that those lists name as removed. */
   readonly #removed = new Set<PeerId>();
-  /**
-   * Pending after a start while this device loads the settings that the user's devices share: the blocked peers, and
-   * each app's gossip config. After a restore from a backup, that includes a short wait for newer settings from the
-   * other devices. Gossip apps wait for this promise before they start. It never rejects, and is `undefined` when
-   * nothing is loading.
-   */
+  /** Pending while a starting device may lack a block or a config that another one has. Never rejects. */
   learnsTrust: Promise<void> | undefined;
 
   constructor(groups: GroupManagerPort, { linked, events$, ...more }: MePort) {
@@ -186,18 +175,12 @@ export class MeHandle implements Me {
     await this.#myDevices?.reconciled();
   }
 
-  /**
-   * Returns the current devices of the friend who owns the device `peer`, according to the signed list of devices that
-   * the friend has sent. If no such list names `peer`, returns only `peer`.
-   */
+  /** All devices of the friend who has this device, according to the friend's signed list. */
   devicesOf(peer: PeerId): readonly PeerId[] {
     return this.#friends.get(peer)?.inside ?? [peer];
   }
 
-  /**
-   * A person's id is the id of their first device, even after they remove that device. For a friend who has removed it,
-   * returns the friend's remaining devices. Otherwise returns an empty list.
-   */
+  /** The remaining devices of a friend who has removed their first device, whose id still names the person. */
   heirsOf(person: PeerId): readonly PeerId[] {
     if (this.#friends.has(person)) return [];
     return [...this.#friends.values()].find(({ creator }) => creator === person)?.inside ?? [];
@@ -209,11 +192,7 @@ export class MeHandle implements Me {
     return (this.#app.peek(OUR_GROUP) as SavedGroup | undefined)?.creator ?? peer;
   }
 
-  /**
-   * Replicates a change of the trust settings to the user's other devices. Call it after the user has blocked or
-   * unblocked peers, or changed an app's gossip config.
-   * @param what the blocked or unblocked peers, or the name of the app
-   */
+  /** Replicates a change of blocks, or of the config of the app with that name, to the user's other devices. */
   trustChanged(what?: BlockChange | string): void {
     this.#linking?.trust.changed(what);
   }

@@ -5,10 +5,7 @@ import type { GroupProtocol } from '../protocol-versions.ts';
 import type { PeerId } from '../../base/ids.ts';
 
 export interface DeviceDifferences {
-  /**
-   * The user's devices that were never in the group. A device that was removed or has left is not listed, since it is
-   * admitted again only at the user's request.
-   */
+  /** The user's devices that were never in the group. One that was removed or left returns only on request. */
   readonly missing: readonly PeerId[];
   /**
    * The claims that this device should sign for the user's devices that joined as other people, each with the grant to
@@ -52,12 +49,10 @@ export function differencesIn(
 }
 
 /**
- * Lists the devices to remove from a group when the user revokes lost or stolen devices. These are the `lost` devices
- * themselves, and any device that one of them has admitted to the group as the user's own, directly or indirectly, but
- * that is not in the user's device group, such as a thief's second device.
- * @param deviceGroup the membership log of the hidden group of the user's devices
- * @param backups the ids of the grants that the lost devices signed for the spare keys in their last backups. These
- *   keys stay in the group, so that the user can still restore from those backups
+ * The lost devices that are in a group, and the devices that they claimed there without the device group knowing, such
+ * as a thief's second device.
+ * @param deviceGroup the membership log of the device group
+ * @param backups ids of grants for backups that go on working
  */
 export function withDependentDevices(
   group: MembershipLog,
@@ -66,8 +61,7 @@ export function withDependentDevices(
   backups: readonly string[],
 ): readonly PeerId[] {
   const found = new Set(lost);
-  // Find the devices that a lost device admitted, directly or through other devices. One pass suffices, since each
-  // grant is listed after the grant of the device that signed it.
+  // One pass is enough, since each grant comes after that of its signer.
   for (const { id, device, under, isOwn } of group.grants) {
     const isVouchedFor = deviceGroup.isIn(device) || backups.includes(id);
     const hasOtherGrant = (): boolean =>

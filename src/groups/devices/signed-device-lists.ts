@@ -22,10 +22,7 @@ import { FRIEND, YOUR_DEVICES } from './device-linking-agent.ts';
 
 export interface SignedDeviceList {
   readonly creator: PeerId;
-  /**
-   * A hash that identifies the user's device group. It is part of the signing context of that group's statements, so a
-   * friend needs it to verify their signatures. It does not reveal the group's topic.
-   */
+  /** The hash in the device group's signing context. It does not reveal the topic. */
   readonly name: Uint8Array;
   readonly statements: readonly Uint8Array[];
 }
@@ -37,16 +34,9 @@ export interface KnownDevices extends SignedDeviceList {
 }
 
 const NAME_BYTES = 32;
-/**
- * The most statements in a signed device list: more than a person with 32 devices ever needs. Each new one costs a
- * signature check.
- */
+/** The most statements in a list: more than 32 devices need in a lifetime. Each new one costs a signature check. */
 const MAX_STATEMENTS = 128;
-/**
- * When a user removes a lost device, the user's node sends each friend a list of the groups from which the user's
- * remaining devices will remove it. Friends remove the lost device from all other groups. This is the most groups in
- * that list (our choice). A full list takes 13 KiB.
- */
+/** The most groups that a friend can name as covered (our choice: 13 KiB). */
 export const MAX_COVERED = 1_024;
 
 const shape = z.object({
@@ -56,10 +46,7 @@ const shape = z.object({
   covered: z.optional(z.array(z.string()).check(z.maxLength(MAX_COVERED))),
 }) satisfies z.ZodMiniType<SignedDeviceList, unknown>;
 
-/**
- * Caches the type of each membership statement. Without the cache, all statements of the device group would be decoded
- * for each friend who connects, to pick those for the signed device list.
- */
+/** Caches each statement's type, since the whole list is filtered for each friend who connects. */
 const types = /* @__PURE__ */ new WeakMap<Uint8Array, string>();
 
 function typeOf(signed: Uint8Array): string {
@@ -78,16 +65,14 @@ export function signedDeviceList(group: GroupCredentials, statements: readonly U
 }
 
 /**
- * Handles the signed list of a person's devices that a peer has sent. If that person is a friend, the devices become
- * pals, until the friend removes them from the list. Only the changes since the last list apply, so a device that the
- * user has dropped is not added again. The list of a blocked person, friend or not, is saved, too, so that the block
- * covers all their devices.
- * @param learn receives the verified list before any pal is added or dropped, so that the node already knows which
- *   devices belong to the same person
- * @param remove removes from this node's groups the devices that the friend has newly reported as lost
+ * Handles a peer's signed device list. A friend's devices become pals, until the friend removes them. Only changes
+ * since the last list apply, so the user can drop one of them. The devices of a blocked person are followed, too,
+ * friend or not.
+ * @param learn called before pals change, since all devices of a friend count as one person
+ * @param remove ends the access of newly lost devices to this node's groups
  * @returns the key and the value to save, or `undefined` if the list is invalid, or the peer is neither a friend nor
  *   blocked
- * @throws HearsayError `HEARSAY_OVERLOADED` if a device cannot be added because the list of pals is full
+ * @throws HearsayError `HEARSAY_OVERLOADED` if there is no room for a device
  */
 export async function receiveDeviceList(
   pals: PalsHandle,
@@ -104,13 +89,9 @@ export async function receiveDeviceList(
   const before = saved.get(key) as KnownDevices | undefined;
   const blocked = new Set(pals.blocked());
   const isBlocked = [peer, ...(before?.inside ?? [])].some((one) => blocked.has(one));
-  // The peer has sent a list of its owner's devices, made of signed membership statements. Ignore it unless the peer is
-  // a pal, a pal has signed one of the statements, or the list concerns a person whom the user has blocked. Otherwise
-  // any stranger could make this node spend time on verifying signatures.
+  // A stranger must not make this node verify signatures.
   if (!isBlocked && ![peer, ...shown.statements.map(authorOf)].some((one) => targets.has(one))) return undefined;
-  // People send their friends a signed list of their devices, which names their device group. Refuse this list if its
-  // sender is a device in a list that was saved earlier for a different device group. Otherwise a stolen device could
-  // create a new device group, in which its owner cannot remove it, and so remain this node's pal.
+  // Each friend has one list. Otherwise a stolen device could begin another one, in which it is the first.
   const others = [...saved].filter(([other]) => other.startsWith(FRIEND) && other !== key);
   if (others.some(([, other]) => (other as KnownDevices).inside.includes(peer))) return undefined;
   const known = devicesIn(peer, shown, before);
@@ -123,14 +104,12 @@ export async function receiveDeviceList(
   const removing = isLoss ? remove({ lost, inside, covered }) : undefined;
   await Promise.allSettled([removing]);
   learn(known);
-  // A peer has sent an updated list of its user's devices. If the update removes a device that this node has blocked,
-  // block the sending peer, too: a person must not escape a block by replacing the blocked device.
+  // The block must not end with the device that it names.
   if (lost.some((device) => blocked.has(device) && before?.inside.includes(device) === true)) await pals.block(peer);
   if (friend === undefined) return [key, known];
   const added = inside.filter((device) => before?.inside.includes(device) !== true);
   await changeDevices(pals, friend, lost, added);
-  // If removing the friend's lost devices from a group has failed, this throws. The device list is then not saved, and
-  // the friend sends it again on its next connection.
+  // If a group failed, nothing is saved, and the friend sends the list again on its next connection.
   await removing;
   return [key, known];
 }
@@ -143,8 +122,7 @@ async function changeDevices(
 ): Promise<void> {
   const targets = new Set(pals.targets());
   const lists = pals.lists().filter((list) => pals.targets(list).includes(friend));
-  // Remove the devices that the friend has lost from this node's pals before adding the friend's new devices. Adding
-  // can fail when the list of pals is full, and such a failure must not leave a lost device among the pals.
+  // Drop first, so that a lost device goes even if there is no room for new ones.
   for (const device of lost.filter((one) => targets.has(one))) {
     noteCause(pals, device, 'lost');
     await PalsHandle.drop(pals, device);
@@ -156,11 +134,9 @@ async function changeDevices(
 }
 
 /**
- * Helps a friend's device catch up on removals. Each device of a friend sends this node a device list: the signed
- * statements that say which devices belong to that friend. If the list lacks a removal that this node has learned from
- * the friend's other devices, this sends the missing statements back. Without that, if the friend's devices are never
- * online together, the sender would go on admitting a removed device, such as a lost one, to the friend's groups.
- * @param data the device list that `peer` sent, which {@link receiveDeviceList} has accepted
+ * Sends a friend's device the removals that it has missed. Devices of one person that are never online together would
+ * otherwise go on admitting a lost one to their groups.
+ * @param data the device's list, which {@link receiveDeviceList} has accepted
  */
 export function returnMissing(
   { peers, topic }: { readonly peers: RemoteAgents; readonly topic: string },
@@ -170,16 +146,11 @@ export function returnMissing(
 ): void {
   const shown = new Set((data as SignedDeviceList).statements.map((signed) => shortHash(signed)));
   const missing = known.statements.filter((signed) => !shown.has(shortHash(signed))).slice(-MAX_STATEMENTS);
-  // A friend's device has sent a signed list of that friend's devices, made of membership statements. If the list lacks
-  // a removal that this node knows of, reply with the missing statements. The reply needs no retry: if it is lost, the
-  // device sends its outdated list again at its next start, and gets another reply.
+  // If this poke is lost, the device sends its list again at its next start.
   if (missing.some(isRemoval)) peers.poke(peer, topic, YOUR_DEVICES, encodePayload(missing), () => undefined);
 }
 
-/**
- * Parses a list of membership statements of the user's device group, and returns those with valid signatures. A
- * friend's node sends such a list when it notices that this device has missed the removal of one of the user's devices.
- */
+/** The validly signed statements about the user's devices among those that {@link returnMissing} has sent. */
 export function returnedStatements(group: GroupCredentials, data: unknown): readonly Uint8Array[] {
   const statements = shape.shape.statements.safeParse(data).data ?? [];
   return statements.filter((signed) => hasValidSignature([contextOf(group)], signed));
@@ -190,11 +161,8 @@ export function isRemoval(signed: Uint8Array): boolean {
 }
 
 /**
- * Verifies a signed device list, by which a friend shows which devices are theirs. The list consists of the membership
- * statements of that friend's device group. Computes the friend's current and removed devices from those statements,
- * together with the ones from earlier lists (`before`).
- * @returns `undefined` if a signature is invalid, the list names a different creator of the device group than earlier
- *   lists did, or `peer` is not one of the current devices
+ * Verifies and evaluates a list.
+ * @returns `undefined` if a signature is invalid, or the peer is not a current device
  */
 function devicesIn(
   peer: PeerId,
@@ -216,8 +184,7 @@ function devicesIn(
     (member) => member.person === person && !members.isSpare(member.device),
   );
   if (!members.isIn(peer)) return undefined;
-  // A device that was listed before also counts as removed if its grant has stopped counting. That happens when the
-  // device that admitted it is removed by a statement that does not preserve this grant.
+  // The grant of a device stops counting if a removal of its signer does not keep it.
   const unseated = [...(before?.inside ?? []), ...(before?.removed ?? [])].filter((one) => !members.members.has(one));
   return {
     creator,

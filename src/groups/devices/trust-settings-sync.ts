@@ -29,48 +29,25 @@ export interface MyTrustPort {
   readonly pals: PalsHandle;
   readonly invites: Invites;
   readonly store: Store;
-  /**
-   * Returns the persistent key-value state of `hearsay/me`, the built-in agent behind `node.me`. That state includes
-   * this device's copy of the settings that the user's devices share, such as blocked peers.
-   */
+  /** The saved values of the agent `hearsay/me`. */
   saved(): ReadonlyMap<string, unknown>;
   save(key: string, value: unknown): Promise<void>;
-  /**
-   * The key-value map that the user's devices share, and (`inside`) the ids of the devices that currently belong to the
-   * user. `undefined` while this node has no device group.
-   */
+  /** The device map and the current devices. `undefined` while there is no device group. */
   devices(): { readonly map: DeviceMap; readonly inside: readonly PeerId[] } | undefined;
-  /**
-   * Notifies the running apps that the settings which the user's devices share (blocked peers and each app's gossip
-   * config) may have changed. The apps then reread those settings, and also the current warnings that another device of
-   * the user lacks or ignores them.
-   */
+  /** Called when apps have to read their settings and warnings again. */
   trustChanged(): void;
 }
 
-/**
- * The user's blocked peers and app configs as CRDT registers (values with version vectors), by their keys in the map
- * that the user's devices replicate.
- */
+/** Registers by their keys in the map. */
 export type AllTrust = Readonly<Record<string, Registers>>;
 
-/**
- * The lists of peers. Each is sharded into 256 entries by the first byte of the peer id, so that a change rewrites
- * little of it.
- */
+/** Each list is sharded into 256 entries by the first byte of the peer id, so that a change rewrites little. */
 const LISTS: readonly BlockList[] = ['blocked', 'forgotten'];
 const shardOf = (list: BlockList, id: string): string => `${TRUST}${list}/${id.slice(0, 2)}`;
 const listAt = (key: string): BlockList | undefined => LISTS.find((list) => key.startsWith(shardOf(list, '')));
-/**
- * The list of blocked peers that the user's devices share is divided into 256 shards, and has a tombstone for each peer
- * that was unblocked. This is the most tombstones in one shard (our choice). Once a tombstone is dropped, a device that
- * missed that unblocking blocks the peer again.
- */
+/** The most tombstones of unblocked peers in one shard (our choice). A device that missed an older one blocks again. */
 const MAX_UNBLOCKED = 16;
-/**
- * The pause before the trust settings are synced again after a failure, such as a full disk or a full device map, in ms
- * (our choice).
- */
+/** The pause after a failure, such as a full disk or map, in ms (our choice). */
 const RETRY_MS = 30_000;
 const UNSHARED: AgentEvent = {
   name: 'trust-not-shared',
@@ -79,14 +56,9 @@ const UNSHARED: AgentEvent = {
 
 export class TrustSettingsSync {
   readonly #port: MyTrustPort;
-  /**
-   * Apps whose saved config may have changed since it was last copied into the settings that the user's devices share.
-   */
+  /** Apps whose saved config may be newer than their registers. */
   readonly #stale: Set<string>;
-  /**
-   * Peers that the user has just blocked. Each gets a new version in the replicated block list, even if it was blocked
-   * already. That way the block wins over a concurrent unblocking on another device of the user.
-   */
+  /** Devices that the user has just blocked. Doing so again overrules an unblocking that this device has not seen. */
   readonly #justBlocked = new Set<string>();
   #warnings: readonly AgentEvent[] = [];
   #queue: Promise<void> = Promise.resolve();
@@ -99,19 +71,12 @@ export class TrustSettingsSync {
     this.#stale = new Set(port.store.agents.filter(mayBeApp));
   }
 
-  /**
-   * Warnings that another device of the user lacks or ignores the user's blocked peers or app configs. Every app under
-   * `withGossip` raises them as events.
-   */
+  /** Warnings that every app under `withGossip` raises as events. */
   get warnings(): readonly AgentEvent[] {
     return this.#warnings;
   }
 
-  /**
-   * Schedules a merge of this device's blocked peers and app configs with those of the user's other devices.
-   * @param what the local change: the peers that the user has blocked or unblocked, or the name of the app whose config
-   *   has changed. Absent if the change was in the device map, the key-value map that the user's devices share
-   */
+  /** Schedules a reconciliation, after a change of the map, of a block, or of the config of the app with that name. */
   changed(what?: BlockChange | string): void {
     if (typeof what === 'string') this.#stale.add(what);
     else for (const id of what?.devices ?? []) this.#justBlocked[what?.type === 'block' ? 'add' : 'delete'](id);
@@ -124,20 +89,15 @@ export class TrustSettingsSync {
   }
 
   /**
-   * Merges this device's blocked peers and app configs with those that the user's devices replicate, and resolves once
-   * this device has applied and saved the result.
-   * @param given further settings to merge, which another device of the user sent when it linked this one
-   * @throws HearsayError if the write to disk fails
+   * Resolves once this device has saved all that it knows.
+   * @param given registers that came with the welcome
+   * @throws HearsayError if the disk takes nothing
    */
   reconciled(given?: unknown): Promise<void> {
     return this.#enqueue(() => this.#reconcile(isRecord(given) ? given : {}));
   }
 
-  /**
-   * Returns the user's app configs and blocked peers, each with its version vector, to send to a new device that is
-   * joining the user's device group. The result is limited to `maxBytes`, and configs come first. Settings that do not
-   * fit reach the new device later, through the device map.
-   */
+  /** The registers for a new device's welcome, up to `maxBytes`. Configs come first, and the map brings the rest. */
   async forWelcome(maxBytes: number): Promise<AllTrust> {
     await this.reconciled();
     let bytes = 0;
@@ -185,12 +145,7 @@ export class TrustSettingsSync {
     }
   }
 
-  /**
-   * Applies and saves the list of blocked peers and the apps' gossip configs, as merged from all of the user's devices.
-   * Peers are blocked in the friend graph first, and the merged list is saved afterwards. In the other order, a crash
-   * in between would leave a peer on the saved list that the friend graph does not block. This device detects the
-   * user's changes by comparing those two, so it would conclude that the user had unblocked the peer.
-   */
+  /** Applies and saves merged registers. Blocks take effect first, or a crash would look like the user's unblocking. */
   async #apply(all: AllTrust): Promise<void> {
     const { our, pals, invites, save, trustChanged } = this.#port;
     const changes = LISTS.flatMap((list) => {
@@ -208,18 +163,14 @@ export class TrustSettingsSync {
     try {
       for (const change of changes) await invites.command(change);
     } finally {
-      // Save the apps' gossip settings (such as `hear` and `tell`) that were merged from the user's other devices, even
-      // if blocking a peer has just failed, as it does when the list of blocked peers is full.
+      // Configs apply even if there is no room for a block.
       const configs = news.filter(([key]) => key.startsWith(APP_TRUST));
       await Promise.all(configs.map((entry) => save(...entry))).finally(trustChanged);
     }
     await Promise.all(news.filter(([key]) => listAt(key) !== undefined).map((entry) => save(...entry)));
   }
 
-  /**
-   * Reads the gossip configs, such as `hear` and `tell`, that may have changed since they were last read. They come
-   * from the node's database, because an app need not be running.
-   */
+  /** Reads the configs of the stale apps from the store, because an app need not be running. */
   async #configs(): Promise<AllTrust> {
     const { our, store } = this.#port;
     const apps = [...this.#stale];
@@ -234,12 +185,7 @@ export class TrustSettingsSync {
     return found;
   }
 
-  /**
-   * Finds the peers that the user has blocked or unblocked on this device, by comparing the peers that are blocked now
-   * with this device's saved copy of the block list that all the user's devices share. That list is split into shards
-   * by peer id.
-   * @returns the changed shards, in which each newly blocked or unblocked peer has a new version vector
-   */
+  /** The entries in which the user has blocked or unblocked somebody since they were saved. */
   #blocks(list: BlockList): AllTrust {
     const { our, pals, clock } = this.#port;
     const fresh = list === 'blocked' ? this.#justBlocked : new Set<string>();
@@ -278,12 +224,7 @@ export class TrustSettingsSync {
   }
 }
 
-/**
- * Merges the versions of one set of settings that a user's devices share, such as the version saved locally and the one
- * in the device map. `key` names the set: either one app's gossip config, or the blocked peers whose ids start with a
- * given byte. Malformed settings are skipped, so that one broken device cannot stop the user's other devices from
- * syncing.
- */
+/** Merges the copies of one entry. It skips malformed registers, so a broken device cannot stop the others. */
 function mergedAt(key: string, copies: readonly unknown[]): Registers {
   const list = listAt(key);
   const isBlocks = list !== undefined;

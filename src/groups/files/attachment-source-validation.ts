@@ -8,7 +8,6 @@ import type { FileSource } from './storage/file-store.ts';
 const KINDS = 'to be a File, a Blob, bytes, a stream of bytes, or in Node a path';
 
 /**
- * Checks that a value can be attached.
  * @returns the source. Bytes are copied, since the app may reuse its buffer
  * @throws HearsayError `HEARSAY_BAD_DATA`
  */

@@ -4,9 +4,7 @@
  */
 import { isBytes } from '../../base/util/is-bytes.ts';
 
-/**
- * A file in a message, a document or a schema. `group.attach` makes it, and `group.file` turns it into the content.
- */
+/** A file in a message, a document or a schema. `group.attach` makes it, and `group.file` turns it into the content. */
 export interface Attachment {
   /** The content address: the hash of the hashes of the file's chunks, and its size. */
   readonly file: string;
@@ -24,9 +22,7 @@ export const MAX_FILE_BYTES: number = 4 * 2 ** 30;
 /** The most files of one message that download automatically (our choice). Others do when the app asks for them. */
 export const MAX_IN_MESSAGE = 32;
 const MAX_NAME_CHARACTERS = 80;
-/**
- * The longest file name, in bytes of UTF-8. File systems allow 255 bytes, and an app may add a number such as " (99)".
- */
+/** The longest file name, in UTF-8. File systems allow 255 bytes, and an app may add a number such as " (99)". */
 const MAX_NAME_BYTES = 240;
 /** The most UTF-16 units of a file name or a media type that sanitising examines. A member may send a million. */
 const MAX_READ = 512;
@@ -41,10 +37,7 @@ const SHOWN = /^(image\/(avif|bmp|gif|heic|heif|jpeg|png|webp)|(audio|video)\/[a
 const NOT_IN_NAMES = /[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}\\/:*?"<>|]/gu;
 /** File names that Windows reserves for devices. */
 const RESERVED = /^(con|prn|aux|nul|com\d|lpt\d)(\.|$)/i;
-/**
- * Characters that are trimmed from both ends of a file name: a leading dot hides a file, and Windows drops trailing
- * dots and spaces.
- */
+/** Characters that hide a file at the start of its name, or that are lost at the end. */
 const NOT_AT_ENDS = /[.\s]/;
 
 /** Sanitises a file name for display and for saving: no folders, and no control characters. */
@@ -53,11 +46,7 @@ export function safeName(name: string): string {
   return short === '' || RESERVED.test(short) ? `file_${endOf(short, 'file_'.length)}` : short;
 }
 
-/**
- * Replaces the forbidden characters in a file name, and shortens it to the length limit. It cuts from the front, so
- * that the extension stays.
- * @param room how many characters to leave free for a prefix
- */
+/** The longest valid end of a name, which keeps the extension. @param room characters to leave free */
 function endOf(name: string, room: number = 0): string {
   const characters = [...name.slice(-MAX_READ).replace(NOT_IN_NAMES, '_')];
   const to = characters.findLastIndex((one) => !NOT_AT_ENDS.test(one)) + 1;
@@ -71,10 +60,7 @@ function endOf(name: string, room: number = 0): string {
   return characters.slice(from, to).join('');
 }
 
-/**
- * Sanitises a media type. Any type that could run code in a browser becomes `application/octet-stream`, which browsers
- * only download.
- */
+/** Sanitises a media type. Any type that could run code in a browser becomes one that it only downloads. */
 export function safeType(type: string): string {
   const bare = type.slice(0, MAX_READ).toLowerCase().replace(/;.*/s, '').trim();
   return SHOWN.test(bare) ? bare : 'application/octet-stream';

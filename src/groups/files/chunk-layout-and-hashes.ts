@@ -4,16 +4,10 @@
  */
 import { sizeOf } from './attachment.ts';
 
-/**
- * Files are hashed and downloaded in chunks of this size (our choice). Smaller chunks would lengthen the hash list,
- * which is already 512 KiB for a file of 4 GiB. With larger ones, a crash would lose more of a download.
- */
+/** The size of a chunk (our choice: the hashes of 4 GiB take half a MiB, and a crash costs a few chunks). */
 export const CHUNK_BYTES: number = 256 * 1024;
 export const HASH_BYTES = 32;
-/**
- * The chunk index that stands for a file's hash list: the SHA-256 of each of its chunks. The list is transferred like a
- * chunk that comes before the first one.
- */
+/** The chunk index of a file's hash list, which counts as the chunk before the first one. */
 export const HASHES = -1;
 
 /** A byte range within one chunk of a file. */

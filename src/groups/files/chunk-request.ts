@@ -7,10 +7,7 @@ import type { ChunkRange } from './chunk-layout-and-hashes.ts';
 import { KEY_BYTES } from './transfer-encryption.ts';
 
 export interface ChunkRequest extends ChunkRange {
-  /**
-   * An id that the requester chooses. The responder labels the file data that it sends back with this id, so that the
-   * requester can match the data to this request.
-   */
+  /** The number of the bulk transfer that answers the request. */
   readonly number: number;
   /** A one-time key that the requester chooses. The responding member encrypts the requested file data with it. */
   readonly key: Uint8Array;
@@ -18,10 +15,7 @@ export interface ChunkRequest extends ChunkRange {
   readonly form: number;
 }
 
-/**
- * The refusals of a chunk request. `LACKS`: the member does not have the range. `BUSY`: the member is overloaded, or
- * about to get the file, so a retry may succeed.
- */
+/** Refusals of a request: the member does not have the range, or it is overloaded or about to get the file. */
 export const LACKS = 'no-such-part';
 export const BUSY = 'busy';
 

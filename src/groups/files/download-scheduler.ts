@@ -27,23 +27,14 @@ export interface DownloadSchedulerPort {
 const MAX_SOURCES = 4;
 /** The most chunks that wait to be verified and written: 8 MiB. */
 const MAX_UNWRITTEN = 32;
-/**
- * If a member takes longer than this to send a chunk, in ms, a second member may be asked for the same chunk
- * (our choice).
- */
+/** After this long, a second member may be asked for the same chunk, in ms (our choice). */
 const SLOW_MS = 300;
 /** A request fails after this long without data, in ms. */
 const TIMEOUT_MS = 10_000;
-/**
- * How long a download waits before it asks a member again who did not have the file, in ms. The next constant,
- * `SOON_MS`, is the wait for a member who was busy or whose link broke (both our choice).
- */
+/** The retry delays for a member that lacked the file, and for one that may have it, in ms (our choice). */
 const RETRY_MS = 30_000;
 const SOON_MS = 200;
-/**
- * The first pause after a member refused a request because it does not know this device as a member yet, in ms (our
- * choice). The pause doubles up to {@link RETRY_MS}.
- */
+/** The first pause after a member did not know this device, in ms (our choice). It doubles up to {@link RETRY_MS}. */
 const UNKNOWN_MS = 1_000;
 
 /** The states of a chunk. */
@@ -66,31 +57,19 @@ interface PendingRequest extends ChunkRange {
   readonly peer: PeerId;
   readonly attempt: Attempt;
   readonly atMs: number;
-  /**
-   * The total bytes that had been received from the member when this request was sent. The growth of that total until
-   * the response is complete gives an estimate of the bandwidth.
-   */
+  /** The bytes that the member had delivered when the request was sent. */
   readonly bytesBefore: number;
-  /**
-   * The time at which bytes of the response to this request most recently arrived; `undefined` until the first bytes
-   * arrive.
-   */
+  /** When the last piece of the response arrived. */
   heardMs: number | undefined;
 }
 
 /** The download state of one incomplete file. */
 class Download {
   readonly file: string;
-  /**
-   * One byte for the file's hash list, and then one for each chunk: whether it is missing, requested, received, or
-   * written to disk.
-   */
+  /** The state of the hash list, and then of each chunk. */
   readonly #states: Uint8Array;
   readonly attempts: Map<number, Attempt[]> = new Map();
-  /**
-   * For each member that is excluded from this download, as after refusing a request, the time from which it may be
-   * asked again.
-   */
+  /** For each excluded member, the time from which it may be asked again. */
   readonly #without = new Map<PeerId, number>();
   readonly sources: Set<PeerId> = new Set();
   /** Members that said that they lack the file, or that sent a corrupt chunk. */
@@ -115,19 +94,12 @@ class Download {
     this.#states[chunk + 1] = state;
   }
 
-  /**
-   * Sets the state of a received chunk after its hash was checked: written to storage if it was intact, or missing
-   * again if it was corrupt. Does nothing if the chunk no longer awaits that check, as when the download was restarted
-   * meanwhile.
-   */
+  /** Sets the state of a verified or corrupt chunk, unless the download was restarted since the chunk arrived. */
   checked(chunk: number, state: number): void {
     if (this.#states[chunk + 1] === HERE) this.set(chunk, state);
   }
 
-  /**
-   * Call it when the app reads this chunk of a file that is still downloading. The download then continues from that
-   * chunk, so that the data which the app is waiting for are requested first.
-   */
+  /** Continues the download at the chunk that the app is reading. */
   read(chunk: number): void {
     this.#next = chunk;
   }
@@ -145,10 +117,7 @@ class Download {
     }
   }
 
-  /**
-   * Picks the next chunk to request from this member.
-   * @param mayBegin false allows only a chunk that is partly requested from that member already
-   */
+  /** Picks the next chunk to request from this member. @param mayBegin false allows only a chunk that it has begun */
   chunkFor(peer: PeerId, mayBegin: boolean, nowMs: number): readonly [number, Attempt] | undefined {
     if ((this.#without.get(peer) ?? -Infinity) > nowMs) return undefined;
     const sources = new Set<PeerId>();
@@ -199,11 +168,7 @@ export class DownloadScheduler {
     this.#port = port;
   }
 
-  /**
-   * Starts a download.
-   * @param here the indexes of the chunks that are already on disk, including {@link HASHES} for the list of chunk
-   *   hashes
-   */
+  /** Starts a download. @param here the chunks that are on disk, including {@link HASHES} */
   begin(file: string, here: readonly number[], nowMs: number): void {
     this.#files.set(file, new Download(file, here));
     if (this.#awaited.has(file)) this.hurry(file);
@@ -222,10 +187,7 @@ export class DownloadScheduler {
     return this.#awaited.has(file);
   }
 
-  /**
-   * Tells the scheduler which chunk of a file the app is reading, so that the file's download continues from that
-   * chunk.
-   */
+  /** Continues a download at the chunk that the app is reading. */
   read(file: string, chunk: number, nowMs: number): void {
     this.#of(file)?.read(chunk);
     this.#ask(nowMs);
@@ -247,10 +209,7 @@ export class DownloadScheduler {
     return this.#of(file)?.has(chunk) === true;
   }
 
-  /**
-   * Returns the progress of a file's download: `left` is the number of chunks that are still missing, and `from` is the
-   * number of members that are supplying chunks. `undefined` if the download has not begun.
-   */
+  /** How many chunks are missing, and how many members deliver them. `undefined` if the download has not begun. */
   progress(file: string): { readonly left: number; readonly from: number } | undefined {
     const download = this.#of(file);
     return download && { left: download.left, from: download.sources.size };
@@ -261,10 +220,7 @@ export class DownloadScheduler {
     return [...this.#windows.keys()].every((peer) => this.#of(file)?.lacking.has(peer) === true);
   }
 
-  /**
-   * Sets the members that are online, and can therefore be asked for file chunks. Members are asked in the order in
-   * which they were added, so list the preferred ones first.
-   */
+  /** Sets the online members, in order of preference. */
   setPeers(peers: readonly { readonly peer: PeerId; readonly isRelayed: boolean }[], nowMs: number): void {
     const online = new Set(peers.map(({ peer }) => peer));
     for (const peer of [...this.#windows.keys()]) if (!online.has(peer)) this.#lose(peer);
@@ -277,10 +233,7 @@ export class DownloadScheduler {
     this.#ask(nowMs);
   }
 
-  /**
-   * Records that more bytes have arrived in response to the request for a file chunk with this request number. The
-   * first bytes of a response also give a measurement of the round-trip time to the peer.
-   */
+  /** Notes that a piece of a response has arrived. */
   receivedPiece(number: number, nowMs: number): void {
     const request = this.#requests.get(number);
     if (request === undefined) return;
@@ -307,10 +260,9 @@ export class DownloadScheduler {
   }
 
   /**
-   * Notes that a chunk request has failed.
-   * @param mayHaveIt true if the member may have the chunk all the same, because it was only busy, or its link broke
-   * @param isForbidden true if the member refused because it does not know this device as a member. That may soon
-   *   change, as when this device was just restored from a backup
+   * Notes that a request has failed.
+   * @param mayHaveIt true if the member is busy, or its link broke
+   * @param isForbidden true if the member may not have heard of this device yet, as right after a restore
    */
   refused(number: number, mayHaveIt: boolean, nowMs: number, isForbidden: boolean = false): void {
     const request = this.#requests.get(number);

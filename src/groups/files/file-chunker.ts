@@ -14,10 +14,7 @@ export class HashList {
   readonly #hashes: Uint8Array[] = [];
   #size = 0;
 
-  /**
-   * Hashes the file's next chunk.
-   * @throws HearsayError `HEARSAY_TOO_LARGE` if the file exceeds the size limit
-   */
+  /** @throws HearsayError `HEARSAY_TOO_LARGE` */
   async add(chunk: readonly Uint8Array[]): Promise<void> {
     for (const { length } of chunk) this.#size += length;
     expectSize(this.#size);
@@ -25,9 +22,8 @@ export class HashList {
   }
 
   /**
-   * Finishes the file after its last chunk.
-   * @returns the file's content address, and the concatenated hashes of its chunks
-   * @throws HearsayError `HEARSAY_BAD_DATA` if the file is empty
+   * @returns the file's content address and hash list
+   * @throws HearsayError `HEARSAY_BAD_DATA` if it is empty
    */
   async end(): Promise<{ readonly file: string; readonly hashes: Uint8Array }> {
     if (this.#size === 0) throw badSize('HEARSAY_BAD_DATA', 0);
@@ -36,10 +32,7 @@ export class HashList {
   }
 }
 
-/**
- * Checks a file's size against the limit for attachments.
- * @throws HearsayError `HEARSAY_TOO_LARGE`
- */
+/** @throws HearsayError `HEARSAY_TOO_LARGE` */
 export function expectSize(bytes: number): void {
   if (bytes > MAX_FILE_BYTES) throw badSize('HEARSAY_TOO_LARGE', bytes);
 }
@@ -49,8 +42,7 @@ function badSize(code: 'HEARSAY_BAD_DATA' | 'HEARSAY_TOO_LARGE', value: number):
 }
 
 /**
- * Splits a file's content into chunks. To avoid copying, each chunk is a list of byte arrays, which are valid only
- * until the next chunk is requested.
+ * Splits the content into chunks, each in pieces, which are valid until the next chunk is requested.
  * @throws HearsayError `HEARSAY_BAD_DATA` if the source fails, or yields anything but bytes
  */
 export async function* chunksIn(source: Exclude<FileSource, string>): AsyncGenerator<readonly Uint8Array[]> {
@@ -64,8 +56,7 @@ export async function* chunksIn(source: Exclude<FileSource, string>): AsyncGener
       pieces = [];
       length = 0;
     }
-    // Copy the bytes that do not fill a whole chunk yet, since the source may reuse its buffer for the data that
-    // follow.
+    // The rest is copied, since the source may reuse its buffer for the next piece.
     if (rest.length > 0) pieces.push(new Uint8Array(rest));
     length += rest.length;
   }

@@ -8,10 +8,7 @@ export function stopped(): HearsayError {
   return new HearsayError('HEARSAY_CLOSED', { field: 'file', message: 'Loading was stopped. Ask again to go on.' });
 }
 
-/**
- * The error for a file or stream that the app wants to attach, and that cannot be read. The fault is with the app's
- * input, and not with the node's disk.
- */
+/** The error for a source that cannot be read. The fault is with the app's input, and not with the node's disk. */
 export function unreadable(cause: unknown): HearsayError {
   if (cause instanceof HearsayError) return cause;
   const message = `The file to attach cannot be read: ${(cause as Error | undefined)?.message ?? String(cause)}`;

@@ -36,8 +36,7 @@ export function openAes(
   if (left < 0) return Promise.resolve(undefined);
   const decipher = createDecipheriv(AES, key, nonce);
   const [opened, tag]: [Uint8Array[], Uint8Array[]] = [[], []];
-  // The encrypted input is the ciphertext followed by the AES-GCM authentication tag, and arrives as a list of buffers
-  // (`pieces`). Decrypt the ciphertext and collect the tag, which may itself span several buffers.
+  // The sender may have split the transfer anywhere, also within the tag.
   for (const piece of pieces) {
     opened.push(decipher.update(piece.subarray(0, left)));
     tag.push(piece.subarray(left));

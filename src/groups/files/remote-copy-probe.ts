@@ -29,10 +29,7 @@ export class RemoteCopyProbe {
     return this.#confirmed.has(file);
   }
 
-  /**
-   * Probes the next chunks that the member has not confirmed.
-   * @returns `partial` if further chunks remain to be probed, and `loading` if the member is still downloading the file
-   */
+  /** Probes the next unconfirmed chunks. `partial`: more remain to be probed. `loading`: the member still downloads. */
   async next(file: string): Promise<'whole' | 'partial' | 'loading' | 'absent'> {
     const first = this.#confirmed.get(file) ?? 0;
     const length = Math.min(WINDOW, chunksOf(file) - first);

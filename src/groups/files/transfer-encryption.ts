@@ -6,10 +6,7 @@ import { hasAes, openAes, sealAes } from '#ciphers';
 import { concat } from '../../base/util/concat.ts';
 import { primitives } from '../../base/crypto/index.ts';
 
-/**
- * The wire codes of the two ciphers for file transfer, AES-256-GCM and ChaCha20-Poly1305. A request for a file chunk
- * and its response each name a cipher by this code, in their `form` field.
- */
+/** The ciphers, by their `form` on the wire. */
 const AES = 0;
 const CHACHA = 1;
 
@@ -20,19 +17,15 @@ export const TAG_BYTES = 16;
 const NONCE = new Uint8Array(12);
 const NONE = new Uint8Array(0);
 
-/**
- * The number that identifies the cipher with which this device asks other members to encrypt file chunks for it:
- * AES-256-GCM if the platform has it, and otherwise ChaCha20-Poly1305.
- */
+/** The cipher that this device requests. */
 export function preferredCipher(): number {
   return hasAes() ? AES : CHACHA;
 }
 
 /**
- * Encrypts the bytes of a file that another member has requested from this device.
- * @param preferred the number that identifies the cipher which that member asked for. If this platform lacks that
- *   cipher, ChaCha20-Poly1305 is used
- * @returns the number of the cipher that was used, and the ciphertext in one or more pieces
+ * Encrypts a response.
+ * @param preferred the requester's cipher
+ * @returns the cipher used, and the ciphertext
  */
 export async function seal(
   preferred: number,
@@ -50,8 +43,7 @@ export async function open(
   key: Uint8Array,
   pieces: readonly Uint8Array[],
 ): Promise<readonly Uint8Array[] | undefined> {
-  // A browser page served over plain HTTP has no WebCrypto, and so no AES. It never asks for an AES-encrypted response,
-  // and if one arrives anyway, this function returns `undefined`.
+  // A page on http never asks for AES.
   if (form === AES && hasAes()) return openAes(key, NONCE, pieces);
   const bytes = form === CHACHA ? primitives().open(key, NONCE, concat(pieces), NONE) : undefined;
   return bytes && [bytes];

@@ -12,12 +12,7 @@ import { idOf, isTakeBack } from '../messages/message-log.ts';
 import type { MessageChange, Entry } from '../messages/message-log.ts';
 import { hashOfMessage } from '../keys/group-crypto.ts';
 
-/**
- * Deletes a message, and its attached files, that the user wrote in a private group which this group has replaced, and
- * that has yet to be copied into this group's log. A take-back cannot do this, since it erases only messages that are
- * in the log.
- * @param origin the hash of the original message
- */
+/** Deletes a pending message and its files. It is in no log yet, so no take-back would erase it. */
 export function dropPending(core: GroupCore, group: Pick<GroupShell, 'saved'>, origin: string): void {
   const all = pendingCopiesIn(group);
   const dropped = all.filter((one) => one.origin === origin);
@@ -28,10 +23,8 @@ export function dropPending(core: GroupCore, group: Pick<GroupShell, 'saved'>, o
 }
 
 /**
- * Builds the edit or take-back of a stored message of this user that `group.history` does not list, because the app
- * asked for only the latest messages. A take-back may also name a message that the retention limit has pruned. This
- * device may know nothing about a pruned entry, so it accepts the id without checking that the entry was a message, and
- * not an edit.
+ * Builds the edit or take-back of a message of this user that is older than the visible history. A take-back may also
+ * name a pruned entry, whose id is accepted unchecked if it left no tombstone.
  * @returns `undefined` for any other id, and for a message that is taken back already
  */
 export function changeOutsideHistory(
@@ -53,8 +46,7 @@ export function changeOutsideHistory(
     isTakeBack(one) &&
     [id, entry?.origin].includes(one.changes!.id) &&
     members.members.get(one.author)?.person === author.person;
-  // Check whether the message has already been taken back. Only its author's devices can do that, so search only their
-  // messages, which avoids decoding those of other people.
+  // Only the author's own devices can take the message back, so the messages of other people need not be decoded.
   const own = devices.filter(({ person }) => person === author.person).map(({ device }) => log.messagesBy(device));
   if ([tombstones, ...own].some((entries) => entries.some(isItsTakeBack))) return undefined;
   if (entry === undefined) return isTakenBack && number <= log.floor(author.device) ? { id, isTakenBack } : undefined;

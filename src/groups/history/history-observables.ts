@@ -6,10 +6,7 @@ import type { GroupOptions, Message } from '../group-types.ts';
 import type { History } from './history.ts';
 import type { EphemeralMessage } from '../messages/wire-format-codecs.ts';
 
-/**
- * The default number of older messages that one call of `showOlder` adds to the visible history (our choice). They fill
- * a few screens.
- */
+/** The default number of messages that `showOlder` adds (our choice: a few screens). */
 const OLDER = 100;
 
 export class HistoryView<T> {
@@ -22,20 +19,14 @@ export class HistoryView<T> {
     return this.#list$;
   });
   #isListing = false;
-  /**
-   * True once the app has opened the group. Only on that first opening can the option `latest` limit how many past
-   * messages the app sees.
-   */
+  /** True once the app has opened the group, and so has chosen how many messages to show. */
   #isOpened = false;
 
   constructor(history: History<T>) {
     this.history = history;
   }
 
-  /**
-   * The RxJS subjects that feed the app's streams `messages$` and `history$`. They are exposed so that the app's
-   * `Group` object can complete both streams when the group closes.
-   */
+  /** The subjects behind `messages$` and `history$`, which the handle completes when it ends. */
   get subjects(): readonly [messages: Subject<Message<T>>, lists: Subject<readonly Message<T>[]>] {
     return [this.#new, this.#list$];
   }
@@ -43,8 +34,7 @@ export class HistoryView<T> {
   /** Applies the options with which the app opens the group, perhaps not for the first time. */
   use({ schema, latest }: Pick<GroupOptions<T>, 'schema' | 'latest'>): void {
     if (schema !== undefined) this.show(this.history.reread({ schema }));
-    // The option `latest` limits the history only when the app first opens the group. Later calls never shorten the
-    // history, because earlier callers may rely on all of it.
+    // A second opener never shortens the history, because the first may rely on all of it.
     if (latest === undefined || !this.#isOpened) this.history.showOlder(latest);
     this.#isOpened = true;
     this.listSoon();
@@ -57,10 +47,7 @@ export class HistoryView<T> {
     return Promise.resolve();
   }
 
-  /**
-   * Emits on `messages$` the messages that were just added to the group's history, and schedules an update of
-   * `history$`.
-   */
+  /** Emits messages that have entered the history. */
   show(messages: readonly Message<T>[]): void {
     this.listSoon();
     for (const message of messages) this.#new.next(message);

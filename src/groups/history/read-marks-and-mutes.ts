@@ -15,29 +15,18 @@ import type { Entry } from '../messages/message-log.ts';
 import { MAX_RECEIPT_DEVICES, numbersOf } from '../messages/receipts.ts';
 import { isRecord } from '../sync/summaries.ts';
 
-/**
- * Read marks: for each author, by a prefix of its id, the sequence number of the last message that the user has read.
- */
+/** The number of the last message that the user has read, by the start of its author's id. */
 type Marks = Readonly<Record<string, number>>;
-/**
- * Whether the user has muted one person, as a setting that all of the user's devices replicate. Each mute or unmute
- * increments `version`. If two devices disagree, the higher version wins, and at equal versions the muted state wins.
- */
+/** A mute that applies on all of the user's devices. The higher version wins, and at equal versions muting does. */
 type Mute = readonly [isMuted: boolean, version: number];
 type Values = Readonly<Record<string, unknown>>;
 
 /** The read marks, receipts and mutes of one group, which all devices of the user replicate. */
 export interface PersonalState {
   readonly read: Marks;
-  /**
-   * Each author's last sequence number at the time when the user joined. Messages up to there never count as unread.
-   * `null` until this device knows these numbers.
-   */
+  /** The marks at the time when the user joined (`PersonalStore.#baseline`). `null` until this device knows them. */
   readonly baseline: Marks | null;
-  /**
-   * Delivery receipts: for each person, the sequence number of the last message that the person has received from each
-   * of this user's devices.
-   */
+  /** Receipts: by person, the last number that the person has from each of this user's devices. */
   readonly got: Values;
   readonly mutes: Readonly<Record<PeerId, Mute>>;
 }
@@ -45,27 +34,14 @@ export interface PersonalState {
 export interface PersonalPort<T> {
   readonly history: History<T>;
   command(run: (core: GroupCore) => void): Promise<void>;
-  /**
-   * Called when the history as the app sees it has changed.
-   * @param shown messages that are visible for the first time, because their author was unmuted
-   */
+  /** The app's view has changed. @param shown messages that an unmuting shows for the first time */
   changed(shown: readonly Message<T>[]): void;
 }
 
-/**
- * The keys of the user's own state for a group, among the group's saved values:
- * - `marks`: for each author, the sequence number of the last message that the user has read.
- * - `read`: one position in the history, which releases up to version 5 of the on-disk format saved instead of `marks`.
- * - `got`: the delivery receipts that other people have sent for the user's messages.
- * - `muted`: the ids of the peers that the user has muted.
- * - `mutes`: the latest mute or unmute of each peer, with a version number by which the user's devices merge them.
- */
+/** Keys among the app's values. Data format 5 and earlier have one position in the history under `read`. */
 const [MARKS, POSITION, GOT, MUTED, MUTES] = ['marks', 'read', 'got', 'muted', 'mutes'] as const;
 const BASELINE = 'baseline';
-/**
- * How many hex digits of an author's id the read marks use. A prefix saves space, since every device of the user stores
- * the marks of every group.
- */
+/** Hex digits of an author's id in the marks, which every device of the user stores for every group. */
 const AUTHOR_DIGITS = 16;
 
 export class PersonalStore<T> {
@@ -73,9 +49,8 @@ export class PersonalStore<T> {
   #shell!: GroupShell;
   #marks: Marks | undefined;
   /**
-   * Each author's last sequence number when the user joined. Earlier messages never count as unread. The user's devices
-   * merge baselines by the lowest number, so a device that joins late does not hide messages that are unread on the
-   * others. `null` while this device waits for the baseline of another device of the user.
+   * Each author's last number when the user joined: earlier messages are never unread. Devices merge by the lowest, so
+   * a late one hides nothing. `null` while this device waits for another device's baseline.
    */
   #baseline: Marks | null = {};
   #mutes: PersonalState['mutes'] = {};
@@ -99,7 +74,7 @@ export class PersonalStore<T> {
   }
 
   /**
-   * Initialises the user's read marks from the stored messages, unless this device has saved read marks already.
+   * Initialises the read marks, unless some are saved.
    * @param entries all stored entries, each author's sorted by number
    * @param isMember `false` for a device that has yet to get the membership log
    */
@@ -124,10 +99,7 @@ export class PersonalStore<T> {
     if (await this.#raiseMarks(this.#lastNumbers)) this.#changes.next();
   }
 
-  /**
-   * Excludes all messages that this device has received so far from the user's unread messages. Call it when the user
-   * has just joined the group.
-   */
+  /** The user has just joined, so the history up to here is not unread. */
   async setBaseline(): Promise<void> {
     this.#baseline = this.#lastNumbers;
     this.#port.changed([]);
@@ -151,10 +123,7 @@ export class PersonalStore<T> {
     if (person !== undefined && history.addReceipt(person.id, numbersOf(data))) this.#hasUnsavedReceipts = true;
   }
 
-  /**
-   * Saves new delivery receipts. Call it periodically. Members repeat their receipts when they next connect, so a
-   * failure loses nothing.
-   */
+  /** Saves new receipts. Call it periodically. Members repeat receipts at the next link, so a failure loses nothing. */
   save(): void {
     if (!this.#hasUnsavedReceipts) return;
     this.#hasUnsavedReceipts = false;
@@ -168,10 +137,7 @@ export class PersonalStore<T> {
     return { ...marks, got: Object.keys(got).length > MAX_RECEIPT_DEVICES ? {} : got, mutes: this.#mutes };
   }
 
-  /**
-   * Merges into this device's state what another of the user's devices knows about the group: how far the user has read
-   * each author's messages, which members have confirmed receiving the user's messages, and whom the user has muted.
-   */
+  /** Merges the {@link state} of another device of this user. */
   async merge(state: unknown): Promise<void> {
     const { read, baseline, got, mutes } = isRecord(state) ? state : ({} as Values);
     for (const [person, numbers] of entriesOf(got))
@@ -200,11 +166,7 @@ export class PersonalStore<T> {
     return this.#port.command((core) => core.save({ [MARKS]: this.#marks, [BASELINE]: this.#baseline }));
   }
 
-  /**
-   * Advances the user's read marks to the given ones, where those are higher, and saves them. A read mark is the
-   * sequence number of the last message that the user has read from one author.
-   * @returns whether any read mark advanced
-   */
+  /** @returns whether any mark rose */
   async #raiseMarks(marks: Marks): Promise<boolean> {
     const before = this.#marks ?? {};
     const higher = Object.entries(marks).filter(([author, last]) => last > (before[author] ?? 0));
@@ -223,11 +185,8 @@ export class PersonalStore<T> {
   }
 
   /**
-   * Mutes or unmutes people, and saves the result.
-   * @param choose returns the changes, each as `[person, isMuted, version]`. `version` is `undefined` for a change on
-   *   this device only. For a change on all of the user's devices, it resolves conflicts: the highest version wins.
-   *   `choose` receives the current mutes, and runs in the same atomic step that saves its result, so that it sees any
-   *   change that a concurrent call has made in the meantime
+   * Mutes or unmutes people. A choice without a version applies only on this device.
+   * @param choose runs inside the commit, since another call may change the mutes first
    */
   async #setMutes(
     choose: (mutes: PersonalState['mutes']) => readonly (readonly [PeerId, boolean, number | undefined])[],

@@ -14,10 +14,7 @@ export class ScrollbackIterator {
     this.lines.clear();
   }
 
-  /**
-   * Adds stored messages that are older than those which the app currently sees, so that it can scroll back to them.
-   * @param entries the messages to add. Those of any one author must be in ascending order of sequence number
-   */
+  /** @param entries each author's must be sorted by number */
   add(entries: readonly Entry[]): void {
     let [author, line]: [PeerId | undefined, Entry[]] = [undefined, []];
     for (const entry of entries) {
@@ -29,10 +26,7 @@ export class ScrollbackIterator {
     }
   }
 
-  /**
-   * Removes and returns the newest message. Messages are decoded from disk lazily, and finding the newest decodes only
-   * each author's last one.
-   */
+  /** Removes and returns the newest message. It decodes only one message of each author. */
   takeNewest(rankOf: (entry: Entry) => number): Entry | undefined {
     let [newest, newestRank]: [Entry | undefined, number] = [undefined, -Infinity];
     for (const line of this.lines.values()) {
@@ -46,20 +40,14 @@ export class ScrollbackIterator {
     return newest;
   }
 
-  /**
-   * Empties this iterator, and returns the messages that it had yet to yield. They are grouped by author, and sorted
-   * newest first within each author.
-   */
+  /** Removes and returns all messages, each author's newest first. */
   takeAll(): readonly Entry[] {
     const all = [...this.lines.values()].flatMap((line) => line.reverse());
     this.clear();
     return all;
   }
 
-  /**
-   * Removes a message from those that this iterator has yet to yield. Call it when the message has been deleted from
-   * the group's message log.
-   */
+  /** Forgets a message that is no longer stored. */
   drop({ author, number }: Pick<Entry, 'author' | 'number'>): void {
     const line = this.lines.get(author);
     if (line === undefined) return;

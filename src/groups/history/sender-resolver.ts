@@ -8,27 +8,18 @@ type Sender = Message['from'];
 type Position = Pick<Entry, 'author' | 'number'>;
 
 export class SenderResolver {
-  /**
-   * The sender to show for the user's own messages while this device is not yet admitted to the group. Its `id` is that
-   * of this device.
-   */
+  /** This device's user, for messages written before this device was admitted. Its `id` is that of this device. */
   readonly self: Sender;
   #people: ReadonlyMap<PeerId, KnownPerson> = new Map();
   #muted: ReadonlySet<PeerId> = new Set();
-  /**
-   * The senders who are not muted, by device. All messages from one person's devices share one `Sender` object, which
-   * saves memory.
-   */
+  /** The senders who are not muted, by device. A person's devices share one object, so 10,000 messages need few. */
   readonly #byDevice = new Map<PeerId, Sender>();
 
   constructor(our: PeerId, name: string) {
     this.self = { id: our, name, me: true };
   }
 
-  /**
-   * Updates the data from which the sender of each message is looked up: the list of the group's people with their
-   * devices, and the ids of the people whom the user has muted. Passing `undefined` for either leaves it unchanged.
-   */
+  /** Replaces the known people, the muted ones, or both. An `undefined` argument leaves its part unchanged. */
   update(people: readonly KnownPerson[] | undefined, muted: ReadonlySet<PeerId> = this.#muted): void {
     if (people !== undefined)
       this.#people = new Map(people.flatMap((person) => person.devices.map((device) => [device, person])));
@@ -41,9 +32,7 @@ export class SenderResolver {
     }
   }
 
-  /**
-   * The sender to show for a device's messages. `undefined` for an unknown device, and for a device of a muted person.
-   */
+  /** @returns `undefined` for an unknown device, and for a device of a muted person */
   get(device: PeerId): Sender | undefined {
     return this.#byDevice.get(device);
   }
@@ -53,8 +42,8 @@ export class SenderResolver {
   }
 
   /**
-   * Whether one person wrote both entries: their devices belong to the same person now, or did when they wrote them. So
-   * edits stay valid, and duplicates stay hidden, after a device was removed and admitted again as another person.
+   * Whether one person wrote both entries, by their devices now or at the time. So edits and copies survive a device's
+   * readmission as another person.
    */
   isSamePerson(one: Position, other: Position): boolean {
     const person = this.#people.get(one.author);

@@ -28,17 +28,9 @@ export interface DirectoryHost {
 
 export class GroupRegistry {
   #app!: RunningAgent;
-  /**
-   * The local names of new groups that have not been written to disk yet. The agent that stores this node's list of
-   * groups shows a new group before its write has finished, and for a while after a failed write. So this class filters
-   * these names out when it returns that list.
-   */
+  /** Names of new groups that are not on disk. The agent shows them at once, and for a while after a failed write. */
   readonly #unsaved = new Set<string>();
-  /**
-   * This node's requests to inviters that have no answer yet. A request is made by subscribing to a path of the
-   * inviter's `groups` agent, and requests with the same inviter and path share one subscription. The key is that
-   * inviter and path, and the value identifies the latest such request, which alone may cancel the subscription.
-   */
+  /** The latest request for each peer and path, until it is answered. Equal requests share one subscription. */
   readonly #unanswered = new Map<string, object>();
   readonly #changes = new Subject<void>();
   /** Emits when a group is saved or removed. */
@@ -74,10 +66,7 @@ export class GroupRegistry {
     return this.#app.peek('/attempts') as Attempts;
   }
 
-  /**
-   * Frees the local name of a group that this device has left, and keeps the group on disk until a member has received
-   * this device's goodbye.
-   */
+  /** Frees the name of a group that was left, and saves the group among the {@link pendingLeaves}. */
   async savePendingLeave(name: string): Promise<void> {
     await this.command({ type: 'farewell', name });
     this.#changes.next();
@@ -109,10 +98,9 @@ export class GroupRegistry {
   }
 
   /**
-   * Subscribes to a path of a peer's `groups` agent, and emits the answer. Unsubscribing before the answer cancels
-   * the request. The node would otherwise repeat it at each new link, and an inviter would admit a device that has
-   * given up.
-   * @param shown data that the peer needs in order to answer. They are sent in a poke, before the subscription
+   * Subscribes to a path of a peer's `groups` agent, and emits the answer. Unsubscribing cancels the request, or the
+   * node would repeat it at each new link, and an inviter would admit a device that has given up.
+   * @param shown sent ahead, in a poke
    */
   ask(peer: PeerId, path: string, shown?: object): Observable<DirectoryAnswer> {
     const key = peer + path;
@@ -130,13 +118,11 @@ export class GroupRegistry {
       return () => {
         if (this.#unanswered.get(key) !== answers) return;
         this.#unanswered.delete(key);
-        // Cancelling the subscription at the peer fails if this node has closed. That error can be ignored, because
-        // closing the node has already ended the subscription.
+        // The command fails if the node is closed, which has ended the subscription, too.
         this.command({ type: 'cancel', peer, path }).catch(() => undefined);
       };
     });
-    // RxJS's `merge` subscribes to its arguments in order. The stream of the peer's answers comes before the request,
-    // so that no answer is missed.
+    // `merge` subscribes to the answers before it asks, so that none is missed.
     return merge(cancellation, answers, from(this.command({ type: 'ask', peer, path, shown })).pipe(ignoreElements()));
   }
 }

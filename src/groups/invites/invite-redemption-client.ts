@@ -38,34 +38,20 @@ export interface InviterPort {
   connect(addresses: readonly string[], peer: PeerId): Promise<void>;
 }
 
-/**
- * The steps by which this device joins a group with a given invite link. There is one implementation for links that
- * only the inviter can honour, and one for links with which any member can admit the newcomer.
- */
+/** The steps of joining by one link: at its inviter, or at any member. */
 export interface JoinRoute {
   /** A hash that identifies the invite without revealing its token. */
   readonly hash: string;
   /** The id of the group to join, if the invite link contains that id. */
   readonly groupId?: string;
   /**
-   * The facts from the admission that the newcomer saves with the group. The first two give the id and addresses of a
-   * member, whom the newcomer can dial even if it has no friend in the group. `guestOf` is the
-   * member who admitted this device, if the invite did not make the two friends. `invitedBy` is the member who created
-   * the invite link, if a different member admitted this device. `reign` says whom the admitting member accepts as the
-   * owner, on which members can disagree after a takeover. Read this property only after {@link welcome} has resolved.
+   * Set once {@link welcome} has resolved. `guestOf` is the admitting member if it is no friend, `invitedBy` the link's
+   * maker if another member admitted this device, and `reign` the owner whom the admitting member follows.
    */
   readonly asHost: Pick<SavedGroup, 'guestOf' | 'invitedBy' | 'reign'>;
-  /**
-   * Finds out which group the invite link is for, without using up the link. Resolves with `undefined` if the inviter
-   * does not say, as when it runs an earlier release. The newcomer then learns which group it is only from the reply
-   * that admits it.
-   */
+  /** Asks which group the link is for, without using it up. `undefined` if the inviter's release does not say. */
   group(): Promise<InvitedTo | undefined>;
-  /**
-   * Presents the invite link's secret token to the inviter. If only the inviter can honour the link, this must happen
-   * before the newcomer asks to be admitted to the group. If any member can honour the link, this does nothing. If the
-   * admission then fails, the same device may try again with the same link.
-   */
+  /** Redeems the token, if this route needs that first. A device that did not get in can use the link again. */
   redeem(): Promise<void>;
   /** Asks for this device's admission, and gets the group's credentials. */
   welcome(): Promise<GroupWelcome>;
@@ -113,10 +99,7 @@ export class InviteRedemptionClient implements JoinRoute {
     return isInvitedTo(said) ? said : undefined;
   }
 
-  /**
-   * Redeems the invite link's token at the inviter, which makes both nodes friends unless the link was made with
-   * `befriend: false`.
-   */
+  /** Redeems the token, which makes both nodes friends unless the link is for guests. */
   async redeem(): Promise<void> {
     try {
       await this.#port.invites.redeem(this.#link, true, siblingsOf(this.#port.our, this.#own));
@@ -138,9 +121,8 @@ export class InviteRedemptionClient implements JoinRoute {
   }
 
   /**
-   * Whether the inviter and this node are mutual pals, which shows that it was this node that used up the invite, in an
-   * earlier attempt. If the inviter's answer to that attempt was lost, this node may not know yet that the inviter has
-   * added it. So if this node has added the inviter, it waits briefly for the inviter to confirm the friendship.
+   * Whether an earlier attempt redeemed the token. After a lost answer the inviter is a target of this node, and adds
+   * it as soon as they are connected.
    */
   async #isFriend(): Promise<boolean> {
     const { pals, clock } = this.#port;
@@ -159,10 +141,7 @@ export class InviteRedemptionClient implements JoinRoute {
   }
 }
 
-/**
- * Waits for a peer's first answer to a request about an invite, for at most {@link ANSWER_MS}.
- * @param late creates the error with which the promise rejects on a timeout
- */
+/** Waits for a peer's first answer, for at most {@link ANSWER_MS}. `late` makes the error for a timeout. */
 export function answerOf(
   asked$: Observable<DirectoryAnswer>,
   clock: Clock,
@@ -217,10 +196,7 @@ function unreachable(name: string | undefined, cause?: unknown): HearsayError {
   });
 }
 
-/**
- * The error code and message for each reason with which an inviter may refuse to admit this device to a group. Refusals
- * that an invite for a friendship can get as well are not listed here.
- */
+/** The errors for an inviter's refusals, beyond those that all invites share. */
 const REFUSALS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
   'bad-invite': [
     'HEARSAY_BAD_INVITE',

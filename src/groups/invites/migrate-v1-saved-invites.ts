@@ -17,10 +17,7 @@ interface LegacyInvite {
 
 const PREFIX = 'invite/';
 
-/**
- * Reads the invites that release 8aa7245 left in an agent's saved values, and converts them to the current format. The
- * result is keyed by the hash of each invite's token.
- */
+/** The legacy invites in the current format, by the hashes of their tokens. */
 export function legacyInvites(saved: ReadonlyMap<string, unknown>): Readonly<Record<string, SavedInvite>> {
   const read = (key: string): SavedInvite => {
     const { group, isOwn, expiresMs, by, isOver } = saved.get(key) as LegacyInvite;

@@ -9,19 +9,15 @@ import type { PeerId } from '../../base/ids.ts';
 import { MAX_PATH_BYTES } from '../../marks/reserved-paths.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 
-/**
- * A device that asks to join a group lists the peer ids of its user's other devices in a subscription path. Each id is
- * shortened to this many hex digits, so that several fit within the maximum length of a path (our choice).
- */
+/** The number of hex digits to which a sibling's peer id is shortened, so that several fit a path (our choice). */
 const ID_DIGITS = 8;
 
 type OwnDevices = Readonly<Record<'inside' | 'all', readonly PeerId[]>>;
 
 /**
- * Appends the shortened peer ids of the user's other devices to the subscription path by which this device asks to join
- * a group. The ids form one comma-separated segment, which is cut off at the maximum length of a path, so current
- * devices come before former ones. If the user has never had another device, the path is returned unchanged.
- * @param own the user's devices: `inside` lists the current ones, and `all` both the current and the former ones
+ * Appends a segment with the siblings' shortened ids to a subscription path, as far as the path has room. Current
+ * devices come first. The path of a device without siblings stays as it is.
+ * @param own the user's current devices (`inside`), and those together with the former ones (`all`)
  */
 export function withSiblings(path: string, our: PeerId, own: OwnDevices | undefined): string {
   const siblings = siblingsOf(our, own);
@@ -34,13 +30,9 @@ export function siblingsOf(our: PeerId, own: OwnDevices | undefined): string {
 }
 
 /**
- * Finds the user's other devices, as listed in a request to join, among the group's current and former members. The
- * spare keys of backups are left out, and are recognised by having signed no profile. When a user leaves voluntarily,
- * another member removes that user's spare keys. This would look as if the user had been expelled, although the user is
- * free to return through any invite link. For the same reason, a device is left out if a member only ever claimed it as
- * their own, and it has signed no profile, as when it was offline throughout. The membership log counts such a device
- * as a separate person, so it looks expelled once its user has left the group with all devices.
- * @param segment the last segment of the request's path: shortened peer ids, separated by commas
+ * Finds a requester's siblings among current and former members. Spare keys and merely claimed devices, which have
+ * signed no profile, are left out: they look expelled once their user has left voluntarily.
+ * @param segment shortened peer ids, separated by commas
  */
 export function siblingsIn(log: MembershipLog, segment: string = ''): readonly PeerId[] {
   const ids = segment.split(',');
@@ -52,9 +44,8 @@ export function siblingsIn(log: MembershipLog, segment: string = ''): readonly P
 }
 
 /**
- * Whether a device that asks to join has a sibling that is in the group as a reader. An invite link must refuse such a
- * device: it would join as a new person with the role `member`, and merging the two people would lift the user's role.
- * @param siblings the result of {@link siblingsIn}
+ * Whether one of the {@link siblingsIn} is a reader. A link must then refuse the device: it would join as a new
+ * `member`, and merging the two people would lift the user's role.
  */
 export function hasReaderSibling(log: MembershipLog, device: PeerId, siblings: readonly PeerId[]): boolean {
   return !log.mayRead(device) && siblings.some((one) => log.roles?.roleOf(one) === 'reader');

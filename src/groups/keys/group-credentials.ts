@@ -8,10 +8,7 @@ import { primitives } from '../../base/crypto/index.ts';
 import { ID_BYTES, readHex, writeHex } from '../../base/ids.ts';
 import type { PeerId } from '../../base/ids.ts';
 
-/**
- * The values that a device needs to take part in a group. They are sent over an encrypted connection, and are never
- * part of an invite link.
- */
+/** The values that a device needs to take part in a group. They travel on an encrypted link, never in an invite. */
 export interface GroupCredentials {
   readonly creator: PeerId;
   readonly secret: Uint8Array;
@@ -19,17 +16,11 @@ export interface GroupCredentials {
   readonly rules?: number | undefined;
   /** The protocol version under which the group was created. Set only after an upgrade. */
   readonly began?: number | undefined;
-  /**
-   * `me` for the hidden group of one person's devices. It enters the prefix of everything that is signed there, so that
-   * those signatures are valid in no ordinary group.
-   */
+  /** `me` for the device group. It separates that group's signing contexts from those of other groups. */
   readonly purpose?: string | undefined;
 }
 
-/**
- * The newest version of the group protocol that release 9ff840f speaks. That release mistakes every higher version for
- * v2.
- */
+/** The newest version of the group protocol that release 9ff840f speaks. It takes every higher number for this one. */
 export const PROTOCOL_V2 = 2;
 /** The newest group protocol version that this node speaks. */
 export const NEWEST_PROTOCOL = 3;
@@ -48,19 +39,12 @@ export function versionOf({ rules = 1 }: Pick<GroupCredentials, 'rules'>): numbe
   return rules;
 }
 
-/**
- * Whether a node supports the group's protocol version.
- * @param newest the newest version of the group protocol that the node supports. If it is `NaN`, the result is always
- *   `false`
- */
+/** Whether a node can run the group. @param newest the newest version that it speaks. `NaN` speaks none */
 export function isSpoken(group: Pick<GroupCredentials, 'rules'>, newest: number = NEWEST_PROTOCOL): boolean {
   return versionOf(group) <= newest;
 }
 
-/**
- * Whether the group uses group protocol v3 or later. Such a group must be hidden from release 9ff840f, which speaks at
- * most v2 and mistakes every higher version for v2.
- */
+/** Whether release 9ff840f must not see the group, which it would take for one of v2. */
 export function isAboveV2(group: Pick<GroupCredentials, 'rules'>): boolean {
   return !isSpoken(group, PROTOCOL_V2);
 }
@@ -75,18 +59,12 @@ export function successorOf({ rules = 1, began = rules, ...group }: GroupCredent
   return { ...group, rules: rules + 1, began };
 }
 
-/**
- * The domain separation tag for one use of a hash or a key. From v2 on a zero byte ends it, so that no tag is a prefix
- * of another.
- */
+/** A domain separation tag. From v2 on a zero byte ends it, so that no tag is a prefix of another. */
 export function tagOf(rules: number, use: string): Uint8Array {
   return encoder.encode(rules === 1 ? `hearsay/1 ${use}` : `hearsay/${rules} ${use}\0`);
 }
 
-/**
- * The domain separation tag of sealed boxes. It differs in v3, since a device keeps its X25519 key in an upgrade, and
- * the v2 group must not open the boxes of the v3 group.
- */
+/** The domain separation tag of sealed boxes. A device keeps its key in an upgrade, and v2 must not open v3's. */
 export function sealedBoxTagOf(rules: number): Uint8Array {
   return rules < 3 ? encoder.encode('hearsay/1 letter\0') : tagOf(rules, 'letter');
 }
@@ -96,18 +74,12 @@ export function secretDigitsOf(rules: number): number {
   return rules < 3 ? 32 : 64;
 }
 
-/**
- * Derives the name of a group's topic from its credentials, so only those who hold them know the name. The creator's id
- * is part of the derivation, so credentials that name another creator lead to another topic.
- */
+/** The name of a group's topic, which only holders of the credentials know. It also commits to the creator. */
 export function topicOf(credentials: GroupCredentials): string {
   return `group/${readHex(nameFor('group', credentials), 0, 24)}`;
 }
 
-/**
- * The signing context: the prefix of everything that members sign, so that a signature is valid in no other group. It
- * is fixed for each protocol version, and does not reveal the topic from v2 on.
- */
+/** The prefix of all that members sign, so that no signature is valid elsewhere. From v2 on it hides the topic. */
 export function contextOf(credentials: GroupCredentials, kind: SignedKind = 'statement'): Uint8Array {
   const { rules = 1, purpose = 'group' } = credentials;
   if (rules === 1) return signaturePrefix(topicOf(credentials));
@@ -122,10 +94,7 @@ export function idOfGroup({ began, ...credentials }: GroupCredentials): string {
     .slice(0, 32);
 }
 
-/**
- * Returns one signing context for each protocol version that the group has used: first for its current version, then
- * for those from before its upgrades, newest first.
- */
+/** The signing context of the group's version, and then of each earlier version that it has had. */
 export function contextsOf({ began, ...credentials }: GroupCredentials, kind?: SignedKind): readonly Uint8Array[] {
   const now = versionOf(credentials);
   return [3, 2, 1]

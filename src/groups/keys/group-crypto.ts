@@ -19,9 +19,8 @@ import type { KeeperStoreKeys } from '../keepers/client/remote-store-state.ts';
 import { storeKeysAt } from './keeper-store-keys.ts';
 
 /**
- * The purpose of a ciphertext under the group key, which is called an envelope: a message for the group's log (`said`),
- * an ephemeral message (`now`), or an anti-entropy message (`sync`). This label is the cipher's associated data, so an
- * envelope that was made for one purpose does not decrypt for another.
+ * The associated data of an envelope: a stored message (`said`), an ephemeral one (`now`), or anti-entropy (`sync`). An
+ * envelope for one use does not decrypt for another.
  */
 export type EnvelopeUse = 'said' | 'now' | 'sync';
 
@@ -29,10 +28,7 @@ export const AUTHOR_BYTES = 32;
 /** Bytes of the hash that links a message of group protocol v1 or v2 to the one before. */
 export const LINK_BYTES = 16;
 export const BODY_AT: number = AUTHOR_BYTES + 64;
-/**
- * The CBOR initial bytes of a byte string with a one-byte length (0x58) and with a two-byte length (0x59). They
- * identify a v3 message, whose signed header is a byte string. No other signed value is one.
- */
+/** The CBOR heads of byte strings with a length of one byte and of two. A v3 header is one, other bodies are not. */
 const SHORT_HEADER = 0x58;
 const LONG_HEADER = 0x59;
 const KEY_ID_BYTES = 8;
@@ -63,12 +59,7 @@ export function shortHash(bytes: Uint8Array): string {
     .slice(0, 2 * LINK_BYTES);
 }
 
-/**
- * In group protocols v1 and v2, each message contains a hash of its author's previous message, which chains the log.
- * Computes that hash: the first 16 bytes of the SHA-256.
- * @param before the previous message as it was signed. `undefined` for an author's first message, which gives an empty
- *   result
- */
+/** The first 16 bytes of the SHA-256 of a v1 or v2 message, by which the next links to it. Empty for the first one. */
 export function linkTo(before: Uint8Array | undefined): Uint8Array {
   return before === undefined ? new Uint8Array(0) : primitives().sha256(before).slice(0, LINK_BYTES);
 }
@@ -78,10 +69,7 @@ export function isDetached(signed: Uint8Array): boolean {
   return signed[BODY_AT] === SHORT_HEADER || signed[BODY_AT] === LONG_HEADER;
 }
 
-/**
- * The part of a message that its signature and its hash cover. That is the header in the v3 format, which erasing the
- * content does not change, and the whole message in earlier formats.
- */
+/** The part of a message that its signature and its hash cover. Erasing the content leaves it as it is. */
 export function headerOf(signed: Uint8Array): Uint8Array {
   if (!isDetached(signed)) return signed;
   const first = signed[BODY_AT + 1] ?? 0;
@@ -89,36 +77,23 @@ export function headerOf(signed: Uint8Array): Uint8Array {
   return signed.subarray(0, BODY_AT + (signed[BODY_AT] === SHORT_HEADER ? 2 + first : 3 + first * 256 + second));
 }
 
-/**
- * The hash by which an edit, a take-back or a re-signed copy refers to a message: 64 hex digits in the format of v3,
- * and 32 in earlier ones.
- */
+/** The hash by which changes and copies name a message: 64 hex digits in the format of v3, and 32 in earlier ones. */
 export function hashOfMessage(signed: Uint8Array): string {
   return isDetached(signed) ? primitives().sha256Hex(headerOf(signed)) : shortHash(signed);
 }
 
-/**
- * The first 32 hex digits of a message's hash, for anti-entropy summaries. Truncating the hash is safe here: if an
- * author crafts two messages whose truncated hashes collide, the only effect is that anti-entropy mistakes one for the
- * other, and fails to spread that author's own message.
- */
+/** Half of a message's hash, for summaries. A collision only keeps the author's own entries from spreading. */
 export function shortHashOfMessage(signed: Uint8Array): string {
   return shortHash(headerOf(signed));
 }
 
-/**
- * Whether `link` is the hash of the message `signed`. Each message in an author's hash-chained log refers to the
- * previous one by such a hash.
- * @param link in hex: a whole SHA-256 hash in group protocol v3, and the first half of one in earlier versions
- */
+/** Whether a hash link, in hex and of either length, names this message. */
 export function isLinkTo(link: string, signed: Uint8Array): boolean {
   return link !== '' && primitives().sha256Hex(headerOf(signed)).startsWith(link);
 }
 
 /**
- * Encodes the plain data `body` as CBOR, and signs the encoding with `sign`.
- * @param our the signer's id
- * @returns the signer's id, the signature and the encoded data, concatenated
+ * Returns the signer's id, the signature and the body in CBOR, concatenated.
  * @throws HearsayError `HEARSAY_BAD_DATA`, `HEARSAY_TOO_LARGE`
  */
 export function signed(our: PeerId, sign: (bytes: Uint8Array) => Uint8Array, body: unknown): Uint8Array {
@@ -144,10 +119,7 @@ export async function preverify(context: Uint8Array, bytes: Uint8Array): Promise
   await primitives().ed25519Preverify?.(author, concat([context, headerOf(bytes).subarray(BODY_AT)]), signature);
 }
 
-/**
- * Caches the public key that {@link authorOf} last read from signed bytes, with its hex form, the peer id. Consecutive
- * messages by one author then share one id string, so `Map` look-ups compute its hash only once.
- */
+/** Interns the last author's id: its messages share one string, which maps then hash only once. */
 let lastAuthor = { key: new Uint8Array(AUTHOR_BYTES), id: '0'.repeat(2 * AUTHOR_BYTES) };
 
 export function authorOf(bytes: Uint8Array): PeerId {
@@ -171,17 +143,13 @@ interface Key {
 }
 
 /**
- * The encryption keys of a group. The group key is derived from the group's first secret, which never changes, and from
- * all current epoch secrets. Each removal of a member adds an epoch secret that the removed member does not get, so
- * that member cannot derive the new key.
+ * The keys of a group. The group key derives from the group secret and all current epoch secrets. Each removal brings
+ * an epoch secret that the removed member does not get.
  */
 export class Keyring {
   readonly #groupSecret: Uint8Array;
   readonly #version: number;
-  /**
-   * The epoch secrets, keyed by the hash with which statements refer to them. In group protocol v3 each secret has two
-   * keys in this map: its full hash, and the truncated hash that statements from before an upgrade to v3 use.
-   */
+  /** The epoch secrets, by each hash by which a statement may name them. */
   readonly #secrets = new Map<string, Uint8Array>();
   readonly #keys = new Map<string, Key>();
   /** The key that encrypts anti-entropy messages. It never rotates, so that a newcomer can use it. */
@@ -205,10 +173,7 @@ export class Keyring {
     return primitives().sha256Hex(secret).slice(0, secretDigitsOf(this.#version));
   }
 
-  /**
-   * Both hashes by which statements may name an epoch secret: {@link hashOf}, and the short hash that statements from
-   * before an upgrade to v3 use.
-   */
+  /** Both names of a secret: {@link hashOf}, and the short hash that statements from before an upgrade to v3 use. */
   namesOf(secret: Uint8Array): readonly string[] {
     const hash = this.hashOf(secret);
     return [hash, hash.slice(0, 2 * LINK_BYTES)];
@@ -225,10 +190,7 @@ export class Keyring {
     return true;
   }
 
-  /**
-   * Adds those of the given epoch secrets whose hash is in `hashes`, and ignores the others.
-   * @returns whether any secret was added that this device did not have yet
-   */
+  /** Adds only the secrets that these hashes name. @returns whether any is new */
   addNamed(secrets: readonly Uint8Array[], hashes: readonly string[]): boolean {
     const isNamed = (secret: Uint8Array): boolean => this.namesOf(secret).some((name) => hashes.includes(name));
     return secrets.filter((secret) => isNamed(secret) && this.add(secret)).length > 0;
@@ -247,11 +209,7 @@ export class Keyring {
     return hashes.flatMap((hash) => this.#secrets.get(hash) ?? []);
   }
 
-  /**
-   * Derives the group key. Call it when the group's members or its epoch secrets have changed.
-   * @param hashes the hashes of the current epoch secrets, in order. If this device lacks one of those secrets, it is
-   *   left without a current group key
-   */
+  /** Derives the group key from the current secrets with these hashes, in order. If one is missing, there is no key. */
   use(hashes: readonly string[]): void {
     const secrets = this.secrets(hashes);
     this.#current = secrets.length === hashes.length ? this.#learn(secrets) : undefined;
@@ -264,10 +222,7 @@ export class Keyring {
     return this.#current && storeKeysAt(keeper, this.#current.secret);
   }
 
-  /**
-   * The keys of the encrypted store that a member hosts for the group, acting as a keeper for the other members. These
-   * keys do not rotate with the group key, since the hosting member refuses non-members anyway.
-   */
+  /** The keys of the group's encrypted store at a member. They never rotate, since a member serves only members. */
   storeAtMember(member: PeerId): KeeperStoreKeys {
     return storeKeysAt(member, this.#syncKey.secret);
   }

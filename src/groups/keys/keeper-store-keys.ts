@@ -15,9 +15,8 @@ const encoder = new TextEncoder();
 const USE: Uint8Array = encoder.encode('keeper');
 
 /**
- * Derives the id of a group's store at a keeper, and the encryption key for each chain of items in that store.
- * @param secret normally the current group key, which no removed member has. If the keeper is itself a member (a
- *   member-hosted store), it is the key that encrypts the group's anti-entropy messages, which never rotates
+ * Derives the id and the chain keys of a store.
+ * @param secret the current group key, which no removed member has, or the sync key for a store at a member
  */
 export function storeKeysAt(keeper: PeerId, secret: Uint8Array): KeeperStoreKeys {
   return storeWith(keyFor('shelf', secret, keeper));

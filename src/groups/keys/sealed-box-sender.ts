@@ -20,24 +20,13 @@ export interface ReachableKeepers {
   readonly keeping: readonly PeerId[];
   /** All reachable keepers, including those that store nothing under the current group key yet. */
   readonly answering: readonly PeerId[];
-  /**
-   * Whether a member has asked a keeper to make the store for this device's group key read-only. Members do that after
-   * a key rotation, so it shows that there is a newer epoch secret than this device has.
-   */
+  /** Whether a member has closed the current store, which it does when it has a newer secret. */
   readonly isClosed: boolean;
 }
 
-/**
- * The key of the saved value that records, to within a day, when this device was last in contact with any of the
- * group's keepers. After about a month without contact, the device may have missed a sealed box, and so asks the
- * members for the epoch secrets.
- */
+/** The key of the time of the last contact with a keeper, to within a day. After a month, a box may have expired. */
 const LAST_ANSWER_KEY = 'keeper-heard';
-/**
- * After a key rotation, members make the group's old store at a keeper read-only. A device that sees this, and lacks
- * the new epoch secret, waits this long for a sealed box with it before it asks the members, in ms (our choice). It is
- * a little less than the 5 s between two ticks, so that the wait ends within about one tick.
- */
+/** How long a box may lag behind the notice that its sender closed the store, in ms (our choice: within a tick). */
 const CLOSED_MS = 4_000;
 /** The first back-off before posting again to a keeper that refuses, in ms. It doubles, up to a day. */
 const FIRST_BACKOFF_MS = 5_000;
@@ -46,11 +35,7 @@ export class MailboxPoster {
   readonly #port: MailboxPosterPort;
   readonly #mail: MailboxKeyDistribution;
   #lastAnswerMs: number;
-  /**
-   * When to ask members for the epoch secrets, in ms since 1970. It is set when a member has made the group's store at
-   * a keeper read-only, which reveals a key rotation that this device has missed. `Infinity` once this device has
-   * asked.
-   */
+  /** When to ask for the secrets because the current store is closed. `Infinity` once this device has asked. */
   #askMs: number | undefined;
   readonly #backoffs = new Map<PeerId, { readonly refusals: number; readonly sinceMs: number }>();
 
@@ -71,10 +56,7 @@ export class MailboxPoster {
     return this.#mail.outbox.some(({ at }) => !at.includes(keeper));
   }
 
-  /**
-   * Marks all of this device's queued sealed boxes to be posted to a keeper again, with back-off, after the keeper
-   * refused a box, disconnected before it got one, or lost its data.
-   */
+  /** Posts the outbox to a keeper again, after it refused a box, disconnected before it got one, or lost its data. */
   postFailed(keeper: PeerId): void {
     if (!this.#mail.outbox.some(({ at }) => at.includes(keeper))) return;
     const nowMs = this.#port.now();
@@ -86,13 +68,7 @@ export class MailboxPoster {
     );
   }
 
-  /**
-   * Posts each queued sealed box to the mailboxes of the keepers that have not received it yet. Before that, it queues
-   * a request to the other members for the epoch secrets, if this device may have missed a key rotation. There are two
-   * signs of that. One is that this device has reached no keeper for about a month, which is how long a keeper retains
-   * a sealed box. The other is that a keeper's store for this device's current group key has become read-only, since
-   * members make a store read-only when they rotate its key.
-   */
+  /** Asks for the secrets if a box may have been lost, and posts the boxes that the keepers lack. */
   flush({ keeping, answering, isClosed }: ReachableKeepers): void {
     if (answering.length === 0) return;
     const nowMs = this.#port.now();
@@ -111,18 +87,13 @@ export class MailboxPoster {
     return refusals > 1 && nowMs >= sinceMs && nowMs < sinceMs + backoff(FIRST_BACKOFF_MS, refusals - 2, DAY_MS);
   }
 
-  /**
-   * Encrypts the queued sealed boxes that this keeper has not got yet, and posts them to its mailboxes.
-   * @param hasStore whether the keeper has a store for the current group key
-   */
+  /** Encrypts and posts the boxes that this keeper lacks. `hasStore`: it has a store for the current group key. */
   #post(keeper: PeerId, hasStore: boolean): void {
     const { ring, members } = this.#port;
     const outbox = this.#mail.outbox.map((one) => {
       const before = this.#mail.confirmedStoreAt(keeper) ?? new Map(one.shelves).get(keeper);
       const store = hasStore ? ring.storeAtKeeper(keeper)?.id : before;
-      // Skip sealed boxes that were already posted to this keeper. Also post nothing if this device knows of no store
-      // that the group has at this keeper: the peer is then only a friend whom nobody has asked to be a keeper for the
-      // group.
+      // Without a known store, nobody has asked this friend to be a keeper for the group.
       if (one.at.includes(keeper) || store === undefined) return one;
       for (const [to, bytes] of one.letters ?? [])
         if (members.mayRead(to)) this.#port.post(keeper, { to, bytes, shelf: store });

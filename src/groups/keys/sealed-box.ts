@@ -18,11 +18,7 @@ export function boxPublicKeyOf(secret: Uint8Array): Uint8Array {
   return primitives().x25519PublicKey(secret);
 }
 
-/**
- * Encrypts content to a public key.
- * @param tag the domain separation tag, which depends on the group's protocol version
- * @returns `undefined` if the key is invalid, such as one of small order
- */
+/** Encrypts to a public key. `undefined` if the key is invalid, such as one of small order. */
 export function sealBox(to: Uint8Array, content: Uint8Array, tag: Uint8Array): Uint8Array | undefined {
   const secret = primitives().randomBytes(BOX_KEY_BYTES);
   const from = boxPublicKeyOf(secret);

@@ -15,19 +15,15 @@ export interface Claim {
 interface Case extends Claim {
   readonly needing: Case[];
   readonly excluding: Case[];
-  /**
-   * The number of other statements that would invalidate this one, and that may still count. It goes down each time one
-   * of them is found not to count. At 0, no conflict can invalidate this statement any more.
-   */
+  /** The number of claims that exclude this one and have not been rejected. */
   threats: number;
   counts?: boolean;
 }
 
 /**
- * Decides which of a set of conflicting statements count.
- * @param claims the statements, each with those that it needs and excludes, in order of priority, which breaks cycles
- * @param pick breaks a cycle by choosing the next winner among the undecided statements. By default the first one wins
- * @returns the ids of the statements that count
+ * Returns the ids of the conflicting statements that count.
+ * @param claims in order of priority
+ * @param pick breaks a cycle by choosing among the undecided. By default the first wins
  */
 export function resolveConflicts(
   claims: readonly Claim[],

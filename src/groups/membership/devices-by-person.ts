@@ -7,11 +7,7 @@ import type { MembershipLog, MemberRole } from './membership-log.ts';
 /** The roles, from the highest to the lowest. */
 export const RANKS: readonly MemberRole[] = ['owner', 'admin', 'member', 'reader'];
 
-/**
- * Every person who is or was in the group. A removed device can formally become a member again, as when the member who
- * removed it was removed concurrently, which invalidates the first removal. This list still shows such a device as
- * removed, since one of the remaining members will automatically sign a new removal of it.
- */
+/** Every person who is or was in the group. A suspended device shows as out, since its removal will be repeated. */
 export function peopleIn(log: MembershipLog): readonly KnownPerson[] {
   const people = new Map<PeerId, { isIn: boolean; devices: PeerId[] }>();
   const claimed = claimedIn(log);
@@ -28,8 +24,7 @@ export function peopleIn(log: MembershipLog): readonly KnownPerson[] {
   return [...people].map(([id, { isIn, devices }]) => {
     const reassigned = devices.map((device) => log.members.get(device)!).filter(({ former }) => former);
     const inside = devices.filter(isActive);
-    // In group protocol v3, one person's devices can have different roles: a device that joined as a separate person
-    // keeps its role when another person later adds it as their own device. Report the most privileged of these roles.
+    // A device that joined by itself, and was claimed later, keeps the role that it had.
     const roles = inside.map((device) => log.roles?.roleOf(device));
     const role = RANKS.find((one) => roles.includes(one));
     return { id, name: log.nameOf(id), isIn, role, devices, inside, reassigned };
@@ -37,9 +32,8 @@ export function peopleIn(log: MembershipLog): readonly KnownPerson[] {
 }
 
 /**
- * Maps each device with an unconfirmed claim to the person who claims it as their own. Only devices that have signed
- * neither an `agree` nor a profile are included. A device with a profile is already a member in its own right, and
- * including it would let a person pass off that member's messages as their own, just by claiming the device.
+ * Maps each claimed device that has signed no profile to the person who claims it. A device with a profile decides for
+ * itself, so nobody can claim the messages of another.
  */
 function claimedIn(log: MembershipLog): ReadonlyMap<PeerId, PeerId> {
   const { grants } = log;

@@ -11,42 +11,27 @@ export interface Grant {
   readonly device: PeerId;
   /** The id of the first grant of the same person. */
   readonly person: string;
-  /**
-   * The grant of the device or key that signed this grant's `add` statement, and so admitted this device. `undefined`
-   * for the grant of the group's creator, whom nobody admitted.
-   */
+  /** The parent: the grant under which this one was signed. `undefined` for the creator. */
   readonly under: Grant | undefined;
-  /**
-   * True if the grant's signer claims the device as another device of the same person. The device joins that person
-   * once it has signed an `agree` statement.
-   */
+  /** True if the signer claims the device as its own. The device joins the signer's person once it has agreed. */
   readonly isOwn: boolean;
   /** True if no removal has ended the grant. */
   readonly isOpen: boolean;
 }
 
-/**
- * Whether the grant's signer claims the device as another one of the same person, and the device has not confirmed that
- * with an `agree` statement.
- */
+/** Whether the signer claims the device as its own, and the device has signed no `agree`. */
 export function isUnanswered({ id, person, isOwn }: Grant): boolean {
   return isOwn && id === person;
 }
 
-/**
- * The person to whom a grant's device belongs, as the id of that person's first grant. A device that a person has
- * admitted as their own is assigned to them even if it has not agreed yet.
- */
+/** The id of the first grant of the person who has this grant, or claims it. */
 export function claimantOf(grant: Grant): string {
   let first = grant;
   while (first.isOwn && first.under !== undefined) first = first.under;
   return first.id;
 }
 
-/**
- * The people to whom the selected devices belong, as the sorted ids of their first grants. Grants that have ended, and
- * claims that the device has not confirmed, are ignored.
- */
+/** The people of the selected devices, as sorted ids of first grants. Ignores ended grants and unanswered claims. */
 export function peopleWith(grants: readonly Grant[], isSelected: (device: PeerId) => boolean): readonly string[] {
   const held = grants.filter((grant) => grant.isOpen && !isUnanswered(grant) && isSelected(grant.device));
   return [...new Set(held.map(({ person }) => person))].sort();

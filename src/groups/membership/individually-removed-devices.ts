@@ -8,9 +8,8 @@ import type { EvaluatedGrant, MembershipState } from './log-evaluation-result.ts
 import type { Add, Removal, SignedStatement } from './statement-types.ts';
 
 /**
- * Whether the device that holds this grant was removed individually by its own user, as after its loss: another device
- * of the same person signed the removal, and was not itself leaving the group. False if that person has admitted the
- * removed device again since.
+ * Whether another device of the same person has removed this grant and stayed in the group, and that person has not
+ * admitted the grant's device again since.
  */
 export function isSingledOut({ grants, counted, stored }: MembershipState, grant: EvaluatedGrant): boolean {
   const claimOf = ({ add }: EvaluatedGrant): Add | undefined => {
@@ -20,19 +19,13 @@ export function isSingledOut({ grants, counted, stored }: MembershipState, grant
   const rootOf = (one: EvaluatedGrant): EvaluatedGrant => (claimOf(one) ? rootOf(one.under!) : one);
   const ofPerson = grants.filter((one) => rootOf(one) === rootOf(grant));
   const ageOf = (one: EvaluatedGrant): number => claimOf(one)?.count ?? 0;
-  // A node signs grants for its user's other devices automatically, and records in the field `knew` how many of that
-  // device's earlier grants it knew to have ended. If that is 0, the signer was unaware that the device had been
-  // removed, so the new grant is not a decision to readmit it.
+  // An automatic grant whose signer knew of no removal (`knew` is 0) is no decision to take the device back.
   const isReadmission = (one: EvaluatedGrant): boolean =>
     one.device === grant.device && ageOf(one) > ageOf(grant) && claimOf(one)!.knew !== 0;
   if (grant.ends.some(({ by }) => by === grant.device) || ofPerson.some(isReadmission)) return false;
-  // Search all stored statements, including those that do not count. Suppose a person removes one of their own devices,
-  // while another member concurrently removes that whole person. The first removal then does not count, but it still
-  // shows that the person wanted that device out of the group.
+  // Removals that do not count are evidence, too: a concurrent removal of the whole person invalidates them.
   const statements = [...stored.values()];
-  // Collect the person's other devices, so that the removals that they signed can be searched under every grant that
-  // they hold, and not only under this person's grants. A device may have joined the group as a separate person before
-  // this person claimed it, and may still sign under that earlier grant.
+  // A device that joined separately, and was claimed later, may sign under a grant of another person.
   const siblings = new Set(ofPerson.map(({ device }) => device).filter((device) => device !== grant.device));
   return grants.some(({ add, device }) => {
     const removals = siblings.has(device) ? removalsUnder(add, statements) : [];
@@ -49,11 +42,9 @@ function removalsUnder(grant: string, statements: readonly SignedStatement[]): r
 }
 
 /**
- * Whether a device signed this removal because its user was leaving the group with all of their devices. In that case
- * the device signs only removals, with consecutive Lamport timestamps, and the last one removes the device itself. A
- * device that stays in the group rotates the key after a removal. The rotation uses up a timestamp, so the timestamps
- * of that device's removals are not consecutive.
- * @param removals all removals that the device signed under the same grant
+ * Whether a removal is part of leaving with all devices: its author's next statements are removals, up to a goodbye.
+ * After any other removal, the author rotates the key, which leaves a gap in the Lamport timestamps of its removals.
+ * @param removals all that were signed under the same grant
  */
 function leadsToGoodbye({ place, count }: Removal, removals: readonly Removal[]): boolean {
   const next = removals.find((one) => one.count - count === 1);

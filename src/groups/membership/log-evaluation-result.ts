@@ -7,24 +7,13 @@ export interface EvaluatedGrant {
   readonly add: string;
   readonly device: PeerId;
   readonly isKey: boolean;
-  /**
-   * Ranks the devices of one person by when they were admitted, the earliest lowest: the Lamport timestamp of this
-   * grant's `add`, or 0 for the person's first grant.
-   */
+  /** The `add`'s Lamport timestamp, or 0 for a person's first grant. The lowest marks the most senior device. */
   readonly since: number;
-  /**
-   * The grant of the device or key that signed this grant's `add` statement. It is this grant's parent in the tree of
-   * who admitted whom.
-   */
+  /** The parent: the grant under which this one was signed. */
   readonly under: EvaluatedGrant | undefined;
-  /**
-   * The grant by which the person who owns this device was first admitted to the group. It represents that person.
-   * `undefined` if this grant is itself that first grant.
-   */
+  /** The first grant of the same person. `undefined` if this is the first. */
   readonly home: EvaluatedGrant | undefined;
-  /**
-   * The removal statements that end this grant and that the membership rules accept. Empty while the grant is in force.
-   */
+  /** The counting removals that end this grant. Empty while it is open. */
   readonly ends: SignedStatement<Removal>[];
 }
 
@@ -33,10 +22,7 @@ export interface MembershipState {
   readonly grants: readonly EvaluatedGrant[];
   /** The statements that count. */
   readonly counted: ReadonlyMap<string, SignedStatement>;
-  /**
-   * The statements that members store and forward. They include some that do not count now, because a statement that
-   * arrives later can make them count, for example by invalidating the removal of their author.
-   */
+  /** The statements that members store and forward. They include some that would count if a removal were corrected. */
   readonly stored: ReadonlyMap<string, SignedStatement>;
 }
 

@@ -10,11 +10,7 @@ import type { Expulsion, Member, OwnProfile } from './membership-log.ts';
 import type { BaseRoster } from './roster-base-class.ts';
 import type { ProfileStatement, Statement } from './statement-types.ts';
 
-/**
- * A membership log may discard a received statement that the membership rules reject. It remembers the statement's id,
- * so that anti-entropy does not request the statement again. This is the most ids that it remembers. The value equals
- * the most grants that a group can have in protocol v3.
- */
+/** The most ids of dropped statements that a log remembers: as many as a v3 group can have grants. */
 const MAX_UNUSED = 4_096;
 
 /** A roster (the evaluated statements of a membership log) that also answers which statements a member may sign. */
@@ -28,10 +24,7 @@ interface RosterWithRights extends BaseRoster {
 export abstract class BaseMembershipLog<All extends RosterWithRights> {
   protected readonly our: PeerId;
   protected readonly roster: All;
-  /**
-   * The ids of statements that were received and not stored because they do not count. Anti-entropy must not request
-   * them again. A change of the membership log clears the set, since they may count then.
-   */
+  /** Ids of dropped statements, which anti-entropy must not refetch. Cleared by each change: they may count then. */
   protected readonly unused: Set<string> = new Set<string>();
 
   constructor(our: PeerId, all: All) {
@@ -162,11 +155,9 @@ export abstract class BaseMembershipLog<All extends RosterWithRights> {
   }
 
   /**
-   * The statements by which this device agrees to belong to its person, and publishes the person's name and its own
-   * sealed-box key.
-   * @param isOutdated forces a new profile, because this device's last one is outdated in a field other than name and
-   *   key
-   * @param extra further fields for a new profile
+   * This device's `agree` and profile.
+   * @param isOutdated forces a new profile
+   * @param extra further fields for it
    */
   protected *ownStatements(
     profile: OwnProfile,

@@ -28,10 +28,7 @@ export interface GroupMembersPort {
   readonly sync: Pick<AntiEntropy, 'neighbours' | 'changed' | 'isCaughtUp' | 'hasSummary'>;
   readonly keepers: KeeperSelection;
   now(): number;
-  /**
-   * Returns the object that collects the effects of the event that the group's core is handling now, such as values to
-   * save and messages to send. The caller adds its own effects to that object.
-   */
+  /** Collects the effects of the current event. */
   outcome(): EventOutcome;
   sign(body: unknown): Uint8Array;
   isGenuine(signed: Uint8Array): boolean;
@@ -41,10 +38,9 @@ export interface GroupMembersPort {
   /** Whether this node has entries that `device` wrote for an app in the group. */
   hasAppEntries(device: PeerId): boolean;
   /**
-   * Called after newly merged statements have changed the group's membership log.
-   * @param inside the neighbours who were members before the change
-   * @returns the messages that were dropped from the message log because the membership rules no longer accept them, as
-   *   after their author's removal
+   * Called after the members have changed.
+   * @param inside the neighbours who were members before
+   * @returns the messages that stopped counting
    */
   changed(inside: readonly PeerId[]): readonly Entry[];
   /** Called after this device has signed a statement that no user asked for, such as its profile. */
@@ -58,26 +54,14 @@ export class MembershipWriter {
   /** This device's secret X25519 key for sealed boxes. `#boxPublicKey` caches its public half. */
   #boxSecretKey: Uint8Array | undefined;
   #boxPublicKey: Uint8Array | undefined;
-  /**
-   * The devices that a running call of {@link remove} is removing. A device with several grants takes several
-   * statements, and between two of them it can look as if its removal had been undone.
-   */
+  /** The targets of a running {@link remove}. Between two of its statements, a removal can look undone. */
   #removing: readonly PeerId[] = [];
-  /**
-   * Whether this device was a member after the last merge of statements. It is also false if the device is a member
-   * only because its removal has lost its effect, as when the remover was removed concurrently.
-   */
+  /** Whether this device was a member, and not suspended, after the last merge. */
   isIn: boolean;
-  /**
-   * Counts the changes of the members and of the epoch secrets. After each change, broadcasts that were unreadable may
-   * have become readable.
-   */
+  /** Counts the changes of members and secrets. After each, unreadable broadcasts may have become readable. */
   keyChanges = 0;
 
-  /**
-   * The caller must first load the membership statements that are saved on disk into `port.members`, the group's
-   * membership log.
-   */
+  /** The saved statements must be in `port.members` already. */
   constructor(port: GroupMembersPort) {
     this.#port = port;
     this.#members = port.members;
@@ -86,18 +70,12 @@ export class MembershipWriter {
     this.isIn = this.#isActive(port.our);
   }
 
-  /**
-   * Whether at least one neighbour recognises this device as a member of the group, and this device has received all
-   * the data that it requested from its neighbours in anti-entropy.
-   */
+  /** Whether a neighbour takes this device for a member, and this device has caught up with it. */
   get isInStep(): boolean {
     return this.#port.sync.isCaughtUp && this.#port.sync.hasSummary('secrets');
   }
 
-  /**
-   * Signs the statements that this device makes without being asked, such as its profile, if any are missing. Also
-   * rotates the group key if it is a month old, or an epoch secret stays missing. Call it every few seconds.
-   */
+  /** Signs overdue statements, and rotates the key if that is due. Call it every few seconds. */
   tick(): void {
     this.introduce();
     this.#rotateIfDue();
@@ -109,9 +87,7 @@ export class MembershipWriter {
   }
 
   /**
-   * Signs a grant that admits another of the user's devices to the group. The node does so automatically, without
-   * asking the user. So if it later turns out that a member had removed that device without this node knowing, the
-   * removal overrides the grant.
+   * Admits another device of the user automatically, so an unseen removal overrides the grant.
    * @param under the grant to sign under, by default the one with the highest role
    */
   claim(device: PeerId, name: string, under?: string): void {
@@ -127,10 +103,8 @@ export class MembershipWriter {
   }
 
   /**
-   * For a device that is being admitted to the group again: the sequence number of its last message, if any of its
-   * messages are void because it wrote them in the read-only role `reader`. Otherwise `undefined`. The new grant must
-   * apply only to messages after that number, or it would make the void ones valid. The device's valid older messages
-   * still count under its earlier grants.
+   * The sequence number up to which a new grant must exclude the device's messages, so that those which it wrote as a
+   * reader stay void. The others still count under its earlier grants. `undefined` if it has no void messages.
    */
   excludedUpTo(device: PeerId): number | undefined {
     const last = this.#port.lastMessageOf(device);
@@ -138,29 +112,22 @@ export class MembershipWriter {
     return ranges.some(([after]) => after < last) ? last : undefined;
   }
 
-  /**
-   * The reason why this device cannot remove the given devices from the group; `undefined` if it can. A device may sign
-   * only a limited number of removals, and must save the last one for removing itself when it leaves.
-   */
+  /** The reason why this device cannot remove these devices, if any. Its last removal is reserved for leaving. */
   refusalToRemove(devices: readonly PeerId[]): string | undefined {
     if (!this.isIn) return 'not-a-member';
     if (new Set([...devices, this.#port.our]).size > this.#members.removalsLeft) return 'no-removals-left';
     return devices.every((one) => this.#members.mayRemove(one)) ? undefined : 'not-yours';
   }
 
-  /**
-   * Checks that this device is allowed to remove all the given devices from the group. If it is not, the group command
-   * that is being executed fails with the reason.
-   */
+  /** Refuses the current event unless this device can remove these devices. */
   expectRemovable(devices: readonly PeerId[]): void {
     const refusal = this.refusalToRemove(devices);
     if (refusal !== undefined) this.#refuse(refusal);
   }
 
   /**
-   * Removes devices from the group, possibly including this device. If this device stays, the group key rotates.
-   * @param unseen ids of the grants that the removed devices signed for the spare keys of backups. These grants exist
-   *   only in backup files, so no member has seen them. The removal leaves them valid
+   * Removes devices, perhaps this one. If this device stays, the key rotates.
+   * @param unseen ids of statements that the devices signed for backups, which go on working
    */
   remove(devices: readonly PeerId[], unseen: readonly string[]): void {
     const { our, keepers, now, lastMessageOf } = this.#port;
@@ -189,10 +156,9 @@ export class MembershipWriter {
   }
 
   /**
-   * Rotates the group key if a former member may have it. Call it before this device encrypts anything new. A device
-   * that leaves the group must not know the next key, so it cannot rotate the key itself. A remaining member does so,
-   * when it next writes or when its periodic timer fires (`GroupCore.tick`). Members do not all rotate as soon as they
-   * learn of the departure, since each rotation adds an epoch secret, and a large group would get hundreds.
+   * Rotates the key if a former member may have it. Call it before this device encrypts anything new. A device that
+   * leaves cannot make the next key, so the first member to write or to tick does. If all rotated at once, a large
+   * group would get hundreds of secrets.
    */
   rotateIfStale(): void {
     const { our, ring } = this.#port;
@@ -200,11 +166,7 @@ export class MembershipWriter {
       this.rotate();
   }
 
-  /**
-   * Opens a sealed box from a keeper's mailbox, and merges its epoch secrets and statements. A box without secrets is a
-   * request for them.
-   * @returns whether the box is for this device
-   */
+  /** Merges a sealed box, and returns whether it is for this device. A box without secrets is a request for them. */
   receiveSealedBox(box: Uint8Array): boolean {
     const { ring, sync, keepers, isGenuine } = this.#port;
     const content = this.#boxSecretKey && openBox(this.#boxSecretKey, box, ring.sealedBoxTag);
@@ -218,8 +180,7 @@ export class MembershipWriter {
   }
 
   /**
-   * Merges statements into the membership log, saves that log, derives the group key anew, and reports changes of the
-   * members to the app.
+   * Merges statements into the log, saves it, and reports the consequences.
    * @param statements with verified signatures
    * @returns whether any was new
    */
@@ -245,10 +206,7 @@ export class MembershipWriter {
     return true;
   }
 
-  /**
-   * Takes the epoch secrets that the group used before its upgrade to a newer protocol version, and adds them to this
-   * device's secrets. A secret is accepted only if a statement in the membership log contains its hash.
-   */
+  /** Imports epoch secrets from the topic that the group had before its upgrade, if a statement names them. */
   importSecrets(secrets: readonly Uint8Array[]): void {
     const { ring, sync } = this.#port;
     if (!ring.addNamed(secrets, this.#members.secrets)) return;
@@ -278,11 +236,8 @@ export class MembershipWriter {
   }
 
   /**
-   * Warns the app that this device is no longer in the group. If this device had taken back (deleted) a message, and
-   * its removal made that deletion stop counting, it first warns that members may still show the message. Members
-   * accept no deletions from a removed device, because a stolen device could otherwise still erase all of its user's
-   * messages.
-   * @param dropped the entries of the message log that have just stopped counting
+   * Tells the app that this device is out, and whether that may have cost its user a take-back. Members accept none
+   * from a removed device, or a stolen one could still erase all messages of its person.
    */
   #reportRemoval(person: PeerId, dropped: readonly Entry[]): void {
     if (dropped.some(({ author, changes }) => author === this.#port.our && changes?.isTakenBack === true))
@@ -290,11 +245,7 @@ export class MembershipWriter {
     this.#warn({ name: 'removed', reason: 'we are no longer in this group' });
   }
 
-  /**
-   * Warns the app of messages and grants that have stopped counting. This happens when a device is removed: of the
-   * messages and grants that it signed, only those stay valid that the removing member had already seen. So the
-   * remover hears of such a grant only afterwards.
-   */
+  /** Warns the app of messages and grants that stopped counting, because their signer's remover had not seen them. */
   #reportLosses(before: ReadonlyMap<PeerId, Member>, dropped: readonly Entry[], cutOff: MembershipLog['cutOff']): void {
     const counts = new Map<PeerId, number>();
     for (const { author } of dropped.filter((entry) => !isUpgradeNotice(entry))) {
@@ -334,22 +285,13 @@ export class MembershipWriter {
         reason:
           'a concurrent change undid a removal. The device gets nothing new, and is out again once a member who may remove it is online',
       });
-    // The removal of a member has become invalid, as when the member who signed it was removed concurrently. Remove
-    // that member again, if this device has the authority to. `introduce` does so: it signs the membership statements
-    // that a device makes without the user asking, which include a repeat of any removal that has become invalid.
+    // Signs the removal again, if this device has the authority.
     this.introduce();
-    // A removal that this device had accepted no longer counts, for example because its author was removed
-    // concurrently. Other members may never have accepted it, and so may not know to withhold keys from the removed
-    // device. So rotate the group key: the statement that announces the new secret also lists the removed device's
-    // grant, which records the removal on disk and tells the other members.
+    // Only this device may have seen that removal count. The new secret records it, on disk and for the others.
     if (this.#members.isKeyStale && this.#members.mayRead(this.#port.our)) this.rotate();
   }
 
-  /**
-   * Signs the statements, adds them to the membership log, and announces them to neighbours. Each one is added before
-   * the next is read from the iterable, so a generator sees the effect of the statements that it has already yielded.
-   * @returns whether any statement was new to the membership log
-   */
+  /** Signs statements, and merges each before it takes the next. @returns whether any was new */
   publish(statements: Iterable<object>): boolean {
     let isNews = false;
     for (const statement of statements) isNews = this.merge([this.#port.sign(statement)]) || isNews;
@@ -357,11 +299,7 @@ export class MembershipWriter {
     return isNews;
   }
 
-  /**
-   * Signs and publishes the membership statements that `make` returns. To rotate the group key, `make` calls its
-   * argument, which creates an epoch secret and returns its hash for use in a statement. If the group's secrets change,
-   * they are also posted to keepers in sealed boxes, for members who are offline.
-   */
+  /** Publishes statements that may name a new epoch secret. Offline members get that secret in sealed boxes. */
   #publishWithSecret(make: (makeSecret: () => string) => Iterable<object>): void {
     const { ring, keepers, newSecret } = this.#port;
     const before = this.#members.secrets.join();
@@ -383,10 +321,7 @@ export class MembershipWriter {
     );
   }
 
-  /**
-   * Rotates the group key monthly. Also rotates it if this device has been unable to derive the key for 10 to 20
-   * minutes, because it has not received one of the secrets from which the key is derived.
-   */
+  /** Rotates the key monthly, and when no member who is online has it. */
   #rotateIfDue(): void {
     const { ring, sync, keepers, now } = this.#port;
     const { secrets, members } = this.#members;
@@ -397,19 +332,10 @@ export class MembershipWriter {
     if (this.#rotation.isDue(ring.current !== undefined, sync.isCaughtUp || keepers.hasAll, now())) this.rotate();
   }
 
-  /**
-   * Signs those membership statements that this device makes without the user asking, unless it has signed them
-   * already. They include:
-   * - its profile;
-   * - the `agree` statement that confirms which person it belongs to;
-   * - a removal of any device that has left by removing itself, so that the departure no longer rests on that device's
-   *   own statement alone, which the device could still invalidate;
-   * - a repeat of any removal that has become invalid, as when its author was removed concurrently.
-   */
+  /** Signs the statements due from this device: its `agree` and profile, confirmations, and repeated removals. */
   introduce(): void {
     const { profile, saved, keepers, now, newSecret, hasAppEntries } = this.#port;
-    // A device generates its key pair for sealed boxes when it signs its first statement. So if it has a saved
-    // membership log but no such key pair, the log must have been restored from a backup.
+    // A device makes its sealed-box key with its first statement. So a saved log without that key came from a backup.
     const isFromBackup = this.#boxSecretKey === undefined && saved.has('roll');
     const key = (): Uint8Array => {
       if (this.#boxSecretKey === undefined) this.#save(MAILBOX_SECRET, (this.#boxSecretKey = newSecret()));

@@ -16,27 +16,18 @@ import type { SyncMessage } from '../sync/anti-entropy.ts';
 
 /** The replica that holds the membership log. It is the only one that non-members can exchange. */
 export const MEMBERSHIP_REPLICA = 'roll';
-/**
- * The grace period in which a device that has left may still deliver its last messages, in ticks (our choice). Ticks
- * are 5 s apart and the first may come at once, so it lasts 5 to 10 s.
- */
+/** The ticks in which a device that has left may still deliver its last messages (our choice: 5 to 10 s). */
 const LEAVE_GRACE_TICKS = 2;
 /**
- * The most requests for messages that a device that has left is sent outside its grace period, in one run of the group
- * (our choice: about 8 MiB of deltas). Each reveals this device's version vector, and may go unanswered.
+ * The most requests in one run to a device that has left, outside its grace period (our choice: about 8 MiB of deltas).
+ * Each reveals this device's version vector.
  */
 const MAX_LATE_REQUESTS = 32;
-/**
- * The most non-members whose anti-entropy messages are queued, and the most messages in each queue (our choice). Both
- * numbers are higher than normal use needs.
- */
+/** The most neighbours with a queue, and the most messages in each (our choice: more than come at one moment). */
 const MAX_WAITING = 16;
 
 const FIRST_PAUSE_TICKS = 2;
-/**
- * The longest back-off before a removed neighbour is offered the proof of its removal again, in ticks (our choice). At
- * 5 s a tick, that is about five minutes.
- */
+/** The longest back-off before a removed neighbour is told again, in ticks (our choice: five minutes). */
 const MAX_PAUSE_TICKS = 64;
 
 export interface NonMembersPort {
@@ -53,23 +44,15 @@ export class NonMemberSyncGate {
   readonly #port: NonMembersPort;
   readonly #members: MembershipLog;
   readonly #waiting = new Map<PeerId, readonly SyncMessage[]>();
-  /**
-   * Neighbours who have just left the group voluntarily. Each gets a grace period in which this device still accepts
-   * its last messages by anti-entropy. The value is the rest of that period, in ticks of the group's periodic timer.
-   */
+  /** Neighbours who have left by themselves, each with the remaining ticks of its grace period. */
   readonly #leaving = new Map<PeerId, number>();
   /**
-   * Devices that have left, and whose last messages this device fetches outside a grace period, with the number of
-   * requests sent to each. There is no grace period if the goodbye arrived together with the device's grant, before the
-   * link, or through somebody else.
+   * Requests sent to each device that left without a grace period: its goodbye came with its grant, before the link, or
+   * through somebody else.
    */
   readonly #lateRequests = new Map<PeerId, number>();
 
-  /**
-   * Neighbours who were removed from the group, and whose anti-entropy summaries do not yet show that they have the
-   * statements that removed them. Each has a back-off, after which this device offers it those statements again: a
-   * neighbour with a full disk may have failed to save them.
-   */
+  /** Removed neighbours who have not shown that they have their removal. One with a full disk could not save it. */
   readonly #unaware = new Map<PeerId, { retries: number; ticks: number }>();
 
   constructor(port: NonMembersPort) {
@@ -77,11 +60,7 @@ export class NonMemberSyncGate {
     this.#members = port.members;
   }
 
-  /**
-   * Whether this anti-entropy message may be sent to the neighbour. Only the summaries of this device's replicas
-   * (`have`) are withheld here, from a neighbour that is not a member. If such a neighbour requests data (`want`), each
-   * replica decides for itself how to answer.
-   */
+  /** Whether the neighbour may get this message: a non-member gets no summaries. The replicas check its requests. */
   mayGet(peer: PeerId, { type }: SyncMessage): boolean {
     return type !== 'have' || !this.#members.isOutside(peer);
   }
@@ -94,12 +73,10 @@ export class NonMemberSyncGate {
   }
 
   /**
-   * Whether this device accepts data for the replica `name` from the neighbour `peer`. From a non-member it accepts
-   * only the membership log. The exception is a neighbour that has just left the group by itself, which has a few
-   * seconds to deliver its last data. Outside that period it may deliver only messages, if some of its own are missing.
-   * @param inside the neighbours who were members before the latest change of membership, if {@link membersChanged} has
-   *   not been called for that change yet. With this list, the exception applies as soon as a neighbour's goodbye
-   *   arrives. Its last messages must be requested right then, because it disconnects once its goodbye is confirmed.
+   * Whether to accept data for a replica from this neighbour. A non-member may give only the membership log. One that
+   * has left may give its last data in its grace period, and after that only messages, if some of its own are missing.
+   * @param inside the members among the neighbours before a change that {@link membersChanged} has yet to see. A
+   * leaver's last messages must be requested at once, since it disconnects when its goodbye is confirmed
    */
   mayGive(peer: PeerId, name: string, inside: readonly PeerId[] = []): boolean {
     if (name === MEMBERSHIP_REPLICA || !this.#members.isOutside(peer)) return true;
@@ -108,15 +85,11 @@ export class NonMemberSyncGate {
   }
 
   /**
-   * Offers each neighbour that has just been removed the statements that prove its removal. A neighbour that has left
-   * by itself gets no such offer, but a few seconds to deliver its last messages. Call it after the members have
-   * changed.
+   * Offers removed neighbours their proof, and starts the grace period of those who left.
    * @param inside the neighbours who were members before
    */
   membersChanged(inside: readonly PeerId[]): void {
-    // A neighbour that is not known as a member may just have sent the statement that admits it, and the membership
-    // rules may have rejected that statement. So offer each non-member whose anti-entropy messages are on hold the
-    // statements that show why it is not a member or, if there are none, those that admitted this device.
+    // A stranger may just have sent its grant, from which this device can tell why it is out.
     for (const peer of this.#waiting.keys())
       if (this.#members.isOutside(peer) && !inside.includes(peer) && !this.#leaving.has(peer)) this.#offerProof(peer);
     for (const peer of inside.filter((one) => this.#members.isOutside(one)))
@@ -124,12 +97,7 @@ export class NonMemberSyncGate {
       else this.#turnAway(peer);
   }
 
-  /**
-   * Advances two kinds of timers for neighbours that are no longer members. A removed neighbour that has not confirmed
-   * its removal is offered the statements that prove it again, with exponential back-off. A neighbour that left by
-   * itself has a grace period to deliver its last messages, after which this device stops syncing messages with it.
-   * Call it every few seconds.
-   */
+  /** Repeats proofs that are due, and ends grace periods. Call it every few seconds. */
   tick(): void {
     for (const [peer, wait] of this.#unaware) {
       if (!this.#members.isOutside(peer)) this.#unaware.delete(peer);
@@ -147,24 +115,17 @@ export class NonMemberSyncGate {
     }
   }
 
-  /**
-   * Call it when the link to a neighbour has ended. If that neighbour was removed from the group, this device stops
-   * repeating its offer to send the signed statements that removed it. The offer is made again on the next link.
-   */
+  /** Call it when the link to a neighbour ends. The neighbour gets the proof of its removal on its next link. */
   left(peer: PeerId): void {
     this.#unaware.delete(peer);
   }
 
-  /**
-   * Filters a neighbour's anti-entropy message, and queues what must wait until the sender is known to be a member.
-   * @returns the part of the message that anti-entropy may process now, if any
-   */
+  /** Returns the part of a message that anti-entropy may process now, and queues what must await the sender's grant. */
   receive(from: PeerId, message: SyncMessage): SyncMessage | undefined {
     if (message.type === 'hello' || !this.#members.isOutside(from)) return message;
     if (message.type === 'give') return this.mayGive(from, message.name) ? message : undefined;
     if (message.type === 'want' && message.name === MEMBERSHIP_REPLICA) return this.#sendProof(from);
-    // Ignore a request for data (`want`) from a peer that, as far as this device knows, has never been a member. The
-    // peer may be a newcomer whose grant has not reached this device yet; it will then repeat the request.
+    // A newcomer whose grant has not arrived asks again if it gets no answer.
     if (message.type === 'want' && message.name !== '') return this.#members.members.has(from) ? message : undefined;
     if (message.type === 'want') this.#offerProof(from);
     else if (this.#leaving.has(from)) return message;
@@ -179,10 +140,7 @@ export class NonMemberSyncGate {
     return summary === undefined ? undefined : { type: 'have', summaries: { [MEMBERSHIP_REPLICA]: summary } };
   }
 
-  /**
-   * Anti-entropy messages from a neighbour are queued while it is not known to be a member of the group. This method
-   * removes and yields the queued messages of each neighbour that has since turned out to be one.
-   */
+  /** Drains the queued messages of neighbours who have become members. */
   *admitted(): Iterable<readonly [from: PeerId, message: SyncMessage]> {
     for (const [peer, messages] of this.#waiting) {
       if (this.#members.isOutside(peer)) continue;
@@ -191,10 +149,7 @@ export class NonMemberSyncGate {
     }
   }
 
-  /**
-   * For a peer that is not currently a member: true if it left the group voluntarily, and false if another device
-   * removed it, or if this device has no record that it ever was a member.
-   */
+  /** Whether a non-member has left by itself, as opposed to being removed or unknown. */
   #hasLeft(peer: PeerId): boolean {
     return this.#members.members.has(peer) && !this.#members.isRemoved(peer);
   }
@@ -216,10 +171,7 @@ export class NonMemberSyncGate {
     this.#offerProof(peer);
   }
 
-  /**
-   * Sends a non-member a `have` with the ids of the only membership statements that it may request: those that prove
-   * that it is not a member, or else those that prove that this device is one.
-   */
+  /** Sends a non-member the ids of the statements that it may request. */
   #offerProof(peer: PeerId): void {
     // The proof confirms a goodbye, and the device that has left then deletes its messages. So request them first.
     if (!this.#leaving.has(peer) && this.#owesMessages(peer)) {

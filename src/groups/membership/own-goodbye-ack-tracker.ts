@@ -9,10 +9,7 @@ export class GoodbyeTracker {
   readonly #members: MembershipLog;
   /** Members to whom this device is sending its goodbye, and who have not acknowledged it. */
   readonly #sentTo = new Set<PeerId>();
-  /**
-   * The members who have received this device's goodbye, the statement by which it left the group. A receiver that has
-   * itself left since is disregarded, because it may never forward the goodbye.
-   */
+  /** Members who have the goodbye. One who has left, too, no longer counts, since it may never forward it. */
   readonly #receivers = new Set<PeerId>();
 
   /** The group's keepers, as the core last reported them. */
@@ -31,33 +28,24 @@ export class GoodbyeTracker {
   }
 
   /**
-   * Whether a keeper has all of this device's data, including the goodbye by which this device left the group. A keeper
-   * that was once a member of the group is ignored. Members do not use a fellow member as a keeper, so a device that
-   * has not yet learned that the keeper's membership ended would not fetch the goodbye from it.
+   * Whether a keeper has all of this device's data. A former member does not count: devices that take it for a member
+   * do not ask it as a keeper.
    */
   get isAtKeeper(): boolean {
     return this.keepers.some(({ id, hasAll }) => hasAll && !this.#members.members.has(id));
   }
 
-  /**
-   * Records that this device's goodbye, the statement by which it left the group, has been sent to a neighbour and is
-   * not yet acknowledged. Call it when sending that neighbour the membership statements that it lacks.
-   */
+  /** Call it when a neighbour is being sent the membership statements that it lacks. */
   sending(peer: PeerId): void {
     if (this.isPending && this.#members.isIn(peer)) this.#sentTo.add(peer);
   }
 
-  /**
-   * Marks the goodbye as received by all members to whom it was in flight. Call it when neighbours have acknowledged
-   * all that was sent to them.
-   */
+  /** Call it when neighbours have acknowledged all that was sent to them. */
   delivered(): void {
     for (const peer of this.#sentTo) this.#receivers.add(peer);
   }
 
-  /**
-   * Forgets that the goodbye is in flight to a neighbour. Call it when the link ends, since the goodbye may be lost.
-   */
+  /** Call it when the link to a neighbour ends, which may be before the goodbye got there. */
   lost(peer: PeerId): void {
     this.#sentTo.delete(peer);
   }

@@ -33,16 +33,9 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
   protected state: State;
   /** Every device that is or was a member. */
   members: ReadonlyMap<PeerId, Member>;
-  /**
-   * Ids of the grants that this device has seen ended by a removal, now or at any earlier time when it computed the
-   * group's members. A statement that arrives later can invalidate a removal. If that happens, these ids let the device
-   * notice it, and keep withholding the group key from the removed device.
-   */
+  /** Ids of grants that this device has ever seen ended. If a removal is undone, its target still gets no key. */
   #witnessed: ReadonlySet<string> = new Set();
-  /**
-   * `#access` (who may have the group key), `#grants` and `#profiles` are caches, computed on demand and cleared
-   * whenever the membership log is evaluated anew.
-   */
+  /** The next three fields are derived from `state` on demand, and reset by {@link adopt}. */
   #access: KeyAccess | undefined;
   #grants: readonly Grant[] | undefined;
   #profiles: Profiles | undefined;
@@ -53,10 +46,7 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
     this.members = membersIn(state.grants);
   }
 
-  /**
-   * Installs a new evaluation of the membership log, and clears the caches derived from the previous one.
-   * @returns whether the set of stored statements has changed
-   */
+  /** Installs a new evaluation and clears the caches. Returns whether the stored statements changed. */
   protected adopt(state: State): boolean {
     const before = this.state.stored;
     const ended = this.state.grants.filter(({ add, ends }) => ends.length > 0 || this.#witnessed.has(add));
@@ -91,10 +81,7 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
     return [...this.state.stored.values()];
   }
 
-  /**
-   * Devices that an `add` names but that never became members, as when the signer was removed by a member who had not
-   * seen that `add`.
-   */
+  /** Devices whose only grants do not count, since a removal of the signer does not keep them. */
   get uncounted(): readonly PeerId[] {
     const named = this.statements.flatMap(({ statement }) =>
       statement.type === 'add' && statement.isKey !== true ? statement.device : [],
@@ -102,10 +89,7 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
     return [...new Set(named)].filter((device) => !this.members.has(device));
   }
 
-  /**
-   * The people who were never members here, because a removal by the device `by` has cut off their admission or
-   * that of an inviter. Maps the device of each to the name in its `add`.
-   */
+  /** The people who never got in because a removal by `by` cut their admission, or an inviter's: names by device. */
   cutOffBy(by: PeerId): ReadonlyMap<PeerId, string> {
     const { grants, stored } = this.state;
     const isCutOff = (add: SignedStatement | undefined): boolean => {
@@ -135,11 +119,7 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
   /** Whether the device is no longer a member because another device removed it, and not because it left. */
   isRemoved(device: PeerId): boolean {
     const grants = this.state.grants.filter((grant) => grant.device === device);
-    // A device that was admitted several times has several grants, and may have been removed once and have left another
-    // time. It is considered to have left if its goodbye (its removal of itself) was the last of these events. That is
-    // the case if the goodbye ends all of the device's grants. It is also the case if the goodbye ends one grant, and
-    // the device already knew that all its other grants had ended. The goodbye's field `knew` says how many ended
-    // grants the device knew of.
+    // The device has left if its goodbye came last: it ends all grants, or one, and `knew` covers the others.
     const isLastWord = ({ by, statement }: SignedStatement<Removal>): boolean =>
       by === device &&
       (grants.every(({ add }) => statement.ends.includes(add)) || (statement.knew ?? -1) + 1 >= grants.length);
@@ -147,10 +127,7 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
     return grants.some(({ ends }) => !ends.some(({ by }) => by === device));
   }
 
-  /**
-   * Whether `device` was removed by another device of the same person, and that other device stayed in the group. This
-   * happens, for example, when a user loses a phone and uses their laptop to remove it.
-   */
+  /** Whether another device of the same person has removed the device and stayed in the group, as after a loss. */
   isSingledOut(device: PeerId): boolean {
     return this.state.grants.some((grant) => grant.device === device && isSingledOut(this.state, grant));
   }
@@ -191,21 +168,16 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
     return (this.#profiles = { ofDevice: new Map(profiles.map((one) => [one.by, one])), names });
   }
 
-  /**
-   * Whether the device is the spare key of a backup. Such a key is recognised as a member that is not its person's
-   * first device, and that has signed no profile.
-   */
+  /** Whether the device is the spare key of a backup: a further device of a person that has signed no profile. */
   isSpare(device: PeerId): boolean {
     const { isIn, person } = this.members.get(device) ?? { isIn: false };
     return isIn && person !== device && this.profileBy(device) === undefined;
   }
 
   /**
-   * Finds a claim that `device` has yet to confirm with an `agree` statement: an `add` by which another device of the
-   * same user admitted `device` as that user's own. Claims whose grants have ended are ignored.
+   * The id of an open grant by which the device's user claims it, if the device has yet to sign an `agree`.
    * @param person the user's first device in this group
-   * @param isOwn whether another device is in the user's device group (`node.me`)
-   * @returns the id of the claim's grant, or `undefined` if there is no such claim
+   * @param isOwn whether another device is linked to this one
    */
   toAgree(device: PeerId, person: PeerId, isOwn: (other: PeerId) => boolean = () => false): string | undefined {
     return this.state.grants.find((grant) => {
@@ -225,10 +197,7 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
     return [...new Set(this.current.map(({ statement }) => statement.hash))].sort();
   }
 
-  /**
-   * The key rotations (statements of type `secret`) that count, and that no later rotation has superseded. Each has the
-   * hash of one of the epoch secrets from which the current group key is derived.
-   */
+  /** The `secret` statements that count and that none replaces. They name the {@link secrets}. */
   get current(): readonly SignedStatement<NewSecret>[] {
     const all = this.counted<NewSecret>('secret');
     const replaced = new Set(all.flatMap(({ statement }) => statement.replaces));
@@ -240,10 +209,7 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
     return [...new Set(this.state.grants.flatMap(({ ends }) => ends))].sort(byAge).reverse();
   }
 
-  /**
-   * Whether the grant with this id is ended by a removal statement that the membership rules accept. The answer can be
-   * true even if this device has not yet received the statement that makes the grant.
-   */
+  /** Whether a counting removal names that grant. The grant itself need not have arrived. */
   isRevoked(grant: string): boolean {
     return this.counted<Removal>('remove').some(({ statement }) => statement.ends.includes(grant));
   }
@@ -261,9 +227,8 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
   }
 
   /**
-   * The statements that prove that a device is not a member. They include the removals of the device itself. If the
-   * membership rules reject an `add` statement that would have admitted the device, they also include the statements
-   * that removed its signer or made the signer a reader, and so on for the devices that admitted the signer.
+   * The proof that a device is no member: its removals, and for a rejected `add`, those that removed or restricted its
+   * signer, and so on upwards.
    */
   reasonsAgainst(device: PeerId): readonly SignedStatement[] {
     const asked = new Set([device]);
@@ -274,9 +239,7 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
       for (const { id, by, statement } of this.statements)
         if (statement.type === 'add' && statement.device === one && !this.isIn(one) && !counted.has(id)) {
           asked.add(by);
-          // This `add` does not count, and the result must prove why. If its signer was removed and later readmitted,
-          // `endsOf` returns no removals for the signer, who is a member again. So look up the grant that the signer
-          // held when it signed the `add`, and include the removals that ended that grant.
+          // The signer may have been readmitted under another grant, so take the removals of the grant that it used.
           reasons.push(...(grants.find(({ add }) => add === statement.place)?.ends ?? []));
           // Under protocol v3, the signer's person may instead have been made a reader, who cannot admit anybody.
           const person = this.members.get(by)?.person ?? by;
@@ -286,11 +249,7 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
     return reasons;
   }
 
-  /**
-   * Returns the given membership statements together with those that they depend on, such as the `add` statements that
-   * admitted their signers. The result is enough for a peer with an empty membership log to accept the given statements
-   * as valid.
-   */
+  /** These statements, preceded by all that a peer with an empty log needs in order to count them. */
   withDependencies(statements: readonly SignedStatement[]): readonly SignedStatement[] {
     const { counted, grants } = this.state;
     const overruled = this.statements.filter(({ id, statement }) => statement.type === 'remove' && !counted.has(id));
@@ -300,18 +259,13 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
       if (one === undefined || found.has(one)) return;
       take(counted.get(one.statement.place));
       found.add(one);
-      // If this statement is an `add` by which a person admits a device as their own, it takes effect only once that
-      // device has confirmed it with an `agree` statement. So the result must include that `agree`, too.
+      // A claimed device acts for its person only together with its `agree`.
       take(agreements.get(one.id));
-      // Suppose that A signed this statement, B removed A, and C removed B, which invalidated B's removal of A. A peer
-      // that has only B's removal of A would reject the statement. So also include C's removal of B as a dependency.
+      // The receiver may know a removal of the statement's author, and not the removal that overrules that one.
       for (const { statement } of overruled as readonly SignedStatement<Removal>[])
         if (statement.ends.includes(one.statement.place)) {
           for (const end of grants.find(({ add }) => add === statement.place)?.ends ?? []) take(end);
-          // When two devices of one person remove each other, the device that was admitted first stays, but only if it
-          // has signed a statement that would stop counting if it were removed. So also return one such statement: one
-          // that was signed under a grant that this removal ends, and that the removal does not list in `keeps`. A peer
-          // that has only the returned statements then agrees with this node on which device stays.
+          // Where devices remove each other, the oldest one's statement that the removal does not keep decides.
           const { ends, keeps } = statement;
           take([...counted.values()].find((said) => ends.includes(said.statement.place) && !keeps.includes(said.id)));
         }
@@ -320,19 +274,12 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
     return [...found];
   }
 
-  /**
-   * Drafts an `agree` statement, by which a device confirms that it belongs to the person who claimed it.
-   * @param grant the id of the grant that makes the claim
-   */
+  /** Drafts the `agree` by which a device confirms the claim in `grant`. */
   agreement(by: PeerId, grant?: string): Agreement {
     return { type: 'agree', ...this.origin(by, grant) };
   }
 
-  /**
-   * The spare keys that the device `by` should remove from the group, because their owners have no device left in it. A
-   * spare key is the key in a backup that admits a restored device. Only owners whom the user of `by` admitted,
-   * directly or through other members, are considered.
-   */
+  /** The spare keys of people whose devices are all out, and whom the person of `by` admitted, directly or not. */
   orphans(by: PeerId): readonly PeerId[] {
     const our = this.signingGrantOf(by);
     const open = this.state.grants.filter(({ ends }) => ends.length === 0);
@@ -344,16 +291,10 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
     return open.filter(isOrphan).map(({ device }) => device);
   }
 
-  /**
-   * A device has one grant for each time that it was admitted, and each statement that it signs names one of them as
-   * its authorisation. Returns the grant that the device's new statements should name.
-   */
+  /** The grant under which the device signs its statements. */
   protected abstract signingGrantOf(device: PeerId): EvaluatedGrant | undefined;
 
-  /**
-   * Returns two fields for a new statement by the device `by`: `place`, the id of the grant that authorises the device
-   * to sign the statement, and `count`, the statement's Lamport timestamp.
-   */
+  /** The signing grant (`place`) and the Lamport timestamp (`count`) of a new statement. */
   protected abstract origin(by: PeerId, grantId?: string): { readonly place: string; readonly count: number };
 
   protected counted<S extends Statement>(type: S['type']): SignedStatement<S>[] {
@@ -361,11 +302,7 @@ export abstract class BaseRoster<State extends MembershipState = MembershipState
   }
 }
 
-/**
- * Derives one `Member` for each device. A device that was admitted more than once has several grants. Its `Member` is
- * then based on a grant that has not ended or, if all have, on the one whose removal leaves the most of the device's
- * messages valid. Grants of link keys and spare keys are skipped, since those are not devices.
- */
+/** One `Member` for each device: an open grant wins, or else the one that keeps most messages. Keys are left out. */
 function membersIn(grants: readonly EvaluatedGrant[]): ReadonlyMap<PeerId, Member> {
   const members = new Map<PeerId, Member>();
   for (const grant of grants) {

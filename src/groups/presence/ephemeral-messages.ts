@@ -22,17 +22,11 @@ import type { AntiEntropy, SyncMessage } from '../sync/anti-entropy.ts';
 import { MAX_KIND_CHARACTERS, ephemeralOf } from '../messages/wire-format-codecs.ts';
 import type { EphemeralMessage } from '../messages/wire-format-codecs.ts';
 
-/**
- * Ephemeral messages are rate-limited per author. All authors that are not in the group's roster are counted under this
- * one key, and so share one limit.
- */
+/** The limiter's key for all unknown authors, who share one rate limit. */
 const SOMEBODY = 'somebody';
 /** An upper bound on the bytes that signing and encrypting add to a message. */
 const ENVELOPE_BYTES = 256;
-/**
- * When a device comes online, a neighbour sends it the last heartbeats of the other online devices, in an anti-entropy
- * `give` message. A `give` normally names the replica that it updates. This one has this reserved name instead.
- */
+/** The name of the unrequested `give` in which a device that comes online gets the last heartbeats of all others. */
 export const HEARTBEATS = 'signs';
 
 export interface EphemeralMessagesPort {
@@ -44,10 +38,7 @@ export interface EphemeralMessagesPort {
   readonly sync: Pick<AntiEntropy, 'neighbours' | 'speaks'>;
   sign(body: unknown): Uint8Array;
   isGenuine(bytes: Uint8Array): boolean;
-  /**
-   * Returns the object that collects the effects of the event that the group is handling, such as values to save and
-   * messages to send.
-   */
+  /** The effects of the current event. */
   outcome(): EventOutcome;
   give(to: PeerId, message: SyncMessage): void;
   /** Verifies and merges the membership statements that a heartbeat carried, as it may under group protocol v1. */
@@ -71,8 +62,7 @@ export class EphemeralMessages {
 
   /**
    * Signs, encrypts and broadcasts an ephemeral message.
-   * @returns the message's timestamp, which also serves as its sequence number. `undefined` if it cannot be sent, as
-   *   when this device has exceeded its rate limit
+   * @returns its number, unless it is refused
    * @throws HearsayError `HEARSAY_TOO_LARGE`
    */
   send(kind: string, data: unknown, nowMs: number, isRoutine: boolean = false): number | undefined {
@@ -97,16 +87,11 @@ export class EphemeralMessages {
     return number;
   }
 
-  /**
-   * Broadcasts a heartbeat, with the sequence number of this device's last entry in the message log, by which members
-   * notice that they have missed one.
-   */
+  /** Broadcasts a heartbeat, with the number of this device's last stored message. */
   sendHeartbeat(status: unknown, plan: HeartbeatPlan | undefined, nowMs: number): void {
     const { our, sync, maxRumorBytes } = this.#port;
     const heartbeat = this.heartbeats.next(our, status, plan, sync.neighbours);
-    // A heartbeat carries the user's status, and may carry this device's membership statements. If both together exceed
-    // the size limit of a message, the statements wait for a later heartbeat. Neighbours get them by anti-entropy
-    // anyway.
+    // Beside a large status, statements wait for a later heartbeat. Neighbours get them by anti-entropy anyway.
     const fits = !('statements' in heartbeat) || encodePayload(heartbeat).length + ENVELOPE_BYTES <= maxRumorBytes;
     const isRoutine = plan?.isRoutine === true && !('statements' in heartbeat) && isSame(status, this.#status);
     this.send('here', fits ? heartbeat : { ...heartbeat, statements: undefined }, nowMs, isRoutine);
@@ -115,11 +100,8 @@ export class EphemeralMessages {
   }
 
   /**
-   * Verifies and applies a decrypted ephemeral message. The signature is not checked if the author's own link delivered
-   * it, since the link proves as much. Nothing is stored, and the next receiver does check, so a wrong signature only
-   * stops the author's own message from spreading.
-   * @param from the neighbour whose link delivered it
-   * @returns whether it may be forwarded
+   * Verifies and applies a decrypted ephemeral message, and returns whether it may be forwarded. If the link `from` is
+   * the author's own, that proves as much as the signature, which only the next receiver then checks.
    */
   receive(bytes: Uint8Array, nowMs: number, from?: PeerId): boolean {
     const { our, members } = this.#port;
@@ -150,24 +132,15 @@ export class EphemeralMessages {
     }
   }
 
-  /**
-   * Whether to accept an ephemeral message. False if its author was removed or has exceeded its rate limit, or if its
-   * timestamp is so old that it may be a replay.
-   */
+  /** False for a message of a removed device, for one over the rate limit, and for a stale one. */
   #isWelcome({ author, number }: EphemeralMessage, nowMs: number): boolean {
     const { members } = this.#port;
-    // Authors that this device does not know as current or former members share a single entry in the rate limiter.
-    // Their messages' timestamps come from different clocks and cannot be compared with each other, so the check for
-    // replayed messages is bypassed by passing the local time. Only the rate limit applies.
+    // The clocks of unknown authors differ, so their numbers cannot be compared, and only the rate is limited.
     if (!members.members.has(author)) return this.#limiter.admits(SOMEBODY, nowMs, nowMs);
     return members.isIn(author) && this.#limiter.admits(author, number, nowMs);
   }
 
-  /**
-   * Processes a member's heartbeat. A device that has just come online names one of its neighbours in its heartbeat,
-   * and that neighbour is to send it the latest heartbeat of every online device.
-   * @returns the peer id of that neighbour, if the heartbeat names one
-   */
+  /** Applies a member's heartbeat. @returns the neighbour that its author asks for the list of online devices */
   #receiveHeartbeat(ephemeral: EphemeralMessage, nowMs: number): unknown {
     const { version, statements, teller } = this.heartbeats.receive(ephemeral, nowMs);
     this.#port.sync.speaks(ephemeral.author, version);

@@ -19,20 +19,11 @@ import { PART_BYTES } from '../sync/summaries.ts';
 import type { EphemeralMessage } from '../messages/wire-format-codecs.ts';
 import { SYNC_VERSION } from '../sync/anti-entropy.ts';
 
-/**
- * The most membership statements in one heartbeat (our choice). Even at 4 KiB each, this many leave room for the user's
- * status, which the heartbeat also carries.
- */
+/** The most statements in one heartbeat (our choice: with 4 KiB each, they leave room for the status). */
 const MAX_STATEMENTS = 4;
-/**
- * The least interval at which membership statements are accepted from one member's heartbeats, in ms (our choice). The
- * rate is limited because merging a statement takes as much work as adding a member.
- */
+/** How often one member's heartbeats may deliver statements, in ms (our choice: each costs as much as a new member). */
 const STATEMENTS_EVERY_MS = 5_000;
-/**
- * The most devices whose latest heartbeat is retained, to pass on to a device that comes online. It equals the maximum
- * number of devices in a group of protocol v1 or v2.
- */
+/** The most heartbeats that are retained: as many as a v1 or v2 group has devices. */
 const MAX_HEARTBEATS = 256;
 
 interface StoredHeartbeat {
@@ -45,23 +36,11 @@ interface StoredHeartbeat {
 export class HeartbeatPayloads {
   readonly #log: MessageLog;
   readonly #members: Pick<MembershipLog, 'members' | 'newest'>;
-  /**
-   * For each member that has sent a heartbeat since the last tick, the sequence number of its newest message, according
-   * to that heartbeat. The next tick checks whether this device lacks any of those messages.
-   */
+  /** The last message numbers that members have claimed in heartbeats since the last tick. */
   readonly #claims = new Map<PeerId, number>();
-  /**
-   * For each member, when this device last accepted membership statements from one of its heartbeats, in ms, or 0 if it
-   * never has. A member is absent from the map until its first heartbeat arrives. This device then repeats its own
-   * newest membership statements (only in group protocol v1) in its next heartbeat, in case that member has missed
-   * them.
-   */
+  /** When each member's statements were last accepted, in ms. A member not listed here has yet to get this device's. */
   readonly #statementsTakenMs = new Map<PeerId, number>();
-  /**
-   * A heartbeat names the sequence number of its author's last message, and this device requests any messages that it
-   * lacks up to there. This map has the number that last caused such a request, by member. Without it, numbers that a
-   * member skipped after restoring a backup would be requested again at every heartbeat.
-   */
+  /** The claimed number for which each member's gaps were last requested. Numbers that a restore skipped stay a gap. */
   readonly #searched = new Map<PeerId, number>();
   /** The last heartbeat of each device, this one included. */
   readonly #latest = new Map<PeerId, StoredHeartbeat>();
@@ -74,8 +53,7 @@ export class HeartbeatPayloads {
 
   /**
    * The data of this device's next heartbeat.
-   * @param neighbours if this device has just come online, it asks the first neighbour for the last heartbeats of the
-   *   online devices
+   * @param neighbours if this device has just come online, it asks the first one for the online devices
    */
   next(
     our: PeerId,
@@ -95,28 +73,20 @@ export class HeartbeatPayloads {
     };
   }
 
-  /**
-   * Call it once a heartbeat has been sent, so that the following one does not repeat the membership statements that it
-   * carried.
-   */
+  /** Call it once the heartbeat from {@link next} is sent, so that the next one omits the statements. */
   sent(): void {
     this.#hasUnsentStatements = false;
   }
 
-  /**
-   * Call it when this device has signed a membership statement, so that the device's next heartbeat includes that
-   * statement.
-   */
+  /** Call it when this device has signed a statement, so that its next heartbeat carries it. */
   statementSigned(): void {
     this.#hasUnsentStatements = true;
   }
 
   /**
-   * Records a member's heartbeat.
-   * @returns three fields of the heartbeat. `version` is the version of anti-entropy that the member speaks.
-   *   `statements` are the membership statements that the heartbeat carries, or none if statements from this member
-   *   were accepted within the last few seconds. `teller` is set if the member has just come online: it is the id of
-   *   the neighbour that the member asks for the latest heartbeats of all online devices
+   * Notes a member's heartbeat.
+   * @returns its sync version, its statements (at most every few seconds), and the neighbour that it asks for the
+   *   online devices
    */
   receive(
     heartbeat: EphemeralMessage,
@@ -135,10 +105,7 @@ export class HeartbeatPayloads {
     return { version, statements: list.filter(isBytes), teller };
   }
 
-  /**
-   * Stores a heartbeat as the latest from its author, so that it can be passed on to devices that come online. It is
-   * passed on only until the author's next heartbeat is due.
-   */
+  /** Retains a heartbeat until the device's next one is due. */
   remember({ author, number, data, signed }: EphemeralMessage, nowMs: number): void {
     this.#latest.delete(author);
     const { nextMs } = fieldsOf(data);
@@ -147,10 +114,7 @@ export class HeartbeatPayloads {
     keepNewest(this.#latest, MAX_HEARTBEATS);
   }
 
-  /**
-   * Whether this heartbeat has a higher sequence number than the latest one that this device has cached from the same
-   * author. Also true if none is cached.
-   */
+  /** Whether a heartbeat is newer than the one that is retained for its author. */
   isNewer({ author, number }: EphemeralMessage): boolean {
     return number > (this.#latest.get(author)?.number ?? 0);
   }
@@ -159,11 +123,7 @@ export class HeartbeatPayloads {
     this.#latest.delete(device);
   }
 
-  /**
-   * Returns the latest heartbeat of each device, to be forwarded to the device `but`, which has just come online. It
-   * leaves out that device's own heartbeat, and those of devices that have missed the time that they announced for
-   * their next one. The result is limited to the size of one anti-entropy message.
-   */
+  /** The heartbeats that are not overdue, as many as fit one sync message, for a device that has just come online. */
   all(but: PeerId, nowMs: number): readonly Uint8Array[] {
     let bytes = 0;
     return [...this.#latest].reverse().flatMap(([device, { signed, untilMs }]) => {
@@ -173,10 +133,7 @@ export class HeartbeatPayloads {
     });
   }
 
-  /**
-   * Returns whether the heartbeats received since the last tick show that this device is missing messages. Each
-   * heartbeat states the sequence number of its sender's newest message.
-   */
+  /** Whether a heartbeat since the last tick has named a message that this device lacks. */
   tick(): boolean {
     const claims = [...this.#claims];
     this.#claims.clear();

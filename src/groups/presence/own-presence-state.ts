@@ -6,25 +6,16 @@
 import type { Clock } from '../../base/clock.ts';
 import { copyData, encodePayload } from '../../marks/payload-cbor-codec.ts';
 
-/**
- * The least interval between the heartbeats that changes of the user's status (`group.show`) cause, in ms: a cursor
- * moves smoothly at 20 steps a second.
- */
+/** The least interval between heartbeats that `show` causes, in ms: a cursor moves smoothly at 20 steps a second. */
 const SHOW_MS = 50;
 /** The bytes of a heartbeat that the user's status cannot use: those of its other fields, signature and encryption. */
 const HEARTBEAT_BYTES = 1_024;
-/**
- * The levels of nesting that a heartbeat adds around the status, an array and a map. They count against CBOR's depth
- * limit.
- */
+/** A heartbeat puts an array and a map around the status. */
 const HEARTBEAT_DEPTH = 2;
 
 export interface OwnStatusPort {
   readonly clock: Clock;
-  /**
-   * Sends a heartbeat with the current status.
-   * @param isLate true if throttling has delayed the heartbeat. It is then no error if the group has closed meanwhile
-   */
+  /** Sends a heartbeat with the current status. @param isLate true if it was delayed, so a closed group is no error */
   send(isLate: boolean): Promise<void> | undefined;
   changed(): void;
 }
@@ -32,20 +23,11 @@ export interface OwnStatusPort {
 export class OwnStatus {
   readonly #port: OwnStatusPort;
   #current: unknown = null;
-  /**
-   * A copy of the current status, which the app sees in `group.people`. So an app that mutates it does not change the
-   * heartbeats.
-   */
+  /** A copy of the current status for `people`, where the app may change it. */
   shown: unknown = null;
-  /**
-   * The user's presence status that was last sent to the group successfully. If sending a newer status fails, the
-   * user's status is rolled back to this one.
-   */
+  /** The last status that was sent. It becomes the current one again if sending a newer one fails. */
   #sent: unknown = null;
-  /**
-   * Changes of the user's status are throttled: after one is sent, the next must wait briefly. This settles when that
-   * wait is over, and any status that was set meanwhile has been sent.
-   */
+  /** Settles when the pause after a heartbeat is over, and any status that was set meanwhile has been sent. */
   #pause: Promise<void> | undefined;
 
   constructor(port: OwnStatusPort) {
@@ -56,10 +38,7 @@ export class OwnStatus {
     return this.#current;
   }
 
-  /**
-   * Sets the user's status, and sends it at once. Further changes within the next {@link SHOW_MS} are throttled: only
-   * the last of them is sent, when that time is over.
-   */
+  /** Sets the status, throttled: the first is sent at once, and of those within the next pause only the last. */
   async show(given: unknown, maxPayloadBytes: number): Promise<void> {
     const maxBytes = maxPayloadBytes - Math.min(HEARTBEAT_BYTES, maxPayloadBytes >> 1);
     encodePayload(given ?? null, maxBytes, HEARTBEAT_DEPTH);

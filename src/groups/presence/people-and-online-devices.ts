@@ -9,10 +9,7 @@ export interface PresenceSnapshot {
   readonly our: PeerId;
   readonly nowMs: number;
   readonly presence: FailureDetector;
-  /**
-   * Whether this device has at least one neighbour in the group. Only then does it list itself among the online
-   * devices.
-   */
+  /** This device counts as online if it has a neighbour. */
   readonly hasNeighbours: boolean;
 }
 
@@ -21,10 +18,7 @@ export class PeopleList {
   /** The devices that are online. */
   readonly online$: BehaviorSubject<ReadonlySet<PeerId>> = new BehaviorSubject<ReadonlySet<PeerId>>(new Set());
 
-  /**
-   * Recomputes the group's list of people (`people$`) and its set of online devices (`online$`).
-   * @param status the value that this device's user shows to the other members, as set by `Group.show`
-   */
+  /** Rebuilds both lists. @param status the status of this device's user */
   list(known: readonly KnownPerson[], muted: ReadonlySet<PeerId>, status: unknown, now: PresenceSnapshot): void {
     const { our, nowMs, presence } = now;
     const people = known
@@ -45,11 +39,7 @@ export class PeopleList {
     this.listOnline(now);
   }
 
-  /**
-   * Rebuilds the set of online devices.
-   * @param but a device that has just restarted or reconnected. It is listed as offline until the next call, so that
-   *   collaborative (Yjs) documents discard the editor cursor positions that the device had shared before
-   */
+  /** Rebuilds the set of online devices. @param but a device to omit, so that subscribers see it go and return */
   listOnline({ our, nowMs, presence, hasNeighbours }: PresenceSnapshot, but?: PeerId): void {
     const devices = this.people$.value.flatMap((person) => person.devices);
     const online = devices.filter((device) => (device === our ? hasNeighbours : presence.isOnline(device, nowMs)));

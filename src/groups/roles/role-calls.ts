@@ -70,11 +70,7 @@ export class RoleCalls {
     await this.#command((roles) => roles.follow(id));
   }
 
-  /**
-   * Changes the group's owner: fetches the latest statements from online members, and then signs a succession. A
-   * succession lists all admins and the invite policy, so it undoes changes of roles that this device has not received.
-   * If offline members may know of such changes, the call fails or, with `options.now`, goes ahead and warns the app.
-   */
+  /** Catches up, signs a succession, and warns if offline members may have seen changes that it undoes. */
   async #changeOwner(
     options: { readonly now?: boolean } | undefined,
     isTakeover: boolean,
@@ -92,11 +88,7 @@ export class RoleCalls {
     return this.#group.people.find((one) => one.id === id && one.role !== 'reader')?.devices ?? [];
   }
 
-  /**
-   * Tells the app that the members named in `unheard` may have messages of the person `id` that this device lacks.
-   * Making that person a reader invalidates those messages.
-   * @param isUrgent if true, the app gets a warning and the change of role goes ahead. If false, this method throws
-   */
+  /** Reports that `unheard` members may have messages that a demotion voids: warns if `isUrgent`, or else throws. */
   #reportUnheard(id: PeerId, unheard: readonly string[], isUrgent: boolean): void {
     const group = this.#group;
     const names = unheard.join(', ');

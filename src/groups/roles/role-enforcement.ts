@@ -32,10 +32,7 @@ export class RoleEnforcement {
   readonly voids: VoidEntryFilter;
   readonly port: CoreRolesPort;
   readonly #roles: Roles;
-  /**
-   * A snapshot of the group's members, their roles and the proposals for a new owner, taken at the last call of
-   * {@link review}. The next call compares it with the current state, to find the changes to report to the app.
-   */
+  /** The roles as of the end of the last event. */
   #state: RoleState;
   #lastOwner: PeerId | undefined;
 
@@ -48,18 +45,12 @@ export class RoleEnforcement {
     port.kept.voids = new VoidQuota(port.members, port.log);
   }
 
-  /**
-   * Reports changes of roles to the app, and signs the statements that those changes call for. For example, after a
-   * change of owner this device signs a new profile, which records the owner that it has accepted. Call it in each
-   * event that the group's core handles, after every step that may change the members.
-   */
+  /** Reports changes of roles, and signs what they require. Call it in each event, after all changes of members. */
   review(): void {
     const { event, members, membership } = this.port;
     const before = this.#state;
     if (before.grants === members.grants) return;
-    // If the group has a new owner, sign a profile statement at once that records which owner this device has accepted.
-    // Otherwise a competing succession statement, which names a different owner and arrives later, could prevail after
-    // a restart.
+    // Records a handover at once: after a restart, a rival that came meanwhile must not take its place.
     if (membership.isIn && this.#owner !== this.#lastOwner) membership.introduce();
     if (membership.isIn) this.releaseOfficer();
     [this.#state, this.#lastOwner] = [stateOf(members), this.#owner];
@@ -67,11 +58,7 @@ export class RoleEnforcement {
       for (const one of eventsBetween(before, this.#state)) event.notify({ type: 'event', event: one });
   }
 
-  /**
-   * Returns true if members would hide this message because its author is a reader. The app's call to send it then
-   * fails and has no effect.
-   * @param said `undefined` for an ephemeral message
-   */
+  /** Refuses the current event if members would hide this message. @param said `undefined` for an ephemeral one */
   refusesToWrite(said?: MessageFields): boolean {
     const { our, members, author } = this.port;
     const voids = voidRangesOf(members);
@@ -85,11 +72,7 @@ export class RoleEnforcement {
     return [...this.port.members.members.keys()].find((device) => this.#roles.roleOf(device) === 'owner');
   }
 
-  /**
-   * If the local user is the owner or an admin, but a restriction (the statement that makes a person a reader) still
-   * keeps them from writing, this lifts the restriction. That can happen if the user was restricted and promoted
-   * concurrently, or became the owner by a proposal while still a reader.
-   */
+  /** Ends a restriction of the local owner or admin: one that a promotion had not seen, or a takeover has kept. */
   releaseOfficer(): void {
     const { our, members, log } = this.port;
     const role = voidRangesOf(members).silences(our) ? this.#roles.roleOf(our) : undefined;
@@ -106,9 +89,8 @@ export class RoleEnforcement {
   }
 
   /**
-   * If `refusal` names a reason, fails the call that the group's core is running, so that none of its effects are
-   * performed.
-   * @returns true if `refusal` is `undefined`
+   * Refuses the current event if there is a reason.
+   * @returns whether there is none
    */
   expect(refusal: string | undefined): boolean {
     if (refusal !== undefined) this.port.event.refuse(refusal);

@@ -35,12 +35,7 @@ function eventsOf({ person, by, isRival }: OpenProposal): readonly GroupEvent[] 
   return isRival ? [{ name: 'two-faced', person: by, reason }, proposal] : [proposal];
 }
 
-/**
- * Returns the people with a device that was removed in `before` and is a member again in `now`, because the membership
- * rules no longer accept its removal. It omits suspended devices: those that are formally members again, but get no
- * keys or messages while they wait for another member to sign the removal anew. `membership-writer.ts` reports those to
- * the app.
- */
+/** People with a device whose removal stopped counting. Suspended devices are left out: the writer reports those. */
 function returned(before: RoleState, now: RoleState): readonly PeerId[] {
   const ended = new Set(before.grants.flatMap(({ id, isOpen }) => (isOpen ? [] : id)));
   const back = now.grants

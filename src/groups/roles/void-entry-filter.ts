@@ -17,11 +17,7 @@ import type { VoidRanges } from './void-entry-ranges.ts';
 export class VoidEntryFilter {
   readonly #members: MembershipLog;
   readonly #log: MessageLog;
-  /**
-   * For each device, the ranges of sequence numbers whose entries are hidden from the app because their author had the
-   * read-only role `reader`. This is the state at the last call of {@link filter}. The next call compares it with the
-   * current state, to find entries to hide or to show again.
-   */
+  /** The void ranges as of the last event, which are those that the app's view reflects. */
   #voids: VoidRanges;
 
   constructor(members: MembershipLog, log: MessageLog) {
@@ -38,10 +34,7 @@ export class VoidEntryFilter {
     return voids.ranges.size === 0 ? [] : entries.filter((entry) => voids.hides(entry));
   }
 
-  /**
-   * Rewrites the updates of one event of the core in place: drops void entries, and adds updates for stored entries
-   * that became void or stopped being so. Call it once, when the updates are complete.
-   */
+  /** Rewrites the updates of one event in place. Call it once, when they are complete. */
   filter(news: GroupUpdate[]): void {
     const [before, now] = [this.#voids, voidRangesOf(this.#members)];
     this.#voids = now;
@@ -64,9 +57,7 @@ export class VoidEntryFilter {
     return [...updateOf('messages', this.visible(news.entries)), ...updateOf('voids', this.hidden(news.entries))];
   }
 
-  /**
-   * The stored entries that a change of roles has hidden from the app by making them void, or has made visible again.
-   */
+  /** The stored entries that are hidden now and were not before, or the reverse. */
   #changed(before: VoidRanges, now: VoidRanges): readonly Entry[] {
     return [...new Set([...before.ranges.keys(), ...now.ranges.keys()])].flatMap((device) => {
       const high = this.#log.high(device);

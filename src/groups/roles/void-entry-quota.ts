@@ -13,21 +13,11 @@ import { groupBy } from '../membership/v3/grant-tree.ts';
 import { voidRangesOf } from './void-entry-ranges.ts';
 import type { VoidRanges } from './void-entry-ranges.ts';
 
-/**
- * The most void messages, those written by members who may only read, that a device stores in all (our choice). An
- * honest member writes far fewer before learning that they were made a reader.
- */
+/** The most stored void messages of all readers (our choice: more than a demoted member writes unawares). */
 export const MAX_VOID_MESSAGES = 1_024;
-/**
- * The most bytes that a device stores of a group's void entries, those written by members who may only read (our
- * choice). The limit applies once to chat messages, and once more to the entries that apps write.
- */
+/** The most bytes of void messages, and separately of void app entries (our choice). */
 export const MAX_VOID_BYTES: number = 2 * 2 ** 20;
-/**
- * Stored void entries (those written by members who may only read) may take at most this fraction of the retention
- * limit in bytes for ordinary entries, and never more than `MAX_VOID_BYTES`. A device that runs out of disk space
- * lowers that retention limit, and so drops void entries, too.
- */
+/** Void entries also take at most this share of the room for other entries, so a full device can still shrink. */
 const VOID_SHARE = 1 / 8;
 
 interface Size {
@@ -37,10 +27,7 @@ interface Size {
 
 interface Tally {
   readonly voids: VoidRanges;
-  /**
-   * The stored chat messages that are void because a reader wrote them. Each author's messages are sorted by sequence
-   * number.
-   */
+  /** The void messages, sorted by number within each author. */
   readonly chat: readonly Entry[];
   readonly size: Size;
   readonly appBytes: number;
@@ -55,28 +42,20 @@ export class VoidQuota {
     [this.#members, this.#log] = [members, log];
   }
 
-  /**
-   * Call it after the message log has gained or lost these entries. If any of them is void, because its author had the
-   * read-only role, it invalidates the cached count and size of the stored void entries.
-   */
+  /** Invalidates the tally. Call it after the log has gained or lost these entries. */
   changed(entries: readonly Entry[]): void {
     if (entries.some(({ author, number }) => this.#tally?.voids.covers(author, number))) this.#tally = undefined;
   }
 
-  /**
-   * Adds the count and size of the stored void messages to the message log's retention limits, so that void messages
-   * never cause other messages to be pruned.
-   */
+  /** The limits of the log, raised by the void messages that it holds. */
   beside({ messages, bytes }: Size): Size {
     const { size } = this.#current;
     return { messages: messages + size.messages, bytes: bytes + size.bytes };
   }
 
   /**
-   * Enforces the limits on the count and size of void messages, those written by members who may only read. Until the
-   * limits are met, it drops the oldest void messages of the person who has the most. The message log can only drop a
-   * prefix of one device's entries, so dropping a void message also drops all earlier messages of the device that wrote
-   * it.
+   * Drops the oldest void messages of the person who has most, until the rest fit. A log has one floor for each author,
+   * so that device's earlier messages go with them.
    * @returns the dropped entries
    */
   prune(keep: Size): readonly Entry[] {
@@ -99,21 +78,15 @@ export class VoidQuota {
     }
   }
 
-  /**
-   * Whether to store an app entry. False if it is void, and would exceed the bytes allowed for void app entries. The
-   * entry then stays missing from its author's log.
-   * @param quota the byte limit for the group's ordinary app entries, from which the one for void ones derives
-   */
+  /** Whether to store an app entry. Otherwise it becomes a hole. @param quota of the group's apps, in bytes */
   hasRoomFor(entry: Entry, quota: number): boolean {
     if (!voidRangesOf(this.#members).hides(entry)) return true;
     return this.#current.appBytes + bytesOf([entry]) <= limitBeside(quota);
   }
 
   /**
-   * Whether an entry that is missing from an author's log would be void, because the author was a reader when writing
-   * it. Apps then do not treat it as lost data.
-   * @param hole the missing entry's sequence number. If an author has too many missing entries to track each, 0 stands
-   *   for the untracked ones, and the result is true if any part of that author's log is void
+   * Whether a hole in an author's log is void, so that no app misses it.
+   * @param hole a message number. 0 stands for the author's holes that the log does not list
    */
   excuses(author: PeerId, hole: number): boolean {
     const voids = voidRangesOf(this.#members);
@@ -138,11 +111,7 @@ export class VoidQuota {
     return (this.#tally = { voids, chat, size, appBytes: bytesOf(covered.filter(isOfApp)) });
   }
 
-  /**
-   * If `entry` takes back a message that the same person wrote while allowed to write, returns that message's id. A
-   * person with the reader role may still delete such messages. So the first take-back of each is not counted towards
-   * the storage limit for void entries, which applies to the other messages that readers write.
-   */
+  /** The message that a reader's take-back names, if it is theirs and not void. Each may be taken back once. */
   #takenBackBy(entry: Entry, voids: VoidRanges): string | undefined {
     if (entry.changes?.isTakenBack !== true || bytesOf([entry]) > MAX_TAKE_BACK_BYTES) return undefined;
     const [device, digits] = entry.changes.id.split('/') as [PeerId, string?];

@@ -8,10 +8,7 @@ import type { Entry } from '../messages/message-log.ts';
 import type { MembershipLog, Roles } from '../membership/membership-log.ts';
 import { memoizedPerState } from './membership-keyed-cache.ts';
 
-/**
- * An immutable snapshot of the ranges of sequence numbers in which each device was a reader, so that its entries there
- * are void.
- */
+/** An immutable snapshot of each device's void ranges. */
 export class VoidRanges {
   readonly ranges: ReturnType<Roles['voidRanges']>;
 
@@ -33,10 +30,7 @@ export class VoidRanges {
     return this.covers(entry.author, entry.number) && (entry.changes?.isTakenBack !== true || isOfApp(entry));
   }
 
-  /**
-   * A string that identifies which of the device's sequence numbers up to `number` are void, so that a change can be
-   * detected. Empty if none is.
-   */
+  /** A fingerprint of the device's void ranges up to this number. Empty if there are none. */
   versionUpTo(device: PeerId, number: number): string {
     const ranges = this.ranges.get(device) ?? [];
     return ranges.flatMap(([after, upTo]) => (after < number ? [after, Math.min(upTo, number)] : [])).join();

@@ -26,10 +26,7 @@ import {
   UNKNOWN,
 } from './summaries.ts';
 
-/**
- * The version of the anti-entropy protocol, which is counted separately from the group protocol. Release 8aa7245 speaks
- * version 1, and sends no version number.
- */
+/** The version of the sync messages, not of the group protocol. Release 8aa7245 speaks version 1, and names none. */
 export const SYNC_VERSION = 2;
 
 /**
@@ -54,51 +51,29 @@ export interface Replica {
 }
 
 /**
- * A replica that is a set, and whose summary lists the ids of its elements. From version 2 of anti-entropy on, a `have`
- * names only the new ids, as the keys of an object. A `want` names the missing ids in the same way, unless the list of
- * those present is shorter.
+ * A set, whose summary lists its ids. From sync version 2 on, a `have` names only the new ids, as the fields of a
+ * record. A `want` names the missing ids likewise, unless the list of those present is shorter.
  */
 export interface SetReplica extends Replica {
   readonly isSet: true;
 }
 
-/**
- * A replica that may contain data in a format that group protocol v1 (release 8aa7245) cannot read. Anti-entropy hides
- * such data from neighbours that run that release.
- */
+/** A replica with data that release 8aa7245 cannot read. */
 export interface VersionedReplica extends Replica {
-  /**
-   * Returns a view of this replica without the data that release 8aa7245 cannot read, for syncing with nodes of that
-   * release. Returns `undefined` if the replica currently has no such data.
-   */
+  /** A view without the data that release 8aa7245 cannot read. `undefined` if there are none now. */
   forLegacy(): Pick<Replica, 'summary' | 'missing'> | undefined;
 }
 
-/**
- * A replica that can limit a delta to a maximum size, so that a large difference is sent in several rounds. It may also
- * prune old data, which its anti-entropy summary then no longer lists.
- */
+/** A replica whose deltas and summaries may be partial. */
 export interface PartialReplica extends Replica {
-  /**
-   * Predicts what another member's summary of this replica will be after it has merged a truncated delta from this
-   * device.
-   * @param theirs that member's current summary, from which the delta is computed
-   * @param maxBytes the size at which the delta is truncated
-   * @returns `undefined` if the whole delta fits in `maxBytes`
-   */
+  /** The summary of a member that has merged `missing(theirs, maxBytes)`. `undefined` if that delta is complete. */
   summaryAfter(theirs: unknown, maxBytes: number): unknown;
-  /**
-   * Whether another member has anything that this replica lacks. Data that the member once had, and has since pruned,
-   * is included.
-   * @param theirs that member's anti-entropy summary of its copy of the replica
-   */
+  /** Whether a member with this summary has, or had before it pruned, anything that this replica lacks. */
   everLacks(theirs: unknown): boolean;
 }
 
 /**
- * A replica for which members advertise no summary of their state, so anti-entropy never fetches it automatically. It
- * is fetched only when the group calls {@link AntiEntropy.missed}. A `want` normally carries the requester's summary of
- * the replica; for this kind, it carries the value that the replica's `request` method returns.
+ * A replica without a summary. After {@link AntiEntropy.missed}, its `request` takes the summary's place in a `want`.
  */
 export interface AskedReplica extends Replica {
   request(): unknown;
@@ -107,25 +82,13 @@ export interface AskedReplica extends Replica {
 type AnyReplica = Replica | SetReplica | VersionedReplica | AskedReplica;
 
 export type SyncMessage =
-  /**
-   * To a new neighbour: the hash of all summaries, the user's status, and hashes of the neighbour's own messages, by
-   * which it detects a fork (`fork-repair.ts`).
-   */
+  /** To a new neighbour: the hash of all summaries, the user's status, and `tips`, by which it detects a fork. */
   | { readonly type: 'hello'; readonly hash: string; readonly status: unknown; readonly tips?: unknown }
-  /**
-   * Summaries, or parts of them, by replica name. Unchanged fields are omitted. A message whose summaries are all
-   * `null` says that the sender does not sync those replicas, as with a Yjs document that its app has not opened.
-   */
+  /** Changed fields of summaries, by replica. If all are `null`, the sender does not have those replicas open. */
   | { readonly type: 'have'; readonly summaries: Readonly<Record<string, unknown>> }
-  /**
-   * Asks for the data of the named replica that the sender lacks, given the sender's `summary` of it. With an empty
-   * name it asks for all summaries instead, and `summary` carries the sender's version of anti-entropy.
-   */
+  /** Asks for the delta to `summary`. With an empty name it asks for all summaries, and `summary` has the `version`. */
   | { readonly type: 'want'; readonly name: string; readonly summary: unknown }
-  /**
-   * Answers a `want` with one part of the requested delta. The field `part` is the zero-based index of this part, and
-   * the field `of` is the total number of parts. A total of 0 means that the sender has no data to send.
-   */
+  /** Part 0, 1, 2 … of the `of` parts of a delta. With `of: 0`, there is nothing to give. */
   | {
       readonly type: 'give';
       readonly name: string;
@@ -137,29 +100,17 @@ export type SyncMessage =
 type MessageOf<Type extends SyncMessage['type']> = Extract<SyncMessage, { readonly type: Type }>;
 
 export interface AntiEntropyPort {
-  /**
-   * Sends a message to a neighbour. For a `give`, the implementation must call {@link AntiEntropy.delivered} once the
-   * neighbour has received it.
-   */
+  /** Sends to a neighbour. Call {@link AntiEntropy.delivered} once a `give` has arrived. */
   send(to: PeerId, message: SyncMessage): void;
   hashOf(summaries: Readonly<Record<string, unknown>>): string;
-  /**
-   * Returns the ephemeral status, such as "typing", that the app has set for the local user with `group.show`, to be
-   * sent to this peer. Returns `null` if the peer is not a member of the group.
-   */
+  /** The user's status if the peer is a member, and otherwise `null`. */
   statusFor(peer: PeerId): unknown;
   tipsFor?(peer: PeerId): readonly unknown[];
   /** Whether the peer may get deltas of this replica. */
   mayHave(peer: PeerId, name: string): boolean;
-  /**
-   * Whether this device accepts data from `peer` for the replica called `name`. If not, this device does not request
-   * that replica's data from the peer either (it sends no `want` message).
-   */
+  /** Whether the peer's deltas of this replica are accepted. If not, the peer gets no `want` for it. */
   mayGive(peer: PeerId, name: string): boolean;
-  /**
-   * Called when this device learns a neighbour's summaries, which describe the data that it has in each replica. The
-   * neighbour has either sent them, or sent a hash that matches summaries known to this device.
-   */
+  /** Called when a neighbour has sent these summaries, or a hash that stands for them. */
   learned?(peer: PeerId, summaries: Readonly<Record<string, unknown>>): void;
   /** Called when a neighbour has come or gone, or has opened or closed a replica, such as a Yjs document. */
   reviewed(): void;
@@ -167,15 +118,9 @@ export interface AntiEntropyPort {
   tooLarge(name: string): void;
 }
 
-/**
- * The size in bytes to which a replica is asked to limit each anti-entropy delta (our choice). A replica that can do so
- * leaves the remaining data for the neighbour's next request. Applying a delta of this size takes a few tens of ms.
- */
+/** The target size of a delta that can be divided (our choice: a few hundredths of a second to apply). */
 const DELTA_BYTES: number = 256 * 1024;
-/**
- * The most bytes in one anti-entropy delta. A larger delta is not sent. By default, a link whose send buffer stays
- * above this same size is closed.
- */
+/** The size of the largest delta, which is as much as may be queued on a link. */
 const MAX_DELTA_BYTES: number = 4 * 1024 * 1024;
 /** The most `give` messages for one delta. */
 const MAX_PARTS: number = Math.ceil(MAX_DELTA_BYTES / PART_BYTES);
@@ -186,59 +131,33 @@ export const TIMEOUT_MS = 5_000;
 
 interface Known {
   readonly summary: unknown;
-  /**
-   * The part of a neighbour's summary that has yet to be reconciled with this device's replica. `undefined` once this
-   * device has all data that the summary describes.
-   */
+  /** The part of the summary that this device may lack. `undefined` if it has all of it. */
   readonly unmerged: unknown;
 }
 
 interface Neighbour {
   readonly peer: PeerId;
   isMet: boolean;
-  /**
-   * The number of `hello` messages sent to the neighbour, minus those received from it. Positive while this device
-   * waits for the neighbour's `hello`, and -1 while it owes the neighbour one.
-   */
+  /** Positive while a `hello` of this device awaits the neighbour's, and -1 while the neighbour's awaits an answer. */
   hellos: number;
-  /**
-   * The ticks until this device repeats its `hello`. 0 once it has done so, or has received the neighbour's `hello`.
-   */
+  /** The ticks until this device repeats its `hello`. 0 once it has done so, or has received one. */
   helloTicks: number;
-  /**
-   * The version of anti-entropy that the neighbour speaks. It is taken to be 1 until the neighbour announces another.
-   */
+  /** The neighbour's sync version. It is 1 until the neighbour names another. */
   version: number;
   /** The replicas that are not open here, of which the neighbour is to be told once it announces version 2. */
   readonly untold: string[];
-  /**
-   * The hash that the neighbour sent in its `hello`, computed over the summaries of its replicas. Cleared once this
-   * device has those summaries, or has asked every neighbour directly for its summaries.
-   */
+  /** The hash in the neighbour's `hello`, until the summaries behind it are known. */
   hash: string | undefined;
   /** The neighbour's summaries, by replica name. */
   readonly has: Map<string, Known>;
-  /**
-   * True once this device has learned which data the neighbour has, in the form of a summary of each of the neighbour's
-   * replicas, such as the version vector of its message log.
-   */
+  /** True once the neighbour's summaries are known. */
   isKnown: boolean;
-  /**
-   * True once this device has answered the neighbour's request for the summaries of all its replicas, such as the
-   * version vector of the message log. That answer is long, so further requests are ignored until this device greets
-   * the neighbour anew with a `hello`.
-   */
+  /** True once the neighbour has asked for all summaries. They are long, so it gets them once for each `hello`. */
   isServed: boolean;
-  /**
-   * The `give` messages that wait for room in the flow-control window. The next field, `sent`, counts those that have
-   * been sent and not yet acknowledged.
-   */
+  /** Parts that wait for room in the window, and the number of unacknowledged ones. */
   queue: SyncMessage[];
   sent: number;
-  /**
-   * The neighbour's last `want` for each replica. It is answered once all earlier `give` messages for that neighbour
-   * have been sent.
-   */
+  /** The neighbour's last `want` for each replica. It is served once the queue is empty. */
   readonly wants: Map<string, unknown>;
 }
 
@@ -246,23 +165,13 @@ interface Asked {
   readonly peer: PeerId;
   parts: Uint8Array[];
   untilMs: number;
-  /**
-   * True if the neighbour to which this device sent a `want` has since sent a new summary of the requested replica. An
-   * empty answer to the `want` then does not prove that the neighbour has nothing more, since it may have received data
-   * after answering.
-   */
+  /** The neighbour has announced more since the `want`, which its answer cannot contain. */
   isOutdated?: boolean;
 }
 
-/**
- * A peer's anti-entropy messages can arrive before this device learns that the peer is a neighbour. This is the most
- * such peers to remember (our choice). Normally fewer connect at one time.
- */
+/** The most peers whose messages arrived before they became neighbours (our choice: more than connect at once). */
 const MAX_EARLY = 16;
-/**
- * How many ticks to wait for a new neighbour's first `hello` (our choice). That is 10 to 15 s, since the neighbour may
- * send it only at its own next tick, up to 5 s later.
- */
+/** Ticks to wait for a neighbour's first `hello` (our choice: 10 to 15 s, since it may wait for a tick itself). */
 const HELLO_TICKS = 3;
 /** The bound on the names in a neighbour's `untold`, in characters (our choice: a few hundred Yjs documents). */
 const MAX_UNTOLD_CHARACTERS = 16_384;
@@ -279,25 +188,14 @@ export class AntiEntropy {
   readonly #toGreet = new Set<PeerId>();
   /** The outstanding `want` for each replica. */
   readonly #asked = new Map<string, Asked>();
-  /**
-   * For each replica, by name, the summary of its contents (such as a version vector) as of the last time that this
-   * device announced changes to its neighbours. Every neighbour knows that summary or a newer one, so the next
-   * announcement needs only the fields that differ from it.
-   */
+  /** The last summary of each replica that was announced. All neighbours know it, or a newer one. */
   readonly #announced = new Map<string, unknown>();
   /** Replicas with changes that have yet to be announced. */
   readonly #changed = new Set<string>();
-  /**
-   * Some replicas, such as the membership log, are normally fetched before any other is requested. This is true if the
-   * last `want` for one of them brought nothing. Until such a `want` succeeds, the others are requested without
-   * waiting.
-   */
+  /** True if the last `want` for a priority replica brought nothing. Until one succeeds, the others do not wait. */
   #isHeldUp = false;
 
-  /**
-   * @param first the names of the replicas that have priority, such as the membership log. This device normally fetches
-   *   what it lacks of these from its neighbours before it requests data of any other replica
-   */
+  /** @param first the priority replicas, for which all others wait */
   constructor(port: AntiEntropyPort, first: readonly string[]) {
     this.#port = port;
     this.#first = first;
@@ -317,10 +215,7 @@ export class AntiEntropy {
     for (const neighbour of this.#neighbours.values()) this.#sendGone(neighbour, name);
   }
 
-  /**
-   * Whether a neighbour is known not to sync this replica, as with a Yjs document that its app has not opened. A
-   * neighbour with version 1 of anti-entropy does not reveal that.
-   */
+  /** Whether a neighbour is known not to have this replica open. Sync version 1 does not reveal that. */
   lacks(peer: PeerId, name: string): boolean {
     const neighbour = this.#neighbours.get(peer);
     return neighbour?.isKnown === true && neighbour.version > 1 && !neighbour.has.has(name);
@@ -335,18 +230,12 @@ export class AntiEntropy {
     return [...this.#neighbours.keys()];
   }
 
-  /**
-   * Whether this device has caught up by anti-entropy: it knows the state of at least one neighbour's replicas, and
-   * none of its own requests for missing data (`want` messages) is outstanding.
-   */
+  /** Whether some neighbour's summaries are known, and no `want` is outstanding. */
   get isCaughtUp(): boolean {
     return this.#asked.size === 0 && [...this.#neighbours.values()].some(({ isKnown }) => isKnown);
   }
 
-  /**
-   * Whether any neighbour has sent a summary of this replica. A neighbour sends none until it knows that this device is
-   * a member.
-   */
+  /** Whether a neighbour has summarised the replica. One that does not take this device for a member yet has not. */
   hasSummary(name: string): boolean {
     return [...this.#neighbours.values()].some(({ has }) => has.get(name)?.summary !== undefined);
   }
@@ -361,10 +250,7 @@ export class AntiEntropy {
     return this.#asked.size === 0 && this.isDelivered;
   }
 
-  /**
-   * Starts anti-entropy with a new neighbour by sending it a `hello`. A `hello` from that neighbour may already have
-   * arrived before this call.
-   */
+  /** Greets a new neighbour, whose own `hello` may have arrived already. */
   met(peer: PeerId): void {
     const neighbour = this.#neighbour(peer);
     neighbour.isMet = true;
@@ -383,16 +269,13 @@ export class AntiEntropy {
   }
 
   /**
-   * Sends a second `hello` to each neighbour from which none has arrived. This device may have lost the neighbour's
-   * `hello`, because after a failed disk write it discards the group's in-memory state and reloads it from disk. The
-   * neighbour then mistakes this device's first `hello` for the reply to its own, and does not answer it.
+   * Greets once more the neighbours that have sent no `hello`. After a failed write, this device may have lost a
+   * neighbour's `hello`, and the neighbour then takes the next `hello` from here for the answer to it.
    */
   #repeatHellos(): void {
     for (const neighbour of this.#neighbours.values()) {
       if (!neighbour.isMet || neighbour.helloTicks === 0 || (neighbour.helloTicks -= 1) > 0) continue;
-      // Expect one more `hello` in reply, because a neighbour that is merely slow will answer both this device's first
-      // `hello` and this repetition. A device answers every `hello` that it does not expect. So if the extra reply were
-      // not expected, the two devices would answer each other's `hello` messages for ever.
+      // A slow neighbour answers both. If its second answer were unexpected, the two would greet each other for ever.
       neighbour.hellos += 1;
       this.#sendHello(neighbour.peer);
     }
@@ -413,18 +296,13 @@ export class AntiEntropy {
     const neighbour = this.#neighbours.get(peer);
     if (neighbour === undefined || neighbour.version === version) return;
     this.#setVersion(neighbour, version);
-    // Until it announced its version, the neighbour was assumed to run release 8aa7245 (group protocol v1), so the
-    // replica summaries sent to it left out the data that this old release cannot read. Send it the full summaries of
-    // the replicas that have such data.
+    // Until now the neighbour has had only the summaries for sync version 1, which omit some data.
     const hidden = [...this.#replicas].filter(([, replica]) => forLegacy(replica) !== undefined);
     if (hidden.length > 0)
       this.#sendHave(peer, Object.fromEntries(hidden.map(([name, { summary }]) => [name, summary()])));
   }
 
-  /**
-   * Records a neighbour's version, which may arrive after its summaries and its first requests. Only from version 2 on
-   * do two neighbours tell each other which replicas they have not opened, so this catches up on that.
-   */
+  /** The version may arrive late. Only from version 2 on do neighbours say which replicas are closed, so catch up. */
   #setVersion(neighbour: Neighbour, version: number): void {
     if (neighbour.version === version) return;
     neighbour.version = version;
@@ -441,10 +319,7 @@ export class AntiEntropy {
     this.#ask(nowMs);
   }
 
-  /**
-   * Announces local changes to all neighbours at once.
-   * @param only the names of the replicas that changed. By default, all are compared with their last summaries
-   */
+  /** Announces local changes to all neighbours. `only` names the changed replicas; by default all are compared. */
   changed(only: Iterable<string> = this.#replicas.keys()): void {
     const summaries: Record<string, unknown> = {};
     for (const name of only) {
@@ -463,8 +338,7 @@ export class AntiEntropy {
   }
 
   /**
-   * Requests the named replicas from neighbours, even if the state that those neighbours last reported shows nothing
-   * new. Call it when there is other evidence, such as a member's heartbeat, that this device has missed data.
+   * Requests these replicas after a sign of a loss, whatever the neighbours' summaries say.
    * @param only the neighbours to ask. By default, all
    */
   missed(names: readonly string[], nowMs: number, only?: readonly PeerId[]): void {
@@ -476,10 +350,7 @@ export class AntiEntropy {
     this.#ask(nowMs);
   }
 
-  /**
-   * Resends `hello` where needed, times out requests, and sends changed summaries to the neighbours. Call it every few
-   * seconds.
-   */
+  /** Repeats greetings, times out requests and announces changes. Call it every few seconds. */
   tick(nowMs: number): void {
     for (const peer of this.#toGreet) {
       this.#neighbour(peer).isServed = false;
@@ -488,8 +359,7 @@ export class AntiEntropy {
     this.#toGreet.clear();
     this.#repeatHellos();
     for (const [name, { peer, untilMs }] of this.#asked) {
-      // Keep waiting for the answer to a `want` until its deadline. A deadline more than one full timeout away means
-      // that the clock was set back since the request, so the request is then treated as timed out.
+      // A deadline that is too far ahead means that the clock was set back, and counts as expired.
       if (nowMs < untilMs && nowMs >= untilMs - TIMEOUT_MS) continue;
       this.#release(name);
       this.#isHeldUp ||= this.#first.includes(name);
@@ -519,10 +389,7 @@ export class AntiEntropy {
     if (this.#neighbours.has(peer)) this.#toGreet.add(peer);
   }
 
-  /**
-   * Records that a neighbour has received one part of a delta (a `give` message) from this device. Only a limited
-   * number of parts may be in flight to each neighbour, so the next one can now be sent.
-   */
+  /** Notes that one part has arrived at the neighbour, which frees a slot of the window. */
   delivered(to: PeerId): void {
     const neighbour = this.#neighbours.get(to);
     if (neighbour === undefined || neighbour.sent === 0) return;
@@ -554,16 +421,11 @@ export class AntiEntropy {
     return neighbour;
   }
 
-  /**
-   * Handles a neighbour's `hello`, which carries a hash of the summaries of its replicas. If several neighbours send
-   * the same hash, only the first is asked for those summaries, and its answer is used for all of them.
-   */
+  /** Neighbours with equal hashes have equal summaries, so only the first of them is asked for its summaries. */
   #onHello(from: PeerId, neighbour: Neighbour, { hash }: MessageOf<'hello'>, nowMs: number): void {
     neighbour.hellos = Math.max(-1, neighbour.hellos - 1);
     neighbour.helloTicks = 0;
-    // Each side sends one `hello` when two devices become neighbours. An extra one means that the neighbour has reset
-    // its in-memory state of the group, as it does after a failed disk write, and no longer knows which data this
-    // device has. So send it a new `hello`, to start anti-entropy afresh.
+    // The neighbour has reloaded its state, as after a failed write, and no longer knows this device's summaries.
     if (neighbour.isMet && neighbour.hellos < 0) this.#toGreet.add(from);
     const ours = this.#summaries;
     if (hash === this.#port.hashOf(ours)) return this.#learn([neighbour], ours, nowMs);
@@ -581,9 +443,7 @@ export class AntiEntropy {
     if (hash !== undefined && hash === this.#port.hashOf(summaries))
       return this.#learn(this.#waitingFor(hash), summaries, nowMs);
     this.#learn([neighbour], summaries, nowMs);
-    // When several neighbours send the same hash of their summaries in a `hello`, only one is asked for the summaries,
-    // and its answer serves for all. This neighbour's answer does not match the hash that it sent, so send a separate
-    // request to each neighbour whose summaries this device still awaits.
+    // The neighbour has changed since its `hello`, so it cannot answer for others with that hash.
     if (hash !== undefined) this.#askEachForAll();
   }
 
@@ -623,19 +483,12 @@ export class AntiEntropy {
     this.#ask(nowMs);
   }
 
-  /**
-   * The neighbours that have sent this hash of their replica summaries in a `hello`, and for which this device is still
-   * waiting to learn the summaries themselves.
-   */
+  /** The neighbours whose `hello` had this hash, and whose summaries are still unknown. */
   #waitingFor(hash: string): readonly Neighbour[] {
     return [...this.#neighbours.values()].filter((neighbour) => neighbour.hash === hash);
   }
 
-  /**
-   * Requests the replica summaries of every neighbour that has so far sent only a hash of them, in its `hello`.
-   * Normally, of several neighbours with the same hash only one is asked, and its answer is used for them all. This is
-   * the fallback for when that answer does not arrive or does not match the hash.
-   */
+  /** Asks each neighbour with an unresolved hash for its summaries, instead of waiting for one to answer for all. */
   #askEachForAll(): void {
     for (const [peer, neighbour] of this.#neighbours) {
       if (neighbour.hash !== undefined) this.#port.send(peer, ASK_FOR_ALL);
@@ -643,10 +496,7 @@ export class AntiEntropy {
     }
   }
 
-  /**
-   * Records `summaries`, which describe the contents of each replica, as the state of every one of `neighbours`. Then
-   * requests the data that neighbours have and this device lacks.
-   */
+  /** Records the summaries for these neighbours, and requests the data that this device lacks. */
   #learn(neighbours: readonly Neighbour[], summaries: Readonly<Record<string, unknown>>, nowMs: number): void {
     const known = Object.entries(summaries).filter(([name]) => this.#replicas.has(name));
     if (neighbours.some(({ isKnown, has }) => !isKnown || known.some(([name]) => !has.has(name))))
@@ -665,17 +515,12 @@ export class AntiEntropy {
       this.#port.learned?.(neighbour.peer, summaries);
     }
     for (const [name] of known) this.#open.add(name);
-    // If these neighbours sent a summary of a replica that is fetched before all others, such as the membership log,
-    // they may have just learned that this device is a member. They would then answer requests for data that they
-    // refused before, so compare all their summaries with this device's replicas again.
+    // Their membership has changed. They may now count this device as a member, and give data that they withheld.
     if (known.some(([name]) => this.#first.includes(name))) this.#recheck(neighbours);
     this.#ask(nowMs);
   }
 
-  /**
-   * Compares the neighbours' full summaries with this device's replicas again. After a change of the members or the
-   * secrets, this device may accept messages that it had to ignore before.
-   */
+  /** Compares the full summaries again: after a change of the members or the secrets, other messages may count. */
   #recheck(neighbours: Iterable<Neighbour> = this.#neighbours.values()): void {
     for (const { has } of neighbours)
       for (const [name, { summary, unmerged }] of has) {
@@ -684,19 +529,13 @@ export class AntiEntropy {
       }
   }
 
-  /**
-   * Forgets this device's outstanding request (`want`) for the data that it lacks in the named replica, so that it can
-   * send a new request to any neighbour.
-   */
+  /** Ends the outstanding `want` for a replica, so that a neighbour can be asked again. */
   #release(name: string): void {
     this.#asked.delete(name);
     this.#open.add(name);
   }
 
-  /**
-   * Moves a neighbour that gave nothing new to the end of the order in which neighbours are asked.
-   * @param empty a replica for which the neighbour has no more data
-   */
+  /** Moves a neighbour that gave nothing new to the end of the order. @param empty a replica of which it has no more */
   #comesLast(peer: PeerId, empty?: string): void {
     const neighbour = this.#neighbours.get(peer);
     if (neighbour === undefined) return;
@@ -706,11 +545,7 @@ export class AntiEntropy {
     this.#neighbours.set(peer, neighbour);
   }
 
-  /**
-   * For each replica in which this device lacks data, sends a `want` to one neighbour that has the data. Once no `want`
-   * is outstanding, it sends the neighbours up-to-date summaries of the local replicas that the received deltas have
-   * changed.
-   */
+  /** Sends one neighbour a `want` for each replica that is behind. Once none is outstanding, announces the changes. */
   #ask(nowMs: number): void {
     for (const name of [...this.#first, ...this.#open]) {
       if (this.#open.delete(name)) this.#askFor(name, nowMs);
@@ -729,10 +564,8 @@ export class AntiEntropy {
         has.set(name, { summary, unmerged: undefined });
         continue;
       }
-      // Do not request this replica from a neighbour whose data this device would discard, because the neighbour is not
-      // known to be a member. The request (`want`) would time out again and again, and this device would never consider
-      // itself up to date. Keep the replica among those to be requested later, since the neighbour may yet turn out to
-      // be a member.
+      // The answer would be dropped, so the `want` would time out again and again, and this device would never be
+      // caught up. The replica stays open, since the neighbour may yet turn out to be a member.
       if (!this.#port.mayGive(peer, name)) {
         this.#open.add(name);
         continue;
@@ -746,19 +579,13 @@ export class AntiEntropy {
     }
   }
 
-  /**
-   * Tells a neighbour that a replica is not open on this device, by sending `null` in place of its summary. A neighbour
-   * with version 1 of anti-entropy is not told, since it would mistake `null` for a real summary.
-   */
+  /** Sends `null` for a replica that is not open here, except to sync version 1, which would take it for a summary. */
   #sendGone({ peer, version, untold }: Neighbour, name: string): void {
     if (version > 1) this.#port.send(peer, { type: 'have', summaries: { [name]: null } });
     else if (untold.join().length < MAX_UNTOLD_CHARACTERS) untold.push(name);
   }
 
-  /**
-   * Sends a neighbour the summaries of this device's replicas, such as their version vectors. They are split over
-   * several `have` messages if they are too large for one, as in a group with a thousand Yjs documents.
-   */
+  /** Sends summaries in several messages if needed, since those of a thousand documents do not fit one. */
   #sendHave(to: PeerId, summaries: Readonly<Record<string, unknown>>): void {
     const isLegacy = this.#neighbours.get(to)?.version === 1;
     for (const part of inParts(isLegacy ? this.#forLegacy(summaries) : summaries))
@@ -826,10 +653,7 @@ function applies(replica: Replica, parts: readonly Uint8Array[]): boolean {
   }
 }
 
-/**
- * The payload of a `want`: this device's summary of the replica. If the replica is a set of ids, it is the missing ids
- * instead, where those are fewer.
- */
+/** The summary for a `want`: this device's own, or for a set the missing ids, whichever is shorter. */
 function requestFor(replica: AnyReplica, theirs: unknown): unknown {
   if ('request' in replica) return replica.request();
   const ours = replica.summary();
@@ -846,10 +670,7 @@ function forLegacy(replica: AnyReplica | undefined): Pick<Replica, 'summary' | '
   return replica !== undefined && 'forLegacy' in replica ? replica.forLegacy() : undefined;
 }
 
-/**
- * Returns the version of the anti-entropy protocol that a neighbour speaks. A neighbour states it in the `summary`
- * field of the `want` by which it asks for the summaries of all replicas. Version 1 sends `null` in that field.
- */
+/** The sync version in a request for all summaries. Version 1 sends `null`. */
 function versionIn(summary: unknown): number {
   const version = isRecord(summary) ? summary['version'] : undefined;
   return typeof version === 'number' ? version : 1;

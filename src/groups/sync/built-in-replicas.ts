@@ -12,19 +12,15 @@ import { isRecord } from './summaries.ts';
 import type { PartialReplica, Replica, SetReplica, VersionedReplica } from './anti-entropy.ts';
 import { listOf } from '../messages/wire-format-codecs.ts';
 
-/**
- * The most membership statements merged from one delta, since each costs a signature check. That is enough for a full
- * group of 256 devices.
- */
+/** The most statements merged from one delta: more than 256 devices need. Each costs a signature check. */
 const MAX_STATEMENTS = 2_048;
 /** The most bytes in one encoded delta. A delta has to hold a message of 1 MiB, or the statements of all members. */
 const MAX_PACKED_BYTES: number = 4 * 2 ** 20;
 
 /**
- * Presents the membership log to anti-entropy as two replicas. The replica `membership` has the statements that release
- * 8aa7245 (group protocol v1) can read, and the replica `more` has the rest. Nodes of that release do not know `more`,
- * so they never request statements that they cannot read.
- * @param merge adds statements to the membership log, and returns whether anything changed
+ * The membership statements, as two replicas. `more` has those that release 8aa7245 cannot read. That release does not
+ * know this replica, and so never asks for it.
+ * @param merge adds statements, and returns whether anything changed
  */
 export function membershipReplicas(
   members: MembershipLog,
@@ -34,8 +30,7 @@ export function membershipReplicas(
   const replica = (isExtended: boolean): SetReplica => {
     return {
       isSet: true,
-      // Release 8aa7245 lacks the replica `more`, which holds the statements that it cannot read. While that replica is
-      // empty it has no summary, so that the hash in `hello` can equal that of a node of that release.
+      // An empty `more` has no summary, so that the hash of all summaries can equal that of release 8aa7245.
       summary: () => {
         const ours = members.signed(isExtended);
         return isExtended && ours.size === 0 ? undefined : [...ours.keys()];
@@ -44,10 +39,7 @@ export function membershipReplicas(
       missing: (theirs, maxBytes) => {
         const isWanted = wantedBy(theirs);
         const list = [...members.signed(isExtended)].flatMap(([id, signed]) => (isWanted(id) ? [signed] : []));
-        // The membership log is synced as two replicas: `roll`, and an extension for statements that release 8aa7245
-        // cannot read. Only a delta of the extension is cut to `maxBytes`. A delta of `roll` is sent whole, since the
-        // receiver accepts a member's admission only if it also has the admission of that member's inviter, and so on
-        // back to the group's creator.
+        // `roll` is never cut, since a grant counts only together with the grants above it.
         return packed(isExtended ? upTo(maxBytes, list) : list);
       },
       merge: (bytes) => {
@@ -61,11 +53,7 @@ export function membershipReplicas(
   return { membership: replica(false), more: replica(true) };
 }
 
-/**
- * Creates the replica through which anti-entropy exchanges the group's epoch secrets. It offers and accepts only
- * secrets whose hashes appear in the membership log.
- * @param changed called when this device has received a secret that it lacked
- */
+/** The secrets of key rotations that the membership log names. @param changed called when there is a new secret */
 export function secretsReplica(members: MembershipLog, ring: Keyring, changed: () => void): SetReplica {
   const missing = (): readonly string[] => members.secrets.filter((hash) => !ring.has(hash));
   return {
@@ -82,9 +70,9 @@ export function secretsReplica(members: MembershipLog, ring: Keyring, changed: (
 }
 
 /**
- * Wraps a group's message log as a replica, so that anti-entropy can reconcile it.
- * @param read decodes the signed messages that another member has sent, and returns those that pass verification
- * @param take stores one verified message, and returns whether this device did not have it before
+ * The message log as a replica.
+ * @param read decodes and verifies received messages
+ * @param take stores one, and returns whether it was new
  */
 export function logReplica(
   log: MessageLog,
@@ -108,11 +96,7 @@ export function logReplica(
   };
 }
 
-/**
- * Encodes log entries for an anti-entropy delta without repeating their authors' ids. Each signed entry begins with its
- * author's id. That prefix is cut off, and is listed once, as an element of its own, before each series of consecutive
- * entries by that author.
- */
+/** Encodes the messages of a delta, which names each author once, ahead of that author's messages. */
 function withoutAuthors(entries: readonly Entry[]): readonly Uint8Array[] {
   return entries.flatMap(({ author, signed }, i) =>
     (entries[i - 1]?.author === author ? [] : [signed.subarray(0, AUTHOR_BYTES)]).concat(signed.subarray(AUTHOR_BYTES)),
@@ -128,10 +112,7 @@ function withAuthors(list: readonly Uint8Array[]): readonly Uint8Array[] {
   });
 }
 
-/**
- * Makes a test for the ids that a member needs. The member's summary is either a list of the ids that it has, or a
- * record whose fields are the ids that it wants.
- */
+/** Tests whether a member needs an id. Its summary is a list of the ids it has, or a record of those it wants. */
 export function wantedBy(theirs: unknown): (id: string) => boolean {
   if (isRecord(theirs)) return (id) => Object.hasOwn(theirs, id);
   const known = new Set(idsOf(theirs));

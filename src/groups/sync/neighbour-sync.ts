@@ -36,9 +36,7 @@ export interface NeighboursPort {
   readonly members: MembershipLog;
   readonly log: MessageLog;
   readonly ring: Pick<Keyring, 'seal' | 'open'>;
-  // The remaining properties of this port, from `keepers` to `author`, are components of the group's state machine that
-  // are created after `NeighbourSync`, the class that receives the port. They are still undefined while its constructor
-  // runs, so that constructor must not read them.
+  // These parts of the core are created later, so the constructor must not read them.
   readonly keepers: Pick<KeeperSelection, 'isReading' | 'reviewSoon' | 'reviewIfDue'>;
   readonly membership: Pick<MembershipWriter, 'isIn' | 'keyChanges'>;
   readonly forks: Pick<ForkRepair, 'tipsOf' | 'compare'>;
@@ -56,11 +54,7 @@ export class NeighbourSync {
   readonly #port: NeighboursPort;
   readonly #outsiders: NonMemberSyncGate;
   readonly #goodbye: GoodbyeTracker;
-  /**
-   * The neighbours that were members of the group before the core's current event first changed the membership.
-   * `undefined` if the event has not changed it. At the end of the event, the list is used to find the neighbours that
-   * were just removed.
-   */
+  /** The neighbours who were members before this event's first change of the members, if there was one. */
   #wereIn: readonly PeerId[] | undefined;
 
   constructor(port: NeighboursPort) {
@@ -85,13 +79,8 @@ export class NeighbourSync {
   }
 
   /**
-   * Says who has confirmed this device's departure from the group. The value is `undefined` while this device is a
-   * member, and until somebody has confirmed.
-   *
-   * If the device left of its own accord, the value is `'member'` or `'keeper'` once a member or a keeper has its
-   * goodbye and everything that it sent before. If somebody else removed the device, there is no goodbye. The value is
-   * then `'member'` once the device has caught up with a member by anti-entropy, which shows that the device has not
-   * been admitted again.
+   * The witness of this device's departure: a member or a keeper that has its goodbye and all before it. For a removed
+   * device, `'member'` once catching up has shown that no new grant waits for it.
    */
   get goodbye(): 'member' | 'keeper' | undefined {
     const { members, membership } = this.#port;
@@ -126,19 +115,13 @@ export class NeighbourSync {
     for (const message of syncMessagesOf(bytes)) this.#onMessage(from, message);
   }
 
-  /**
-   * Reads an unsigned delivery receipt: the element of a neighbour's version vector that says which of this device's
-   * messages it has. It is not encrypted with the group key, so it is accepted only from members.
-   */
+  /** Reads a delivery receipt from a neighbour's version vector. It is unsigned, so only members may send one. */
   receiveReceipt(from: PeerId, line: unknown): void {
     const { our, members } = this.#port;
     if (members.isIn(from)) this.#onMessage(from, { type: 'have', summaries: { log: { [our]: line } } });
   }
 
-  /**
-   * Requests the messages again that arrived before this device had their group key or knew their author.
-   * @param isMissing true if a member's heartbeat named a message that this device lacks
-   */
+  /** Requests messages that arrived before they could be read. @param isMissing true if a heartbeat showed a loss */
   catchUp(isMissing: boolean = false): void {
     const { event, broadcasts } = this.#port;
     if (isMissing || broadcasts.isBehind) this.sync.missed(['log'], event.nowMs);
@@ -150,22 +133,12 @@ export class NeighbourSync {
     this.sync.tick(this.#port.event.nowMs);
   }
 
-  /**
-   * Notes that the group's members have changed. Once the group's core has handled its current event, newly removed
-   * neighbours are offered the statements that removed them, and anti-entropy messages that new members sent before
-   * they were known as members are processed.
-   * @param inside the neighbours who were members before the change
-   */
+  /** @param inside the neighbours who were members before the change */
   membersChanged(inside: readonly PeerId[]): void {
     this.#wereIn ??= inside;
   }
 
-  /**
-   * Call it after each event of the group's core. It does nothing unless the group's members have changed. If they
-   * have, it offers each neighbour that was just removed the signed statements that prove its removal. It also
-   * processes the anti-entropy messages that were queued because their senders were not known to be members, if those
-   * senders are members now.
-   */
+  /** Call it after each event. If the members changed, it turns away neighbours who are out, and admits new ones. */
   admit(): void {
     if (this.#wereIn === undefined) return;
     this.#outsiders.membersChanged(this.#wereIn);
@@ -188,11 +161,7 @@ export class NeighbourSync {
     event.notify({ type: 'sync', ...this.state });
   }
 
-  /**
-   * Call it at the end of each event. It encrypts and sends the anti-entropy messages that were batched for each
-   * neighbour during the event. It also records any new report of which keepers have all of this device's data, which
-   * shows whether a keeper has this device's goodbye if the device has left the group.
-   */
+  /** The last step of each event: notes what keepers have, and encrypts the packets. */
   flush(): void {
     for (const update of this.#port.event.outcome.updates)
       if (update.type === 'keepers') this.#goodbye.keepers = update.keepers;
@@ -201,10 +170,8 @@ export class NeighbourSync {
 
   #onMessage(from: PeerId, message: SyncMessage): void {
     const { event, members, membership, forks, ephemeral, author } = this.#port;
-    // An anti-entropy `hello` carries its sender's status: the value that the sender's app shows to the members with
-    // `group.show`. It is accepted only from members, unless this device is not a member itself: a newcomer does not
-    // know the members yet. In the other direction, this device omits its own status from a `hello` to a peer that it
-    // does not know as a member. Once that peer is known as one, it gets the status in answer to its first heartbeat.
+    // A `hello` has a status only for members. A newcomer does not know the members yet, so it accepts any. Others get
+    // this device's status in answer to their first heartbeat.
     if (message.type === 'hello' && (members.isIn(from) || !membership.isIn))
       this.#notify(from, 'hello', { status: message.status });
     if (message.type === 'give' && message.name === HEARTBEATS)
@@ -218,9 +185,8 @@ export class NeighbourSync {
   }
 
   /**
-   * Draws two confirmations from a neighbour's anti-entropy summaries. If this device has left the group, the summary
-   * of the membership log shows whether the neighbour has received its goodbye. The version vector of the message log
-   * shows which messages from this user's devices the neighbour has, and so serves as a delivery receipt.
+   * Reads a neighbour's summaries: they may confirm this device's goodbye, and the version vector is a delivery receipt
+   * for the messages of all devices of this user.
    */
   #learned(from: PeerId, { [MEMBERSHIP_REPLICA]: membership, log: vector }: Readonly<Record<string, unknown>>): void {
     const { our, event, members, log } = this.#port;
@@ -231,11 +197,7 @@ export class NeighbourSync {
     if (data !== undefined) this.#notify(from, 'got', data);
   }
 
-  /**
-   * Passes two kinds of data from a neighbour's anti-entropy messages to the app's `Group` object: the presence status
-   * of the neighbour's user, and delivery receipts. They arrive unsigned, but are passed on in the same shape as an
-   * ephemeral message.
-   */
+  /** Passes a neighbour's unsigned claim to the handle, in the shape of an ephemeral message. */
   #notify(author: PeerId, kind: string, data: unknown): void {
     this.#port.event.notify({ type: 'now', message: { author, kind, number: 0, data } });
   }

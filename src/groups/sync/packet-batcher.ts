@@ -12,10 +12,8 @@ export interface PacketsPort {
   /** Whether the neighbour speaks version 1 of anti-entropy, which cannot read packets of several messages. */
   isLegacy(peer: PeerId): boolean;
   /**
-   * Encrypts a packet, which is a batch of anti-entropy messages, and sends it to a neighbour.
-   * @param hasDelta whether the packet carries data of a replica, as a `give` message does. If so, call
-   *   {@link PacketBatcher.delivered} once the neighbour has received the packet
-   * @returns whether the packet could be encrypted and was queued for sending
+   * Encrypts and queues a packet, and returns whether it could.
+   * @param hasDelta if true, call {@link PacketBatcher.delivered} once it has arrived
    */
   send(to: PeerId, content: Uint8Array, hasDelta: boolean): boolean;
 }
@@ -33,10 +31,7 @@ export class PacketBatcher {
   readonly #port: PacketsPort;
   /** The unsent packet of each neighbour. Call {@link send} for each at the end of an event. */
   readonly waiting: Map<PeerId, Packet> = new Map<PeerId, Packet>();
-  /**
-   * For each neighbour, one count for each unacknowledged packet that carries replica data, oldest first: the number of
-   * anti-entropy messages with such data in that packet.
-   */
+  /** For each neighbour, the number of delta parts in each unacknowledged packet, oldest first. */
   readonly #partsInFlight = new Map<PeerId, number[]>();
 
   constructor(port: PacketsPort) {
@@ -55,10 +50,7 @@ export class PacketBatcher {
     if (this.#port.isLegacy(to)) this.send(to);
   }
 
-  /**
-   * Notes that the neighbour has received the oldest unacknowledged packet that contains `give` messages.
-   * @returns the number of `give` messages in that packet
-   */
+  /** Notes that the oldest packet with delta parts has arrived. @returns the number of its parts */
   delivered(to: PeerId): number {
     return this.#partsInFlight.get(to)?.shift() ?? 1;
   }

@@ -13,15 +13,9 @@ export interface GroupMapPort extends Pick<MapPort, 'our' | 'sign' | 'isGenuine'
   readonly members: MembershipLog;
   /** When this device was last restored from a backup, if ever. */
   restored(): number | undefined;
-  /**
-   * Returns the effects, such as writes and outgoing messages, that the group's core has collected so far for the event
-   * that it is handling.
-   */
+  /** The effects of the current event. */
   outcome(): EventOutcome;
-  /**
-   * Called after this device has written to the group's shared map, so that the change is replicated to neighbours and
-   * keepers.
-   */
+  /** Called after a local write, which neighbours and keepers should get. */
   wrote(): void;
   /** Called with those keys of the group's shared map whose values may have changed. */
   changed(keys: readonly string[]): void;
@@ -29,20 +23,11 @@ export interface GroupMapPort extends Pick<MapPort, 'our' | 'sign' | 'isGenuine'
 
 /** The name of the map's replica, and the key prefix of its saved entries. */
 export const MAP = 'map';
-/**
- * The key in the shared map that records that an invite link was made. Such a group no longer counts as private to one
- * user.
- */
+/** The key that records that an invite link was made. Such a group no longer counts as private. */
 export const INVITED = 'invited';
-/**
- * The most bytes that one device may have in a group's shared map (our choice). With the maximum of 256 devices, the
- * map then has at most 16 MiB.
- */
+/** The bytes that one device may write (our choice: 16 MiB with 256 devices). */
 const MAX_BYTES: number = 64 * 1_024;
-/**
- * The most bytes that one device may have in the shared map of the group of a person's devices, which may list
- * thousands of friends.
- */
+/** The bytes that one device may write in the group of a person's devices, which may list thousands of friends. */
 const MAX_OWN_BYTES: number = 2 * 2 ** 20;
 
 export class SharedMapWiring {
@@ -65,19 +50,15 @@ export class SharedMapWiring {
     this.replica = new SharedMap({ our, sign, isGenuine, mayWrite, changed }, maxBytes, saved);
   }
 
-  /**
-   * The values in the group's shared map, by key. Returns the same `Map` instance until an entry of the shared map is
-   * written or dropped.
-   */
+  /** The map's values, by key. It is the same object until something changes. */
   get values(): ReadonlyMap<string, unknown> {
     return this.replica.values;
   }
 
   /**
-   * Writes values to the group's shared map, which is replicated to all members. A value of `null` deletes its key.
-   * @returns `false` if the group's protocol version has no shared map, if this device is not a member, or if the write
-   *   exceeds this device's quota in the map. The whole group operation that called this method then fails, and has no
-   *   effect
+   * Writes values that all members get. `null` deletes one.
+   * @returns `false`, refusing the event, if the protocol has no map, this device is no member, or its quota is
+   * exceeded
    */
   put(values: Readonly<Record<string, unknown>>): boolean {
     const { our, protocol, members, restored, wrote } = this.#port;
@@ -89,30 +70,21 @@ export class SharedMapWiring {
     return outcome.refused === undefined;
   }
 
-  /**
-   * Writes a value to the shared map on a best-effort basis: if it would exceed this device's byte quota, it is dropped
-   * without an error.
-   */
+  /** Writes a value on a best-effort basis: if there is no room, it is dropped, and the event is not refused. */
   note(key: string, value: unknown): void {
     if (JSON.stringify(this.values.get(key)) !== JSON.stringify(value)) this.noteAll({ [key]: value });
   }
 
   /**
-   * Writes a value to the shared map, unless it would exceed this device's byte quota. The write takes place even if
-   * another member has already written the same value, whereas the method {@link note} skips it then. A member's writes
-   * are valid only while it is in the group, so writing the value again keeps it in the map when that other member
-   * leaves.
+   * Like {@link note}, but this device gets an entry of its own even if another member has written the same value. The
+   * value then stays in the map when that member leaves.
    */
   noteOwn(key: string, value: unknown): void {
     const known = [this.values.get(key), this.replica.ownValue(key, this.#port.restored())];
     if (known.some((one) => JSON.stringify(one) !== JSON.stringify(value))) this.noteAll({ [key]: value }, true);
   }
 
-  /**
-   * Writes several values to the shared map, all or none. If they would exceed this device's byte quota, they are
-   * dropped without an error.
-   * @param isForced whether to write also the values that the map has already
-   */
+  /** Like {@link note} for several values, all or none. `isForced` also writes those that the map has already. */
   noteAll(values: Readonly<Record<string, unknown>>, isForced?: boolean): void {
     const { our, members, restored, wrote } = this.#port;
     if (members.isIn(our) && this.replica.put(values, restored(), isForced)) wrote();

@@ -7,30 +7,18 @@ import { utf8Length } from '../../marks/name-validation.ts';
 
 /** The most bytes of a delta or a summary that one message carries: with its framing it fits a payload of 64 KiB. */
 export const PART_BYTES: number = 48 * 1024;
-/**
- * The most bytes that this device stores of one neighbour's summary of one replica. The version vector of a group with
- * the maximum number of devices takes about half of this.
- */
+/** The most bytes retained of one summary of one neighbour. The version vector of a full group takes half. */
 const MAX_SUMMARY_BYTES: number = 256 * 1024;
-/**
- * A sentinel that takes the place of a neighbour's anti-entropy summary of a replica when this device does not know
- * that summary. The neighbour may then have any of the replica's data.
- */
+/** Stands for a summary that is not known: the neighbour may have anything. */
 export const UNKNOWN: symbol = Symbol('unknown');
 
 export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null && !Array.isArray(value) && !isBytes(value);
 }
 
-/**
- * Updates this node's copy of a neighbour's summary of a replica, such as its version vector, and returns the result.
- * @param given the summary known so far, which may be mutated
- * @param changes the changed fields of that summary, from the neighbour's `have` message
- */
+/** Applies the changed fields of a `have` to the summary known so far. A record in `given` may be mutated. */
 export function merged(given: unknown, changes: unknown): unknown {
-  // A neighbour first summarises a replica that is a set as an array of the ids of all its elements. Its later `have`
-  // messages carry an object whose keys are only the new ids. So convert the array to such an object before merging the
-  // two.
+  // A set's first summary is a list of all ids, and each later one a record of the new ids.
   const before = isRecord(changes) ? asRecord(given) : given;
   if (!isRecord(before) || !isRecord(changes)) return isRecord(changes) ? { ...changes } : changes;
   return sizeOf(before) > MAX_SUMMARY_BYTES ? UNKNOWN : Object.assign(before, changes);
@@ -47,10 +35,7 @@ function sizeOf(value: unknown): number {
   );
 }
 
-/**
- * Splits the anti-entropy summaries of several replicas, such as their version vectors, into parts that each fit one
- * message. A single summary that is too large for a message is split too, if it is a list of ids or an object.
- */
+/** Cuts summaries into parts that fit a payload. A list or a record that does not fit one is cut, too. */
 export function inParts(summaries: Readonly<Record<string, unknown>>): readonly Readonly<Record<string, unknown>>[] {
   const pieces = Object.entries(summaries).flatMap(([name, summary]) =>
     sizeOf(summary) > PART_BYTES ? cut(summary).map((piece) => [name, piece] as const) : [[name, summary] as const],
@@ -70,9 +55,7 @@ export function inParts(summaries: Readonly<Record<string, unknown>>): readonly 
 }
 
 function cut(summary: unknown): readonly unknown[] {
-  // A replica's summary that is too large for one anti-entropy message is split into smaller ones here. An array of
-  // strings is a set of ids, so it can be split between any two elements. Any other array may be a tuple whose
-  // positions matter, so it is not split.
+  // Only a list of strings is a set. Any other list may be a tuple, which must stay whole.
   const isList = Array.isArray(summary) && summary.every((one) => typeof one === 'string');
   if (!isList && !isRecord(summary)) return [summary];
   const fields = Object.entries(summary);
@@ -84,10 +67,7 @@ function cut(summary: unknown): readonly unknown[] {
   });
 }
 
-/**
- * Truncates a summary that lists the ids in a set, if it is too long for a `want`. The neighbour then also sends the
- * elements whose ids were cut off, although this device has them.
- */
+/** Truncates a list that does not fit a `want`. The delta then repeats some ids that this device has. */
 export function short(summary: unknown): unknown {
   if (summary === undefined) return null;
   return Array.isArray(summary) && sizeOf(summary) > PART_BYTES ? cut(summary)[0] : summary;
@@ -100,19 +80,13 @@ export function pick(
   return Object.fromEntries(fields.flatMap((field) => (field in record ? [[field, record[field]]] : [])));
 }
 
-/**
- * The fields that differ between two summaries of a replica, with their new values. If either summary is not a plain
- * object, the new one is returned whole.
- */
+/** The fields of a record that changed. Any other summary is returned whole. */
 export function changedFields(before: unknown, now: unknown): unknown {
   if (!isRecord(before) || !isRecord(now)) return now;
   return Object.fromEntries(Object.entries(now).filter(([field, value]) => !isSame(before[field], value)));
 }
 
-/**
- * Turns a summary that is a list of ids into a record whose fields are the ids, so that it can be compared and merged
- * field by field. Any other summary is returned as it is.
- */
+/** Turns a list of ids into a record whose fields are the ids. */
 export function asRecord(summary: unknown): unknown {
   return Array.isArray(summary) ? Object.fromEntries(summary.map((name) => [String(name), 1])) : summary;
 }

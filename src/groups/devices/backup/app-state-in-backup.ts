@@ -22,11 +22,7 @@ export interface BackedUpApp {
   readonly saved: readonly (readonly [string, Uint8Array])[];
   /** Each timer's wire, and its due time in ms since 1970. */
   readonly timers: readonly (readonly [string, number])[];
-  /**
-   * The app's seen-set, oldest entry first. Each entry is a rumor's id, followed by one byte that packs the rumor's hop
-   * count and two flags: whether this node has delivered the rumor to the app, and whether it has forwarded it to
-   * peers.
-   */
+  /** The seen-set, oldest first: each rumor's id, and the byte that `packSeen` makes. */
   readonly seen: Uint8Array;
 }
 
@@ -35,10 +31,7 @@ export type PauseApp = <T>(name: string, read: () => Promise<T>) => Promise<T>;
 
 const SEEN_BYTES = ID_BYTES + 1;
 
-/**
- * Reads the saved state and the seen-set of each of the user's apps for a backup, whether or not the app is running. A
- * running app is paused meanwhile, so that its seen-set and its state are from the same moment.
- */
+/** Reads the state and seen-set of each app. A running app is paused, so that both are from the same moment. */
 export async function readApps(store: Store, our: PeerId, pause: PauseApp): Promise<readonly BackedUpApp[]> {
   const apps: BackedUpApp[] = [];
   for (const name of store.agents.filter(mayBeApp)) {
@@ -52,10 +45,7 @@ export async function readApps(store: Store, our: PeerId, pause: PauseApp): Prom
   return apps;
 }
 
-/**
- * Whether a saved agent is one of the user's apps. `node.run` marks apps in the database, but release 9ff840f did not,
- * so an unmarked agent also counts if it has gossiped, or has a gossip config.
- */
+/** An app that last ran under release 9ff840f has no marker. It is recognised by having gossiped, or by its config. */
 async function isApp(store: Store, name: string): Promise<boolean> {
   if (await isMarked(store, name)) return true;
   const state = await store.readAgent(name);
@@ -68,10 +58,7 @@ async function seenBy(store: Store, name: string): Promise<readonly Remembered[]
   return seen;
 }
 
-/**
- * Converts an app's saved state for a backup. It leaves out the rumors that are held for proxy passing: only this
- * device may pass them on, or they would be published twice.
- */
+/** Leaves out the rumors that wait for a proxy: only this device may pass them on, or they would be published twice. */
 function backedUp(name: string, state: SavedAgent, remembered: readonly Remembered[], our: PeerId): BackedUpApp {
   const saved = new Map(state.saved);
   // The count is this device's, and must not replace that of the device which restores the backup.
@@ -84,9 +71,7 @@ function backedUp(name: string, state: SavedAgent, remembered: readonly Remember
     const isHandled = (dataIn(value) as { readonly delivered?: unknown } | undefined)?.delivered === true;
     if (isHandled) all.push({ id, hops: 0, delivered: true, relayed: false });
   }
-  // A user's devices merge their changes to the gossip config by a version vector for each field. A field that is saved
-  // without one counts as written by whichever device reads it. So include a version vector for every field in the
-  // backup, or a device that restores the backup would count as the author of such a field.
+  // Saves the config's versions, or the restored device would take an unversioned choice for one of its own.
   const versions = versionsOf(choicesIn((key) => dataIn(saved.get(key)), our));
   if (saved.has(CONFIG_PATH)) saved.set(VERSIONS_KEY, encodePayload(versions));
   const seen = new Uint8Array(all.length * SEEN_BYTES);
@@ -97,10 +82,7 @@ function backedUp(name: string, state: SavedAgent, remembered: readonly Remember
   return { name, saved: [...saved], timers: [...state.timers].filter(([wire]) => !isReserved(wire)), seen };
 }
 
-/**
- * The database changes that restore an app from a backup. If the app already has a gossip config on this device, that
- * config stays, and is merged with the backup's later.
- */
+/** The store changes that restore an app. An existing config stays, and is merged with that of the backup later. */
 export async function changesOf(store: Store, { name, saved, timers, seen }: BackedUpApp): Promise<EventChanges> {
   const [config] = await store.readValues(name, [CONFIG_PATH]);
   const remember = Array.from({ length: Math.floor(seen.length / SEEN_BYTES) }, (_, i) => ({
@@ -120,10 +102,7 @@ export async function changesOf(store: Store, { name, saved, timers, seen }: Bac
   };
 }
 
-/**
- * Keeps an object's local calls when a backup of 0.3 is restored over a log of 0.3. Such segments are only numbered,
- * so the backup's overwrite the local ones. Later segments have names of their own, and the object merges them.
- */
+/** Keeps local calls when a 0.3 backup is restored over a 0.3 log, whose numbered segments it would overwrite. */
 async function unpackedCalls(
   store: Store,
   name: string,

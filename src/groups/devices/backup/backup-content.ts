@@ -43,15 +43,9 @@ export interface NodeOnDisk {
   readonly store: Store;
   readonly identity: Identity;
   readonly limits: NodeLimits;
-  /**
-   * The directory that has the files of the node's groups. `undefined` if the app gave the node a database, and no
-   * directory.
-   */
+  /** The directory that has the files of the node's groups. `undefined` if its database came without one. */
   readonly dir?: string | undefined;
-  /**
-   * Access to the node's network layer, which is present only while the node runs. `addresses` are the node's own
-   * addresses, and `addressesOf` returns those at which the node would dial the given peer.
-   */
+  /** If the node runs: its own addresses, and those at which it would dial a peer. */
   readonly peers?: {
     readonly addresses: readonly string[];
     addressesOf(peer: PeerId, hints: readonly string[]): readonly string[];
@@ -68,27 +62,19 @@ export interface BackupContent {
   readonly name: string | null;
   /** The seed of the spare key, which admits the restored device. */
   readonly spare: Uint8Array;
-  /**
-   * The persistent key-value state to back up, by agent name: that of each group, of `node.me`, and of the built-in
-   * agent `groups`, which holds the list of this node's groups.
-   */
+  /** The saved values of the directory, of `node.me` and of each group, by agent name. */
   readonly saved: Readonly<Record<string, EncodedValues>>;
   readonly pals: readonly Friend[];
   readonly book: Uint8Array;
   /** The user's own files. Backups of release 9ff840f have none, and that release ignores the field. */
   readonly files?: BackedUpFiles | undefined;
-  /**
-   * The saved state of the user's apps. Release 9ff840f neither writes nor reads this field, or `blocked`, which lists
-   * the blocked devices.
-   */
+  /** The apps, and in `blocked` the blocked devices. Release 9ff840f neither writes nor reads these fields. */
   readonly apps?: readonly BackedUpApp[] | undefined;
   readonly blocked?: readonly PeerId[] | undefined;
   readonly forgotten?: readonly PeerId[] | undefined;
   /**
-   * The blocked peers and app configs that `node.me` replicates between the user's devices, as versioned registers.
-   * They have a field of their own, which release 9ff840f ignores. If they were stored with the other saved values,
-   * that release would restore them without blocking anybody, and after an update it would seem that the user had
-   * unblocked those peers.
+   * The blocks and configs that `node.me` replicates. Not in `saved`, since release 9ff840f would restore them without
+   * blocking anybody, which looks like unblocking after an update.
    */
   readonly trust?: EncodedValues | undefined;
 }
@@ -129,9 +115,8 @@ const LOG_FORMAT = 7;
 const withNewerLogs = z.object({ dataFormat: z.literal(LOG_FORMAT), backup: withNewerGroups });
 
 /**
- * Encodes a backup's content. Release 9ff840f would run a v3 group as v2, and leaving the group out would lose it
- * silently. So content with such a group is wrapped in an envelope that this old release cannot read, which makes it
- * ask for an update. A second envelope does the same for 0.3.
+ * Release 9ff840f would run a v3 group as v2, so such content goes in an envelope that makes it ask for an update. A
+ * second envelope does the same for 0.3.
  */
 export function payloadOf(all: BackupContent): Uint8Array {
   const groupProtocol = Math.max(1, ...groupsIn(all.saved[GROUPS]).map(([, group]) => versionOf(group)));
@@ -160,16 +145,10 @@ export function contentOf(payload: Uint8Array): BackupContent | undefined {
   return envelope?.content ?? content.safeParse(data).data;
 }
 
-/**
- * The names of the two agents whose saved values list the node's groups. One lists the app's groups. The other lists
- * the device group (`node.me`), which is hidden from apps.
- */
+/** The agents that save lists of groups: the directory, and `node.me` for the device group, which no app sees. */
 export const GROUP_LISTS: readonly string[] = [GROUPS, ME];
 
-/**
- * Finds the groups among an agent's saved values, and returns each with its storage key. Two agents save groups: the
- * one named `groups` saves the user's ordinary groups, and the one behind `node.me` saves the device group.
- */
+/** The groups in one of the {@link GROUP_LISTS}, by their keys there. */
 export function groupsIn(list: EncodedValues = {}): readonly (readonly [key: string, group: SavedGroup])[] {
   return Object.entries(list).flatMap(([key, value]) => {
     const group = dataIn(value);
@@ -184,16 +163,14 @@ export async function readGroups(store: Store): Promise<BackupContent['saved']> 
     name,
     Object.fromEntries((await store.readAgent(name))?.saved ?? []),
   ];
-  // Leave out the groups that this device has left without any member having received its goodbye yet. Only this device
-  // may deliver that goodbye, and not one that is restored from the backup.
+  // Leave out pending leaves: only this device may deliver its goodbye.
   const lists = (await Promise.all(GROUP_LISTS.map(read))).map(
     ([name, list]) =>
       [name, Object.fromEntries(Object.entries(list).filter(([key]) => !key.startsWith(PENDING_LEAVE)))] as const,
   );
   for (const [, list] of lists)
     for (const [key, group] of groupsIn(list)) list[key] = encodePayload(await inOneTopic(group, store));
-  // In a merge, a group replaces one in which the user was alone, and that group's messages are copied into it. The
-  // copying may be unfinished, so also back up the replaced group (`group.before`).
+  // A predecessor may have messages that have yet to be copied into the group that replaces it.
   const topics = lists
     .flatMap(([, list]) => groupsIn(list))
     .flatMap(([, group]) => [group, ...(group.before === undefined ? [] : [group.before])]);
@@ -201,9 +178,8 @@ export async function readGroups(store: Store): Promise<BackupContent['saved']> 
 }
 
 /**
- * An upgraded group has a topic, with saved values, for each protocol version. This keeps only the newest for the
- * backup, since a restored device is no member in the previous one. If the upgrade has only begun, it keeps the
- * previous topic instead, and the restored device upgrades again.
+ * Reduces an upgraded group to one topic, since a restored device is no member in the previous one. If the upgrade has
+ * only begun, the backup has the previous topic, and the restored device upgrades again.
  */
 async function inOneTopic(group: SavedGroup, store: Store): Promise<SavedGroup> {
   const { before, ...rest } = group;
@@ -225,15 +201,11 @@ export async function readBlocked(store: Store): Promise<Pick<BackupContent, 'bl
 }
 
 /**
- * Builds the address book (the node's saved addresses of peers) for a backup, including this device's own addresses. A
- * backup has to be useful in a year, but signed address records expire after two days. So friends' addresses are saved
- * as if they had been dialled successfully. The address book keeps such addresses without a signature, since a dialler
- * checks the peer id anyway.
- * @param members the members of the user's groups. Their addresses are saved in the same way. Otherwise a restored
- *   device that reaches no friend would refuse to dial members in private IP ranges. Only addresses that this node
- *   would dial itself are included. An address with a host name must also have been dialled successfully before, since
- *   a host name may resolve to any private network
- * @param reader the device that will use the address book
+ * The address book for a backup, with this device in it. Signed records expire after two days, so friends' addresses
+ * are saved as dialled successfully, which needs no signature: a dialler checks the peer id anyway.
+ * @param members saved likewise, or a restored device that reaches no friend would refuse their private addresses. Only
+ * those that this node would dial, and host names only once dialled, since a name may lead anywhere
+ * @param reader the device that will use the book
  */
 export async function readAddressBook(
   { store, identity, limits, peers, nowMs }: NodeOnDisk,
@@ -253,9 +225,7 @@ export async function readAddressBook(
   const ofFriends = friends.map(({ id }) => [id, book.addressesOf(id, nowMs)] as const);
   const isSafe = (id: PeerId, address: string): boolean =>
     book.hasWorked(id, address) || parseIp(parseAddress(address).host) !== undefined;
-  // Look up each member's addresses in the node's address book only. The second argument of `addressesOf` is a list of
-  // additional addresses to try, and `[]` overrides its default. The default addresses are unsigned, and have not
-  // passed the address book's filter against private IP ranges.
+  // `[]` leaves out the hints, which no signature covers and the book has not filtered.
   const ofMembers = members.map(
     (id) => [id, (peers?.addressesOf(id, []) ?? []).filter((one) => isSafe(id, one))] as const,
   );
@@ -285,10 +255,7 @@ export async function writeContent(
   await Promise.all(written);
 }
 
-/**
- * The values that the friend graph's agent would save if the user had added the peers in `pals`, and blocked those in
- * `blocked`.
- */
+/** The values that the pals agent would save if the user had added and blocked these peers. */
 function palsOf(
   { store, identity, limits, nowMs }: NodeOnDisk,
   pals: readonly Friend[],

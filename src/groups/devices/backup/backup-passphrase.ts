@@ -6,10 +6,7 @@ import { primitives } from '../../../base/crypto/index.ts';
 import { HearsayError } from '../../../base/errors.ts';
 import { lazily } from '../../../base/util/lazy-import.ts';
 
-/**
- * The number of words in a passphrase. Six have 66 bits of entropy. With 100 cores and half a second for each guess,
- * trying all takes ten billion years.
- */
+/** Six words have 66 bits. With 100 cores and half a second for each guess, trying all takes ten billion years. */
 const COUNT = 6;
 const ORDINALS = ['first', 'second', 'third', 'fourth', 'fifth', 'sixth'];
 
@@ -29,14 +26,12 @@ const loadList = /* @__PURE__ */ lazily(() =>
 export async function makeWords(): Promise<string> {
   const list = await loadList();
   const random = primitives().randomBytes(2 * COUNT);
-  // Each word is chosen by a random 16-bit number modulo 2,048, the length of the word list. Since 2,048 divides
-  // 65,536, all words are equally likely.
+  // The list has 2,048 words, which divides 65,536, so the remainder has no bias.
   return ORDINALS.map((_, i) => list[(random[2 * i]! * 256 + random[2 * i + 1]!) % list.length]).join(' ');
 }
 
 /**
- * Normalises a typed passphrase to six lower-case words, separated by single spaces. People type it in capitals, on
- * several lines, or with the words numbered.
+ * Normalises case, whitespace and numbering.
  * @throws HearsayError `HEARSAY_BAD_BACKUP`, whose message never has one of the words
  */
 export async function readWords(typed: string): Promise<string> {

@@ -20,10 +20,9 @@ export function membersOf(group: GroupCredentials, our: PeerId, statements: read
 }
 
 /**
- * Signs two membership statements: the new device's grant, and the device's `agree`, by which it confirms that it
- * belongs to the signer's person.
- * @param by the device that signs the grant. If it is no member, nothing is signed
- * @param name the new device's display name, until it publishes one itself in a `profile` statement
+ * Signs the new device's grant and its `agree`.
+ * @param by a member. Otherwise nothing is signed
+ * @param name for the device, until it signs a profile
  * @returns the given statements, followed by the new ones
  */
 export function admitOffline(
@@ -41,8 +40,7 @@ export function admitOffline(
   if (!inside.isIn(by.id) || inside.isIn(device.id)) return statements;
   const { person } = inside.members.get(by.id)!;
   const added = [...statements, ...Array.from(inside.admit(device.id, true, name, nowMs), (one) => signBy(by, one))];
-  // A new device introduces itself with two statements: an `agree`, which confirms whose device it is, and a `profile`.
-  // Only the first is signed here. The node signs its profile once it runs.
+  // Only the first statement, the `agree`, is signed here. A running node signs its profile itself.
   const [agreement] = membersOf(group, device.id, added).introduce({ person, name }, nowMs, () => new Uint8Array(32));
   return agreement === undefined ? added : [...added, signBy(device, agreement)];
 }

@@ -4,28 +4,21 @@ import { sizeOf } from '../attachment.ts';
 
 /** The metadata of a file on this device. */
 export interface StoredFile {
-  /**
-   * The id of the person who sent the file. It is the placeholder {@link US} if this device attached the file, and
-   * {@link SOMEBODY} if no message names it.
-   */
+  /** The id of the person who sent the file, or {@link US}, or {@link SOMEBODY}. */
   readonly by: string;
   /** When the file arrived, in ms since 1970. */
   readonly atMs: number;
   readonly isWhole: boolean;
 }
 
-/**
- * Placeholder ids for the sender of a stored file. `US` stands for this device, if it attached the file itself.
- * `SOMEBODY` stands for an unknown sender, if no message in the group refers to the file.
- */
+/** Placeholder senders: for files that this device attached, and for files that no message names. */
 export const US: string = 'f'.repeat(64);
 export const SOMEBODY: string = '0'.repeat(64);
 
 /**
- * Chooses files to evict so that the files received from other devices take at most `maxBytes`. Each step evicts the
- * oldest file of the sender whose files take the most bytes, so that no member can crowd out another member's files.
- * Files that this device attached to its own messages are neither counted nor evicted.
- * @param newest the file that was just requested, which is never evicted, even if the total then stays above `maxBytes`
+ * The sender with the most bytes loses the oldest file first, so no member can push out the files of others. Files that
+ * this device attached are never evicted.
+ * @param newest stays, however large it is, since it was just requested
  * @returns the files to evict
  */
 export function filesToEvict(

@@ -17,38 +17,23 @@ export interface FileStore {
    * @throws HearsayError `HEARSAY_BAD_DATA`, `HEARSAY_TOO_LARGE`
    */
   add(source: FileSource): Promise<string>;
-  /**
-   * Inspects a partly downloaded file.
-   * @returns the list of its chunks' hashes, and the indexes of the chunks that are intact
-   */
+  /** Inspects a partial file. @returns its hash list, and the indexes of the chunks that are intact */
   find(file: string): Promise<{ readonly hashes: Uint8Array; readonly chunks: readonly number[] } | undefined>;
-  /**
-   * Creates the storage for a file that is about to be downloaded, and saves the list of its chunks' hashes.
-   * {@link write} then adds the chunks.
-   */
+  /** Creates a partial file from its hash list. */
   begin(file: string, by: string, hashes: Uint8Array): Promise<void>;
   /** Stores one chunk of a file, given as consecutive byte arrays. Resolves once {@link read} can return that chunk. */
   write(file: string, chunk: number, pieces: readonly Uint8Array[]): Promise<void>;
-  /**
-   * Reads a byte range of one chunk. The result's buffer may come from the buffer pool, so give it back after use.
-   * @returns `undefined` if the range is not stored
-   */
+  /** @returns `undefined` if the range is not stored. The buffer may come from a pool: give it back after use */
   read(file: string, chunk: number, at: number, bytes: number): Promise<Uint8Array | undefined>;
   /** Marks a file as whole, once all chunks are written. Resolves when it is durable. */
   finish(file: string): Promise<void>;
-  /**
-   * Checks whether another program has changed, moved or deleted a file that was stored completely. If so, the store no
-   * longer lists the file as complete, so that it can be downloaded again.
-   */
+  /** Checks whether another program has changed or moved a whole file. Then it is no longer whole. */
   check?(file: string): Promise<void>;
   /** A whole file as a `Blob`, which the platform reads on demand. */
   blob(file: string, type: string): Promise<Blob>;
   /** The path of a file in Node, and `undefined` in a browser. */
   pathOf(file: string): string | undefined;
-  /**
-   * Deletes a file, or all of the group's files if none is given. They disappear from this store's index
-   * ({@link files}) immediately, without waiting for the deletion from disk.
-   */
+  /** Deletes a file, or without an argument all files of the group. A file leaves {@link files} at once. */
   remove(file?: string): Promise<void>;
   close(): Promise<void>;
 }

@@ -46,32 +46,20 @@ const TYPES: Readonly<Record<string, string>> = {
   webm: 'video/webm',
   webp: 'image/webp',
 };
-/**
- * The name prefix of the temporary file that holds content while the app attaches it, until its content address is
- * known.
- */
+/** The name prefix of temporary files, which are being attached. */
 const NEW = 'new-';
 /** The most open file handles: a few for downloads, and a few for members' requests. */
 const MAX_OPEN = 8;
-/**
- * The size of the first field in a stored file's metadata (`<file>.part` or `<file>.whole`): the id of the person who
- * sent the file to the group. The hashes of the file's chunks follow it.
- */
+/** The size of the sender's id, which precedes the hash list in `<file>.part`. */
 const SENDER_BYTES = 32;
-/**
- * Reads and writes are normally synchronous, which is faster. After one that took longer than this, in ms, the next one
- * uses the thread pool instead (our choice).
- */
+/** After I/O slower than this, in ms, the thread pool is used. Otherwise a synchronous call is faster (our choice). */
 const SLOW_MS = 30;
 /** The Unix mode of stored files: only the owner may read and write them, as with the rest of the node's directory. */
 const MODE = 0o600;
 const READ_ONLY = 0o400;
 const HOUR_MS = 3_600_000;
 
-/**
- * The default disk quota for files that other members sent, in bytes (our choice). It holds hundreds of photos, or one
- * video.
- */
+/** The default quota for files of others (our choice: hundreds of photos, or one video). */
 export function affordedBytes(): Promise<number> {
   return Promise.resolve(2 ** 30);
 }
@@ -81,10 +69,7 @@ export function paysForData(): boolean {
   return false;
 }
 
-/**
- * Always resolves to `undefined` in Node. The browser's version of this function returns a URL from which a service
- * worker streams the file to a `<video>` or `<audio>` element, and Node has no service workers.
- */
+/** Only pages stream video through a service worker, so Node has no such URL. */
 export function videoAddress(
   _file: string,
   _type: string,
@@ -98,9 +83,8 @@ export function aboutPath(path: string): { readonly name: string; readonly type:
 }
 
 /**
- * Opens the folder that has a group's files, and lists them.
  * @param group names the folder
- * @param isGuest opens it read-only, as for a backup, since the running group may have it open, too
+ * @param isGuest opens it read-only, since the running group may have it open, too
  */
 export async function openFileStore(dir: string, group: string, isGuest: boolean = false): Promise<FileStore> {
   const path = join(dir, 'files', group);
@@ -121,9 +105,7 @@ export async function openFileStore(dir: string, group: string, isGuest: boolean
     const { buffer } = await about.read(new Uint8Array(SENDER_BYTES), 0, SENDER_BYTES, 0);
     const { mtimeMs, size } = await about.stat();
     await about.close();
-    // Each file has a metadata file with the sender's id and the hashes of the chunks, which gets the extension
-    // `.whole` when the content is complete. Check its size as well as its extension: after a power cut it may have
-    // that extension and yet lack the hashes.
+    // After a power cut, the hashes may be missing.
     const isWhole = state === 'whole' && size === SENDER_BYTES + lengthOf(file, HASHES);
     files.set(file, { by: readHex(buffer, 0), atMs: mtimeMs, isWhole });
   }
@@ -137,10 +119,7 @@ class Folder implements FileStore {
   readonly #locks = new FileLocks();
   #isClosed = false;
   #added = 0;
-  /**
-   * True if the last read or write was slow. The next one then uses the thread pool, instead of a synchronous call that
-   * would block the event loop.
-   */
+  /** True if the last read or write took longer than {@link SLOW_MS}. */
   #isSlow = false;
 
   constructor(path: string, files: Map<string, StoredFile>) {
@@ -207,10 +186,7 @@ class Folder implements FileStore {
     }
   }
 
-  /**
-   * Yields all chunks of a file on disk, including those not yet downloaded, which read as zeros. All chunks are read
-   * into the same buffer, so each is valid only until the next is requested.
-   */
+  /** Yields all chunks, with zeros for missing ones. They share one buffer, so each is valid only until the next. */
   async *#chunksIn(name: string): AsyncGenerator<readonly Uint8Array[]> {
     const buffer = new Uint8Array(CHUNK_BYTES);
     for (let chunk = 0; ; chunk += 1) {
@@ -293,9 +269,7 @@ class Folder implements FileStore {
   finish(file: string): Promise<void> {
     const before = this.files.get(file);
     if (before === undefined || before.isWhole) return Promise.resolve();
-    // The file is complete, so from now on the app can get a `Blob` that reads the file from disk. Such a `Blob`
-    // becomes unreadable if the file's modification time changes. So first give that time its final value, and make the
-    // file read-only.
+    // The file is readable from now on, and a later change of its time would invalidate its Blobs.
     this.#protect(file);
     this.files.set(file, { ...before, isWhole: true });
     return this.#locks.run(file, () => this.#finish(file));
@@ -338,8 +312,7 @@ class Folder implements FileStore {
     if (hasSize && (await this.find(file))?.chunks.length === chunksOf(file)) return this.#protect(file);
     const known = this.files.get(file);
     if (known === undefined) return;
-    // The file was changed or moved on disk. Mark it as partial, so that the damaged chunks are downloaded again and
-    // the intact ones stay.
+    // The file becomes partial, and its intact chunks stay.
     this.files.set(file, { ...known, isWhole: false });
     await this.#letGo(file);
     await this.#makeFolder();

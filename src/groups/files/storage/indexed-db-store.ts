@@ -20,10 +20,7 @@ export { videoAddress } from '../streaming/video-service-worker-client.ts';
 /** The share of the browser's storage quota for this site that a group's files may take (our choice). */
 const SHARE = 1 / 4;
 const MOST_BYTES: number = 2 ** 30;
-/**
- * Files up to this size are readable before they are written to IndexedDB, which takes a browser longer than
- * downloading them.
- */
+/** Files up to this size are readable before they are written, which takes a browser longer than the download. */
 const SHOWN_BYTES: number = 32 * 2 ** 20;
 /** The most chunks of a file that are read from IndexedDB at a time. */
 const AT_ONCE = 16;
@@ -46,18 +43,11 @@ export function paysForData(): boolean {
   return connection?.type === 'cellular' || connection?.saveData === true;
 }
 
-/**
- * The browser's stub for the function of folder-store.ts that derives a name and a media type from a file's path. A
- * browser cannot attach files by path.
- */
+/** A page has no paths. */
 export function aboutPath(_path: string): { readonly name: string; readonly type: string } {
   return { name: '', type: '' };
 }
 
-/**
- * Opens the IndexedDB database that has a group's files, and lists them.
- * @param group names the database
- */
 export async function openFileStore(dir: string, group: string, _isGuest?: boolean): Promise<FileStore> {
   const db = new IndexedDbLevel(`${dir}/${group}`, { prefix: 'hearsay-files/' });
   await db.open();
@@ -69,10 +59,7 @@ export async function openFileStore(dir: string, group: string, _isGuest?: boole
 class PageFiles implements FileStore {
   readonly files: Map<string, StoredFile>;
   readonly #db: IndexedDbLevel;
-  /**
-   * The downloaded chunks of small files, by file, from which the app reads until they are written to IndexedDB. They
-   * are Blobs, which the browser may move from RAM to its disk.
-   */
+  /** Chunks of small files that are not written yet, by file. The browser moves them from RAM to its disk. */
   readonly #fresh = new Map<string, Map<number, Blob>>();
   readonly #writing = new Map<string, Promise<unknown>[]>();
   readonly #locks = new FileLocks();
@@ -121,8 +108,7 @@ class PageFiles implements FileStore {
   async find(file: string): ReturnType<FileStore['find']> {
     const hashes = await this.#use((db) => db.get(bytesOf(file + LIST)));
     if (hashes === undefined || !file.startsWith(readHex(await hash([hashes]), 0))) return undefined;
-    // List the file's stored chunks. They need not be hashed again: IndexedDB writes each value atomically, so a crash
-    // cannot have left a chunk half written.
+    // IndexedDB writes a value atomically, so the chunks need no verification.
     const keys = await this.#use((db) => db.keys(from(file + CHUNK)).all());
     return { hashes, chunks: keys.map((key) => Number(textOf(key).slice(file.length + CHUNK.length))) };
   }
@@ -156,8 +142,7 @@ class PageFiles implements FileStore {
 
   finish(file: string): Promise<void> {
     const before = this.files.get(file);
-    // Mark the file as complete right away, so that the app can read it while its chunks are still being written to
-    // IndexedDB.
+    // The file is readable from now on, before its writes have finished.
     if (before !== undefined) this.files.set(file, { ...before, isWhole: true });
     return this.#locks.run(file, () => this.#finish(file));
   }
@@ -177,10 +162,7 @@ class PageFiles implements FileStore {
     }
   }
 
-  /**
-   * If the file is listed in memory as completely stored, checks that IndexedDB still has it, and drops it from that
-   * list if not. The user may have cleared the site's data while the page was running.
-   */
+  /** Checks that a whole file still exists: the user may have deleted the site's data while the page ran. */
   check(file: string): Promise<void> {
     if (this.#fresh.has(file)) return Promise.resolve();
     return this.#locks.run(file, async () => {
@@ -218,8 +200,7 @@ class PageFiles implements FileStore {
   async #remove(file: string): Promise<void> {
     for (const known of [this.files, this.#fresh, this.#writing]) known.delete(file);
     await this.#use((db) => db.del(bytesOf(ABOUT + file)));
-    // Delete the file's hash list and chunks by key prefix. The prefix includes the separator after the content
-    // address, which ends in the file's size: without it, `<hash>-12` would also match the file `<hash>-123`.
+    // The separator is part of the prefix, since another file's name may extend this one's by a digit.
     for (const kind of [LIST, CHUNK]) await this.#use((db) => db.clear(from(file + kind)));
   }
 
@@ -230,10 +211,7 @@ class PageFiles implements FileStore {
     await this.#db.close();
   }
 
-  /**
-   * Runs work on the database. Browsers close the database connections of a background page, so a failure is retried
-   * once on a new connection.
-   */
+  /** Runs work on the database. Browsers close those of a background page, so it retries once on a new connection. */
   async #use<T>(work: (db: IndexedDbLevel) => Promise<T>): Promise<T> {
     try {
       return await work(this.#db);
@@ -263,10 +241,7 @@ function keyOf(file: string, chunk: number): Uint8Array {
   return bytesOf(chunk === HASHES ? file + LIST : file + CHUNK + String(chunk).padStart(8, '0'));
 }
 
-/**
- * Returns the range of database keys that start with `start`. Appending `~` gives the upper bound, because it sorts
- * after every character used in keys.
- */
+/** The range of all keys with this prefix. No key has a character above `~`. */
 function from(start: string): { readonly gte: Uint8Array; readonly lt: Uint8Array } {
   return { gte: bytesOf(start), lt: bytesOf(`${start}~`) };
 }

@@ -4,11 +4,7 @@ import { pipeline } from 'node:stream/promises';
 import { headOf, rangeOf } from './range-request.ts';
 import type { GroupFile } from '../file-api-interfaces.ts';
 
-/**
- * Answers a request for a file or a range of it, so an `<img>`, an `<audio>` and a `<video>` can have it as their
- * `src`. The caller must authorise the request first.
- * @param headers added to the response
- */
+/** Answers a request for a file or a range of it, with `headers` added. The caller must authorise it first. */
 export async function serveFile(
   file: GroupFile,
   request: IncomingMessage,

@@ -10,10 +10,7 @@ export interface VideoRequest {
 }
 
 export interface VideoResponse {
-  /**
-   * A part of the streamed file, which is stored in chunks: the bytes from the offset that the service worker requested
-   * to the end of the chunk that contains that offset.
-   */
+  /** The bytes from the requested offset to the end of their chunk. */
   readonly bytes: Uint8Array<ArrayBuffer>;
   readonly type: string;
 }
@@ -24,10 +21,7 @@ export interface ByteRange {
   readonly last: number;
 }
 
-/**
- * Reads the header `Range` of HTTP (RFC 9110, section 14).
- * @returns `undefined` if the browser wants the whole file, or several ranges. `'none'` if the range is unsatisfiable
- */
+/** Parses `Range` (RFC 9110, section 14). `undefined` for no range or several, `'none'` if unsatisfiable. */
 export function rangeOf(header: string | null | undefined, size: number): ByteRange | 'none' | undefined {
   const [, from = '', to = ''] = /^bytes=(\d*)-(\d*)$/.exec(header ?? '') ?? [];
   if (from === '' && to === '') return undefined;
@@ -36,10 +30,7 @@ export function rangeOf(header: string | null | undefined, size: number): ByteRa
   return first <= last ? { first, last } : 'none';
 }
 
-/**
- * Returns the status code and headers of an HTTP response that serves a file.
- * @param range the part of the file that the response contains, or `undefined` for the whole file
- */
+/** The status and headers of a response. @param range the bytes that it has, or `undefined` for the whole file */
 export function headOf(
   range: ByteRange | undefined,
   size: number,

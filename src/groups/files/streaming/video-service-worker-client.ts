@@ -4,15 +4,9 @@
 import { VIDEO_PATH } from './range-request.ts';
 import type { VideoResponse, VideoRequest } from './range-request.ts';
 
-/**
- * How long to wait for hearsay's service worker to confirm that it is installed, in ms. If the page has the app's own
- * service worker instead, no answer comes.
- */
+/** How long to wait for the service worker's answer, in ms. An app's own worker never answers. */
 const ANSWER_MS = 1_000;
-/**
- * The most audio and video files with a valid streaming URL. Beyond that, the oldest URL stops working until the app
- * asks for it again.
- */
+/** The most files whose URLs stay valid without another call of `videoAddress`. */
 const MAX_VIDEOS = 1_000;
 
 type Read = (offset: number) => Promise<Uint8Array>;
@@ -20,10 +14,7 @@ type Read = (offset: number) => Promise<Uint8Array>;
 const videos = new Map<string, { readonly type: string; readonly read: Read }>();
 let isListening = false;
 
-/**
- * Returns a URL from which a `<video>` or an `<audio>` element can play a file while it is still downloading.
- * @returns `undefined` if the page has not registered hearsay's service worker, which serves these URLs
- */
+/** @returns a URL for a `<video>` or an `<audio>`, or `undefined` if the page has not registered hearsay's worker */
 export async function videoAddress(file: string, type: string, read: Read): Promise<string | undefined> {
   if (!(await hasWorker())) return undefined;
   videos.delete(file);

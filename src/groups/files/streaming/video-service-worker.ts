@@ -6,10 +6,7 @@ import { isFile, sizeOf } from '../attachment.ts';
 import { VIDEO_PATH, headOf, rangeOf } from './range-request.ts';
 import type { VideoResponse, VideoRequest } from './range-request.ts';
 
-/**
- * The event that a service worker gets for a message (`ExtendableMessageEvent`). This type and the other service worker
- * types below are declared by hand, because TypeScript's DOM library does not include them.
- */
+/** The DOM's types lack those of service workers. */
 interface Waiting extends MessageEvent {
   waitUntil(work: Promise<unknown>): void;
 }
@@ -28,8 +25,7 @@ interface ServiceWorkerScope {
 }
 const scope = globalThis as unknown as ServiceWorkerScope;
 
-// A page sends a message to find out whether this service worker is installed. Before it answers, the worker takes
-// control of the page, so that it intercepts the page's requests.
+// A page probes for this worker, which then claims the page, so that its requests come here.
 scope.addEventListener('message', (event) => {
   const [port] = event.ports;
   if (event.data === VIDEO_PATH) event.waitUntil(scope.clients.claim().then(() => port?.postMessage(VIDEO_PATH)));
@@ -51,8 +47,7 @@ async function answer({ clientId, request }: Fetching, pathname: string): Promis
   const first = range?.first ?? 0;
   const start = await ask(page, { film: video, place: first });
   if (start === undefined) return new Response(null, { status: 404 });
-  // Browsers terminate a service worker whose response takes long. So a request for an open-ended range gets only the
-  // rest of one chunk, and the browser then requests what follows.
+  // Browsers end a worker whose response takes long, so an open-ended range gets one piece, and is requested again.
   const isOpen = range !== undefined && header?.endsWith('-') === true;
   const given = isOpen ? { first, last: first + start.bytes.length - 1 } : range;
   return new Response(bodyOf(page, video, start, first, given?.last ?? size - 1), headOf(given, size, start.type));

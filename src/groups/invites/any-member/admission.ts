@@ -21,15 +21,9 @@ import type { Admitted, AnyMemberLinkPort, Offer, LinkRequest } from './invite-l
 import { isCount, keyGrantIn, redemption } from './link-statements.ts';
 import type { KeyGrant } from './link-statements.ts';
 
-/**
- * How long a member syncs with the other members before it honours an invite link, in ms (our choice). They may know
- * that the link was revoked or used up.
- */
+/** How long a member waits for others who may know that a link has ended, in ms (our choice). */
 const CATCH_UP_MS = 1_000;
-/**
- * Before a member admits a newcomer, it waits to sync with the group's other members, but at most once in this many ms.
- * The limit exists because newcomers are admitted one at a time, so a wait for one of them delays all the others.
- */
+/** The least time between two such waits, in ms: newcomers are served one at a time, so a wait holds up all. */
 const CATCH_UP_EVERY_MS = 10_000;
 const SIGNATURE_BYTES = 64;
 
@@ -41,28 +35,15 @@ interface Found {
 export class Admission {
   readonly #port: AnyMemberLinkPort;
   readonly #changed: (handle: AnyHandle) => Promise<void>;
-  /**
-   * Before this node admits a newcomer to a group, it may wait to sync with the other members. This map has, for each
-   * group, the time at which the last such wait began, in order to limit how often the node waits.
-   */
+  /** When this node last began to wait for the other members of each group. */
   readonly #waitedMs = new WeakMap<AnyHandle, number>();
 
-  /**
-   * Creates the handler with which this node, as a member of a group, admits newcomers who present an any-member invite
-   * link.
-   * @param changed is called and awaited just before an admitted newcomer is sent the group's credentials, so that this
-   *   node can record who has used the invite links that it created. It never rejects
-   */
+  /** @param changed called before a device gets the welcome. It never rejects */
   constructor(port: AnyMemberLinkPort, changed: (handle: AnyHandle) => Promise<void>) {
     [this.#port, this.#changed] = [port, changed];
   }
 
-  /**
-   * Handles a poke from a newcomer who is redeeming an any-member invite link. The poke carries either the statement
-   * that authorises the link's signing key, or that key's signatures on the statements that admit the newcomer. Valid
-   * statements are merged into the membership log, and invalid ones are ignored. To learn the result, or the reason for
-   * a refusal, the newcomer then opens a subscription to this node.
-   */
+  /** Handles a newcomer's poke: merges what is valid, and ignores the rest. The next answer gives the reason. */
   async receive(from: PeerId, data: unknown): Promise<void> {
     const request = (data ?? {}) as { readonly [Field in keyof LinkRequest]?: unknown };
     const { group, link } = request;
@@ -74,22 +55,15 @@ export class Admission {
   }
 
   /**
-   * Answers a newcomer that subscribes to ask for admission through an any-member invite link. If it is already
-   * admitted, it gets the group's credentials. Otherwise it gets the grants of the link keys that it may still use, or
-   * a refusal.
-   * @param path `/link/<group id>/<hash of the invite token>/<how many uses the invite link allows>/<newest group
-   *   protocol version that the newcomer supports>`, optionally followed by `/<the other devices of its user>`
+   * Answers a newcomer with the credentials if it is admitted, and otherwise with the usable link keys or a refusal.
+   * @param path `/link/<group id>/<token hash>/<uses>/<newest protocol version>`, optionally followed by `/<siblings>`
    */
   async answer(from: PeerId, path: string): Promise<Effect> {
     const [, , id = '', link = '', maxUses, version, siblings] = path.split('/');
     const found = await this.#open(id);
     if (found === undefined) return refuse('unknown-link');
     const { saved, handle } = found;
-    // Wait until the group's pending changes are on disk, which `handle.command` does after running its callback. The
-    // statement that admits the newcomer may still be unsaved, and the newcomer must not get the group's credentials
-    // while a crash could lose that statement. The callback sets `after` only for a former member that wrote messages
-    // while it had the read-only role. The value is the sequence number of its last message, and its new grant must
-    // cover only later ones.
+    // `command` resolves once all is on disk: the newcomer must get no credentials while a crash could lose its grant.
     let after: number | undefined;
     await handle.command((core) => void (after = core.membership.excludedUpTo(from)));
     const { members } = handle.shell!;
@@ -135,12 +109,7 @@ export class Admission {
     await handle.command((core) => core.members.has(grant.id) || core.bring([grant.signed], []));
   }
 
-  /**
-   * Admits a newcomer through an invite link. That takes two statements, both signed with a link key: an `add` of the
-   * newcomer's device, and the link key's removal of itself, which uses the key up. The newcomer sends only the two
-   * signatures. This node builds the statements itself, with the id of the requesting device, so the signatures cannot
-   * admit any other device.
-   */
+  /** Admits a newcomer. The member rebuilds both statements, so they can only admit the device that sent the poke. */
   #admit(
     core: GroupCore,
     found: Found,
@@ -160,17 +129,12 @@ export class Admission {
     const statements = redemption(context, key, { device, name, after }, () => left.shift() ?? new Uint8Array(0));
     if (!statements.every((one) => hasValidSignature([context], one))) return;
     core.bring(statements, []);
-    // Throw if the statements that were just added have not made the newcomer a member. The exception aborts the
-    // group's current event, so none of those statements is saved, and the invite's single-use signing key (its link
-    // key) can still admit a device later.
+    // An event that throws saves nothing, so the key stays free.
     if (!members.mayRead(device)) throw refusalOf('full', found.handle.name);
   }
 }
 
-/**
- * The signing context of a link key. It belongs to the protocol version of the statement that authorised the key, which
- * may be from before an upgrade.
- */
+/** The signing context of a link key: that of its grant's protocol version, which may be from before an upgrade. */
 function contextFor(group: SavedGroup, { signed }: KeyGrant): Uint8Array {
   return contextsOf(group).find((context) => hasValidSignature([context], signed)) ?? contextOf(group);
 }

@@ -19,33 +19,21 @@ import type { PeerContact } from '../group-registry-agent.ts';
 import { bytesOf } from './link-statements.ts';
 
 export interface GroupPart {
-  /**
-   * The group id: a hash that stays the same across protocol upgrades, and reveals neither the group's secret nor its
-   * topic.
-   */
+  /** The group id: see {@link idOfGroup}. */
   readonly id: string;
   /** The group's protocol version. */
   readonly rules: number;
   readonly places: number;
-  /**
-   * An invite link has one link key for each use, and this is the signed grant of the first of them. The newcomer shows
-   * it to members who have not synchronised with the inviter since the invite was made.
-   */
+  /** The signed grant of the first link key, for members who have not synchronised with the inviter since. */
   readonly grant: Uint8Array;
   readonly isGuest: boolean;
-  /**
-   * The devices of group members that the newcomer can dial and ask for admission to the group. Each has at least one
-   * address.
-   */
+  /** The devices to ask, each with at least one address. */
   readonly members: readonly PeerContact[];
 }
 
 /** The most devices that an any-member link lists for the newcomer to dial, the inviter included (our choice). */
 export const MAX_CONTACTS = 5;
-/**
- * The most bytes that an invite link spends on the ids and addresses of members to dial (our choice). The link then
- * still fits a QR code that a phone can read.
- */
+/** The most bytes of contacts in a link (our choice: it still fits a QR code that a phone can read). */
 const MAX_CONTACT_BYTES = 800;
 /** The most addresses that an invite link lists for one member. A peer's signed address record has the same limit. */
 const MAX_ADDRESSES = 8;
@@ -60,10 +48,7 @@ export function keysFrom(token: Uint8Array, maxUses: number): readonly Identity[
   );
 }
 
-/**
- * Picks the contacts that an invite link lists: the first candidates that can be dialled, within a byte budget. Each
- * gets its best address before any gets its second.
- */
+/** The first candidates that can be dialled. Each gets its best address before any gets its second. */
 export function contactsAmong(candidates: readonly PeerContact[]): readonly PeerContact[] {
   const contacts = candidates
     .map(({ id, addresses }) => ({
@@ -85,11 +70,7 @@ export function contactsAmong(candidates: readonly PeerContact[]): readonly Peer
   return contacts.flatMap(({ id, addresses }) => (addresses.length === 0 ? [] : { id, addresses }));
 }
 
-/**
- * Encodes the data that an any-member invite has about its group, such as the group's id and the members that the
- * newcomer can dial. The addresses of the first of those members go into the invite's field `addresses`, which every
- * kind of invite has. Everything else goes into its field `group`.
- */
+/** Encodes the group's part as two fields of the invite. Every invite has `addresses`, which are the first member's. */
 export function writeGroupPart({ id, members, ...rest }: GroupPart): Pick<Invite, 'addresses' | 'group'> {
   const list = members.map((one, i) => [bytesOf(one.id), ...(i === 0 ? [] : one.addresses)]);
   return { addresses: members[0]?.addresses ?? [], group: { id: bytesOf(id), members: list, ...rest } };
@@ -118,10 +99,7 @@ export function readGroupPart({ addresses, group }: Pick<Invite, 'addresses' | '
   return { id: readHex(id, 0, id.length), rules, places: maxUses, grant, isGuest: isGuest === true, members: contacts };
 }
 
-/**
- * Whether an invite link works while the inviter is offline. It does if it is an any-member link, and lists at least
- * one device other than the inviter's that the newcomer can ask for admission.
- */
+/** Whether a link works while its inviter is offline: any member can honour it, and it names another device. */
 export function namesOthers(link: string): boolean {
   const invite = parseInvite(link, 0);
   return invite.group !== undefined && readGroupPart(invite).members.some(({ id }) => id !== invite.inviter);

@@ -26,29 +26,15 @@ import { bytesOf, granting, withdrawal } from './link-statements.ts';
 import type { LinkTerms } from './link-statements.ts';
 
 interface Maintenance {
-  /**
-   * The time, in ms, of the last failure of this node's background work on its any-member links to the group. That work
-   * records who has joined through the links, and removes from the group the link keys that may no longer admit
-   * anybody, such as expired ones. It is not retried for a minute after a failure.
-   */
+  /** When {@link LinkIssuer.maintain} last failed for the group. */
   failedMs: number;
-  /**
-   * The group's array of grants as it was when this node last used it to update its saved invites with the devices that
-   * have joined through them. Every change of the grants creates a new array, so the invites need no update while the
-   * group's current array is still this same object.
-   */
+  /** The grants as the table of invites last mirrored them. Each change makes a new array, so identity is compared. */
   mirrored: unknown;
 }
 
-/**
- * After this device has signed the membership statements that create or revoke an invite link, it waits at most this
- * long for the group's online members to receive them, in ms (our choice).
- */
+/** How long a call waits until the members who are online have its statements, in ms (our choice). */
 const DELIVERY_MS = 2_000;
-/**
- * The pause before {@link LinkIssuer.maintain}, which records the use of invite links and ends expired link keys, runs
- * again after a failure such as a full disk, in ms (our choice).
- */
+/** The pause after maintenance has failed, as on a full disk, in ms (our choice). */
 const RETRY_MS = 60_000;
 
 export class LinkIssuer {
@@ -60,9 +46,8 @@ export class LinkIssuer {
   }
 
   /**
-   * Creates an invite link that any member of the group can honour. It derives one link key from the link's token for
-   * each newcomer that the link may admit, signs a grant for each of those keys, and saves the invite.
-   * @returns the URL of the invite link
+   * Grants the link keys of a new any-member link, and saves the invite.
+   * @returns the link
    */
   async make(handle: AnyHandle, { people: maxUses = 1, device = false, befriend }: LinkOptions): Promise<string> {
     const [{ node, directory }, { name }] = [this.#port, handle];
@@ -80,9 +65,7 @@ export class LinkIssuer {
       const part = { id, rules: handle.protocol.version, places: maxUses, grant, isGuest: !befriend, members };
       return node.invites.write({ token, expiresMs, for: 'any-member', ...writeGroupPart(part) });
     };
-    // If no member has a known address, encoding the invite link throws `HEARSAY_NO_ADDRESS`. Trigger that error now,
-    // by encoding a link with an empty placeholder for the link key's grant, so that the call fails before it adds any
-    // real grant to the membership log.
+    // Without an address this throws, before any key is granted.
     if (members.length === 0) await write(new Uint8Array(0));
     const grant = await this.#grant(handle, keys, { link: bytesOf(link), expiresMs });
     const invite: SavedInvite = { link, expiresMs, people: maxUses, by: [], group: name, isGuest: !befriend };
@@ -91,10 +74,7 @@ export class LinkIssuer {
     return write(grant);
   }
 
-  /**
-   * Chooses the devices to list in an invite link, which the newcomer can ask for admission: this device first, then
-   * the members who are online, then the other members.
-   */
+  /** The devices that the link names: this one first, then the members who are online, then the others. */
   async #contacts(handle: AnyHandle): Promise<readonly PeerContact[]> {
     const { our, invites } = this.#port.node;
     const own = await invites.port.addresses();
@@ -106,18 +86,13 @@ export class LinkIssuer {
     return contactsAmong([{ id: our, addresses: own }, ...known]);
   }
 
-  /**
-   * Publishes a grant for each of an invite's link keys, atomically. If the group has reached its limit on grants, and
-   * some link keys of this device's earlier invites have expired, it removes those keys from the group and tries again.
-   * @returns the signed bytes of the `add` statement that grants the first of `keys`
-   */
+  /** Grants all keys or none. If expired keys take the room, they end first. @returns the grant of the first key */
   async #grant(handle: AnyHandle, keys: readonly PeerId[], terms: LinkTerms): Promise<Uint8Array> {
     const { our, clock } = this.#port.node;
     let first!: Uint8Array;
     const grantAll = ({ members, membership, nowMs }: GroupCore): void => {
       if (!membership.isIn) throw refusalOf('not-a-member', handle.name);
-      // A device may sign only a limited number of removals, and the last one is reserved for leaving. Withdrawing an
-      // invite link takes a removal, and a link that cannot be withdrawn must not be made.
+      // The last removal is reserved for leaving, and a link that cannot be withdrawn must not be made.
       if (members.removalsLeft <= 1) throw handle.refusal('no-removals-left');
       for (const key of keys) {
         if (!members.mayAdd()) throw noRoomError(handle.name, keys.length);
@@ -137,12 +112,9 @@ export class LinkIssuer {
   }
 
   /**
-   * Revokes any-member invite links, by ending the grants of their link keys. The argument is a filter, whose fields
-   * are all optional:
-   * - `token` selects the one link with that token. Without it, links made by the user's other devices are included.
-   * - `group` selects the links to the group with that local name.
-   * - `by` is set after a member's removal, to the removed devices. Only its presence matters here: it selects the
-   *   links through which any removed member had joined, including other people's links that this device may revoke.
+   * Revokes any-member links by ending the grants of their keys. `token` selects one link; without it, those of the
+   * user's other devices are included. `group` selects by local name. `by`, set after a removal, selects the links that
+   * any removed member has used, also other people's that this device may revoke.
    */
   async takeBack({ token, group, by }: InviteFilter): Promise<void> {
     const { node, directory, running } = this.#port;
@@ -155,19 +127,13 @@ export class LinkIssuer {
       const under = (): readonly LinkKey[] => keysUnder(handle.shell!.members, node.our, by !== undefined);
       const own = (): readonly LinkKey[] => under().filter((key) => (link ?? key.link) === key.link);
       if (by === undefined) await this.#withdraw(handle, own);
-      // A member was removed, so revoke the invite links by which that member joined. A failure here is ignored, and
-      // does not undo the removal: members refuse a link that a removed member has used anyway, and revoking it is
-      // retried later.
+      // The removal stands even if this fails. Members refuse such a link anyway, and `maintain` tries again.
       else await this.#end(handle, () => withRemovedUser(handle.shell!.members, under())).catch(() => undefined);
       await this.#mirror(handle);
     }
   }
 
-  /**
-   * Revokes invite links by ending the grants of their link keys. It first syncs with the members who are online,
-   * because revoking a key would also undo the admission of any device that joined with that key without this device's
-   * knowledge.
-   */
+  /** Ends keys after catching up with members, since ending a key also ends an admission that has not arrived. */
   async #withdraw(handle: AnyHandle, keys: () => readonly LinkKey[]): Promise<void> {
     if (keys().length === 0) return;
     await handle.departures.unheard(() => [], true);
@@ -178,11 +144,7 @@ export class LinkIssuer {
     if (keys().length > 0) await this.#publish(handle, (core) => end(core, keys(), handle));
   }
 
-  /**
-   * Runs a command that signs membership statements. If other members are online, it then waits, up to a timeout, until
-   * this device's neighbours have received those statements, since the app may exit or be suspended as soon as the call
-   * returns.
-   */
+  /** Runs a command that signs statements, and waits for their delivery: the app may end or freeze right after it. */
   async #publish(handle: AnyHandle, run: (core: GroupCore) => void): Promise<void> {
     const { our } = this.#port.node;
     const online = await firstValueFrom(handle.online$, { defaultValue: new Set<PeerId>() });
@@ -191,10 +153,7 @@ export class LinkIssuer {
       core.keepers.run((keeperSync) => keeperSync.hurry(core.nowMs, 'roll'));
     });
     if (![...online].some((device) => device !== our)) return;
-    // Wait until the neighbours have the statements that were just signed. The flag `isDelivered` in the group's `sync`
-    // updates is true when all data that this device has sent or queued in anti-entropy have arrived. It is still true
-    // now, because no neighbour has requested the new statements yet. So wait for it to turn false, and then true
-    // again.
+    // `isDelivered` is still true, since no neighbour has requested the statements yet. Wait for false, then true.
     const delivered$ = handle.updates$.pipe(
       filter((news) => news.type === 'sync'),
       skipWhile(({ isDelivered }) => isDelivered),
@@ -203,11 +162,7 @@ export class LinkIssuer {
     await firstValueFrom(merge(delivered$, handle.after(DELIVERY_MS)));
   }
 
-  /**
-   * Records who has joined the group by this node's any-member invite links, and revokes the user's link keys that must
-   * no longer admit anybody: those that have expired, and those of an invite link that admitted someone who was later
-   * removed. It does so now, and whenever the group's members or this node's neighbours in the group change.
-   */
+  /** Runs {@link maintain} now, and whenever the members or this node's neighbours in the group change. */
   follow(handle: AnyHandle): void {
     if (this.#followed.has(handle)) return;
     this.#followed.set(handle, { failedMs: -Infinity, mirrored: undefined });
@@ -215,10 +170,7 @@ export class LinkIssuer {
     void this.maintain(handle);
   }
 
-  /**
-   * Records who has used this node's any-member links to the group, and ends the user's link keys that nobody may use
-   * any more. Never rejects.
-   */
+  /** Records who has used the links, and ends the user's link keys that nobody may use any more. Never rejects. */
   async maintain(handle: AnyHandle): Promise<void> {
     const { our, clock } = this.#port.node;
     const upkeep = this.#followed.get(handle);
@@ -238,11 +190,7 @@ export class LinkIssuer {
     }
   }
 
-  /**
-   * Finds the devices that have newly joined this group by one of this node's any-member invite links. Adds each as a
-   * pal, unless it has left again or the invite was made without friendship (`isGuest`). Then saves with each invite
-   * the devices that have used it, so that none is added twice, and the total number of people that it can admit.
-   */
+  /** Befriends each user of a link once, and brings the table of invites up to date. */
   async #mirror(handle: AnyHandle): Promise<void> {
     const { invites, pals } = this.#port.node;
     const ours = (): readonly SavedInvite[] =>

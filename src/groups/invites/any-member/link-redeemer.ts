@@ -25,10 +25,7 @@ import type { Admitted, AnyMemberLinkPort, Offer, LinkRequest } from './invite-l
 import { isCount, keyGrantIn, redemption } from './link-statements.ts';
 import type { KeyGrant } from './link-statements.ts';
 
-/**
- * The most invite links for which a node remembers its last attempt to join: the link key that it chose, and the user's
- * name that it signed (our choice). A user is unlikely to be joining more groups than this at one time.
- */
+/** The most links whose last attempt a node remembers (our choice: more than somebody tries at a time). */
 const MAX_ATTEMPTS = 16;
 
 /** A member's answer to this device's request to join. Only the group's `name` and `id` in it have been validated. */
@@ -51,10 +48,7 @@ const REFUSALS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
     'This group needs a newer version than yours. Update hearsay, then use the same link again.',
   ],
 };
-/**
- * The refusals that show that the invite link cannot admit this device, so that it asks no further member. A member
- * with a stale membership log might still admit it, but that admission would stop counting once the logs are merged.
- */
+/** After these refusals the newcomer asks nobody else. A member with a stale log would admit it in vain. */
 const FINAL: ReadonlySet<unknown> = new Set([
   'invite-used',
   'withdrawn',
@@ -71,15 +65,11 @@ export class LinkRedeemer implements JoinRoute {
   readonly #text: string;
   readonly #invite: Invite;
   readonly #part: GroupPart;
-  /**
-   * The hash of the secret token in the invite link. The membership statements that authorise the link's signing keys
-   * contain this hash, to say which invite link those keys belong to.
-   */
+  /** The hash by which the grants name the link. */
   readonly #link: string;
   readonly #port: AnyMemberLinkPort;
 
   /**
-   * Prepares to join by one any-member invite link.
    * @param invite the parsed link
    * @throws HearsayError `HEARSAY_BAD_INVITE`
    */
@@ -96,10 +86,7 @@ export class LinkRedeemer implements JoinRoute {
     return this.#atAnyMember((member) => this.#ask(member, { grant: this.#part.grant }));
   }
 
-  /**
-   * Does nothing. Unlike an ordinary invite, an any-member link has no separate step that redeems it: asking for the
-   * group's credentials ({@link welcome}) uses it up.
-   */
+  /** Does nothing: an any-member link is used up by {@link welcome}. */
   redeem(): Promise<void> {
     return Promise.resolve();
   }
@@ -109,8 +96,7 @@ export class LinkRedeemer implements JoinRoute {
     const { welcome, isUser, member, reign } = await this.#atAnyMember((one) => this.#enterAt(one));
     const invitedBy = this.#part.members.find(({ id }) => id === inviter && id !== member.id);
     this.asHost = { guestOf: member, ...(invitedBy !== undefined && { invitedBy }), ...(isReign(reign) && { reign }) };
-    // Add the inviter as a pal. The inviter may be offline now, and adds this node as a pal in return once it learns
-    // that this node has joined the group by its invite link.
+    // The inviter adds this node as a pal when it receives the admission.
     if (isUser && !this.#part.isGuest) await this.#port.node.pals.meet(inviter);
     return welcome;
   }
@@ -119,10 +105,7 @@ export class LinkRedeemer implements JoinRoute {
     const keys = keysFrom(this.#invite.token, this.#part.places);
     const tried = new Set<string>();
     let answer = await this.#ask(member, { grant: this.#part.grant });
-    // Choose one of the link keys that the member says it can accept, and ask for admission with it. Repeat on failure,
-    // since each key admits one device, and another newcomer may have used the chosen key first. If the member still
-    // lists a key that this device has tried, that key was not used up and the admission failed for another reason, so
-    // give up.
+    // Another newcomer may take the chosen key. If a tried key is offered again, the member could not admit this one.
     while (answer.welcome === undefined) {
       const { context, grants } = answer;
       const offered = isBytes(context) && Array.isArray(grants) ? this.#verified(context, grants) : [];
@@ -142,11 +125,8 @@ export class LinkRedeemer implements JoinRoute {
   }
 
   /**
-   * Filters the grants that a member has offered for the invite link's signing keys, and returns those that the inviter
-   * really signed. Each key is for a single use: to join, this device signs with it both its own admission and a
-   * statement that ends the key's grant. If a member offered a forged grant for a key that this device has already
-   * used, the device would sign a second such statement. The key would then appear to have been used twice, which
-   * invalidates the device's admission.
+   * The offered grants that the inviter signed. With a forged grant, a member could make this device sign two goodbyes
+   * for one key, which would end its admission.
    */
   #verified(context: Uint8Array, grants: readonly unknown[]): readonly KeyGrant[] {
     return grants
@@ -156,18 +136,9 @@ export class LinkRedeemer implements JoinRoute {
   }
 
   /**
-   * Chooses the link key with which this device asks the member `at` for admission. An invite link has a list of link
-   * keys, and each admits one device. If two newcomers use the same key with two different members, both admissions
-   * become invalid. To avoid that, the keys are assigned round-robin to the members listed in the invite link. The
-   * order of preference is:
-   *
-   * 1. The key that this device used in an earlier attempt, since that attempt may have succeeded.
-   * 2. A key that is assigned to `at`.
-   * 3. Any other key that `at` has offered.
-   *
-   * The first key in the list is assigned to a member other than the inviter, because it may be the only key that such
-   * a member knows. The statement that authorises the first key is part of the invite link, so the newcomer can supply
-   * it.
+   * Chooses a link key. Two newcomers who use one key at two members are both out, so each member that the link names
+   * has keys that are preferred there. Key 0 is not among the inviter's, since other members may know no other. The key
+   * of an earlier attempt comes before all, since that attempt may have worked.
    */
   #choose(offered: readonly KeyGrant[], keys: readonly Identity[], at: PeerContact): [KeyGrant, Identity] | undefined {
     const { members, places: maxUses } = this.#part;
@@ -176,10 +147,7 @@ export class LinkRedeemer implements JoinRoute {
     const ranked = keys.flatMap((key, index) => {
       const grant = offered.find((one) => one.key === key.id);
       const lane = key.id === earlier ? 0 : (index + 1) % lanes === members.indexOf(at) % lanes ? 1 : 2;
-      // The link keys are sorted by preference: first the one that this device used in an earlier attempt to join, then
-      // those that the invite link assigns to the member who is being asked for admission, then the rest. This hash of
-      // the device's id and the key breaks ties. It gives each newcomer a different order, so two newcomers who ask the
-      // same member rarely pick the same key, which can admit only one of them.
+      // Newcomers at one member spread over its keys, and so rarely have to choose again.
       const spread = primitives().sha256Hex(new TextEncoder().encode(this.#port.node.our + key.id));
       return grant === undefined ? [] : [{ grant, key, rank: `${lane}${spread}` }];
     });
@@ -188,13 +156,10 @@ export class LinkRedeemer implements JoinRoute {
   }
 
   /**
-   * Records an attempt to join a group through an invite link, before this device signs the statement that admits it.
-   * It saves the link key, the user's display name, and the sequence number, if any, up to which the new grant excludes
-   * this device's earlier messages. A retry then signs the same bytes, even after a crash, after the user has changed
-   * their name, or when it asks a different member for admission.
-   * @param offered that sequence number, as sent by the member who is being asked. It is ignored if an earlier attempt
-   *   used the same link key
-   * @returns the display name and the sequence number to sign
+   * Saves the link key and the fields with which this device is about to sign its admission, so that an attempt after a
+   * crash, after a rename or at another member signs the same bytes.
+   * @param offered the field `after` of the member's offer
+   * @returns the fields to sign
    */
   async #noteAttempt({ id: key }: Identity, offered: unknown): Promise<{ name: string; after?: number }> {
     const { directory, node } = this.#port;
@@ -257,16 +222,11 @@ function isLocal({ code }: HearsayError): boolean {
   return code === 'HEARSAY_STORE_FAILED' || code === 'HEARSAY_CLOSED';
 }
 
-/**
- * The error to throw when this device has tried the members that an any-member link names, and none has admitted it.
- * @param errors the error from each member, earliest first
- */
+/** The error if no member has admitted this device. `errors` has one for each member, earliest first. */
 function nobodyError(errors: readonly HearsayError[]): HearsayError {
   const refusal = errors.find(({ field, value }) => field === 'link' && value !== 'unreachable');
   const isSilent = (error: HearsayError): boolean => error.code === 'HEARSAY_UNREACHABLE' && !blamesServer(error);
-  // Every attempt failed, but not because the member refused the invite or was unreachable. Other causes, such as a
-  // wrong network id, password or clock, make the attempts at all members fail in the same way, so report the first
-  // error.
+  // Another network, another password or a wrong clock fails at all members alike, so the first error says it best.
   if (refusal === undefined && errors.length > 0 && !errors.some(isSilent)) return errors[0]!;
   const why =
     refusal === undefined

@@ -12,10 +12,7 @@ import { isBytes } from '../../../base/util/is-bytes.ts';
 import type { MembershipLog } from '../../membership/membership-log.ts';
 import { authorOf, bodyOf, shortHash, signed } from '../../keys/group-crypto.ts';
 
-/**
- * An any-member invite link has one link key for each device that it may admit, and each key has its own grant. These
- * fields are the same in all of those grants.
- */
+/** The fields that all grants of one link share. */
 export interface LinkTerms {
   /** Identifies the invite link: the hash of its secret token, in 32 bytes. */
   readonly link: Uint8Array;
@@ -31,24 +28,14 @@ export interface KeyGrant {
   readonly link: string;
   readonly expiresMs: number;
   readonly count: number;
-  /**
-   * The id of the reign (one owner's time in charge of the group) in which the grant was signed. Every grant of group
-   * protocol v3 has one, and earlier grants do not. So it also tells how the statement encodes ids: as 32 raw bytes in
-   * v3, and as hex text before.
-   */
+  /** Set in v3, where every `add` names a reign, and ids are 32 bytes in place of hex text. */
   readonly reign: Uint8Array | undefined;
   readonly signed: Uint8Array;
 }
 
-/**
- * The placeholder for the user name in the `add` statement that gives an invite link's signing key its grant. Every
- * `add` must contain a name, but this one is never displayed.
- */
+/** An `add` needs a name. No member shows that of a link key. */
 const KEY_NAME = 'link';
-/**
- * The size limit, in bytes, of the `add` statement that gives a grant to the signing key in an invite link. Genuine
- * statements of that kind are far smaller, so longer input is rejected without being decoded.
- */
+/** The size limit of a link key's grant, in bytes: far more than one needs. Longer statements are not decoded. */
 const MAX_GRANT_BYTES = 1_024;
 /** The most grants that one removal can end in group protocol v2. In v3, a removal ends only one. */
 const MAX_ENDS = 64;
@@ -69,21 +56,16 @@ export function keyGrantIn(bytes: unknown): KeyGrant | undefined {
   return { id, inviter: authorOf(bytes), key, link: readHex(link, 0), expiresMs, count, reign, signed: bytes };
 }
 
-/**
- * Yields the `add` statement by which this device gives a grant to the signing key of an invite link (a link key), so
- * that the key can admit a newcomer to the group.
- */
+/** The statement by which this device grants a key. */
 export function* granting(members: MembershipLog, key: PeerId, terms: LinkTerms, nowMs: number): Iterable<object> {
   for (const add of members.admit(key, false, KEY_NAME, nowMs)) yield { ...add, isKey: true, ...terms };
 }
 
 /**
- * Builds the two statements by which a link key admits a device: an `add` for the device, and a removal of the link key
- * itself, so that the key admits nobody else. The same arguments give the same bytes, so a retry repeats the same
- * statements and does not count as a second use of the key. For the same reason, a member that knows the arguments
- * needs only the two signatures to rebuild both statements.
+ * The two statements by which a key admits a device: an `add`, and the key's goodbye. The same arguments give the same
+ * bytes, so a second attempt is no second use, and a member can rebuild both from their signatures.
  * @param context the group's signing context
- * @param sign signs with the link key
+ * @param sign signs with the key
  */
 export function redemption(
   context: Uint8Array,
@@ -111,21 +93,15 @@ export function redemption(
   ];
 }
 
-/**
- * Yields the removal statements that this device signs to revoke invite links. They end the grants of the signing keys
- * in those links (`keys`). Devices that have already joined through one of the links remain members.
- */
+/** The statements by which this device ends the grants of keys. Devices that a key has admitted stay. */
 export function* withdrawal(members: MembershipLog, keys: readonly KeyGrant[], nowMs: number): Iterable<object> {
-  // Write the statements that remove the link keys in the format of the group's current protocol version, even for keys
-  // that got their grants before the group was upgraded from v2 to v3.
+  // After an upgrade, keys that were granted under v2 end by statements of v3.
   const isV3 = members.roles !== undefined;
   const step = isV3 ? 1 : MAX_ENDS;
   for (let from = 0; from < keys.length; from += step) {
     const some = keys.slice(from, from + step);
     const keeps = members.grants.flatMap(({ id, under }) => (some.some((key) => key.id === under?.id) ? id : []));
-    // The removal needs two fields that every statement has: the id of its signer's grant (`place`) and a Lamport
-    // timestamp (`count`). Their values do not depend on the type of the statement. So ask the membership log to draft
-    // an `add` statement, copy the two fields from that draft, and discard it unsigned.
+    // Take `place` and `count` from an `add` that is drafted but never signed: any statement would have the same.
     const [{ place: grantId, count }] = members.admit(some[0]!.key, false, KEY_NAME, nowMs) as [
       Record<string, unknown>,
     ];
@@ -134,10 +110,8 @@ export function* withdrawal(members: MembershipLog, keys: readonly KeyGrant[], n
 }
 
 /**
- * Builds the body of a statement that removes link keys, so that their invite links admit nobody else. The caller adds
- * the id of the signing device's grant, and the Lamport timestamp.
- * @param keeps the ids of the `add` statements signed with those keys that are to stay valid, so that the devices which
- *   have already joined by the links remain members
+ * A removal of link keys, without `place` and `count`.
+ * @param keeps the ids of their statements that still count
  */
 function ending(keys: readonly KeyGrant[], keeps: readonly string[], isV3: boolean): object {
   const { id, key } = keys[0]!;

@@ -10,19 +10,14 @@ import type { Entry } from '../../messages/message-log.ts';
 import { AUTHOR_BYTES, headerOf } from '../../keys/group-crypto.ts';
 import { listOf } from '../../messages/wire-format-codecs.ts';
 
-/**
- * Decodes a delta of the message log, and returns the messages whose content can be erased. These are in the format of
- * group protocol v3, where the signed header has only a hash of the content. Take-backs are left out.
- */
+/** The messages of a delta whose content can be erased: those in the v3 format, except take-backs. */
 export function erasableIn(delta: Uint8Array): readonly Entry[] {
   return erasable(listOf(delta)).filter((entry) => entry !== undefined);
 }
 
 /**
- * Overwrites the content of the messages with these ids with zeros, along with the random bytes that were hashed with
- * each content, so that nobody can test a guess against the hash in the header. All other bytes keep their offsets, so
- * each part of the delta can be replaced separately. A member that downloads the delta treats such a message as a gap
- * until it has the message's take-back.
+ * Zeroes the content of these messages, and the salt, so that nobody can test a guess. All offsets stay, so each part
+ * of the delta can be replaced separately. Readers count such a message as a gap until they have its take-back.
  */
 export function blanked(delta: Uint8Array, ids: ReadonlySet<string>): Uint8Array {
   const list = listOf(delta);
@@ -33,10 +28,7 @@ export function blanked(delta: Uint8Array, ids: ReadonlySet<string>): Uint8Array
   return blank.every((one, i) => one === list[i]) ? delta : encodePayload(blank, Infinity);
 }
 
-/**
- * Decodes the elements of a delta of the message log, in which each author's id is followed by that author's messages.
- * @returns for each element, the message if it has erasable content, and otherwise `undefined`
- */
+/** For each element of a delta, its message if that has erasable content. */
 function erasable(list: readonly Uint8Array[]): readonly (Entry | undefined)[] {
   let author: Uint8Array = new Uint8Array(0);
   return list.map((one) => {

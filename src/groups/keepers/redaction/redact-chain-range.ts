@@ -15,43 +15,26 @@ import type { Redacted, Redaction } from './uploaded-message-index.ts';
 
 type Links = Pick<SharedKeeperConnections, 'read' | 'poke'>;
 
-/**
- * An item that this device uploaded to a keeper's chain, and has now downloaded again. Changes to the message log (a
- * delta) are split over several items if they are large, so the item may hold only one slice of a delta.
- */
+/** An item that this device uploaded and has read back, with its slice of a delta. */
 interface Part extends OwnItem {
   readonly number: number;
-  /**
-   * A large upload of messages to a keeper is split over several items of the keeper's chain. This is the total number
-   * of items in the upload to which this item belongs.
-   */
+  /** The number of parts in the delta. */
   readonly of: number;
-  /**
-   * An uploaded delta of the message log can be split over several items of a keeper's chain. These are the bytes of
-   * the delta that this item carries. In the decrypted item, they come last, after the header.
-   */
+  /** The slice of the delta, which is the end of `item`. */
   readonly bytes: Uint8Array;
 }
 
 interface ItemRange {
-  /**
-   * The items that this device uploaded to the keeper's chain, grouped by delta. A delta is a batch of messages that is
-   * uploaded together, and may be split across several items. The key is the position in the chain of the delta's first
-   * item.
-   */
+  /** This device's parts, by the number of their delta's first item. */
   readonly deltas: ReadonlyMap<number, readonly Part[]>;
-  /**
-   * The position in the keeper's chain at which the download of this range of items ended: the sequence number of the
-   * last item received.
-   */
+  /** The number of the last item received. */
   readonly last: number;
   readonly bytes: number;
 }
 
 /**
- * Erases the content of taken-back messages from a range of a keeper's chain: downloads the items, and replaces those
- * that this device uploaded with copies that lack that content. The promise never settles if the link to the keeper is
- * lost during a download.
+ * Reads back a range of a chain, and replaces this device's items that have taken-back content. Never settles if the
+ * link is lost while it reads.
  */
 export async function redact(links: Links, our: PeerId, job: Redaction): Promise<Redacted> {
   const { keeper, shelf: storeId } = job;
@@ -60,14 +43,10 @@ export async function redact(links: Links, our: PeerId, job: Redaction): Promise
   let { bytes } = stretch;
   for (const parts of stretch.deltas.values()) {
     const isWhole = parts.length === parts[0]!.of;
-    // A delta (a batch of messages) is uploaded to the keeper in parts, one chain item each. If parts are missing, and
-    // the delta includes the last item that was read back from a store that the group still uses, the rest may still be
-    // uploading. So the erasure of taken-back content fails for now, and is tried again later.
+    // The rest of the delta may still be uploading, so fail now and retry later.
     if (!isWhole && job.isCurrent && parts.at(-1)!.number === stretch.last) return { result: 'failed', bytes };
     const before = concat(parts.map((part) => part.bytes));
-    // A batch of messages (a delta) may be split over several items of the keeper's chain. If some of those items are
-    // missing, because the keeper evicted them or the upload broke off, the batch cannot be parsed to find the
-    // taken-back messages. So all of its remaining bytes are zeroed.
+    // A delta with missing parts cannot be parsed, so all of it is zeroed.
     const after = isWhole ? blanked(before, new Set(job.ids)) : new Uint8Array(before.length);
     for (const { number, salt, tip, item } of changedIn(parts, after)) {
       const replacement = { shelf: storeId, chain: chain.id, number, salt, item: sealOwn(chain, our, { item, tip }) };
@@ -97,9 +76,7 @@ async function readRange(links: Links, our: PeerId, job: Redaction): Promise<Ite
       if (own === undefined || content === undefined) continue;
       const [index = 0, of = 0] = content;
       const first = number - index;
-      // This function reads a range of a keeper's chain, in order to erase taken-back messages from it. One uploaded
-      // batch of messages (a delta) can span several chain items. Skip an item whose batch begins outside this range:
-      // each batch is processed whole, with the range in which it begins.
+      // A delta that begins outside this range is redacted whole with the span in which it begins.
       if (first < from || first > job.lastFirst) continue;
       deltas.set(first, [...(deltas.get(first) ?? []), { ...own, number, of, bytes: content.subarray(2) }]);
     }
@@ -109,13 +86,7 @@ async function readRange(links: Links, our: PeerId, job: Redaction): Promise<Ite
   return { deltas, last, bytes };
 }
 
-/**
- * Finds the items at a keeper that must be replaced to erase deleted messages. This device uploaded a batch of messages
- * (a delta), split into consecutive slices, one in each item.
- * @param parts the uploaded items, in order
- * @param delta the same batch, of the same length, with the content of the deleted messages erased
- * @returns the items whose slice differs in `delta`, each with its new slice in place of the old
- */
+/** The parts whose slice differs in `delta`, the redacted version of the same length, each with its new slice. */
 function changedIn(parts: readonly Part[], delta: Uint8Array): readonly Part[] {
   let at = 0;
   return parts.flatMap((part) => {

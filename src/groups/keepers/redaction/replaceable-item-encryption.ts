@@ -15,17 +15,9 @@ import type { Unwrapped } from './replaceable-item.ts';
 
 export interface OwnItem {
   readonly item: Uint8Array;
-  /**
-   * The hash that this item had when it was first uploaded to a keeper. The uploader may later overwrite the item to
-   * erase deleted content, which changes its hash, but the next item in the hash chain still refers to this original
-   * hash.
-   */
+  /** The hash of the item as first uploaded, to which the next item links. */
   readonly tip: string;
-  /**
-   * The secret value that was hashed with this device's id to give the item's encryption nonce. To replace the item at
-   * a keeper, this device reveals the value. The keeper recomputes the nonce, and so verifies that this device uploaded
-   * the item.
-   */
+  /** The secret behind the item's nonce. Revealing it proves to the keeper that this device uploaded the item. */
   readonly salt: string;
 }
 
@@ -34,10 +26,7 @@ export function sealOwn(chain: ChainKeys, our: PeerId, item: Unwrapped): Uint8Ar
   return chain.seal(content, nonceOf(our, saltOf(chain, content)));
 }
 
-/**
- * Decrypts an item from a chain at a keeper, provided that this device uploaded it.
- * @returns `undefined` if another device uploaded the item, or if its bytes were altered
- */
+/** Decrypts an item of this device. `undefined` for another device's, and for altered bytes. */
 export function openOwn(chain: ChainKeys, our: PeerId, sealed: Uint8Array): OwnItem | undefined {
   const content = chain.open(sealed);
   if (content === undefined) return undefined;
@@ -46,12 +35,7 @@ export function openOwn(chain: ChainKeys, our: PeerId, sealed: Uint8Array): OwnI
   return isUploadedBy(sealed, our, salt) ? { item, tip, salt } : undefined;
 }
 
-/**
- * Computes an item's salt: the secret value that is hashed with the uploader's id to give the item's nonce. The
- * uploader later reveals it to the keeper, to prove that the item is its own. The salt is a keyed hash of the
- * plaintext, like the synthetic IV of AES-SIV. So no two plaintexts share a nonce, and the uploader need not store the
- * salt.
- */
+/** A keyed hash of the plaintext, as in SIV: no two plaintexts share a nonce, and the uploader stores nothing. */
 function saltOf({ key }: ChainKeys, content: Uint8Array): string {
   const tag = new TextEncoder().encode('hearsay/1 keeper salt\0');
   return primitives()

@@ -15,10 +15,7 @@ const NO_TIP: string = '0'.repeat(2 * TIP_BYTES);
 
 export interface Unwrapped {
   readonly item: Uint8Array;
-  /**
-   * Set if the item has been replaced: the hash of the item as it was first uploaded. The chain's next item links to
-   * that hash, and not to the hash of the new bytes.
-   */
+  /** Set in a replacement: the hash of the original item, to which the next one links. */
   readonly tip?: string | undefined;
 }
 
@@ -29,10 +26,7 @@ export function wrap({ item, tip = NO_TIP }: Unwrapped): Uint8Array {
   return concat([head, item]);
 }
 
-/**
- * A chain item that its uploader may later overwrite at the keeper, to erase content, has an extra header. This strips
- * that header. An item without it is returned as it is.
- */
+/** Strips the header of a replaceable item. Any other item is returned as it is. */
 export function unwrap(bytes: Uint8Array): Unwrapped {
   if (bytes[0] !== FORM || bytes.length <= TIP_BYTES) return { item: bytes };
   const tip = readHex(bytes, 1, TIP_BYTES);

@@ -66,10 +66,7 @@ export const KEEPER_STORE_LIMITS: KeeperStoreLimits = Object.freeze({
   unusedMs: UNUSED_STORE_MS,
   replacedMs: DAY_MS,
 });
-/**
- * The limits on a keeper's mailboxes. Together, all mailboxes hold at most 4,096 items of up to 4 KiB each, which is 16
- * MiB. They usually take a tenth of that.
- */
+/** With these limits, mailboxes take at most 16 MiB, and usually a tenth of that. */
 const MAILBOX_LIMITS: MailboxLimits = { maxWritten: 256, maxWaiting: 64, maxItems: 4_096 };
 
 const ID = /^[0-9a-f]{32}$/;
@@ -114,8 +111,7 @@ export function keeperAgent(port: KeeperPort): Agent {
         : { pokes: [PUT], paths: ['/shelf'] },
     onInit: start,
     onLoad: start,
-    // If a handler fails, its database writes are discarded, but it may already have changed the keeper's in-memory
-    // record of its stores and mailboxes. So reload that record from disk.
+    // A failed handler's writes are discarded, so reload the in-memory state, which it may have changed.
     onFail: (_error, bowl) => keeper.begin(bowl),
     onWake: (_wire, bowl) => keeper.tidy(bowl),
     onPeek: () => keeper.kept,
@@ -132,17 +128,9 @@ class Keeper {
   #mailboxes = new Mailboxes(MAILBOX_LIMITS);
   /** The number of open subscriptions to each store, by path. A store that has one does not expire. */
   readonly #followed = new Map<string, number>();
-  /**
-   * Devices that have collected an item from their mailbox at this keeper. They may post to other mailboxes, so that
-   * they can reply. Any other sender must be a friend of the keeper, or give the id of a group's store that exists
-   * here. A device that has been offline for long needs this exception, since the keeper may have deleted, as unused,
-   * the only store whose id the device knows.
-   */
+  /** Devices that have collected an item. They may post a reply, although the only store that they know has expired. */
   readonly #readers = new Set<PeerId>();
-  /**
-   * True if the database's files may still contain the bytes of deleted or replaced items, also from before a restart.
-   * Purging, which rewrites those files, clears the flag.
-   */
+  /** Items were deleted or replaced since the last purge, or may have been in an earlier run. */
   #hasRemains = false;
 
   constructor(port: KeeperPort) {
@@ -165,22 +153,14 @@ class Keeper {
     const items = saved.flatMap(({ key, value }) => (key.startsWith('letter/') ? [value as StoredMailboxItem] : []));
     this.#mailboxes = new Mailboxes(this.#port.policy === undefined ? MAILBOX_LIMITS : OPEN_MAILBOX_LIMITS, items);
     const effects = await this.tidy(bowl);
-    // The database's files may still contain the bytes of items that the keeper deleted before this process started.
-    // Set the flag that makes the next daily cleanup purge those bytes, by rewriting the files. The same cleanup
-    // (`tidy`) has just run as part of startup. The flag is set only after that run, or every startup would rewrite the
-    // files of all stores.
+    // The files may hold remains of an earlier run. Set only after `tidy`, or every start would rewrite all stores.
     this.#hasRemains = saved.length > 0;
     return effects;
   }
 
-  /**
-   * The daily cleanup: deletes expired data, and also purges their bytes from the database's files. The purge cannot
-   * wait until an author deletes a message, because members can only ask the keeper to erase items that it still
-   * serves. Without it, the bytes of an expired message could remain on disk after its author has deleted it.
-   */
+  /** The daily cleanup. It also purges expired bytes, since no member can redact an item that is no longer served. */
   async tidy({ now }: Bowl): Promise<readonly Effect[]> {
-    // The keeper deletes a group's store once it has gone unused for too long. A member can stay subscribed to a store
-    // for longer than that, so mark every store that has an open subscription as used now.
+    // A subscription can outlast the expiry time, so it counts as a use.
     const used = [...this.#followed.keys()].flatMap((path) => this.#stores.use(path.slice('/shelf/'.length), now));
     const expired = this.#port.policy === undefined ? [] : this.#mailboxes.expire(now - OPEN_BOX_MS);
     this.#port.policy?.renew();
@@ -266,10 +246,7 @@ class Keeper {
     return typeof outcome === 'string' ? refuse(outcome) : this.#done(outcome);
   }
 
-  /**
-   * Overwrites an item of a chain that this keeper stores, if the request comes from the device that uploaded the item.
-   * The new item must be as long as the old one, so the number of stored bytes does not change.
-   */
+  /** Overwrites an item for its uploader. The length must stay, so no quota changes. */
   async #replace(
     { shelf: storeId, chain, number, salt, item }: Replacement,
     { src }: Bowl,

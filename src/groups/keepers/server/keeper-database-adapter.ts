@@ -9,18 +9,11 @@ import type { MemberHostedStores } from './member-hosted-stores.ts';
 import { OpenKeeperPolicy } from './open-keeper-policy.ts';
 import type { OpenKeeperOptions } from './open-keeper-policy.ts';
 
-/**
- * The database stores each value under an agent's name. A keeper's data use these two names: the first for the data
- * that this node stores for friends, the second for the data that it stores for members of its groups. No running agent
- * has either name, because all values of a running agent are also kept in RAM.
- */
+/** The agent names for friends' and for members' data. No running agent has them, so the values stay out of RAM. */
 const KEPT = 'hearsay/kept';
 const KEPT_FOR_MEMBERS = 'hearsay/kept-for-members';
 
-/**
- * Whether the value under this database key is saved as raw bytes instead of CBOR. That applies to the ciphertext that
- * members upload: the items of a chain, and the chain's anti-entropy summary, such as a version vector.
- */
+/** Items and summaries are saved as raw bytes, and all other values as CBOR. */
 const isBytes = (key: string): boolean => key.startsWith('item/') || key.startsWith('summary/');
 
 export function keeperOn(store: Store, friends: Pick<KeeperPort, 'isFriend' | 'about' | 'devicesOf'>): Agent {

@@ -11,26 +11,18 @@ import { FILE_CHAIN } from './wire.ts';
 import type { ChainState, Put, KeeperStoreState } from './wire.ts';
 
 export interface KeeperStoreLimits {
-  /**
-   * The most bytes in all of a keeper's stores together. Beyond this limit, the keeper evicts data of the person who
-   * uses the most space: first uploaded files, oldest first, and then messages.
-   */
+  /** The quota of all stores. Past it, the person who uses most loses the oldest files, then the oldest messages. */
   readonly maxBytes: number;
   /**
-   * The maximum number of stores on this keeper. Each file that a group uploads takes a store of its own. At the limit,
-   * the keeper makes room for a new store by deleting an empty one or, failing that, the oldest file of the friend who
-   * has the most stores. If neither exists, the new store is refused.
+   * The most stores. Past it, the friend with the most loses the oldest file. If no file or empty store can be evicted,
+   * a new store is refused.
    */
   readonly maxStores: number;
   /** The most chains in one store. */
   readonly maxChains: number;
   /** A store that is unused for this long is deleted, in ms. */
   readonly unusedMs: number;
-  /**
-   * How long a keeper retains a chain's older items after a member has uploaded a snapshot of the whole replica, which
-   * replaces them, in ms. Without this delay, a member who was just removed could upload a snapshot in order to destroy
-   * items that the others have not read.
-   */
+  /** How long items outlive their snapshot, in ms, so that a just-removed member cannot destroy unread ones. */
   readonly replacedMs: number;
   /** Bytes charged for each store, chain and item beside its content, for RAM and disk. @defaultValue 128 */
   readonly overheadBytes?: number;
@@ -42,11 +34,7 @@ export interface KeeperWrite {
   readonly value: unknown;
 }
 
-/**
- * A key and value that a keeper has loaded from its disk, with the value's size in bytes. For the encrypted data that
- * members have uploaded (the items of a chain, and the anti-entropy summary of that chain), only the size is loaded,
- * and not the value.
- */
+/** A loaded record with its size in bytes. Of items and summaries, only the size is loaded. */
 export interface KeeperRecord extends KeeperWrite {
   readonly bytes: number;
 }
@@ -67,32 +55,20 @@ interface Chain {
   last: number;
   tip: string;
   mark: string;
-  /**
-   * The number of the item with which the chain's latest snapshot of the whole replica begins. `wholeMs` is the time of
-   * that snapshot's upload.
-   */
+  /** The first item of the latest snapshot, and the time of its upload. */
   whole: number;
   wholeMs: number;
   summaryBytes: number;
-  /**
-   * Maps the sequence number of each item that the keeper still stores in this chain to the item's size in bytes. The
-   * oldest item comes first.
-   */
+  /** The size of each item that is still there, by number, oldest first. */
   readonly items: Map<number, number>;
   itemBytes: number;
-  /**
-   * The total size in bytes of the chain's stored items, counted from its latest snapshot on. A snapshot is an upload
-   * of the replica's whole state, which makes all earlier items obsolete.
-   */
+  /** The bytes of the items from the latest snapshot on. */
   neededBytes: number;
 }
 
 interface KeeperStore {
   readonly id: string;
-  /**
-   * The peer id of the friend whose quota the store counts against. If this node hosts the store for a group of which
-   * it is a member, no friend is charged, and this field holds the id of the store instead.
-   */
+  /** The friend whose quota the store counts against. For a member-hosted store, its own id. */
   by: string;
   usedMs: number;
   isClosed: boolean;
@@ -104,10 +80,7 @@ type SavedChain = readonly [last: number, tip: string, mark: string, whole: numb
 
 const DAY_MS: number = 24 * 60 * 60 * 1000;
 const OVERHEAD_BYTES = 128;
-/**
- * A keeper ends its answer to one read request after this many items, or this many bytes (our choice). A full answer
- * takes about a tenth of a second.
- */
+/** The most items and bytes in the answer to one read (our choice: about a tenth of a second). */
 const MAX_READ = 4_096;
 const MAX_READ_BYTES: number = 2 ** 20;
 
@@ -115,24 +88,15 @@ export class KeeperStores {
   readonly #limits: KeeperStoreLimits;
   readonly #stores = new Map<string, KeeperStore>();
   #bytes = 0;
-  /**
-   * The bytes of this keeper's storage that each friend's device uses, by device id. Each store is charged to one
-   * device, except a member-hosted store, whose bytes are listed under the store's own id.
-   */
+  /** The bytes in use, by the device that is charged for them, or by the id of a member-hosted store. */
   readonly #shares = new Map<string, number>();
   readonly #personOf: PersonOf;
   readonly #overhead: number;
-  /**
-   * The disk writes that the current call to a method of this class has produced so far. That method returns them to
-   * its caller, which performs them.
-   */
+  /** The writes of the current call, which it returns. */
   #changes: KeeperWrite[] = [];
   readonly #changed = new Map<Chain, KeeperStore>();
 
-  /**
-   * @param saved all records on disk, in any order
-   * @param personOf names the owner of a device. All devices of a person have one share of the quota
-   */
+  /** `saved` may be in any order. `personOf` names a device's owner: a person's devices share one quota. */
   constructor(limits: KeeperStoreLimits, saved: readonly KeeperRecord[] = [], personOf: PersonOf = (device) => device) {
     this.#limits = limits;
     this.#personOf = personOf;
@@ -149,10 +113,7 @@ export class KeeperStores {
     this.#restore(items);
   }
 
-  /**
-   * Rebuilds the keeper's in-memory index of the encrypted items that it has on disk. This must be fast, since there
-   * may be a hundred thousand small items, and the node does not finish starting until they are indexed.
-   */
+  /** Must be fast: there may be a hundred thousand items, and the node's start waits for this. */
   #restore(items: readonly KeeperRecord[]): void {
     const byChain = new Map<string, (readonly [number: number, bytes: number])[]>();
     for (const { key, bytes } of items) {
@@ -168,10 +129,7 @@ export class KeeperStores {
     }
   }
 
-  /**
-   * Looks up the store and the chain named in a key of the keeper's database, such as
-   * `summary/<store id>/<chain name>`.
-   */
+  /** The store and the chain that a database key names. */
   #at(key: string): readonly [KeeperStore, Chain] {
     const [, id, name] = key.split('/');
     const store = this.#stores.get(id!)!;
@@ -200,10 +158,7 @@ export class KeeperStores {
     return { isClosed, chains: statesOf(chains.values()) };
   }
 
-  /**
-   * Records that a store at this keeper was used, which postpones its deletion for inactivity. The time of last use is
-   * updated at most once a day. Returns the database writes that save it.
-   */
+  /** Postpones a store's expiry, at most once a day. Returns the writes. */
   use(id: string, nowMs: number): readonly KeeperWrite[] {
     const store = this.#stores.get(id);
     if (store === undefined || Math.abs(nowMs - store.usedMs) < DAY_MS) return [];
@@ -222,12 +177,10 @@ export class KeeperStores {
   }
 
   /**
-   * Handles an upload to a chain. It may append an item, and may replace the encrypted anti-entropy summary that
-   * describes the chain's content. This is a compare-and-swap: it succeeds only if `put.after` is the hash of the
-   * chain's last item.
-   * @param isFriend whether a peer may own stores at this keeper. If `undefined`, any writer can create a store
-   * @param tip the hash of the uploaded item
-   * @returns the reason for a refusal, or else the writes for the disk and the updates for the store's subscribers
+   * Appends an item, replaces the summary, or both: a compare-and-swap on `put.after`.
+   * @param isFriend whether a peer may own stores. Without it, any writer can create one
+   * @param tip the hash of the item
+   * @returns the reason for a refusal, or the writes and the updates for subscribers
    */
   put(
     src: PeerId,
@@ -263,10 +216,7 @@ export class KeeperStores {
     return chain === undefined && (store?.chains.size ?? 0) >= this.#limits.maxChains ? 'full' : undefined;
   }
 
-  /**
-   * Makes a group's or a file's store read-only for good. Members ask for that after a key rotation or a complete
-   * upload.
-   */
+  /** Makes a store read-only for good, as after a key rotation or a file's complete upload. */
   close(id: string): KeeperOutcome {
     const store = this.#stores.get(id);
     if (store === undefined || store.isClosed) return { changes: [], updates: [] };
@@ -283,10 +233,7 @@ export class KeeperStores {
     return this.#changes;
   }
 
-  /**
-   * Deletes the store that holds a shared file, if the requester is a device of the person who uploaded the file.
-   * Knowing the store's id is not enough, since removed members know it, too.
-   */
+  /** Deletes a file's store, but only for its uploader's person: removed members know the id, too. */
   release(src: PeerId, id: string): 'not-yours' | readonly KeeperWrite[] {
     const chains = [...(this.#stores.get(id)?.chains.values() ?? [])];
     const isTheirs = ({ name, by }: Chain): boolean =>
@@ -295,10 +242,7 @@ export class KeeperStores {
     return chains.length === 0 ? [] : this.drop(id);
   }
 
-  /**
-   * The numbers of the items for one read: those of the chain after `number`, up to the limits of a read. If the chain
-   * has not reached `number`, as after a loss of data, they start at its first item.
-   */
+  /** The item numbers for one read after `number`. From the start if the chain has not reached it, as after a loss. */
   after(id: string, name: string, number: number): readonly number[] {
     const chain = this.#stores.get(id)?.chains.get(name);
     const found: number[] = [];
@@ -312,11 +256,7 @@ export class KeeperStores {
     return found;
   }
 
-  /**
-   * Deletes the stores that have been unused for too long. If a member has uploaded a full copy of a replica to a
-   * chain, it also deletes the chain's items from before that copy, once the grace period `limits.replacedMs` has
-   * passed.
-   */
+  /** Deletes expired stores, and items that a snapshot replaced more than `limits.replacedMs` ago. */
   tidy(nowMs: number): readonly KeeperWrite[] {
     this.#changes = [];
     for (const store of [...this.#stores.values()]) {
@@ -360,10 +300,8 @@ export class KeeperStores {
   }
 
   /**
-   * Frees space by evicting one shared file or one item of a chain. It picks the friend of the keeper whose stores take
-   * the most bytes and, within those stores, the person whose uploads take the most. It evicts that person's oldest
-   * file or, if there is no file, the oldest item of that person's largest chain. If the person has chains in stores
-   * that were made read-only after a key rotation, only those chains are considered, since their items are older.
+   * Evicts from the friend who uses most, and there from the person who uploaded most: the oldest file, or else the
+   * oldest item of the largest chain. Closed stores come first, since their items are older.
    */
   #makeRoom(): void {
     const [most] = maxBy([...this.#sharesOfPeople()], ([, bytes]) => bytes)!;
@@ -384,21 +322,14 @@ export class KeeperStores {
     else this.#drop(store, chain, oldest);
   }
 
-  /**
-   * Evicts a file that a member has shared, which has a store to itself. The store stays, empty and read-only, so that
-   * the member does not upload the file again.
-   */
+  /** Evicts a whole file. Its store stays, empty and closed, so that the member does not upload it again. */
   #dropFile(store: KeeperStore): void {
     this.#end(store, store.chains.get(FILE_CHAIN)!);
     store.isClosed = true;
     this.#changes.push(saved(store));
   }
 
-  /**
-   * Makes room under the limit on the number of stores, by deleting an empty store or one that holds a shared file.
-   * Each file takes a store, so many small files could otherwise leave none for a group's messages.
-   * @returns whether a store was deleted
-   */
+  /** Deletes an empty store or a file's, so that small files cannot crowd out groups. Returns whether it did. */
   #freeStore(): boolean {
     const all = [...this.#stores.values()];
     const most = ofLargestOwner(all, ({ by }) => this.#personOf(by));
@@ -426,10 +357,7 @@ export class KeeperStores {
     return updates;
   }
 
-  /**
-   * Makes the friend `by` the owner of a store, so that the store's size counts towards that friend's share of the
-   * keeper's storage. This happens when the previous owner is no longer a friend of the keeper's user.
-   */
+  /** Charges a store to another friend, because its owner is no friend any more. */
   #give(store: KeeperStore, by: string): void {
     const bytes = [...store.chains.values()].reduce((sum, chain) => sum + this.#bytesOf(chain), this.#overhead);
     this.#resize(store, -bytes);
@@ -514,10 +442,7 @@ function saved({ id, by, usedMs, isClosed }: KeeperStore): KeeperWrite {
   return { key: `shelf/${id}`, value };
 }
 
-/**
- * Among the keeper's stores that each hold one shared file, finds the one whose file was uploaded first. Stores saved
- * by release 9ff840f have no upload time, and are ordered by when they were last used.
- */
+/** The store of the earliest file. Those saved by release 9ff840f have no upload time, and go by their last use. */
 function oldestFile(stores: readonly KeeperStore[]): KeeperStore | undefined {
   const sinceMs = ({ chains }: KeeperStore): number => chains.get(FILE_CHAIN)!.wholeMs;
   const files = stores.filter(({ chains }) => chains.has(FILE_CHAIN));

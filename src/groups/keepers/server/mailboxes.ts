@@ -11,10 +11,7 @@ import { ofLargestOwner } from '../../../base/util/fair-eviction.ts';
 import type { KeeperWrite } from './keeper-stores.ts';
 
 export interface MailboxLimits {
-  /**
-   * The most items that one sender may have in a keeper's mailboxes, all recipients together. That is enough to post a
-   * new epoch secret to every device of several large groups.
-   */
+  /** The most items from one sender: enough for a new secret to each device of several large groups. */
   readonly maxWritten: number;
   /** The most items that one recipient's mailbox at a keeper may hold. */
   readonly maxWaiting: number;
@@ -56,10 +53,7 @@ export class Mailboxes {
     return [...this.#items.values()].filter((item) => item.to === to);
   }
 
-  /**
-   * Puts an encrypted item from the device `by` into the mailbox of the device `to`. It then evicts an item for each
-   * limit that is exceeded: on the items from one sender, on those for one recipient, and on all items at this keeper.
-   */
+  /** Posts an item, and then evicts one for each exceeded limit: of the sender, the recipient and the keeper. */
   post(
     by: PeerId,
     to: PeerId,
@@ -79,10 +73,7 @@ export class Mailboxes {
     return { item, changes };
   }
 
-  /**
-   * Deletes items from the mailbox of the recipient `to`, who has read them.
-   * @param numbers the ids of the items. An id of an item in another recipient's mailbox is ignored
-   */
+  /** Deletes read items from the mailbox of `to`. Numbers of other mailboxes are ignored. */
   take(to: PeerId, numbers: readonly number[]): readonly KeeperWrite[] {
     const taken = numbers.flatMap((number) => this.#items.get(number) ?? []).filter((item) => item.to === to);
     return taken.map((item) => this.#drop(item));
@@ -94,10 +85,7 @@ export class Mailboxes {
   }
 }
 
-/**
- * Picks the item to evict. It takes the sender with the most items, then the recipient for whom that sender has posted
- * most, and returns the oldest item from that sender to that recipient.
- */
+/** The item to evict: the oldest from the busiest sender to that sender's most frequent recipient. */
 function surplus(items: readonly StoredMailboxItem[]): StoredMailboxItem {
   const ofWriter = ofLargestOwner(items, ({ by }) => by);
   return ofLargestOwner(ofWriter, ({ to }) => to)[0]!;

@@ -13,10 +13,7 @@ export function memberStoreClient({ our, own, peers, topic }: MemberHostedStores
   return new KeeperStoreClient(withOwn(our, own, peers), topic);
 }
 
-/**
- * Wraps the interface for requests to agents on other nodes, so that a request addressed to this node itself goes to
- * the local agent that hosts stores for members.
- */
+/** Routes requests that are addressed to this node itself to its local agent. */
 function withOwn(our: PeerId, own: OwnAgents, peers: RemoteAgents): RemoteAgents {
   return {
     watch: (peer, topic, path, watcher) => {

@@ -21,21 +21,11 @@ export class MemberHostedStores {
   readonly our: PeerId;
   readonly own: OwnAgents;
   readonly peers: RemoteAgents;
-  /**
-   * The network name (a hash) of `hearsay/members`, the built-in agent through which each member's node stores
-   * encrypted data for the other members, as a keeper does.
-   */
+  /** The network name of the agent `hearsay/members`. */
   readonly topic: string;
-  /**
-   * This device stores encrypted data for the other members of its groups, as a keeper does. For the id of each such
-   * store, this map has the function that tells whether a peer is a member, and so may use the store.
-   */
+  /** The access check of each hosted store, by its id. */
   readonly #lent = new Map<string, (peer: PeerId) => boolean>();
-  /**
-   * A protocol upgrade gives a group a new store on this device, which hosts it for the other members as a keeper
-   * would. This maps the id of each store from before an upgrade to the id of the store that replaced it. A peer may
-   * use the old store only if it may use the new one.
-   */
+  /** For each store from before a group's upgrade, the id of the later store whose access check applies to it. */
   readonly #successors = new Map<string, string>();
   readonly #failed: (error: HearsayError) => void;
 
@@ -49,10 +39,8 @@ export class MemberHostedStores {
   }
 
   /**
-   * Lets a group's members use the encrypted store that this device hosts for them, in the role of a keeper. Call it
-   * again when the members have changed.
-   * @param predecessors the ids of the stores that this device hosted for the same group under earlier protocol
-   *   versions. The same members may use those, too
+   * Lets members use the store that this device hosts. Call it again when they have changed.
+   * @param predecessors the stores from before the group's upgrade, which they may use, too
    */
   lend(storeId: string, predecessors: readonly string[], isMember: (peer: PeerId) => boolean): void {
     this.#lent.set(storeId, isMember);
@@ -73,10 +61,7 @@ export class MemberHostedStores {
     return peer === this.our || this.#lent.get(storeId)?.(peer) === true;
   }
 
-  /**
-   * Deletes an encrypted store that this device hosts for members, as when it leaves the group. If that fails, the
-   * store stays on disk until it expires as unused.
-   */
+  /** Deletes a hosted store. If that fails, it expires as unused. */
   drop(storeId: string): void {
     this.#successors.delete(storeId);
     this.own.poke(MEMBERS, DROP, storeId).catch((cause: HearsayError) => {

@@ -8,10 +8,7 @@ import type { PeerId } from '../../../base/ids.ts';
 
 const NONCE_BYTES = 12;
 
-/**
- * Derives the encryption nonce of an item at a keeper, as a hash that commits to the uploader's id.
- * @param salt 32 hex digits, which the uploader keeps secret until it must prove that it uploaded the item
- */
+/** An item's nonce, which commits to its uploader. `salt` has 32 hex digits, and is secret until a replacement. */
 export function nonceOf(uploader: PeerId, salt: string): Uint8Array {
   const text = new TextEncoder().encode(`hearsay/1 keeper uploader\0${uploader}${salt}`);
   return primitives().sha256(text).slice(0, NONCE_BYTES);

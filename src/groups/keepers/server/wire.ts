@@ -15,35 +15,19 @@ import { isPeerId } from '../../../base/ids.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
 
-/**
- * The name of the keeper agent, which every node runs by default. The prefix avoids a clash with an app's own agent
- * called `keeper`.
- */
+/** Every node runs it by default. The prefix avoids a clash with an app's agent called `keeper`. */
 export const KEEPER = 'hearsay/keeper';
-/**
- * The name of the built-in agent by which a node acts as a keeper for the other members of its own groups. It stores
- * replicated app data, such as Yjs documents that the app on this node has not opened.
- */
+/** The agent that stores, for the members of this node's groups, the shared data that its app has not opened. */
 export const MEMBERS = 'hearsay/members';
 
-/**
- * The marks of pokes to a keeper. `put` uploads to a chain ({@link Put}), `close` makes the store with the given id
- * read-only, `post` leaves a sealed box in a mailbox ({@link Post}), and `took` deletes the mailbox items with the
- * given numbers, which their recipient has read.
- */
+/** The marks of pokes, with a {@link Put}, a store's id, a {@link Post}, and the numbers of read mailbox items. */
 export const PUT = 'put';
 export const CLOSE = 'close';
 export const POST = 'post';
 export const TOOK = 'took';
-/**
- * The poke that asks a keeper to delete a shared file. A keeper holds each file in a store of its own, and the poke
- * carries that store's id. Only the person who uploaded the file may send it.
- */
+/** Deletes a file's store, by its id. Only the uploader's person may send it. */
 export const RELEASE = 'release';
-/**
- * The poke by which an uploader overwrites one of its items, to erase taken-back content ({@link Replacement}). Keepers
- * of release 9ff840f refuse it as `forbidden`.
- */
+/** A {@link Replacement}. Keepers of release 9ff840f refuse it as `forbidden`. */
 export const REPLACE = 'replace';
 /** The poke that deletes a store. Only the node itself may send it. */
 export const DROP = 'drop';
@@ -54,17 +38,10 @@ export const FILE_CHAIN: string = '0'.repeat(16);
 /** The most bytes of a delta in one item. Encryption and the hash link add less than 100 bytes. */
 export const PART_BYTES: number = 32 * 1024;
 export const MAX_ITEM_BYTES: number = PART_BYTES + 128;
-/**
- * The size limit, in bytes, for the encrypted summary of the data in a keeper's chain. One upload carries both a
- * summary and an item, and at their largest the two still fit into a poke's payload of 64 KiB. The summary of a message
- * log is a version vector, which needs 26,000 bytes in a group of the maximum size.
- */
+/** With the largest item, it still fits a payload of 64 KiB. A full group's version vector has 26,000 bytes. */
 export const MAX_SUMMARY_BYTES: number = 30 * 1024;
 export const MAX_MAILBOX_ITEM_BYTES = 4_096;
-/**
- * How long a keeper retains an unused store, in ms (our choice). The store then survives if all members are away for a
- * month.
- */
+/** How long a keeper retains an unused store, in ms (our choice: all members may be away for a month). */
 export const UNUSED_STORE_MS: number = 30 * 24 * 60 * 60 * 1000;
 
 /** The state that a keeper reports for a chain. */
@@ -73,21 +50,11 @@ export type ChainState = readonly [
   number: number,
   /** The hash of the last item in this chain at the keeper, or the empty string if there is no such item. */
   tip: string,
-  /**
-   * A keyed hash of the chain's anti-entropy summary, which describes the replica's data that the chain holds. A member
-   * whose own replica has a summary with the same hash need not read the chain. The field is "" while a delta is being
-   * uploaded in parts.
-   */
+  /** A keyed hash of the chain's summary. A member with the same hash need not read. "" during an upload in parts. */
   mark: string,
-  /**
-   * The size in bytes of the chain's stored items, from its latest snapshot on. A snapshot is an upload of the
-   * replica's whole state, which makes the earlier items obsolete.
-   */
+  /** The bytes of the items from the latest snapshot on. */
   bytes: number,
-  /**
-   * True if the keeper has evicted some of the chain's items that no later upload of the replica's whole state has made
-   * obsolete. The remaining items are then not a complete copy of the replica.
-   */
+  /** True if the keeper has evicted items that no snapshot replaces, so that the chain is incomplete. */
   isCut: boolean,
 ];
 
@@ -96,10 +63,7 @@ export interface KeeperStoreState {
   readonly isClosed: boolean;
   /** The state of each chain, by its id. */
   readonly chains: Readonly<Record<string, ChainState>>;
-  /**
-   * The display name of the keeper's user, and the keeper's addresses. Only friends of the keeper get them, in the
-   * first update of a subscription to a store.
-   */
+  /** The keeper's user name and addresses. Only friends get them, with the first state. */
   readonly name?: unknown;
   readonly addresses?: unknown;
 }
@@ -107,47 +71,25 @@ export interface KeeperStoreState {
 export interface Put {
   readonly shelf: string;
   readonly chain: string;
-  /**
-   * The hash of the last item that the writer has read. If the chain's last item has another hash, the keeper refuses
-   * with `behind`.
-   */
+  /** The hash of the item that the member saw last. If there is another one, the keeper refuses with `behind`. */
   readonly after: string;
-  /**
-   * The encrypted data to append to the chain at the keeper. If it is empty, nothing is appended, and the request only
-   * replaces the chain's anti-entropy summary: the description of the chain's content that the keeper stores with it.
-   */
+  /** The ciphertext to append. Empty if only the summary changes. */
   readonly item: Uint8Array;
-  /**
-   * The encrypted summary of the whole chain. A large delta is uploaded as several items, and in all uploads but the
-   * last, this field and the summary's keyed hash, `mark`, are empty.
-   */
+  /** The encrypted summary of the whole chain. It and `mark` are empty while more parts follow. */
   readonly summary: Uint8Array;
   readonly mark: string;
-  /**
-   * A snapshot of a whole replica is uploaded as one or more items. If this item is the last of a snapshot, this is the
-   * number of the snapshot's items. Otherwise it is 0.
-   */
+  /** If this item ends a snapshot, the number of its items. Otherwise 0. */
   readonly whole: number;
-  /**
-   * The id of a store that already exists at this keeper. Each store counts against the storage quota of one friend of
-   * the keeper, its owner. If this upload creates a new store, the new store gets the same owner as the store named
-   * here.
-   */
+  /** The id of an existing store. A new store counts against the quota of the same friend. */
   readonly beside?: string | undefined;
 }
 
-/**
- * A request to overwrite a stored item of a chain, which is allowed even if the store is read-only. The keeper accepts
- * it only from the device that uploaded the item.
- */
+/** Overwrites an item, even in a closed store. Only its uploader may send it. */
 export interface Replacement {
   readonly shelf: string;
   readonly chain: string;
   readonly number: number;
-  /**
-   * A value that only the item's uploader knew until now. The stored item's nonce is a hash of this value and the
-   * uploader's id, so the keeper can check that the sender is the uploader.
-   */
+  /** Opens the commitment in the stored item's nonce, which proves that the sender uploaded it. */
   readonly salt: string;
   /** The new item, which must be as long as the stored one. */
   readonly item: Uint8Array;
@@ -157,19 +99,13 @@ export interface Replacement {
 export interface Post {
   readonly to: PeerId;
   readonly bytes: Uint8Array;
-  /**
-   * The id of a group's store at this keeper. Only members of the group know that id, so by naming an existing store, a
-   * sender may post to a mailbox without being a friend of the keeper.
-   */
+  /** The id of an existing store, which only members know. It lets a non-friend post. */
   readonly shelf: string;
 }
 
 /** A posted sealed box, as its recipient gets it. */
 export interface MailboxItem {
-  /**
-   * The item's id at the keeper. The recipient sends it back once it has saved the item, and the keeper then deletes
-   * the item.
-   */
+  /** The item's id, which the recipient returns in {@link TOOK} once it is saved. */
   readonly number: number;
   readonly by: PeerId;
   readonly bytes: Uint8Array;

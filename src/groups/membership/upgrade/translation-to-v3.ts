@@ -16,28 +16,20 @@ import type { Add, Removal, SignedStatement } from '../statement-types.ts';
 import { groupBy } from '../v3/grant-tree.ts';
 
 /**
- * Translates all v1 and v2 statements of a membership log into v3. The result does not depend on the order of the
- * statements.
+ * Translates a whole log. The result does not depend on the order of the statements.
  * @param roster has the statements of v1
  * @param statements the statements of v2
  */
 export function translated(roster: V1Roster, statements: Iterable<SignedStatement>): readonly SignedStatement[] {
   const all = [
     ...translateV1(roster).statements.filter((one) => !isRemoval(one)),
-    // Translate v1 removals one at a time. Given several removals of one device by the same author, `removalsIn` would
-    // merge them into one statement. They must stay separate: if that author is later removed under v3, the statement
-    // that removes the author may list one of them as still valid, and omit another.
+    // Each v1 removal is translated separately, since a removal of v3 may keep one and cut another.
     ...roster.statements.flatMap((one) => removalsIn(roster.evaluatedGrants, [one])),
     ...statements,
   ];
   const byId = new Map(all.map((one) => [one.id, one]));
   const byGrant = groupBy(all, ({ statement }) => statement.place);
-  /**
-   * Translates to v3 one id from a removal's `keeps`, which lists the removed device's statements that stay valid. In
-   * v3, removing a device also ends the grants of the link keys in that device's invite links. So if the id is that of
-   * a link key's grant, the result also has the ids of the statements that the link key signed, to keep those valid as
-   * well.
-   */
+  /** In v3 a removal also ends the keys that its target has signed, so it has to keep what those have signed. */
   const withDependents = (id: string): readonly string[] => {
     const one = byId.get(id);
     if (one === undefined) return [id];
@@ -51,9 +43,8 @@ export function translated(roster: V1Roster, statements: Iterable<SignedStatemen
 }
 
 /**
- * Synthesises the `agree` of a claimed device that has invited somebody without signing one. v2 allows that and v3 does
- * not, so the people whom the device admitted would otherwise be lost.
- * @param under the statements that were signed under the device's grant
+ * v2 lets a claimed device invite before it has agreed, and v3 does not. So that its guests stay, using the grant
+ * counts as agreeing. @param under the statements that name the grant as their place
  */
 function impliedAgreement(
   { id, statement: { isOwn, device, count } }: SignedStatement<Add>,
@@ -64,20 +55,13 @@ function impliedAgreement(
   return add === undefined ? [] : [{ ...add, id: id + id, statement: { type: 'agree', place: id, count: count + 1 } }];
 }
 
-/**
- * Translates an `add` statement to group protocol v3. If the statement admits a link key, its field `link` identifies
- * the invite link that contains the key. v3 needs that field, but the v2 decoder drops it, so it is read again from the
- * statement's signed bytes.
- */
+/** Translates an `add`. The decoder of v2 drops the `link` of a link key, which v3 needs, so this reads it again. */
 function grantOf(add: SignedStatement<Add>): SignedStatement {
   const { link } = add.statement.isKey === true ? (bodyOf(add.signed) as { readonly link?: unknown }) : {};
   return { ...add, statement: { ...add.statement, reign: CREATION, ...(isBytes(link) && { link }) } };
 }
 
-/**
- * Translates a removal of group protocol v1 or v2, which may end several grants, into one v3 removal for each grant. In
- * v3 a removal ends a single grant, and whether its signer is allowed to end it is checked for that grant alone.
- */
+/** Splits a removal into one for each grant: a v3 removal ends one grant, and needs the authority for that one. */
 function partsOf(removal: SignedStatement<Removal>, kept: readonly string[]): readonly SignedStatement<Removal>[] {
   const { place: grantId, count, device, upTo } = removal.statement;
   const [ends, ids] = [endsOf(removal), idsOf(removal)];
@@ -96,19 +80,13 @@ function partsOf(removal: SignedStatement<Removal>, kept: readonly string[]): re
   }));
 }
 
-/**
- * The ids of a statement's translations. A removal of several grants becomes one removal for each: all but the first
- * get the id of their grant appended.
- */
+/** The ids of a statement's translations. Each further part of a removal appends the id of the grant that it ends. */
 function idsOf(one: SignedStatement): readonly string[] {
   const others = isRemoval(one) ? endsOf(one).slice(1) : [];
   return [one.id, ...others.map((grant) => one.id + (grant === CREATION ? 'f'.repeat(one.id.length) : grant))];
 }
 
-/**
- * Returns the distinct ids of the grants that a removal statement revokes. Malformed ids are left out, since group
- * protocol v1 allows any string in a removal's list of grants.
- */
+/** The well-formed grant ids that a removal ends. A removal of v1 may name any text. */
 function endsOf({ statement }: SignedStatement<Removal>): readonly string[] {
   return [...new Set(statement.ends)].filter((grant) => grant === CREATION || /^[0-9a-f]{32}$/.test(grant));
 }

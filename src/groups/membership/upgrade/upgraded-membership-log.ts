@@ -37,10 +37,7 @@ export class UpgradedMembershipLog extends V3MembershipLog {
     return super.isSpare(device) && !this.hasProfile(device);
   }
 
-  /**
-   * Whether the device has yet to sign a profile under v3. A profile that was translated from v1 or v2 is recognised by
-   * its missing `reign` field. The spare keys of backups never sign a profile, and are exempt.
-   */
+  /** Whether the device has signed no v3 profile: a translated one names no reign. Spare keys never sign one. */
   isBehind(device: PeerId): boolean {
     return this.roster.profileBy(device)?.reign === undefined && !this.isSpare(device);
   }
@@ -63,8 +60,7 @@ export class UpgradedMembershipLog extends V3MembershipLog {
     }
     const isNews = this.#evaluate(v2, v3);
     const isV1News = this.#mergeV1(v1);
-    // A statement is valid only if its signer's grant is known. The new v1 statements may include the grants of devices
-    // that signed the v2 and v3 statements, so evaluate the v2 and v3 statements again.
+    // The v1 statements may have brought the grants under which the others were signed.
     if (isV1News) this.#evaluate(v2, v3);
     if (isNews || isV1News) this.unused.clear();
     return isNews || isV1News;
@@ -89,10 +85,8 @@ export class UpgradedMembershipLog extends V3MembershipLog {
   }
 
   /**
-   * Merges v1 statements into the log of a group that is now on v3. The rules of v1 evaluate them first, and a removal
-   * that those rules accept permanently discards the statements that it invalidates. If v3 refused that removal
-   * afterwards, the discarded statements could not be brought back. So statements that v3 would refuse are filtered out
-   * before the rules of v1 see them.
+   * Merges v1 statements. The rules of v1 evaluate them, and drop those that a v1 removal cuts. So a statement that v3
+   * would refuse must not reach these rules.
    * @returns whether anything changed
    */
   #mergeV1(given: readonly SignedV1Statement[]): boolean {
@@ -107,27 +101,18 @@ export class UpgradedMembershipLog extends V3MembershipLog {
       return roster;
     };
     const all = rosterOf([...lasting, ...news]);
-    // Under the rules of group protocol v1, a new grant can invalidate an existing one, for example when the group is
-    // at its size limit. But a statement that a v3 charter or succession lists in its `keeps` must stay valid. So if
-    // the newly received v1 statements would invalidate such a statement, they are all refused.
+    // In v1 newer grants can displace older ones, so the new statements are refused if a pinned one would go.
     const roster = lasting.every(({ id }) => all.has(id) || !result.pinned.has(id)) ? all : rosterOf(lasting);
     this.#v1 = roster;
     return roster.statements.length !== before.length || before.some(({ id }) => !roster.has(id));
   }
 
-  /**
-   * Whether a v1 `add` or removal must be ignored now that the group runs protocol v3. That is so if a v2 or v3
-   * statement has removed its author without listing it in `keeps`. A v1 removal is also ignored if it removes the
-   * owner or an admin without the authority to do so, or would invalidate a statement that a charter or succession
-   * lists as valid.
-   */
+  /** Whether a v1 `add` or removal is cut by a removal of v2 or v3, or conflicts with the roles of v3. */
   #isOverruled({ id, by, statement }: SignedV1Statement): boolean {
     if (statement.type !== 'add' && statement.type !== 'remove') return false;
     const { grants, tree, authority, pinned } = this.roster.result;
     if (pinned.has(id)) return false;
-    // A statement of v1 names only the device that signed it, and not the grant that authorises it, although a device
-    // that was admitted twice has two grants. So check each grant that the device got in v1: for each, find the
-    // removals that end it and do not list this statement in `keeps`.
+    // A statement of v1 names no grant, so it may stand under any of its author's.
     const cuts = grants
       .filter(({ device, add }) => device === by && this.#v1.evaluatedGrants.some((grant) => grant.add === add))
       .map(({ ends }) => ends.filter((end) => !end.statement.keeps.some((kept) => kept.startsWith(id))));
@@ -144,9 +129,8 @@ export class UpgradedMembershipLog extends V3MembershipLog {
   }
 
   /**
-   * Whether this statement is a profile of group protocol v1 from a device that has already signed a profile, and that
-   * is a reader or not a member. In v1, a profile says which person a device belongs to. With a second profile, the
-   * device could claim to belong to somebody else, and so escape the removal or the restriction of its person.
+   * Whether this is a further v1 profile of a reader or non-member. A v1 profile names the device's person, so a second
+   * one could take the device out of a removal or a restriction.
    */
   #isRewrite({ by, statement }: SignedV1Statement): boolean {
     const isBound = !this.isIn(by) || this.roles.roleOf(by) === 'reader';
@@ -154,10 +138,7 @@ export class UpgradedMembershipLog extends V3MembershipLog {
   }
 }
 
-/**
- * Whether a statement is in the format of group protocol v3. The versions differ in the field `place`, the id of the
- * grant under which the author signed: it is a byte string in v3, text in v2, and absent in v1.
- */
+/** Tells the version by the field `place`: it is bytes in v3, text in v2, and absent in v1. */
 function isOfV3(signed: Uint8Array): boolean {
   return isBytes((bodyOf(signed) as { readonly place?: unknown } | null | undefined)?.place);
 }

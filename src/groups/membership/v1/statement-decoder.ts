@@ -25,10 +25,7 @@ const remove = z.object({
   secret: z.union([hash, z.literal('')]),
 });
 const profile = z.object({ type: z.literal('profile'), person: peer, name, at });
-/**
- * The schema of the membership statements that nodes of release 8aa7245 (group protocol v1) accept. It has only the
- * statement types which that release knows, and rejects unknown fields.
- */
+/** The statements that release 8aa7245 accepts. */
 const strictStatement = z.discriminatedUnion('type', [
   z.strictObject(add.shape),
   z.strictObject(remove.shape),
@@ -46,10 +43,7 @@ const unknown = z.pipe(
   z.transform(({ at: time }): V1Statement => ({ type: 'unknown', at: time })),
 );
 
-/**
- * The maximum size of a signed statement in bytes, unknown fields included: 64 KiB for `add`, `remove` and `profile`,
- * and 4 KiB for all other types.
- */
+/** Size limits in bytes, unknown fields included: for `add`, `remove` and `profile`, and for all other types. */
 const MAX_STATEMENT_BYTES: number = 64 * 1_024;
 const MAX_OTHER_BYTES = 4_096;
 const GRANT_TYPES: ReadonlySet<unknown> = new Set(['add', 'remove', 'profile']);

@@ -23,12 +23,7 @@ export function translateV1(roster: V1Roster): TranslatedV1 {
   return { statements: [...entries, ...removalsIn(grants, statements)], secrets: roster.secrets };
 }
 
-/**
- * Translates a grant of group protocol v1 into a v2 `add` statement. If the admitted device and the device that
- * admitted it belong to the same person, it also yields the `agree` statement by which the admitted device confirms
- * this. A v2 statement needs a Lamport timestamp (`count`), which v1 lacks, so the number of admissions that lead from
- * the group's creator to this device is used instead.
- */
+/** Translates a grant into an `add` and, for a claimed device, an `agree`. Its depth is the `count`, which v1 lacks. */
 function* entryOf(
   { add: id, device, person, above }: V1Grant,
   up: V1Grant,
@@ -41,9 +36,7 @@ function* entryOf(
   yield { ...add, statement: { type: 'add', place: up.add, count, device, isOwn, name } };
   const agreement = roster.lastOf(device, 'profile');
   if (!isOwn || agreement === undefined) return;
-  // v1 has no `agree` statement, so one is synthesised from the device's profile. A device with two grants needs an
-  // `agree` for each, but has only one profile. So the new statement's id is derived from the grant's id, and not from
-  // the profile's.
+  // A device with two grants has only one profile, so the id of the `agree` is derived from the grant's.
   const { signed } = agreement;
   yield {
     id: `${id.slice(16)}${id.slice(0, 16)}`,
@@ -53,10 +46,7 @@ function* entryOf(
   };
 }
 
-/**
- * Translates the statements that remove devices from a group, from the format of group protocol v1 to that of v2. If
- * one author signed several removals of the same device, they are combined into a single v2 statement.
- */
+/** Translates v1 removals. All removals of one device by one author become a single one. */
 export function removalsIn(
   grants: readonly V1Grant[],
   statements: readonly SignedV1Statement[],

@@ -10,10 +10,7 @@ import { shortHash } from '../../keys/group-crypto.ts';
 
 export class V1MembershipLog extends V1Roster implements MembershipLog {
   readonly #our: PeerId;
-  /**
-   * Whether a former member may still have the current group key. That cannot happen in group protocol v1, where the
-   * statement that removes a member also rotates the key, by naming a new epoch secret. Nothing else rotates it in v1.
-   */
+  /** In group protocol v1 only a removal rotates the key, and it carries its own secret. */
   readonly isKeyStale = false;
   readonly suspended: readonly PeerId[] = [];
   readonly uncounted: readonly PeerId[] = [];
@@ -62,11 +59,7 @@ export class V1MembershipLog extends V1Roster implements MembershipLog {
     return this.lastOf(device, 'profile') !== undefined;
   }
 
-  /**
-   * Whether a member is only the spare key of a backup, which is never so in group protocol v1. Later versions
-   * recognise a spare key by two signs: it belongs to a person, and it has signed no profile statement. In v1 both
-   * cannot hold, because a device belongs to a person only once it has signed a profile.
-   */
+  /** Always false: in v1 a device joins a person only by signing a profile, so a spare key cannot be recognised. */
   isSpare(): boolean {
     return false;
   }
@@ -83,10 +76,7 @@ export class V1MembershipLog extends V1Roster implements MembershipLog {
     return this.canRemove(this.#our, device);
   }
 
-  /**
-   * Whether anti-entropy treats this neighbour as a non-member. In v1 that holds only for a removed device. Any other
-   * neighbour, even an unknown one, may get the whole membership log.
-   */
+  /** Only removed devices are outside: v1 gives the whole membership log to any other neighbour. */
   isOutside(peer: PeerId): boolean {
     return this.isRemoved(peer);
   }
@@ -125,8 +115,7 @@ export class V1MembershipLog extends V1Roster implements MembershipLog {
   }
 
   *revoke(): Iterable<V1Statement> {
-    // Yields nothing. The grant of an unused backup's spare key is only in the backup file, not in the membership log.
-    // Group protocol v1 cannot revoke it, because v1 drops a removal whose grant is not in that log.
+    // Group protocol v1 drops a removal whose grant is unknown.
   }
 
   *rotateKey(): Iterable<V1Statement> {
@@ -142,13 +131,9 @@ export class V1MembershipLog extends V1Roster implements MembershipLog {
 }
 
 /**
- * Builds a statement by which this device publishes which person it belongs to, or that person's display name.
- * @param type the kind of statement to build. A `profile` statement is published first. It has the person's id, and the
- *   display name reduced to the characters that release 8aa7245 accepts. If that changed the name, a `name` statement
- *   follows with the full name
- * @returns `undefined` if this device is not a member, or if the membership log already shows these values. Also
- *   `undefined` if this device's last statement of this type had the same values, even if another of the person's
- *   devices has published a different name since
+ * The statement that publishes this device's person and name. `undefined` for a non-member, if the log agrees already,
+ * or if this device has signed it before, whatever another device has signed since.
+ * @param type `profile` comes first, with the name in plain characters. `name` follows if the full name differs
  */
 function introduction(
   type: 'profile' | 'name',
@@ -161,9 +146,7 @@ function introduction(
   if (before?.isIn !== true) return undefined;
   const plain = v1NameOf(name, person.slice(0, 8));
   const last = roster.lastOf(our, type)?.statement;
-  // Among the `profile` statements of one person's devices, the one with the latest timestamp decides the person's
-  // name, and likewise among their `name` statements. So the new statement's timestamp must exceed all earlier ones of
-  // its type, even those from a clock that ran fast.
+  // The time must follow that of all statements by the person's devices, even if a clock was ahead then.
   const at = Math.max(nowMs, roster.newestAt(before.person, type) + 1);
   if (type === 'name') return roster.nameOf(person) === name || last?.name === name ? undefined : { type, name, at };
   const isKnown = before.person === person && roster.plainNameOf(person) === plain;

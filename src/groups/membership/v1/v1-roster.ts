@@ -14,10 +14,7 @@ import { v1NameOf } from '../../../marks/v1-display-name-sanitizer.ts';
 import type { Member } from '../membership-log.ts';
 
 export type V1Statement =
-  /**
-   * Admits a device. If `isOwn` is true, the author claims the device as another of their own, which takes effect if
-   * the device's profile names the same person. Otherwise the device joins as a new person.
-   */
+  /** Admits a device. With `isOwn`, it joins the author's person if it agrees. Otherwise it is a new person. */
   | {
       readonly type: 'add';
       readonly device: PeerId;
@@ -26,30 +23,18 @@ export type V1Statement =
       readonly at: number;
     }
   | V1Removal
-  /**
-   * Names the person to whom the signing device belongs, and gives that person's display name. The name is limited to
-   * the characters that nodes of group protocol v1 (release 8aa7245) accept.
-   */
+  /** A device names its person, and gives that person's name in plain characters. */
   | { readonly type: 'profile'; readonly person: PeerId; readonly name: string; readonly at: number }
-  /**
-   * The person's full display name. The profile has the name reduced to the characters that release 8aa7245 accepts.
-   * The full name is shown only if reducing it gives the name in the profile.
-   */
+  /** The person's name with all characters. It counts while its plain form equals the name in the profile. */
   | { readonly type: 'name'; readonly name: string; readonly at: number }
   /** A type that this release does not know. The statement is stored and forwarded, and has no effect. */
   | { readonly type: 'unknown'; readonly at: number };
 
-/**
- * The statement that removes a device from a group, in group protocol v1. It ends those of the device's grants whose
- * ids are in its field `adds`. A device leaves a group by signing its own removal.
- */
+/** Ends the grants of a device that `adds` lists. A member leaves by removing itself. */
 export interface V1Removal {
   readonly type: 'remove';
   readonly device: PeerId;
-  /**
-   * The grants that this removal ends, each identified by the id of the `add` statement that admitted the removed
-   * device.
-   */
+  /** The ids of the `add` statements whose grants end. */
   readonly adds: readonly string[];
   /** The ids of the removed device's statements that still count. */
   readonly keeps: readonly string[];
@@ -72,18 +57,12 @@ export interface SignedV1Statement<S extends V1Statement = V1Statement> {
 /** The most devices in a group, and the most that one person may admit (our choice). */
 export const MAX_DEVICES = 256;
 export const MAX_ADMITTED = 32;
-/**
- * The most grants that a group can have (`MAX_GRANTS`), and the most that one device can issue (`MAX_GRANTS_EACH`).
- * Both limits include the grants of devices that have since been removed (our choice).
- */
+/** The most grants in a group, and by one device, when those that have ended count, too (our choice). */
 const MAX_GRANTS: number = 4 * MAX_DEVICES;
 const MAX_GRANTS_EACH: number = 4 * MAX_ADMITTED;
 /** The most statements of unknown types that each device can have (our choice). The newest stay. */
 const MAX_UNKNOWN_EACH = 16;
-/**
- * The ids of received statements that do not count are remembered, so that anti-entropy does not request them again.
- * This is the most such ids: as many as the statements that may count.
- */
+/** The most ids of dropped statements that a roster remembers: as many as may count. */
 const MAX_DROPPED = 4_096;
 /** The id of the creator's grant, which no `add` makes. */
 const CREATION = 'creation';
@@ -110,10 +89,7 @@ export class V1Roster {
   #statements: ReadonlyMap<string, SignedV1Statement> = new Map();
   #grants: readonly V1Grant[] = [];
   #members: ReadonlyMap<PeerId, Member> = new Map();
-  /**
-   * Ids of received statements that do not count. Anti-entropy does not request them again until the membership log
-   * changes.
-   */
+  /** Ids of received statements that do not count. Anti-entropy does not request them again until the log changes. */
   readonly #dropped = new Set<string>();
 
   constructor(creator: PeerId) {
@@ -147,10 +123,7 @@ export class V1Roster {
     return this.has(id) || this.#dropped.has(id);
   }
 
-  /**
-   * Records that a peer sent the statements with these ids, so that anti-entropy does not request again those that were
-   * dropped because they do not count (see {@link knows}). Call it after {@link learn}.
-   */
+  /** Records that a peer sent these statements, for {@link knows}. Call it after {@link learn}. */
   noteReceived(ids: readonly string[]): void {
     for (const id of ids) if (!this.has(id)) this.#dropped.add(id);
     keepNewest(this.#dropped, MAX_DROPPED);
@@ -183,12 +156,7 @@ export class V1Roster {
     return this.#all<V1Removal>('remove').some(({ by, statement }) => statement.device === device && isSibling(by));
   }
 
-  /**
-   * Returns the person's display name. Release 8aa7245 accepts only certain characters in names, so a name is published
-   * twice: simplified to those characters in the person's profile, and in full in a statement of type `name`. The
-   * newest full name is returned if simplifying it gives the name in the profile. Otherwise the name in the profile is
-   * returned.
-   */
+  /** The person's name: the full form if it matches the plain one, and otherwise the plain form. */
   nameOf(person: PeerId): string {
     const plain = this.plainNameOf(person);
     const full = newestName(this.#signedBy<Name>(person, 'name'));
@@ -209,10 +177,7 @@ export class V1Roster {
     return this.#all<S>(type).filter(({ by }) => this.#members.get(by)?.person === person);
   }
 
-  /**
-   * The time of the newest `profile` or `name` statement, as `type` selects, by any device of the person. 0 if there is
-   * none.
-   */
+  /** The time of the newest statement of that type by the person's devices, or 0. */
   newestAt(person: PeerId, type: 'profile' | 'name'): number {
     return Math.max(0, ...this.#signedBy<Profile | Name>(person, type).map(({ statement }) => statement.at));
   }
@@ -225,11 +190,7 @@ export class V1Roster {
       .at(-1);
   }
 
-  /**
-   * Returns the newest `max` membership statements of a device, other than removals, that have a type or a field which
-   * the first release (8aa7245) does not know. Nodes of that release cannot read these statements, and so do not
-   * forward them.
-   */
+  /** The device's newest statements that release 8aa7245 does not forward. */
   extendedBy(device: PeerId, max: number): readonly SignedV1Statement[] {
     return this.statements
       .filter(
@@ -240,10 +201,7 @@ export class V1Roster {
       .slice(-max);
   }
 
-  /**
-   * The hashes of the epoch secrets from which the group key is derived. In group protocol v1, each removal of another
-   * device introduces one such secret. The hashes are sorted, so that all members derive the same key.
-   */
+  /** The hashes of the epoch secrets of all removals, sorted so that all members derive the same key. */
   get secrets(): readonly string[] {
     const hashes = this.#all<V1Removal>('remove').map(({ statement }) => statement.secret);
     return [...new Set(hashes)].filter((hash) => hash !== '').sort();
@@ -307,8 +265,7 @@ export class V1Roster {
 }
 
 /**
- * Evaluates all grants from the creator downwards. One pass suffices, since a grant can be ended only by its own
- * device, or by its direct and indirect inviters, which are evaluated before it.
+ * Finds all grants from the creator downwards, since only the holders of grants above a grant can end it.
  * @param sorted by id, so that all members get the same result
  */
 function grantsIn(
@@ -345,9 +302,7 @@ function grantsIn(
         above: [grant, ...above],
         upTo: Infinity,
       };
-      // Queue the grant of the inviter's own further device at the front, so that it is evaluated before the grants of
-      // other people whom the inviter admitted. Any of the inviter's devices may remove those people, and a remover's
-      // grant must be evaluated before the grant that it ends.
+      // A person's devices come first, since each of them can remove those whom one of them admitted.
       if (isOwnDevice) line.unshift(below);
       else line.push(below);
     }
@@ -383,10 +338,8 @@ function byAuthor<S extends V1Statement>(
 }
 
 /**
- * Returns the removal statements that end `grant`, at most one for each signing device. A removal must name the grant,
- * and be signed by the removed device itself, or on behalf of someone who invited that device, directly or through a
- * chain of invites.
- * @param grants the group's grants that have been evaluated so far, which tell to which person a signing device belongs
+ * The removals that end a grant: one of each author who has the authority.
+ * @param grants the grants that were evaluated before this one
  */
 function endsOf(
   grant: V1Grant,
@@ -406,10 +359,8 @@ function endsOf(
 }
 
 /**
- * Whether a statement was signed on behalf of an inviter. `grant` is a member's grant, and `up` is the grant of a
- * device that invited that member, directly or through a chain of invites. The signer must be the inviting device
- * itself or, if the inviter and the member are different people, any device of the inviter. If the signer has been
- * removed since, its removal must list the statement in `keeps`.
+ * Whether a statement has the authority of `up`, a grant above `grant`: its author is the device of `up`, or another
+ * device of that person.
  */
 function isFor(
   up: V1Grant,

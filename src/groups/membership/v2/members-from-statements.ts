@@ -21,11 +21,7 @@ import { StatementIndex } from './statement-index.ts';
 import { byAge, CREATION } from '../statement-types.ts';
 import type { SignedStatement } from '../statement-types.ts';
 
-/**
- * `MAX_DEVICES` is the most grants that a group may have at one time. `MAX_ADMITTED`, on the next line, is the most of
- * those that may have been signed by the devices of any one person. Grants that a removal has ended count towards
- * neither limit (our choice).
- */
+/** The most open grants in a group, and the most that one person has signed (our choice). */
 export const MAX_DEVICES = 256;
 export const MAX_ADMITTED = 32;
 /** The most grants in a group, including those that have ended. */
@@ -35,10 +31,7 @@ const MAX_IDLE = 1_024;
 
 const FIRST = { add: CREATION, isKey: false, since: 0, under: undefined, home: undefined };
 
-/**
- * Evaluates one person after the other, from the creator downwards. So the statements of everybody with authority over
- * a person are decided before that person's own.
- */
+/** Evaluates people from the creator downwards, so all who have authority over a person are decided first. */
 export function evaluateV2(creator: PeerId, given: Iterable<SignedStatement>): MembershipState {
   const index = new StatementIndex(creator, given);
   const grants: EvaluatedGrant[] = [];
@@ -73,11 +66,7 @@ export function evaluateV2(creator: PeerId, given: Iterable<SignedStatement>): M
   return { grants, counted, stored: new Map([...counted, ...[...idle].slice(0, MAX_IDLE)]) };
 }
 
-/**
- * Whether one more device can be admitted without exceeding the limit on a group's devices, or the limit on the devices
- * that one person may admit. Removed devices count towards neither limit.
- * @param by the grant of the device that would admit the new one
- */
+/** Whether the limits allow one more grant by the person who holds `by`. */
 export function hasRoom(grants: readonly EvaluatedGrant[], by: EvaluatedGrant | undefined): boolean {
   const open = grants.filter(({ ends }) => ends.length === 0);
   const letIn = open.filter(({ under }) => by !== undefined && under !== undefined && personAt(under) === personAt(by));
@@ -113,11 +102,8 @@ function devicesOf(first: EvaluatedGrant, index: StatementIndex): readonly Evalu
 }
 
 /**
- * In group protocol v2, the members are computed one person at a time, inviters first. This function lists the
- * statements that may invalidate each other in one person's step, highest priority first. The list starts with the
- * removals of that person's devices that were signed by the person's direct and indirect inviters. The statements that
- * the person's own devices signed follow, starting with the device that was admitted first.
- * @param counted the statements that were accepted in the earlier steps, including those of the inviters
+ * The statements of a person's devices, and the removals by people above them, as claims in order of seniority.
+ * @param counted the counting statements of the people above
  */
 function claimsOf(
   devices: readonly EvaluatedGrant[],
@@ -157,11 +143,7 @@ function claimsOf(
   ];
 }
 
-/**
- * Orders one device's statements by their priority in conflicts: its removals from newest to oldest, then all other
- * statements. If it has removed the same device several times, only the newest of those removals counts. So the newest
- * must also have the highest priority when conflicts form a cycle, as when two devices remove each other.
- */
+/** Puts removals first, the newest leading: only the newest removal of a device counts, so it must win a cycle. */
 function removalsFirst(statements: readonly SignedStatement[]): readonly SignedStatement[] {
   const isRemoval = ({ statement }: SignedStatement): boolean => statement.type === 'remove';
   return [...statements.filter(isRemoval).reverse(), ...statements.filter((one) => !isRemoval(one))];

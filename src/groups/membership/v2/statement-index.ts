@@ -27,10 +27,7 @@ export class StatementIndex {
     }
   }
 
-  /**
-   * Whether a statement is an `add` by which a person admits a device as their own, and that device has confirmed it
-   * with an `agree` statement.
-   */
+  /** Whether a statement is an `add` that claims a device which has agreed. */
   isOwn({ id, statement }: SignedStatement): boolean {
     return (
       statement.type === 'add' &&
@@ -39,11 +36,7 @@ export class StatementIndex {
     );
   }
 
-  /**
-   * The statements that remove this grant and were signed either by the person who holds it, or by someone in that
-   * person's chain of inviters, up to the group's creator. They are sorted by signer: the one closest to the creator
-   * comes first, and the holder last.
-   */
+  /** The removals of a grant by its own person and their chain of inviters, the highest authority first. */
   removalsOf(grantId: string): readonly SignedStatement<Removal>[] {
     return once(this.#overruling, grantId, () => this.#removalsOf(grantId));
   }
@@ -57,9 +50,8 @@ export class StatementIndex {
   }
 
   /**
-   * The statements that a device signed on the authority of one of its grants, oldest first. Each grant has a fixed
-   * quota for each statement type, and statements beyond the quota are left out. If another device has removed the
-   * grant, the statements that the removal preserves (its `keeps` list) are the first to fill the quota.
+   * The statements signed under a grant, limited to the quota of each type. Those that another device's removal
+   * declares still valid get the quota first.
    */
   at(grantId: string, device: PeerId): readonly SignedStatement[] {
     return once(this.#found, grantId, () => this.#at(grantId, device));
@@ -81,10 +73,7 @@ export class StatementIndex {
       .sort(byAge);
   }
 
-  /**
-   * The seniority of a statement's author among the devices of its person: the Lamport timestamp of the `add` that
-   * admitted it, or 0 for the person's first device.
-   */
+  /** The author's seniority in its person: the Lamport timestamp of its `add`, or 0 for the first device. */
   #since({ statement: { place: grantId } }: SignedStatement): number {
     const add = this.#all.get(grantId);
     return add !== undefined && this.isOwn(add) ? add.statement.count : 0;
@@ -95,10 +84,7 @@ export class StatementIndex {
     return statement?.type === 'add' ? statement : undefined;
   }
 
-  /**
-   * Identifies the person whose device holds the given grant. A person is identified by the id of the grant that
-   * admitted their first device to the group.
-   */
+  /** The id of the first grant of the person who holds this grant. */
   #personAt(grantId: string): string {
     let first = grantId;
     for (let add = this.#all.get(first); add !== undefined && this.isOwn(add); add = this.#all.get(first))
@@ -106,10 +92,7 @@ export class StatementIndex {
     return first;
   }
 
-  /**
-   * Returns the chain of inviters for a grant: first the person whose device holds the grant, then the person who
-   * invited them, and so on up to the group's creator.
-   */
+  /** The person who holds this grant, their inviter, and so on up to the creator. */
   #above(grantId: string): readonly string[] {
     const people = [this.#personAt(grantId)];
     for (let add = this.#addOf(people[0]!); add !== undefined; add = this.#addOf(people.at(-1)!))

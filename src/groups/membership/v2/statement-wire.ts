@@ -10,17 +10,11 @@ import { authorOf, bodyOf, shortHash } from '../../keys/group-crypto.ts';
 import { CREATION, MAX_REPLACED, MAX_PER_GRANT } from '../statement-types.ts';
 import type { SignedStatement, Statement } from '../statement-types.ts';
 
-/**
- * The most statements of the removed device that a removal can list as still valid: all that a device can sign, with
- * room to spare.
- */
+/** The most ids in a removal's `keeps`: all that a device can sign, with room to spare. */
 const MAX_KEPT: number = 4 * MAX_PER_GRANT;
 /** The most grants of one device that a removal can end. */
 const MAX_ENDS = 64;
-/**
- * The maximum sizes of a signed statement, in bytes. `MAX_BYTES` is for the statement types that this release knows,
- * some of which contain long lists. `MAX_UNKNOWN_BYTES` is for all other types.
- */
+/** Size limits in bytes: for known types, which can have long lists, and for unknown types. */
 const MAX_BYTES: number = 32 * 1_024;
 const MAX_UNKNOWN_BYTES = 4_096;
 
@@ -31,10 +25,7 @@ const device = z.custom<PeerId>(isPeerId);
 const name = z.string().check(z.refine(isPersonName));
 const key = z.custom<Uint8Array>(isBytes).check(z.refine(({ length }) => length === BOX_KEY_BYTES));
 
-// Two optional fields describe the removals that a statement's author knew of: `knew` in an `add`, and `out` in a
-// `secret`. They only affect who gets the group key. A malformed value in either is ignored, and does not invalidate
-// the statement: releases that do not know these fields accept the statement anyway, and all releases must agree on the
-// members.
+// Releases that do not know `knew` and `out` count a statement whatever these hold, so this one must, too.
 const known = z.discriminatedUnion('type', [
   z.object({
     type: z.literal('add'),

@@ -37,8 +37,7 @@ export class V2MembershipLog extends BaseMembershipLog<V2Roster> implements Memb
   }
 
   isSpare(device: PeerId): boolean {
-    // The v2 roster takes a member for a backup's spare key if it has published no v2 profile statement. That also
-    // matches a real device that still runs group protocol v1, so exclude any device that has published a v1 profile.
+    // A device that has yet to update has only a v1 profile.
     return this.#v1.lastOf(device, 'profile') === undefined && this.roster.isSpare(device);
   }
 
@@ -65,10 +64,7 @@ export class V2MembershipLog extends BaseMembershipLog<V2Roster> implements Memb
     return isChanged;
   }
 
-  /**
-   * Merges v1 statements. If a v2 removal has removed a statement's author, the statement is dropped unless that
-   * removal lists it as still valid. Otherwise a removed device could go on acting by signing in the v1 format.
-   */
+  /** Merges v1 statements, except those that a v2 removal does not keep: a removed device can still sign under v1. */
   #mergeV1(statements: readonly SignedV1Statement[]): boolean {
     const before = this.#v1.statements;
     const lasting = before.filter((one) => !this.roster.isTooLate(one));
@@ -112,8 +108,7 @@ export class V2MembershipLog extends BaseMembershipLog<V2Roster> implements Memb
   *rotateKey(newSecret: () => string): Iterable<Statement> {
     const our = this.our;
     if (this.isIn(our) && !this.roster.mayRotate(our) && this.mayAdd()) {
-      // This device has signed as many `secret` statements as one grant allows. So it admits itself again, as a device
-      // of its own person: the new grant has a fresh quota.
+      // This grant has no quota left for secrets, so the device claims itself: a new grant has a quota of its own.
       const { person } = this.members.get(our)!;
       yield this.roster.add(our, our, true, this.nameOf(person));
       yield this.roster.agreement(
@@ -133,8 +128,7 @@ export class V2MembershipLog extends BaseMembershipLog<V2Roster> implements Memb
     if (!this.isIn(our) || this.suspended.includes(our)) return;
     yield* this.ownStatements(profile, boxKey);
     for (const device of this.roster.toConfirm(our)) yield this.#removal(device, this.members.get(device)?.upTo ?? 0);
-    // A device may sign only a limited number of removals under one grant. Leave one unused, because this device needs
-    // it to remove itself when it leaves the group.
+    // The last removal of the quota is reserved for leaving.
     for (const device of this.roster.orphans(our)) if (this.removalsLeft > 1) yield this.#removal(device, 0);
     for (const removal of this.roster.repeated(our)) if (this.removalsLeft > 1) yield removal;
   }

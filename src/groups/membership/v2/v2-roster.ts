@@ -11,12 +11,7 @@ import { StatementIndex } from './statement-index.ts';
 import { MAX_REPLACED, MAX_PER_GRANT, QUOTAS } from '../statement-types.ts';
 import type { Add, NewSecret, ProfileStatement, Removal, SignedStatement, Statement } from '../statement-types.ts';
 
-/**
- * The number of removals that a device reserves for those that its user asks for (our choice). In v2, a device can sign
- * only `MAX_PER_GRANT` removals under one grant. It may also sign one automatically when another device leaves, so that
- * the departed device cannot get back in by overriding its own goodbye. It does that only while it has more than this
- * many removals left.
- */
+/** A device confirms goodbyes only while it has more removals left than this: its user needs the rest (our choice). */
 const RESERVED_REMOVALS: number = MAX_PER_GRANT / 2;
 
 export class V2Roster extends BaseRoster {
@@ -39,10 +34,7 @@ export class V2Roster extends BaseRoster {
 
   protected signingGrantOf(device: PeerId): EvaluatedGrant | undefined {
     const open = this.state.grants.filter((grant) => grant.device === device && grant.ends.length === 0);
-    // A person can admit a device as one of their own, but any member could falsely do so with someone else's device.
-    // So the device prefers to sign under a grant that does not declare it to be the inviter's own device, or under one
-    // whose declaration it has confirmed with an `agree` statement. It uses an unconfirmed grant only if it has no
-    // other.
+    // Anybody can claim a device, so it signs under an unanswered claim only if it has no other grant.
     return open.find((grant) => grant.home !== undefined || !this.isClaimed(grant)) ?? open[0];
   }
 
@@ -68,30 +60,21 @@ export class V2Roster extends BaseRoster {
     return this.statements.filter((one) => !earlier.has(one));
   }
 
-  /**
-   * The hashes of the current epoch secrets, sorted. In a group that was upgraded from protocol v1, they include each
-   * secret from v1 until a key rotation (a statement of type `secret`) lists that secret as replaced.
-   */
+  /** The hashes of the current epoch secrets, sorted. They include those of v1 until a `secret` replaces them. */
   override get secrets(): readonly string[] {
     const replaced = new Set(this.counted<NewSecret>('secret').flatMap(({ statement }) => statement.replaces));
     const earlier = this.#v1.secrets.filter((hash) => !replaced.has(hash));
     return [...new Set([...earlier, ...super.secrets])].sort();
   }
 
-  /**
-   * Whether a statement in the format of group protocol v1 is invalid because its author was removed after the group's
-   * upgrade to v2. Such a statement stays valid only if each of those removals lists it in `keeps`.
-   */
+  /** Whether a v2 removal of its author cuts this v1 statement. */
   isTooLate({ by, id }: Pick<SignedStatement, 'by' | 'id'>): boolean {
     const earlier = new Set(this.#v1.statements);
     const ends = this.state.grants.flatMap((grant) => (grant.device === by ? grant.ends : []));
     return ends.some((end) => !earlier.has(end) && !end.statement.keeps.includes(id));
   }
 
-  /**
-   * Whether the membership log has a valid `upgrade` statement, which moves the group to group protocol v3. One that
-   * was signed with the key in an invite link is ignored, because a person can have that link without being a member.
-   */
+  /** Whether an `upgrade` statement counts. A link key cannot sign one: its holder may be no member. */
   get isUpgraded(): boolean {
     return this.counted('unknown').some(
       ({ statement }) =>
@@ -112,10 +95,7 @@ export class V2Roster extends BaseRoster {
     return grant !== undefined && this.#left(grant, 'add') > 0 && grants.length < MAX_GRANTS && hasRoom(grants, grant);
   }
 
-  /**
-   * How many more removals the device `by` may sign. A device may sign at most {@link MAX_PER_GRANT} of them under one
-   * grant.
-   */
+  /** How many more removals that device can sign. */
   removalsLeft(by: PeerId): number {
     const grant = this.signingGrantOf(by);
     return grant === undefined ? 0 : this.#left(grant, 'remove');
@@ -127,20 +107,14 @@ export class V2Roster extends BaseRoster {
     return !this.#after(by, this.removal(by, device, 0)).isIn(device);
   }
 
-  /**
-   * Computes the roster that would result if the device `by` signed `statement`, without changing this roster. The
-   * statement is added to a copy, with no signature and with the placeholder id `'trial'`.
-   */
+  /** A trial roster with one more statement, whose id is `trial`. */
   #after(by: PeerId, statement: Statement): V2Roster {
     const trial = new V2Roster(this.creator);
     trial.merge([...this.statements, { id: 'trial', by, statement, signed: new Uint8Array(0) }]);
     return trial;
   }
 
-  /**
-   * Builds an unsigned `add` statement, which admits `device` to the group.
-   * @param by the id of the future signer: a member's device, or the signing key in an invite link
-   */
+  /** Drafts an `add`. `by` is its signer: a member's device, or a link key. */
   add(by: PeerId, device: PeerId, isOwn: boolean, name: string, isKey?: boolean): Add {
     return { type: 'add', ...this.origin(by), device, isOwn, name, isKey };
   }
@@ -148,39 +122,27 @@ export class V2Roster extends BaseRoster {
   /**
    * Drafts a removal.
    * @param upTo the number of the device's last message that still counts
-   * @param unseen ids of statements by the device that are to stay valid although no member has seen them yet, such as
-   *   a grant that exists only in a backup file
+   * @param unseen ids of statements by the device that nobody has seen yet, and that count all the same
    */
   removal(by: PeerId, device: PeerId, upTo: number, unseen: readonly string[] = []): Removal {
     const ends = this.state.grants.filter((grant) => grant.device === device).map(({ add }) => add);
-    // A removal lists those statements of the removed device that stay valid. Two kinds are left off the list: the
-    // grants of its unused link keys, so that its invite links stop working, and any removal that it has signed against
-    // the device that now removes it, since it may be stolen.
+    // The device's unused link keys end with it. Its removal of `by` is not kept either, since it may be stolen.
     const unused = new Set(
       this.state.grants.flatMap(({ add, isKey, ends: by }) => (isKey && by.length === 0 ? [add] : [])),
     );
-    // Of several removals of one device by one author, only the newest counts. When a device leaves by removing itself,
-    // it must still list all the removals that it has signed as staying valid, including the superseded ones. A member
-    // may receive the self-removal without the newest of those removals, and an older one must then still count.
+    // A goodbye may arrive without the newest removal of a device, so it keeps those that this one replaced, too.
     const replaced = this.statements.filter(({ statement }) => by === device && statement.type === 'remove');
     const keeps = [...this.state.counted.values(), ...replaced]
       .filter((one) => one.by === device && !unused.has(one.id))
       .filter(({ statement }) => statement.type !== 'remove' || statement.device !== by)
       .map(({ id }) => id);
-    // A removal lists, in `keeps`, the statements of the removed device that stay valid. Earlier removals of this
-    // device may list statements that this node has not received yet. Copy their ids into the new removal, so that they
-    // stay valid.
+    // An earlier removal of the device may keep statements that have not arrived here.
     const known = this.endsOf(device).flatMap(({ statement }) => (statement.type === 'remove' ? statement.keeps : []));
     const more = [...unseen, ...known].filter((id) => !this.has(id));
     return { type: 'remove', ...this.origin(by), device, ends, keeps: [...new Set([...keeps, ...more])], upTo };
   }
 
-  /**
-   * Builds an unsigned removal that revokes a backup, by ending the grant of the backup's spare key. That grant exists
-   * only in the backup file, and is not in the membership log. A removal in group protocol v2 must name a device, but
-   * the grant's holder is unknown here. So the field `device` gets a placeholder: the grant's id written twice, which
-   * has the length of a peer id.
-   */
+  /** Drafts the removal of a grant that nobody has seen. Its device is unknown, so the grant's id stands in. */
   revocation(by: PeerId, grant: string): Removal {
     return {
       type: 'remove',
@@ -192,10 +154,7 @@ export class V2Roster extends BaseRoster {
     };
   }
 
-  /**
-   * Drafts new removals for devices that were removed but are members again, as when the author of the removal was
-   * concurrently removed too. Returns only the removals that the device `by` has the authority to sign.
-   */
+  /** Drafts again the removals that were undone, where `by` has the authority. */
   repeated(by: PeerId): readonly Removal[] {
     const our = this.signingGrantOf(by);
     if (our === undefined) return [];
@@ -205,8 +164,7 @@ export class V2Roster extends BaseRoster {
       const ended = this.state.grants.filter((one) => one.device === device && one.ends.length > 0);
       const ends = [grant, ...ended].map(({ add }) => add);
       const removal = { type: 'remove' as const, ...this.origin(by), device, ends, keeps, upTo };
-      // Return the drafted removal only if a trial evaluation shows that it would count. Otherwise this device would
-      // sign it again at every tick, until it reached the limit on the removals that one device may sign.
+      // A removal that would not count would be signed again at every tick, until the quota is used up.
       return isAbove && this.#after(by, removal).state.counted.has('trial') ? [removal] : [];
     });
   }
@@ -216,15 +174,11 @@ export class V2Roster extends BaseRoster {
   }
 
   /**
-   * Drafts a key rotation: a `secret` statement that announces a new epoch secret in place of all earlier ones,
-   * including those that this device never received. So a member who announces a secret and then withholds it cannot
-   * keep the others from getting a usable group key.
+   * Drafts a `secret` that replaces all others, also those that this device lacks. So withholding one stalls nobody.
    */
   newSecret(by: PeerId, hash: string): NewSecret {
     const ids = [...this.current, ...this.counted<NewSecret>('secret')].map(({ id }) => id);
-    // The new `secret` statement lists the earlier ones that it replaces, but at most `MAX_REPLACED` of them. So `ids`
-    // starts with the statements whose secrets still go into the group key. If the list is too long, it then first
-    // loses the statements that an earlier key rotation has already replaced.
+    // The current secrets come first, since the list may be cut at its limit.
     const replaces = [...new Set([...this.#v1.secrets, ...ids])].slice(0, MAX_REPLACED);
     const grant = this.#grantForSecrets(by) ?? this.signingGrantOf(by);
     const out = this.access.outFor(grant);
@@ -236,12 +190,7 @@ export class V2Roster extends BaseRoster {
     return this.#grantForSecrets(by) !== undefined;
   }
 
-  /**
-   * Finds a grant of the device that has quota left for a key rotation (a `secret` statement). Only a few rotations per
-   * grant count, and a new one normally displaces the oldest. But if another device has signed a removal of this grant,
-   * the rotations in that removal's `keeps` list are never displaced, even if the membership rules reject the removal.
-   * Such rotations can use up the grant's whole quota.
-   */
+  /** A grant of the device with quota for a secret. Secrets that a removal keeps use it up, even if overruled. */
   #grantForSecrets(device: PeerId): EvaluatedGrant | undefined {
     const hasRoomAt = ({ add }: EvaluatedGrant): boolean => {
       const kept = this.statements.flatMap(({ by, statement }) =>
@@ -257,10 +206,8 @@ export class V2Roster extends BaseRoster {
   }
 
   /**
-   * Lists the former member devices for which the device `by` should sign an additional removal, to make their
-   * departure final. So far, each of them has only removed itself, or was removed by a device of the same person that
-   * was admitted later than it was. Under the rules of v2, the former member could override either kind of removal with
-   * a statement of its own, and so get back into the group.
+   * The devices whose removal `by` should confirm with one of its own. They are out only by their own goodbye, or by a
+   * removal from a junior device of their person, so they could undo it.
    */
   toConfirm(by: PeerId): readonly PeerId[] {
     const our = this.signingGrantOf(by);

@@ -8,9 +8,7 @@ import { V3State } from './members-from-statements.ts';
 import { GrantTree } from './grant-tree.ts';
 import type { GrantNode } from './grant-tree.ts';
 
-/**
- * The types of membership statement whose validity depends on the signer's role in the group, such as owner or admin.
- */
+/** The statement types whose validity depends on roles. */
 const ACTS: ReadonlySet<string> = new Set(['add', 'remove', 'restrict', 'release']);
 /** The placeholder id of the charter or succession that is being drafted. It has no real id until it is signed. */
 const DRAFT = 'draft';
@@ -19,12 +17,7 @@ type Draft =
   | Omit<Charter, 'admins' | 'inviters' | 'keeps' | 'voids'>
   | Omit<Succession, 'admins' | 'inviters' | 'keeps' | 'voids'>;
 
-/**
- * Completes a draft charter or succession with the given admins and invite policy. A change of roles must not apply
- * retroactively. So the result's `keeps` field lists the earlier statements that are valid now and that the new roles
- * would invalidate. Its `voids` field lists those that are invalid now and must stay so, even if the new roles would
- * permit them.
- */
+/** Completes a draft with these terms, and with the `keeps` and `voids` that leave the past as it is. */
 export function withTerms(state: V3State, draft: Draft, terms: RoleTerms): Charter | Succession {
   const { tree, counted, authority } = state;
   const next = authority.under(terms);
@@ -44,8 +37,7 @@ export function withTerms(state: V3State, draft: Draft, terms: RoleTerms): Chart
   for (const one of acts) if (counted.has(one.id) && !next.allows(one)) keep(one);
   if (draft.type === 'succession') {
     keepLine(author);
-    // A device that was offline during several changes of owner learns the current owner by accepting each succession
-    // in order. So the earlier successions must stay valid, and the new one lists them in its `keeps`.
+    // A device that was offline follows one handover after the other, so the earlier ones must stay pinned.
     for (const one of counted.values()) if (one.statement.type === 'succession' && state.pinned.has(one.id)) keep(one);
   }
   const voids = new Set([
@@ -54,9 +46,8 @@ export function withTerms(state: V3State, draft: Draft, terms: RoleTerms): Chart
     ...acts.filter((one) => !counted.has(one.id) && !authority.allows(one) && next.allows(one)).map(({ id }) => id),
   ]);
   const admins = [...terms.admins].map(({ id }) => id);
-  // A statement may count only because an earlier charter or succession lists it as valid (`keeps`), although its
-  // author was removed. The charter or succession that is being drafted must list it, too. So each round evaluates the
-  // membership log with the draft added, and extends the draft's list by the statements that would stop counting.
+  // An earlier pin may also have protected a statement from a cut. A trial evaluation finds such statements, and each
+  // round keeps more of them.
   for (;;) {
     const statement = { ...draft, admins, inviters: terms.inviters, keeps: [...keeps], voids: [...voids] };
     const unsigned = { id: DRAFT, by: author.device, statement, signed: new Uint8Array(0) };

@@ -12,23 +12,18 @@ import type { GrantNode } from './grant-tree.ts';
 import { isForgettable, isRemoval } from './per-person-statement-validity.ts';
 
 /**
- * The most former members whose grants a device exempts from garbage collection, so that their messages still count. In
- * a group with {@link MANY_GRANTS} grants or more, {@link MIN_FORMER_AUTHORS} applies (our choice).
+ * The most former members whose grants, and so messages, survive garbage collection. From {@link MANY_GRANTS} grants
+ * on, {@link MIN_FORMER_AUTHORS} applies (our choice).
  */
 export const MAX_FORMER_AUTHORS = 128;
 const MIN_FORMER_AUTHORS = 16;
 const MANY_GRANTS = 1_024;
-/**
- * The fewest statements that one garbage collection drops (our choice). Its `forget` statement lists every statement
- * that stays, so dropping fewer would save no space.
- */
+/** A `forget` lists all that stays, so a device waits until it can drop this many statements (our choice). */
 export const FORGET_BATCH = 32;
 
 /**
- * Plans a garbage collection of the statements that were signed under this grant.
- * @param hasAppEntries whether the message log has app entries by a device. The grants of such a device always stay,
- *   since the state of an app depends on all of its entries
- * @returns the ids of those to retain, for the `forget` statement to list. `undefined` if there is too little to drop
+ * The ids for a `forget` under this grant to keep. `undefined` if there is too little to drop.
+ * @param hasAppEntries the grants of such a device always stay, since an app's state depends on all its entries
  */
 export function keepsToForget(
   state: V3State,
@@ -46,17 +41,13 @@ export function keepsToForget(
     return found;
   };
   const adds = own.filter(({ statement }) => statement.type === 'add');
-  // An invite link has one link key for each device that it can admit. If a device that joined by the link is removed,
-  // members stop accepting the link's unused keys. To know which devices joined by the link, members need the grants of
-  // the keys that were used. So none of a link's grants is garbage-collected while the link still has an unused key.
+  // Members refuse the open keys of a link once a user of it is removed, so they have to remember its users.
   const openLinks = new Set(adds.filter(({ id }) => state.isOpen(tree.grants.get(id)!)).flatMap(linksOf));
   const gone = adds
     .filter((add) => !pinned.has(add.id) && !linksOf(add).some((link) => openLinks.has(link)))
     .filter((add) => below(add).every((one) => !state.isOpen(one) && !hasAppEntries?.(one.device)));
-  // Garbage collection retains some ended grants, so that the messages written under them still count. It treats the
-  // grant of a lost device (one removed by another device of the same person) in the same way. That person may leave
-  // the group and rejoin with an outdated list of devices, and then only the record of that removal keeps the lost
-  // device out.
+  // The removal of a lost device is retained like an author's grant. It is all that keeps the device out if its person
+  // returns with an outdated list of devices.
   const isLost = ({ id }: GrantNode): boolean =>
     state.grants.some((one) => one.add === id && !one.isKey && isSingledOut(state, one));
   const isWorthKeeping = (one: GrantNode): boolean =>
@@ -64,10 +55,7 @@ export function keepsToForget(
   const authors = gone.filter((add) => below(add).some(isWorthKeeping));
   const remembered = new Set(authors.slice(existing.length < MANY_GRANTS ? -MAX_FORMER_AUTHORS : -MIN_FORMER_AUTHORS));
   const dropped = new Set([...gone.filter((add) => !remembered.has(add)), ...own.filter((one) => isSpent(state, one))]);
-  // A restriction, which makes a person a reader, lists those of that person's `add` statements that stay valid. Never
-  // garbage-collect the removal of a device that such an `add` admitted. Otherwise a reader could readmit the device by
-  // invalidating the `forget` statement that dropped both the `add` and the removal: the `add` would count again, since
-  // the restriction lists it, but the removal would not.
+  // A reader could take back a `forget`, and so readmit a guest whom the restriction keeps.
   const revivable = new Set(
     [...counted.values()].flatMap(({ statement }) => (statement.type === 'restrict' ? statement.keeps : [])),
   );
@@ -79,19 +67,12 @@ export function keepsToForget(
   return dropped.size < FORGET_BATCH ? undefined : [...keeps];
 }
 
-/**
- * If this statement is the grant of a link key (a signing key in an invite link), returns an array whose only element
- * is the id of that invite link. Otherwise returns an empty array.
- */
+/** The invite link whose key this grant is for, if any. */
 function linksOf({ statement }: SignedStatement): readonly string[] {
   return 'link' in statement && isBytes(statement.link) ? [statement.link.join()] : [];
 }
 
-/**
- * Whether a statement has no effect any more, so that garbage collection can drop it. This applies to three types: the
- * removal of a device, a restriction (which makes a member a reader), and a `release` (which makes a reader a member
- * again).
- */
+/** Whether a statement about another grant has no effect any more. */
 function isSpent(state: V3State, { id, statement }: SignedStatement): boolean {
   const { tree } = state;
   if (statement.type === 'remove') return statement.isRevocation !== true;

@@ -15,20 +15,14 @@ export class GrantNode {
   /** The number of ancestors of this grant. 0 for the creator's. */
   readonly depth: number;
   readonly isKey: boolean;
-  /**
-   * True if the grant's signer claims the device as another one of the same person, and the device has not confirmed
-   * that with an `agree` statement.
-   */
+  /** True if the signer claims the device, and the device has signed no `agree`. */
   readonly isUnanswered: boolean;
   readonly person: GrantNode;
   readonly claimant: GrantNode;
   /** The statements that this grant's device signed under this grant, the oldest first. */
   readonly statements: readonly SignedStatement[];
 
-  /**
-   * @param named all statements that claim to be signed under this grant, whoever signed them. Those that `device` did
-   *   not sign are ignored
-   */
+  /** @param named the statements that name this grant as their `place`, by any author */
   constructor(device: PeerId, named: readonly SignedStatement[], add?: SignedStatement<Add>, parent?: GrantNode) {
     const { isOwn = false, isKey = false, count = 0 } = add?.statement ?? {};
     [this.id, this.device, this.add, this.parent] = [add?.id ?? CREATION, device, add, parent];
@@ -50,28 +44,17 @@ export class GrantNode {
 }
 
 export class GrantTree {
-  /**
-   * All grants by id. Each grant comes after its parent, which is the grant of the device or key that signed its `add`
-   * statement.
-   */
+  /** All grants by id. A parent comes before its children. */
   readonly grants: ReadonlyMap<string, GrantNode>;
-  /**
-   * The statements by id. Each statement has a field `place`, the id of the grant under which it claims to be signed. A
-   * statement is left out unless that grant is in this tree and belongs to the device that signed the statement.
-   */
+  /** The statements by id, if their `place` is a grant of their signer in this tree. */
   readonly statements: ReadonlyMap<string, SignedStatement>;
   /**
-   * Maps each person's first grant to all grants of that person: the first one, and then the others, oldest first.
-   * People are sorted by the length of the chain of invitations from the group's creator to them, and then by the id of
-   * their first grant. The roster is computed by applying each person's statements in this order, except that the owner
-   * and the admins go first.
+   * Each person's grants: the first, then the others, oldest first. People are sorted by depth and then by id, which is
+   * the order of evaluation, except that the owner and the admins go first.
    */
   readonly people: ReadonlyMap<GrantNode, readonly GrantNode[]>;
   readonly #ofDevice: ReadonlyMap<PeerId, readonly GrantNode[]>;
-  /**
-   * The grants of link keys (the signing keys in invite links), indexed by their parent in the tree: the grant of the
-   * device that signed the link key's `add` statement.
-   */
+  /** The link keys that were granted under each grant. */
   readonly #keys: ReadonlyMap<GrantNode | undefined, readonly GrantNode[]>;
   readonly #claimed: ReadonlyMap<GrantNode, readonly GrantNode[]>;
 
@@ -106,21 +89,14 @@ export class GrantTree {
     return this.#claimed.get(claimant) ?? [];
   }
 
-  /**
-   * The grants that a removal would end. They include the grants of the link keys that a removed device created for its
-   * invite links, since that device knows their private keys.
-   */
+  /** The grants that a removal would end. Their link keys go too, since the removed device knows the private half. */
   targetsOf({ ends, last }: Pick<Removal, 'ends' | 'last'>): readonly GrantNode[] {
     const named = this.grants.get(ends[0]!);
     const grants = named === undefined ? [] : last === undefined ? [named] : this.claimedBy(named);
     return [...new Set([...grants, ...grants.flatMap((grant) => this.#keys.get(grant) ?? [])])];
   }
 
-  /**
-   * Returns the statements that are pinned by `ids`, the list of statement ids from a charter or a succession. A pinned
-   * statement is forced to count. To be pinned, a statement must be listed, and so must the `add` that admitted its
-   * author, the `add` that admitted the author of that one, and so on back to the group's creator.
-   */
+  /** The statements that a list of ids pins: those whose whole line of grants is in the list, too. */
   pinnedBy(ids: Iterable<string>): readonly SignedStatement[] {
     const listed = new Set(ids);
     const pinned = new Map<string, SignedStatement>();

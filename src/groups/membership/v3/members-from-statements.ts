@@ -16,29 +16,15 @@ import { byId } from './grant-tree.ts';
 import type { GrantNode, GrantTree } from './grant-tree.ts';
 import { isRemoval, kindOf, retainedOf, standingOf } from './per-person-statement-validity.ts';
 
-/**
- * The most admissions (`add` statements) that a group's membership rules accept, including those of devices that were
- * removed later. Nodes that follow the protocol stop inviting at half this number.
- */
+/** The most `add` statements that count, including ended grants. Honest nodes stop inviting at half of it. */
 export const MAX_GRANTS = 4_096;
-/**
- * The most claims that count for one person. A claim is a statement by which a person admits a device as their own. An
- * honest node signs no more claims once its user has more than half this number.
- */
+/** The most devices that one person can claim. Honest nodes stop at half of it. */
 export const MAX_CLAIMS = 256;
-/**
- * Limits on the number and total size of the statements that a device stores although the membership rules reject them
- * at present. They are stored because a statement that arrives later can make them valid.
- */
+/** The most stored statements that do not count, and their total bytes. */
 const MAX_IDLE = 1_024;
 const MAX_IDLE_BYTES: number = 2 ** 20;
 
-/**
- * The statements that a succession forces to count ("pins") by listing their ids in `keeps`, and the succession itself.
- * They count regardless of their authors' roles, of removals, and of the limits on how many statements a device may
- * sign.
- * @returns `undefined` if the succession is invalid
- */
+/** A succession and its `keeps`, which count regardless of roles, removals and quotas. `undefined` if it is invalid. */
 export function pinsOf(tree: GrantTree, signed: SignedStatement | undefined): readonly SignedStatement[] | undefined {
   if (signed?.statement.type !== 'succession') return undefined;
   const pinned = tree.pinnedBy([...signed.statement.keeps, signed.id]);
@@ -56,16 +42,10 @@ export class V3State implements MembershipState {
   readonly grants: readonly EvaluatedGrant[];
   readonly counted: Map<string, SignedStatement> = new Map<string, SignedStatement>();
   readonly stored: ReadonlyMap<string, SignedStatement>;
-  /**
-   * The ids of the statements that are valid regardless of the other membership rules, because a succession (which
-   * names the next owner) or a charter (the owner's list of admins) preserves them in its `keeps` list.
-   */
+  /** The ids of the statements that count because a succession or a charter keeps them. */
   readonly pinned: Set<string> = new Set<string>();
   readonly voids: Set<string> = new Set<string>();
-  /**
-   * The successions (statements that name a new owner of the group) that this device's user may choose to accept. Each
-   * is valid and has not been accepted on this device, and a current member has signed or accepted it.
-   */
+  /** The valid successions that a member has signed or follows, and that this node does not follow. */
   readonly proposals: readonly SignedStatement<Succession>[];
   authority: SigningPermissions;
   readonly #discarded = new Set<string>();
@@ -74,17 +54,10 @@ export class V3State implements MembershipState {
   readonly #restrictions = new Map<string, SignedStatement<Restriction>[]>();
   readonly #releases = new Map<string, SignedStatement<Release>[]>();
   #adds = 0;
-  /**
-   * Whether any statement that counts can make messages void. Two kinds can: a restriction, which gives a person the
-   * read-only role, and an `add` statement whose field `after` excludes the admitted device's earlier messages. If this
-   * is false, the search for void messages can be skipped.
-   */
+  /** False if no statement that counts can make a message void: no restriction, and no `add` with `after`. */
   hasRestrictions = false;
 
-  /**
-   * Computes the group's members and their roles from the statements in `tree`, under one particular owner.
-   * @param reign the id of the succession statement that named that owner, or `CREATION` for the group's creator
-   */
+  /** @param reign the id of the succession that this node follows */
   constructor(tree: GrantTree, reign: string) {
     this.tree = tree;
     const pins = pinsOf(tree, tree.statements.get(reign));
@@ -121,12 +94,7 @@ export class V3State implements MembershipState {
     return (this.#restrictions.get(person.id) ?? []).filter(({ id }) => !this.#releases.has(id));
   }
 
-  /**
-   * The ranges of sequence numbers for which this grant does not make its device's messages valid. There is one range
-   * for each statement that gave the device's user the read-only role `reader`, which spans the time in that role. If
-   * the `add` statement that made the grant has a sequence number in its field `after`, a further range covers all
-   * messages up to that number, which the device wrote before this admission.
-   */
+  /** The ranges of message numbers that are void under this grant: one for each restriction, and one for `after`. */
   coveredOf({ add, claimant, device }: GrantNode): readonly (readonly [after: number, upTo: number])[] {
     const restricted = (this.#restrictions.get(claimant.id) ?? []).map(({ id, statement }) => {
       const ends = this.#releases.get(id)?.map((release) => release.statement.last.get(device) ?? 0);
@@ -136,12 +104,8 @@ export class V3State implements MembershipState {
   }
 
   /**
-   * Whether the message with this sequence number, by the grant's device, counts under this grant. It does if all of
-   * the following hold:
-   * - The grant counts, and belongs to a device, not to a link key or a spare key.
-   * - The device did not write the message while its user's role was reader.
-   * - If the grant sets a sequence number after which it applies, the message's number is higher.
-   * - If the grant was removed, the message's number is at most the last one that each removal declares valid.
+   * Whether the message counts under this grant: the grant counts and is no key's, and the number is in no void range
+   * and not above any removal's last valid one.
    */
   admits(grant: GrantNode, number: number): boolean {
     if (!this.exists(grant) || grant.isKey) return false;
@@ -157,10 +121,7 @@ export class V3State implements MembershipState {
       .filter(({ statement }) => this.tree.targetsOf(statement).some(({ id }) => id === grant));
   }
 
-  /**
-   * Sets the admins and the invite policy from the charters that the current owner has signed in this reign, ignoring
-   * any that another charter replaces. Without such a charter, they come from the succession that named the owner.
-   */
+  /** Takes the admins and the invite policy from the live charters, or else from the succession. */
   #adopt(succession: Succession | undefined): void {
     const { tree, authority } = this;
     const charters = [...this.counted.values()].filter(
@@ -178,8 +139,7 @@ export class V3State implements MembershipState {
     const pins = kept.length === 0 ? [] : tree.pinnedBy([...this.counted.keys(), ...kept]);
     const voids = live.flatMap((charter) => charter.voids);
     this.#pin(pins, voids);
-    // The owner's devices may have signed charters concurrently. The stricter terms apply: only admins whom all
-    // charters list, and the narrower invite policy.
+    // The owner's devices may have signed charters concurrently. The stricter terms apply.
     const all = live.length > 0 ? live : succession === undefined ? [] : [succession];
     const admins = (all[0]?.admins ?? [])
       .filter((id) => all.every((one) => one.admins.includes(id)))
@@ -241,11 +201,7 @@ export class V3State implements MembershipState {
       for (const { id } of this.tree.targetsOf(statement)) append(this.#removals, id, signed);
   }
 
-  /**
-   * Lists the grants that count. A device is assigned to the person of its first listed grant that has not ended. Any
-   * member can sign a grant that claims another's device as its own, so claims that the device has not confirmed come
-   * last.
-   */
+  /** Unanswered grants come last, since a device shows under its first open grant and anybody can claim it. */
   #listGrants(): readonly EvaluatedGrant[] {
     const all = [...this.tree.people.values()].flat().filter((grant) => this.exists(grant));
     const isLast = ({ isUnanswered, statements }: GrantNode): boolean =>
@@ -262,10 +218,7 @@ export class V3State implements MembershipState {
 
   #listProposals(): readonly SignedStatement<Succession>[] {
     const { tree, counted, pinned, voids } = this;
-    // Collect the successions (statements that name a new owner) to offer to the user for acceptance. A succession
-    // qualifies if the membership rules accept it, or if a member's profile shows that the member has accepted its new
-    // owner. The second condition covers a succession whose signer was removed concurrently: the rules then reject the
-    // succession, although some members have already accepted the new owner.
+    // A handover stops counting if its author's device is removed concurrently. Members may have followed it by then.
     const backed = [...counted.values()].flatMap((one) => {
       const { id, statement } = one;
       const named = statement.type === 'succession' ? id : statement.type === 'profile' ? statement.reign : undefined;
@@ -278,14 +231,12 @@ export class V3State implements MembershipState {
   }
 
   #listStored(): ReadonlyMap<string, SignedStatement> {
-    // A proposal of a new owner is valid only together with the statements that it lists in `keeps`, so garbage
-    // collection must not discard them.
+    // A proposal is valid only together with the statements that it pins, so a `forget` must not discard them.
     for (const { id, statement } of this.proposals)
       for (const kept of [id, ...statement.keeps]) this.#discarded.delete(kept);
     const stored = new Map<string, SignedStatement>();
     let [idle, bytes] = [0, 0];
-    // Iterate grant by grant, so that each statement is listed after the `add` statement that admitted its author.
-    // Peers then receive the statements in that order.
+    // In this order, a receiver gets each statement after the `add` of the grant that it was signed under.
     for (const { add, statements } of this.tree.grants.values())
       for (const one of add === undefined || stored.has(add.id) ? statements : []) {
         if (!this.counted.has(one.id)) {

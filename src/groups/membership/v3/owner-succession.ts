@@ -10,22 +10,19 @@ import { isRemoval } from './per-person-statement-validity.ts';
 import type { GrantNode, GrantTree } from './grant-tree.ts';
 
 /**
- * The id of the succession whose owner a device recognises. It is the `reign` field of the device's newest profile, or
- * else of the oldest `add` that admitted the device. `undefined` if no grant names the device.
- * @param admitters the reign of the member who admitted the device by an any-member link. It replaces the reign in that
- *   link's `add`, which dates from when the link was made
+ * The succession that a device follows: by its newest profile, or else its oldest `add`. `undefined` without a grant.
+ * @param admitters the reign of the member who honoured an any-member link. It replaces the link's older one
  */
 export function recordedReign(tree: GrantTree, device: PeerId, admitters?: string): string | undefined {
-  // Ignore the grants that the device gave up by leaving, unless it has no others. So a device that has left and is
-  // admitted again recognises the same group owner as its new inviter.
+  // A device that has left and is admitted again follows the reign of its new inviter.
   const all = tree.grantsOf(device);
   const staying = all.length > 1 ? all.filter((grant) => !hasLeft(tree, grant)) : all;
   return reignAt(tree, staying.length > 0 ? staying : all, admitters);
 }
 
 /**
- * Whether the device of `grant` has left, or another device of its user has left with all of them. The latter's goodbye
- * must count, or a stolen device that has been removed could change whom the others accept as the owner.
+ * Whether the device has left, alone or with a sibling. The sibling's goodbye must count, or a stolen device that was
+ * removed could change whom the others follow.
  */
 function hasLeft(tree: GrantTree, grant: GrantNode): boolean {
   return tree.people.get(grant.person)!.some((signer) =>
@@ -50,12 +47,9 @@ function reignAt(tree: GrantTree, grants: readonly GrantNode[], admitters?: stri
 }
 
 /**
- * Computes the group's membership under the owner of the given reign, and then follows each change of owner that
- * `device` accepts without asking its user. There are two such cases: the current owner has named the next one, or
- * another device of the same user has accepted a proposal for a new owner. Returns the membership under the last owner
- * reached.
- * @param device the device whose view is computed. If omitted, a change of owner is followed only if the current owner
- *   signed it
+ * Evaluates the membership log in the given reign, and then in each reign to which the device moves without asking its
+ * user: after the owner has named a successor, or after another device of the user accepted a proposal.
+ * @param device without it, only handovers are followed
  */
 export function evaluateFrom(tree: GrantTree, reign: string, device?: PeerId): V3State {
   for (let state = new V3State(tree, reign), seen = new Set([reign]); ;) {
@@ -66,29 +60,18 @@ export function evaluateFrom(tree: GrantTree, reign: string, device?: PeerId): V
   }
 }
 
-/**
- * A removal that stopped counting because of a takeover, which is a change of the group's owner that the previous owner
- * did not sign. The removal counts under the previous owner, but the roles that the takeover assigns do not allow the
- * removal's author to make it.
- */
+/** A removal that counts under the owner whom a takeover replaced, and whose author has lost the role for it since. */
 export interface DroppedRemoval {
   readonly removal: SignedStatement<Removal>;
   readonly takeover: SignedStatement<Succession>;
-  /**
-   * The members and roles as computed by devices that have not accepted the change of owner in `takeover`. In this
-   * state, `removal` still counts.
-   */
+  /** The membership log as those evaluate it who have not followed the takeover. */
   readonly before: V3State;
 }
 
 /**
- * Finds the removals that stopped counting because of a takeover, which is a change of the group's owner that the
- * previous owner did not sign. Such a removal counted under the previous owner, but the member who proposed the
- * takeover had not seen it, and the new roles do not allow it. Every takeover on the way to the owner in `state` is
- * checked.
- *
- * A removal is omitted if its `keeps` field lists the takeover. Its author then knew of the takeover when removing the
- * member who proposed it, and each user settles that dispute by choosing which owner to accept.
+ * Finds the removals that the takeovers leading to this state's reign have dropped, because their proposers had not
+ * seen them. It omits a removal that keeps the takeover itself: its author removed the proposer knowingly, and users
+ * settle that dispute by whom they follow.
  */
 export function droppedRemovals(state: V3State): readonly DroppedRemoval[] {
   const { tree, counted, authority } = state;
@@ -121,12 +104,8 @@ export function droppedRemovals(state: V3State): readonly DroppedRemoval[] {
 }
 
 /**
- * Handles the case that the user of `device` proposed a takeover of the group's ownership, unaware of having been
- * removed from the group. Returns the membership state without that takeover, in which the removal counts and to which
- * the device must revert, or `undefined` if the case does not apply.
- *
- * The removal is considered only if its author is still a member in `state`. Otherwise a stolen device that has been
- * removed could undo any takeover at any later time, by signing a removal of the member who proposed it.
+ * The state to which a device returns if its user proposed a takeover, unaware of having been removed. The remover must
+ * be a member in `state`, or a stolen device could undo any takeover at any later time.
  */
 export function stateBeforeOwnTakeover(state: V3State, device: PeerId): V3State | undefined {
   const { tree } = state;

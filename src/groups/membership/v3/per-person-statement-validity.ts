@@ -11,10 +11,7 @@ import type { GrantTree } from './grant-tree.ts';
 
 type Kind = SignedStatement['statement']['type'] | 'claim' | 'goodbye';
 
-/**
- * The most statements of each kind that count under one grant. The absolute value is the limit. The sign says which
- * statements count if a device has signed more: the oldest if it is positive, and the newest if it is negative.
- */
+/** Statements of each kind that count at one grant. A negative quota keeps the newest, a positive one the oldest. */
 export const QUOTAS: Readonly<Record<Kind, number>> = {
   add: 512,
   claim: 128,
@@ -22,10 +19,7 @@ export const QUOTAS: Readonly<Record<Kind, number>> = {
   remove: 1_024,
   restrict: 256,
   release: 256,
-  // A succession is the statement that names the group's next owner. If a device signs more of them than this quota,
-  // the oldest ones stay valid, since a device that was offline learns the current owner by accepting the successions
-  // in order. Those that led to the current owner are exempt from the quota, since the succession that named this owner
-  // lists them in its `keeps`.
+  // An offline device needs the oldest handover first. Those that it has followed are pinned, and use no quota.
   succession: 16,
   agree: -1,
   forget: -1,
@@ -39,11 +33,7 @@ export function isRemoval(signed: SignedStatement): signed is SignedStatement<Re
   return signed.statement.type === 'remove';
 }
 
-/**
- * {@link QUOTAS} limits how many statements of each kind a device may sign under one grant. This returns a statement's
- * kind for that purpose. It is the statement's type, with two exceptions that have limits of their own: an `add` that
- * admits the author's own device is a `claim`, and a `remove` by which the author removes itself is a `goodbye`.
- */
+/** The row of {@link QUOTAS} for a statement. */
 export function kindOf(tree: GrantTree, signed: SignedStatement): Kind {
   const { statement } = signed;
   if (statement.type === 'add') return statement.isOwn ? 'claim' : 'add';
@@ -52,10 +42,9 @@ export function kindOf(tree: GrantTree, signed: SignedStatement): Kind {
 }
 
 /**
- * Resolves the conflicts between the statements of one person's devices, as when two of them remove each other.
- * @param candidates the statements to decide on, keyed by the id of the grant that admitted their signer. The grant
- *   that first admitted the person comes first, and each list is sorted by Lamport timestamp
- * @returns the ids of the statements that survive the conflicts
+ * Resolves the conflicts between a person's devices.
+ * @param candidates by grant, with the person's first grant first. Those of one grant are sorted by age
+ * @returns the ids of the candidates that stand
  */
 export function standingOf(
   tree: GrantTree,
@@ -67,8 +56,7 @@ export function standingOf(
   ]);
   const ids = new Set(all.map(({ id }) => id));
   const goodbyes = all.filter((one) => tree.authorGrantOf(one).isKey && kindOf(tree, one) === 'goodbye');
-  // A link key is for a single use: after it has admitted a newcomer, it removes itself with a goodbye. Two goodbyes
-  // show that two people have used the key. Then only the goodbyes count, and neither person gets in.
+  // Two people have used one link key, so neither gets in. A key claims no devices, so these share one grant.
   if (goodbyes.length > 1) return new Set(goodbyes.map(({ id }) => id));
   const attackedBy = (removal: SignedStatement): readonly string[] => {
     if (!isRemoval(removal)) return [];
@@ -84,21 +72,15 @@ export function standingOf(
 }
 
 /**
- * Picks the statement that wins when statements invalidate each other in a cycle, as when two devices remove each
- * other. `undecided` holds the statements whose validity is still open. They form a graph, with an edge from each to
- * those that it invalidates or that depend on it. The winner is the first statement, in the order of `undecided`, of a
- * strongly connected component that has no incoming edge. So a statement that merely depends on a cycle's outcome is
- * never picked, which would let an uninvolved device decide the conflict.
+ * The first claim of a cycle that depends on no claim outside it: a source of the graph's condensation. A claim that
+ * only waits for a cycle must not decide it, since its device may have removed nobody.
  */
 function firstOfCircle(undecided: readonly Claim[]): Claim {
   const needing = groupBy(undecided, ({ needs }) => needs);
   const unreached = new Map(undecided.map((claim) => [claim.id, claim]));
   let root = undecided[0]!;
-  // Treat the undecided statements as a directed graph, with an edge from each statement to those that it invalidates
-  // or that depend on it. The goal is a statement in a strongly connected component that has no incoming edges. Run a
-  // breadth-first search from each statement that no earlier search has visited. The statement S at which the last
-  // search starts is in such a component: a statement with a path to S cannot have been visited by an earlier search,
-  // or S would have been, too. So it was visited from S, and lies on a cycle with S.
+  // Search from each unvisited statement. No earlier search reaches the root of the last one, so all that this root
+  // depends on also depends on it.
   for (root of unreached.values()) {
     const reached = [root];
     const reach = (id: string): void => {
@@ -114,20 +96,15 @@ function firstOfCircle(undecided: readonly Claim[]): Claim {
   return root;
 }
 
-/**
- * Whether garbage collection can drop this statement. If so, its author's next `forget` statement discards it, unless
- * that lists it among the statements to retain.
- */
+/** Whether a `forget` that does not keep this statement discards it. */
 export function isForgettable(tree: GrantTree, { statement }: SignedStatement): boolean {
   if (statement.type === 'remove') return tree.targetsOf(statement).length === 0;
   return statement.type === 'add' ? !statement.isOwn : statement.type === 'restrict' || statement.type === 'release';
 }
 
 /**
- * Filters the statements signed under one grant. It drops those that the newest `forget` statement among them has
- * garbage-collected, and then those that exceed the limit on the number of statements of each kind (`QUOTAS`).
- * @param standing the grant's statements, the oldest first, without those that were invalidated when conflicts between
- *   one person's devices, such as mutual removals, were resolved
+ * Applies the newest `forget` and the quotas.
+ * @param standing the standing statements of one grant, the oldest first
  * @returns the statements that remain
  */
 export function retainedOf(tree: GrantTree, standing: readonly SignedStatement[]): ReadonlySet<SignedStatement> {

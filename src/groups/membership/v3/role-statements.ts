@@ -35,11 +35,7 @@ export class RoleStatements {
     return this.#state.authority.terms;
   }
 
-  /**
-   * Checks whether this device may give a person the role `role`.
-   * @param devices the devices of the person whose role would change
-   * @returns a code that says why the change is refused, such as `owner-only`, or `undefined` if it is allowed
-   */
+  /** The reason why this device cannot give that role to the person with these devices, if there is one. */
   refusalToSet(devices: readonly PeerId[], role: MemberRole): string | undefined {
     const [{ tree, counted, authority }, ours] = [this.#state, this.#roles.roleOf(this.#our)];
     const [grant] = this.#roster.grantsOf(this.#our);
@@ -60,24 +56,17 @@ export class RoleStatements {
   }
 
   /**
-   * Drafts the membership statements that give a person a role, for this device to sign.
-   * @param devices the person's devices
-   * @param lastOf returns the sequence number of the last message that this node has from a given device
+   * The statements that give a person a role.
+   * @param lastOf the number of the last message that this node has of a device
    */
   *setRole(devices: readonly PeerId[], role: MemberRole, lastOf: LastOf): Iterable<object> {
     const people = this.#roles.peopleOf(devices).map(({ id }) => id);
-    // Unless the new role is `reader`, first lift any restrictions (the statements that make this person a reader).
-    // This applies even if the person is the owner: a reader can become the owner by taking over from a lost owner, and
-    // the takeover does not lift the restrictions.
+    // A reader who has taken over is the owner, and still restricted.
     if (role !== 'reader') yield* this.#roles.release(devices, lastOf);
     for (const statement of this.#setRole(people, role, lastOf)) yield bodyFor(statement);
   }
 
-  /**
-   * Drafts the succession, charter or restrictions that give `people` a role.
-   * @param people the id of the grant that identifies each person. Ids are passed because the objects that represent
-   *   grants are rebuilt whenever a statement is added to the membership log, which can happen between two yields
-   */
+  /** Takes ids, not grants, since each merged statement replaces the evaluated state between two yields. */
   *#setRole(people: readonly string[], role: MemberRole, lastOf: LastOf): Iterable<Statement> {
     if (people.includes(this.#terms.owner.id)) return;
     const isAdmin = this.#admins.some((id) => people.includes(id));
@@ -91,10 +80,7 @@ export class RoleStatements {
     if (inviters !== this.#roles.inviters) yield bodyFor(this.#charter(this.#admins, inviters));
   }
 
-  /**
-   * Yields a statement that proposes this device's user as the group's new owner, as in a takeover from a lost owner.
-   * Each user must accept such a proposal, and this device accepts its own at once.
-   */
+  /** Proposes the local user as the owner. This device follows its own proposal. */
   *propose(): Iterable<object> {
     const { id } = this.#roster.grantsOf(this.#our)[0]!.person;
     const before = this.#roles.proposals;

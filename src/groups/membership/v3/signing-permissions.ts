@@ -2,15 +2,9 @@
 import type { Add, InvitePolicy, Removal, Restriction, SignedStatement } from '../statement-types.ts';
 import type { GrantNode, GrantTree } from './grant-tree.ts';
 
-/**
- * A group's owner, its admins, and the policy on who may invite. They are set by the statement that named the owner (a
- * succession), and by the statements in which that owner lists the admins (charters).
- */
+/** The roles that a succession and the charters give. */
 export interface RoleTerms {
-  /**
-   * The id of the succession that named this owner, or the constant `CREATION` if no succession has replaced the
-   * creator.
-   */
+  /** The id of the succession, or `CREATION`. */
   readonly reign: string;
   readonly owner: GrantNode;
   readonly admins: ReadonlySet<GrantNode>;
@@ -22,10 +16,7 @@ export class SigningPermissions {
   readonly #tree: GrantTree;
   readonly #restrictionsOf: (person: GrantNode) => readonly SignedStatement<Restriction>[];
 
-  /**
-   * @param restrictionsOf returns the statements that gave a person the read-only role `reader`, except those that have
-   *   since been lifted
-   */
+  /** @param restrictionsOf finds the open restrictions of a person */
   constructor(
     tree: GrantTree,
     terms: RoleTerms,
@@ -34,10 +25,7 @@ export class SigningPermissions {
     [this.terms, this.#tree, this.#restrictionsOf] = [terms, tree, restrictionsOf];
   }
 
-  /**
-   * Returns the permissions to sign statements that the same members would have if the group had the owner, the admins
-   * and the rule on who may invite that are given in `terms`.
-   */
+  /** The rights that the same grants would give with another owner, other admins or another invite policy. */
   under(terms: RoleTerms): SigningPermissions {
     return new SigningPermissions(this.#tree, terms, this.#restrictionsOf);
   }
@@ -69,8 +57,7 @@ export class SigningPermissions {
 
   /**
    * Whether the person may invite.
-   * @param add the id of an `add` that exists already. A reader's `add` stays allowed if each restriction of the reader
-   *   lists it as still valid
+   * @param add the id of an `add` that exists already, which a restriction can keep
    */
   mayInvite(person: GrantNode, add: string = ''): boolean {
     if (this.isOfficer(person)) return true;
@@ -92,9 +79,7 @@ export class SigningPermissions {
 
   #allowsRemoval({ ends }: Removal, person: GrantNode): boolean {
     const named = this.#tree.grants.get(ends[0]!);
-    // Allow a removal that names a grant which is not in the membership log. It may revoke a backup, whose grant enters
-    // the log only when somebody restores that backup. Once the grant is in the log, the removal is evaluated again,
-    // which checks that its author may end that grant.
+    // A backup's grant is unknown until somebody restores it. The removal is judged then.
     return named === undefined || this.mayEnd(person, named);
   }
 }

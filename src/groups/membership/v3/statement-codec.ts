@@ -18,10 +18,7 @@ const encoder = new TextEncoder();
 
 const bytes = z.custom<Uint8Array>(isBytes);
 const bytes32 = bytes.check(z.refine(({ length }) => length === ID_BYTES));
-/**
- * Decodes a 32-byte statement id to hex. A statement that was signed before the group's upgrade to protocol v3 has an
- * id of only 16 bytes, which is padded with zeros on the wire. That padding is removed.
- */
+/** The id of a statement from before an upgrade has 16 bytes, which zeros fill up on the wire. */
 const idIn = (read: Uint8Array): string => readHex(read, 0).replace(/^(.{32})0{32}$/, '$1');
 const id = z.pipe(bytes32, z.transform(idIn));
 const hex32 = z.pipe(
@@ -35,9 +32,7 @@ const grant = z.pipe(
 );
 const number = z.int().check(z.minimum(0));
 const ids = z.array(id);
-// A person's name may have only visible characters. But which characters are visible depends on the runtime's Unicode
-// version, so members could disagree about a statement if they rejected it for its name. The statement is therefore
-// accepted, and an invalid name is replaced with `?`.
+// The set of visible characters changes with Unicode, so it must not decide whether a statement counts.
 const name = z.pipe(
   z.string().check(z.refine((text) => encoder.encode(text).length <= MAX_NAME_BYTES)),
   z.transform((text) => (isPersonName(text) ? text : '?')),
@@ -110,10 +105,7 @@ function statementIn(body: unknown, length: number): Statement | undefined {
   }
   const read = known.safeParse(body).data;
   if (read?.type !== 'remove' && read?.type !== 'expel') return read;
-  // Protocol v3 has two statement types for removals on the wire: `remove` for one device, and `expel` for all devices
-  // of a person. The membership code that v2 and v3 share knows only `remove`. So an `expel` is decoded as a `remove`
-  // with the extra field `last`, which gives, for each removed device, the sequence number of its last message that
-  // stays valid.
+  // The code that v2 and v3 share knows only one type of removal, so an `expel` becomes a `remove` with `last`.
   const { grant: target, last: upTo, ...rest } = read;
   return {
     ...rest,
@@ -123,10 +115,7 @@ function statementIn(body: unknown, length: number): Statement | undefined {
   };
 }
 
-/**
- * The names of the statement fields whose values are ids (of statements, grants or devices) or hashes, alone or in
- * lists. These values are hex strings in memory, and are converted to bytes when a statement is encoded.
- */
+/** The fields with ids or hashes, alone or in lists: hex in memory, and bytes on the wire. */
 const HEX_FIELDS = 'place device grant reign owner admins hash keeps voids replaces ends last forgot aliases'.split(
   ' ',
 );

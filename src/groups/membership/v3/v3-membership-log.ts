@@ -10,10 +10,7 @@ import { V3Roster } from './v3-roster.ts';
 import { V3RoleView } from './v3-role-view.ts';
 import { bodyFor, decodeV3Statement } from './statement-codec.ts';
 
-/**
- * The size in bytes of the largest statement that still fits in a sealed box together with an epoch secret. Statements
- * are sent along so that the receiver can check that the secret is valid.
- */
+/** The largest statement that fits a sealed box beside a secret, in bytes. */
 const MAX_BOXED_STATEMENT_BYTES = 3_900;
 
 export class V3MembershipLog extends BaseMembershipLog<V3Roster> implements MembershipLog {
@@ -49,13 +46,9 @@ export class V3MembershipLog extends BaseMembershipLog<V3Roster> implements Memb
   }
 
   /**
-   * The statements that may be sent to a peer who is not a member: those that prove that it was removed, or else that
-   * this device is a member. In v3 they include the statements that name the owner and the admins, which the peer needs
-   * to check whether a grant or a removal is valid.
-   *
-   * After a change of owner they also include this device's profile, which says whom this device accepts as the owner.
-   * A peer that accepts a different owner can then ask its user whether to switch. Without the profile, that peer would
-   * never learn why this device sends it none of the group's data.
+   * Adds the statements that name the owner and the admins, without which the peer cannot judge a grant or a removal.
+   * If the succession that this device follows does not count at the peer, this device's profile makes it a proposal
+   * there. Otherwise the peer would never learn why it gets no data.
    */
   override proofFor(peer: PeerId): ReadonlyMap<string, Uint8Array> {
     const { termsProof, forgetProof, reign = CREATION } = this.roster;
@@ -64,11 +57,7 @@ export class V3MembershipLog extends BaseMembershipLog<V3Roster> implements Memb
     return new Map([...ahead.map(({ id, signed }) => [id, signed] as const), ...super.proofFor(peer)]);
   }
 
-  /**
-   * The statements that a device needs in order to accept the current epoch secrets from a sealed box. In v3 they
-   * include those that name the owner and the admins. A statement that fits no sealed box, such as a long charter, is
-   * left out: the receiver gets it from a keeper's store, or from a member.
-   */
+  /** Leaves out a charter that fits no sealed box. The receiver gets that from a keeper's store, or from a member. */
   override get keyProof(): readonly Uint8Array[] {
     const terms = this.roster.termsProof.map(({ signed }) => signed);
     return [...terms.filter(({ length }) => length <= MAX_BOXED_STATEMENT_BYTES), ...super.keyProof];
@@ -115,8 +104,8 @@ export class V3MembershipLog extends BaseMembershipLog<V3Roster> implements Memb
   ): Iterable<object> {
     const { our, roster } = this;
     if (!this.isIn(our) || this.suspended.includes(our)) return;
-    // A device that joins by an invite is a person of its own, until another device of its user has claimed it, which
-    // may be offline. So the profile names all of the user's people, and a removal of one finds the others.
+    // A device that joins by an invite is its own person until a sibling claims it. So the profile names all of the
+    // user's people, and a removal of one finds the others.
     const people = peopleWith(this.grants, (device) => device === our || profile.isOwn?.(device) === true);
     const extra = people.length > 1 ? { aliases: people } : undefined;
     const isOutdated =
@@ -133,11 +122,7 @@ export class V3MembershipLog extends BaseMembershipLog<V3Roster> implements Memb
     if (forget !== undefined) yield bodyFor(forget);
   }
 
-  /**
-   * Calls `next` repeatedly, and yields each unsigned statement that it returns, for the caller to sign and add to the
-   * membership log. Stops when `next` returns `undefined`, or when the membership rules reject the statement just
-   * added. A rejected statement changes nothing, so `next` would return it again for ever.
-   */
+  /** Yields statements until there is no next one, or until one does not count: that one would repeat for ever. */
   *#each(next: () => Statement | undefined): Iterable<object> {
     for (let statement = next(); statement !== undefined; statement = next()) {
       yield bodyFor(statement);

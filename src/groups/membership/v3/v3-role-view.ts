@@ -77,11 +77,7 @@ export class V3RoleView implements Roles {
     return new Map([...devices].map((device) => [device, rangesOf(device)]));
   }
 
-  /**
-   * Returns the people to whom these devices belong, each represented by that person's first grant. If a person has
-   * claimed a device as their own, and the device has not confirmed that with an `agree` statement, the claim is
-   * considered only if the device has no other grant.
-   */
+  /** The people who have these devices. An unanswered claim of a device counts only if it has no other grant. */
   peopleOf(devices: readonly PeerId[]): readonly GrantNode[] {
     const grants = devices.flatMap((device) => {
       const all = this.roster.grantsOf(device);

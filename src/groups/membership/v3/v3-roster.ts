@@ -26,40 +26,18 @@ import type { GrantNode } from './grant-tree.ts';
 import { droppedRemovals, evaluateFrom, recordedReign, stateBeforeOwnTakeover } from './owner-succession.ts';
 import { kindOf, QUOTAS } from './per-person-statement-validity.ts';
 
-/**
- * A node admits nobody once the group has this many grants that have not ended (our choice). Group protocol v2 has the
- * same limit.
- */
+/** The most open grants in a group (our choice, as in v2). */
 const MAX_OPEN = 256;
-/**
- * The number of removals that this device reserves for those that its user asks for, out of the limited number that a
- * device may sign. This device also signs removals automatically, of devices that have left by a goodbye, because such
- * a device could otherwise cancel its goodbye with further statements. It stops doing so once it has only this many
- * removals left.
- */
+/** A device confirms goodbyes only while it has more removals left than this: its user needs the rest. */
 const RESERVED_REMOVALS: number = MAX_OPEN;
-/**
- * A new statement gets a Lamport timestamp (its field `count`) above those of the statements that the same person has
- * signed on any device. Timestamps from the person's other devices are ignored if they are at or above this limit.
- * Otherwise, a stolen device could sign a statement with the highest possible timestamp, and the person's remaining
- * devices would have no higher one left for a statement that removes the stolen device.
- */
+/** Higher counts of a person's other devices are ignored, or a thief could use up all and prevent its removal. */
 const MAX_SIBLING_COUNT: number = 2 ** 40;
-/**
- * The most ids in a removal's `keeps`, the list of the removed device's statements that stay valid. A statement's size
- * is limited, and the removal of a whole person must also have room for the sequence number of the last valid message
- * of each of their devices, for up to 256 devices. Only a device that spams the membership log signs more statements
- * than this.
- */
+/** The most ids in a removal's `keeps`, beside the positions of 256 devices. Only a flood of the log has more. */
 const MAX_KEPT = 3_500;
 
 export class V3Roster extends BaseRoster<V3State> {
   readonly #our: PeerId;
-  /**
-   * Identifies the group's owner as this device sees it: the id of the succession statement that named that owner, or
-   * the constant `CREATION` if the owner is the group's creator. The id may be known before the statement itself has
-   * arrived. `undefined` until this device has a grant.
-   */
+  /** The succession that this device follows, which may not have arrived. `undefined` until it has a grant. */
   reign: string | undefined;
   /** The reign of the member who admitted this device by an any-member link, if that member named one. */
   admittersReign: string | undefined;
@@ -75,15 +53,12 @@ export class V3Roster extends BaseRoster<V3State> {
   }
 
   /**
-   * Recomputes the group's members from the stored membership statements and the new ones in `statements`.
-   * @param lasting the stored statements to carry over, by default all of them. The others are dropped
-   * @returns whether anything changed
+   * Evaluates the log with new statements, and returns whether anything changed.
+   * @param lasting the stored statements to carry over, by default all
    */
   merge(statements: readonly SignedStatement[], lasting: readonly SignedStatement[] = this.statements): boolean {
     const tree = new GrantTree(this.creator, [...lasting, ...statements]);
-    // Decide whom this device recognises as the group's owner. If it already recognises a successor of the group's
-    // creator, start from that successor. Otherwise start from the owner recorded in this device's profile or in the
-    // statement that admitted it, and by default from the creator.
+    // Start from the successor that this device follows, or else from the reign in its profile or its grant.
     const isUndecided = this.reign === CREATION || this.reign === undefined;
     const wanted = isUndecided ? recordedReign(tree, this.#our, this.admittersReign) : this.reign;
     const followed = evaluateFrom(tree, wanted ?? CREATION, this.#our);
@@ -121,30 +96,20 @@ export class V3Roster extends BaseRoster<V3State> {
     };
   }
 
-  /**
-   * The Lamport timestamp of the newest garbage collection (`forget` statement) signed under each grant, by grant id.
-   */
+  /** The `count` of the newest stored `forget` at each grant. */
   get #forgets(): ReadonlyMap<string, number> {
     const all = this.statements.filter(({ statement }) => statement.type === 'forget');
     return new Map(all.map(({ statement: { place: grantId, count } }) => [grantId, count]));
   }
 
-  /**
-   * The `forget` statements (garbage collections of the membership log) that this device knows to exist but has not
-   * received. It learns of them from the key rotations that make up the current group key, since a rotation lists the
-   * `forget` statements that its author had seen. For each missing statement, this maps the id of its signer's grant to
-   * the statement's Lamport timestamp.
-   */
+  /** The `count` of each `forget` that a current secret names and that has not arrived, by grant. */
   get #awaitedForgets(): ReadonlyMap<string, number> {
     const known = this.#forgets;
     const named = this.current.flatMap(({ statement }) => [...(statement.forgot ?? [])]);
     return new Map(named.filter(([grantId, count]) => count > (known.get(grantId) ?? 0)).sort((a, b) => a[1] - b[1]));
   }
 
-  /**
-   * A device's grants that have not ended, the highest role first. Grants that claim the device for a person, and that
-   * it has not confirmed, come last.
-   */
+  /** The open grants of a device: the highest role first, and unanswered claims last. */
   grantsOf(device: PeerId): readonly GrantNode[] {
     const { state } = this;
     const rankOf = (grant: GrantNode): number =>
@@ -161,10 +126,8 @@ export class V3Roster extends BaseRoster<V3State> {
   }
 
   /**
-   * Returns two fields for a new statement by the device `by`: the id of the grant under which the device signs it
-   * (`place`), and its Lamport timestamp (`count`). The timestamp exceeds those of the earlier statements by this
-   * person's devices. That order matters, because age decides which statements are garbage-collected, and which ones
-   * count if a device signs more than it is allowed to.
+   * The signing grant (`place`) and the Lamport timestamp (`count`) of a new statement. The timestamp exceeds those of
+   * the device and its person, since garbage collection and the quotas choose statements by their age.
    */
   override origin(by: PeerId, grantId: string = this.signingGrantOf(by)!.add): { place: string; count: number } {
     const { tree } = this.state;
@@ -189,10 +152,7 @@ export class V3Roster extends BaseRoster<V3State> {
   mayAdd(by: PeerId, isOwn: boolean = false): boolean {
     const { grants } = this.state;
     const hasRoom = grants.length < MAX_GRANTS / 2 && grants.filter(({ ends }) => ends.length === 0).length < MAX_OPEN;
-    // A device may admit further devices of its own person only up to half of each of two limits: the claims that one
-    // device may sign, and the claims that one person may have. The other half is reserved for the claims that admit
-    // the spare keys of backups. Those claims cannot be counted here, since they are published only when a backup is
-    // restored.
+    // Backups hold claims that nobody has seen, and they need room, too.
     const [grant] = this.grantsOf(by);
     const claims = grant === undefined ? 0 : this.state.tree.claimedBy(grant.claimant).length;
     const hasQuota = isOwn
@@ -201,19 +161,12 @@ export class V3Roster extends BaseRoster<V3State> {
     return hasRoom && hasQuota && grant?.isUnanswered === false;
   }
 
-  /**
-   * How many more removal statements the device `by` can sign. The protocol limits how many count under one grant. The
-   * result is the unused part of that limit, plus one for the device's removal of itself, which is limited separately.
-   */
+  /** The remaining quota of removals plus one, since a goodbye has a quota of its own. */
   removalsLeft(by: PeerId): number {
     return this.isIn(by) ? this.#left(by, 'remove') + 1 : 0;
   }
 
-  /**
-   * Checks whether the membership rules allow the device `by` to end `grant` by signing a removal. A device can hold
-   * several grants, which may give it different rights, so this returns the first of its grants that allows the
-   * removal, or `undefined` if none does.
-   */
+  /** The grant of `by` that has the authority to end `grant`, if any. */
   #authorityOver(by: PeerId, grant: GrantNode): GrantNode | undefined {
     return this.grantsOf(by).find(({ person }) => this.state.authority.mayEnd(person, grant));
   }
@@ -231,19 +184,14 @@ export class V3Roster extends BaseRoster<V3State> {
   }
 
   /**
-   * Removing several devices can take several statements. This returns the next one, unsigned, or `undefined` if none
-   * is left that the device `by` may sign. If the devices include all of one person's devices, a single `expel`
-   * statement can remove that whole person.
-   * @param devices the devices to remove, each with the sequence number of its last message that stays valid. If the
-   *   signing device removes itself, too, it comes last
-   * @param unseen ids of the grants that these devices signed for the spare keys of backups. Those grants exist only in
-   *   the backup files, so no member has seen them, but they must stay valid after the removal
+   * Drafts the next statement that removes these devices. If they are all that a person has, it expels the person.
+   * @param devices each with the number of its last message that counts. The author's own comes last
+   * @param unseen ids of grants for backups that go on working
    */
   nextRemoval(by: PeerId, devices: ReadonlyMap<PeerId, number>, unseen: readonly string[]): Removal | undefined {
     const { state } = this;
     const open = [...devices.keys()].flatMap((device) => this.grantsOf(device));
-    // Choose the next grant to end. If the signing device is among those being removed, end its grants last, from the
-    // lowest role to the highest, so that it still has the authority to sign each remaining removal.
+    // The author ends its own grants after all others, the lowest role first, so that it keeps its authority.
     const grant = open.find(({ device }) => device !== by) ?? open.at(-1);
     if (grant === undefined) return undefined;
     const all = state.tree.claimedBy(grant.claimant).filter((one) => state.isOpen(one));
@@ -279,10 +227,8 @@ export class V3Roster extends BaseRoster<V3State> {
     const seen = withKeys.flatMap(({ statements }) =>
       statements.filter((one) => counted.has(one.id) && !isUnusedKey(one)),
     );
-    // A removal invalidates the removed device's statements, except those that it lists in `keeps`. Besides the
-    // statements that this device has, list two kinds that it lacks: those that the caller passed in `unseen`, such as
-    // a grant that exists only in a backup file, and those in the `keeps` of the removed device's goodbye, if it signed
-    // one. A goodbye can arrive through a keeper's mailbox before the statements that it lists.
+    // A confirmation keeps what the goodbye keeps and has not arrived: grants of backups, and statements that a sealed
+    // box overtook.
     const kept = [...unseen, ...endsOf(grant).flatMap(({ keeps }) => keeps)].filter((id) => !this.has(id));
     const last = new Map(targets.map((one) => [one.device, lastAt(one)] as const).sort((a, b) => a[1] - b[1]));
     const others = grants.filter(({ add, device }) => device === from.device && add !== from.id);
@@ -299,20 +245,12 @@ export class V3Roster extends BaseRoster<V3State> {
     };
   }
 
-  /**
-   * Builds the unsigned removal statement that revokes an unused backup. It ends the backup's grant, which is so far
-   * only in the backup file and not in the membership log.
-   */
+  /** Drafts the removal of a backup's grant that nobody has seen. */
   revocation(by: PeerId, grant: string): Removal {
     return { type: 'remove', ...this.origin(by), ends: [grant], keeps: [], upTo: 0, isRevocation: true };
   }
 
-  /**
-   * Finds a device that has left the group by removing itself, and whose departure the device `by` is responsible for
-   * confirming. Returns an unsigned removal of that device, or `undefined` if there is none. This second removal makes
-   * the departure final: without it, the departed device could sign further statements that replace or cancel its own
-   * removal.
-   */
+  /** The next removal by which this device makes a goodbye final, which its author could otherwise replace. */
   nextConfirmation(by: PeerId): Removal | undefined {
     const { tree, grants, authority } = this.state;
     const [our] = this.grantsOf(by);
@@ -335,10 +273,9 @@ export class V3Roster extends BaseRoster<V3State> {
   }
 
   /**
-   * Makes a confirmation leave the members as they are. If one person's devices remove each other in a cycle, a removal
-   * that does not count can still decide which of the others do. A confirmation that invalidated it would break the
-   * cycle elsewhere, and let a removed device back in. In that case, the confirmation also keeps the statements of its
-   * targets that do not count. They still do not count afterwards, since the cycle is resolved as before.
+   * Makes a confirmation leave the members as they are. In a cycle of removals, one that does not count can still
+   * decide which others do, and cutting it could let a removed device back in. So the confirmation then keeps those,
+   * too. They still do not count.
    */
   #keepingMembers(by: PeerId, confirmation: Removal): Removal {
     const { tree, counted } = this.state;
@@ -359,11 +296,7 @@ export class V3Roster extends BaseRoster<V3State> {
     return trial;
   }
 
-  /**
-   * A removal of a member can lose its effect, as when the device that signed it was itself removed concurrently. This
-   * method finds the next such removal whose target the device `by` is allowed to remove, and returns a new removal of
-   * that target, for `by` to sign.
-   */
+  /** The next removal that was undone, and that this device can sign again. */
   nextRepetition(by: PeerId): Removal | undefined {
     const { tree } = this.state;
     for (const [{ add, device }, { statement }] of this.access.undone) {
@@ -380,8 +313,7 @@ export class V3Roster extends BaseRoster<V3State> {
   }
 
   /**
-   * Drafts a `forget` statement, which garbage-collects this device's obsolete statements, once there are enough of
-   * them. Drafts none if it would change the group key, or while that key needs a rotation.
+   * Drafts a `forget` once there is enough to drop, unless it would change the group key, or that key is stale.
    * @param hasAppEntries see {@link keepsToForget}
    */
   forget(by: PeerId, hasAppEntries?: (device: PeerId) => boolean): Forget | undefined {
@@ -393,29 +325,21 @@ export class V3Roster extends BaseRoster<V3State> {
   }
 
   /**
-   * Drafts a `secret` statement that replaces all others, also those whose epoch secret this device lacks. So a member
-   * who withholds a secret stalls nobody.
+   * Drafts a `secret` that replaces all others, also those that this device lacks. So withholding one stalls nobody.
    */
   newSecret(by: PeerId, hash: string): NewSecret {
     const ids = [...this.current, ...this.counted<NewSecret>('secret')].map(({ id }) => id);
     const signingGrant = this.signingGrantOf(by);
     const out = this.access.outFor(signingGrant);
-    // A `forget` statement garbage-collects old membership statements, and each key rotation lists the `forget`
-    // statements that its author has heard of. A member who has not received a listed `forget` cannot tell which grants
-    // it deleted, and so withholds the group key from every device that may be affected.  The rotation drafted here
-    // lists the `forget` statements that this device has received, and also those that it knows only from other
-    // rotations' lists. Of the latter, it omits any that could have deleted this device's own grant. So if an attacker
-    // lists a nonexistent `forget` to lock this device out, the device regains access by rotating the key.
+    // Announce the known `forget`s, also those that have not arrived, except under this grant or its ancestors. So a
+    // device that a false announcement locks out regains access by rotating the key.
     const above = new Set(lineOf(signingGrant).map(({ add }) => add));
     const forgot = new Map([...this.#forgets, ...[...this.#awaitedForgets].filter(([at]) => !above.has(at))]);
     const replaces = [...new Set(ids)].slice(0, MAX_REPLACED);
     return { type: 'secret', ...this.origin(by), hash, replaces, out, ...(forgot.size > 0 && { forgot }) };
   }
 
-  /**
-   * The statements that prove who the owner and the admins are, each preceded by the statements that a peer needs in
-   * order to accept it, such as its author's grant.
-   */
+  /** The statements that prove the owner and the admins, each preceded by its dependencies. */
   get termsProof(): readonly SignedStatement[] {
     const { pinned, authority } = this.state;
     const successions = this.counted('succession').filter(({ id }) => pinned.has(id));
@@ -426,10 +350,7 @@ export class V3Roster extends BaseRoster<V3State> {
     return this.withDependencies([...owners, ...successions, ...charters]);
   }
 
-  /**
-   * Each garbage collection (`forget` statement) that counts, preceded by the statements that it depends on. They prove
-   * to a device whose grant was garbage-collected that it is no member.
-   */
+  /** Each counting `forget`, preceded by its dependencies. It tells a forgotten device that it is out. */
   get forgetProof(): readonly SignedStatement[] {
     return this.withDependencies(this.counted('forget'));
   }

@@ -33,10 +33,7 @@ import { capped, COUNTED_MESSAGES, entryIn, ownEntry, provenIn } from '../wire-f
 import type { MessageCodec } from '../wire-format-codecs.ts';
 import { isNamedBy } from './take-back-target-matcher.ts';
 
-/**
- * In a message of group protocol v3, one byte after the signed header says what follows: the message's content
- * (`CONTENT`) or, if the content has been erased, the signed take-back that deleted it (`TAKE_BACK`).
- */
+/** The values of the byte after a header, which says whether the content or a take-back follows. */
 const CONTENT = 0;
 const TAKE_BACK = 1;
 const HASH_BYTES = 32;
@@ -58,10 +55,7 @@ export const DETACHED_MESSAGES: MessageCodec = {
     };
     const entries = provenIn(list, entryOf, isSigned);
     if (entries.every(({ takeBack }) => takeBack === undefined)) return entries;
-    // When a message's content is erased, the author's signed request to delete it (the take-back) is attached to the
-    // message as proof. The message is accepted only if that request's signature is valid. Usually the request is also
-    // an entry of its own in the list being decoded. The signatures of those entries have just been verified, so
-    // collect the hashes of the requests among them, to avoid verifying a request twice.
+    // A delta usually includes the take-backs of its erased messages, which spares a signature check for each.
     const proven = new Set(entries.filter(isTakeBack).map(({ signed }) => hashOfMessage(signed)));
     return entries.filter(
       ({ takeBack }) =>
@@ -83,18 +77,14 @@ export const DETACHED_MESSAGES: MessageCodec = {
   },
 };
 
-/**
- * Builds the erased form of a message: its signed header, followed by the take-back. The content is left out, and so
- * are the random bytes that were hashed with it for the header.
- */
+/** The erased form of a message: its header, with the take-back in place of its salt and content. */
 export function erased({ signed, seenAt }: Entry, takeBack: Entry): Entry {
   const { entry } = read(concat([headerOf(signed), Uint8Array.of(TAKE_BACK), takeBack.signed]))!;
   return Object.assign(entry, { seenAt });
 }
 
 function withContent(data: unknown, headerWith: (commitment: Uint8Array) => Uint8Array): Uint8Array {
-  // Count the message's data as already nested one level deep towards the CBOR encoder's depth limit. This allows the
-  // same depth as group protocol v2, which encodes the data inside an array.
+  // One level of nesting stays free, as in v2, for the values that wrap a message's data.
   const content = encodePayload(data, MAX_BODY_BYTES, 1);
   const salt = primitives().randomBytes(SALT_BYTES);
   const commitment = new Uint8Array(HASH_BYTES);
@@ -102,11 +92,7 @@ function withContent(data: unknown, headerWith: (commitment: Uint8Array) => Uint
   return concat([headerWith(commitment), Uint8Array.of(CONTENT), salt, content]);
 }
 
-/**
- * Decodes and checks a message of group protocol v3. Its content must match the salted hash in its signed header. A
- * deleted message carries its author's take-back in place of the content, and that take-back must refer to this
- * message. If the check fails, the returned entry has no content and is marked `isBlank`, so that it is not stored.
- */
+/** Checks the content against its commitment, or that the take-back names this message. If not, the entry is blank. */
 function checkedEntryOf(signed: Uint8Array): Entry | undefined {
   const found = read(signed);
   if (found === undefined || isTakeBack(found.entry)) return found?.entry;
@@ -125,11 +111,7 @@ function blank(entry: Entry): Entry {
 interface Parts {
   readonly entry: Entry;
   readonly commitment: Uint8Array;
-  /**
-   * The bytes that follow a message's signed header and a one-byte type marker. Normally they are a random salt of 16
-   * bytes and the message's content, whose joint hash is in the header. If the content was erased, they are the signed
-   * take-back entry that deleted the message.
-   */
+  /** The salt and the content, or the take-back. */
   readonly rest: Uint8Array;
 }
 

@@ -21,23 +21,13 @@ import { headerOf } from '../../keys/group-crypto.ts';
 import { erased } from './detached-content-format.ts';
 import { isSamePerson, TakeBackTargetMatcher } from './take-back-target-matcher.ts';
 
-/**
- * The database key of an index that lists, for each author, the sequence numbers of take-backs and of erased messages.
- * An erased message is listed because it stores its take-back in place of its content. With this index, opening a group
- * need not decode the whole message log to find the take-backs.
- */
+/** The key of an index, by author, of the entries that are or hold a take-back. It spares a start reading the log. */
 const HOLDERS = 'take-backs';
-/**
- * When an author takes a message back, a keeper may erase its content and pass on only its signed header. A device
- * holds such a header in memory until the take-back arrives, which proves that the author deleted the content. This is
- * the most headers that it holds (our choice). They take at most 4 MiB.
- */
+/** The most blank entries, which are headers without content, held in memory (our choice: 4 MiB at most). */
 const MAX_BLANKS = 4_096;
 /**
- * A message can arrive with its content erased, before the take-back that justifies the erasure. It cannot be stored
- * yet, so it remains a gap in its author's log, and only its id is saved, under this database key prefix. When an
- * author has too many gaps, the log stops requesting the oldest missing messages. These gaps do not count towards that
- * limit, and the saved ids keep it so after a restart.
+ * A key prefix, followed by the id of a blank entry. After a restart the log must still tolerate that entry's gap, or
+ * it would raise its floor and give up missing messages.
  */
 const BLANKS = 'blank/';
 
@@ -47,54 +37,30 @@ export interface EraserPort {
   readonly saved: ReadonlyMap<string, unknown>;
   tombstones(): readonly Entry[];
   save(key: string, value: unknown): void;
-  /**
-   * Replaces the stored entry of a taken-back message by `erased`, a copy that has the signed header but no content.
-   */
+  /** Replaces a stored entry by its erased form. */
   replace(entry: Entry, erased: Entry): void;
-  /**
-   * Deletes from disk this author's messages that were already pruned from the log. Such messages remain on disk if
-   * they share one database value (a block) with newer messages that are still retained.
-   */
+  /** Deletes the pruned messages of this author that a block still holds. */
   trim(author: PeerId): void;
-  /**
-   * Reports that the content of a message was deleted, because its author took it back. This requests that the content
-   * also be purged from the database's files, and from the copies that keepers store.
-   */
+  /** Has the content of this entry purged from the database's files, and redacted at keepers. */
   erased(author: PeerId, number: number): void;
-  /**
-   * Stores a deleted message in erased form: its signed header, with its author's take-back in place of the content.
-   * This is for a message that arrived earlier without content, as when a keeper had already deleted the content, and
-   * so could not be stored until the take-back arrived.
-   */
+  /** Stores an entry that was blank when it arrived. */
   take(entry: Entry): void;
 }
 
 export class Eraser {
   readonly #port: EraserPort;
-  /**
-   * For each author, the sequence numbers of its log entries that contain a take-back. Such an entry is either a
-   * take-back itself, or an erased message, whose content was replaced with the take-back that deleted it. The numbers
-   * are loaded from the database when they are first needed.
-   */
+  /** The index that is saved under {@link HOLDERS}. It is read at its first use. */
   #holderNumbers: Map<PeerId, Set<number>> | undefined;
   #hasUnsavedHolders = false;
   #index: TakeBackTargetMatcher | undefined;
-  /**
-   * The take-backs (an author's deletions of earlier messages) that are waiting to be applied. {@link flush} erases the
-   * content of the deleted messages from the message log, and empties this list.
-   */
+  /** The take-backs that the current event has brought. {@link flush} applies them to the log. */
   readonly #due: Entry[] = [];
   /**
-   * Messages that arrived without their content and without a take-back to justify that, by message id. This happens,
-   * for example, when the content of a deleted message was erased from a keeper's store. Until the take-back arrives,
-   * the message log treats such a message as not received, so any member may still supply it. Only the ids are saved,
-   * so the values are `undefined` after a restart.
+   * Messages that arrived without content and wait for their take-back, by id. They are gaps in the log meanwhile,
+   * which any member can fill. Only the ids survive a restart.
    */
   readonly #blanks = new Map<string, Entry | undefined>();
-  /**
-   * Which person each device belonged to when the group's members were last checked, serialised as one string. A
-   * take-back can erase only messages of the same person, so take-backs are applied again when this string changes.
-   */
+  /** The owners of the devices at the last {@link recount}. */
   #owners: string | undefined;
 
   constructor(port: EraserPort) {
@@ -104,28 +70,20 @@ export class Eraser {
     port.log.blanksOf = (author) => [...this.#blanks.keys()].filter((id) => id.startsWith(author)).length;
   }
 
-  /**
-   * Whether an entry may be stored. An entry whose content was erased is acceptable only if it comes with the take-back
-   * that erased it, and the same person wrote both. An unacceptable entry is treated as if it had not been received.
-   */
+  /** An entry without content counts only with a take-back by the same person. Otherwise it is still missing. */
   accepts(entry: Entry): boolean {
     const { takeBack, isBlank = false } = entry;
     return takeBack === undefined ? !isBlank : isSamePerson(this.#port.members.members, entry, takeBack);
   }
 
-  /**
-   * Decides how to store a verified entry that has arrived. Call it with each one.
-   * @returns the entry itself, or the entry without its content if it has been taken back. `undefined` if it must not
-   *   be stored, because its content is missing and no valid take-back accounts for that
-   */
+  /** Call it with each verified entry that arrives. @returns the form in which to store it, if any */
   arrived(entry: Entry): Entry | undefined {
     if (entry.takeBack !== undefined && !this.accepts(entry)) return undefined;
     const { log, members } = this.#port;
     const { author, number } = entry;
     const brought = takeBackIn(entry);
     if (brought !== undefined) {
-      // The received entry is a take-back, or an erased message with its take-back attached. Apply that take-back even
-      // if the log will not store the entry, as when the device's disk is full.
+      // The take-back applies even if the log does not store its entry, as on a full device.
       const counts = number <= (members.members.get(author)?.upTo ?? 0);
       if (counts && log.get(author, number) === undefined) this.#due.push(brought);
       return entry;
@@ -137,11 +95,7 @@ export class Eraser {
     return undefined;
   }
 
-  /**
-   * Call it when the message log has stored an entry. It adds the entry's take-back, if any, to an index that finds the
-   * take-back for a given message. The entry may be a take-back itself, or a message whose content was erased, which
-   * carries the take-back that caused the erasure.
-   */
+  /** Indexes the take-back of an entry that the log has stored. */
   stored(entry: Entry): void {
     if (this.#blanks.size > 0) this.#release(idOf(entry.author, entry.number));
     const takeBack = takeBackIn(entry);
@@ -151,10 +105,7 @@ export class Eraser {
     this.#hasUnsavedHolders = true;
   }
 
-  /**
-   * Removes entries from the indexes of take-backs, once they have been dropped from the message log, or from the
-   * tombstones (the take-backs that are retained outside that log).
-   */
+  /** Unindexes entries that have left the log or the tombstones. */
   dropped(entries: readonly Entry[]): void {
     for (const entry of entries) {
       const takeBack = takeBackIn(entry);
@@ -166,12 +117,7 @@ export class Eraser {
     }
   }
 
-  /**
-   * Adds tombstones to the index of known take-backs. A tombstone is a take-back that was pruned from the message log,
-   * and that is still stored separately.
-   * @param areNew true if the tombstones came from another member, so that this device has yet to erase the messages
-   *   that they take back
-   */
+  /** Indexes take-backs that have become tombstones. @param areNew true if they came from a member */
   retained(tombstones: readonly Entry[], areNew: boolean): void {
     for (const takeBack of tombstones.flatMap((one) => takeBackIn(one) ?? [])) {
       this.#takeBacks.add(takeBack);
@@ -180,10 +126,8 @@ export class Eraser {
   }
 
   /**
-   * Applies the take-backs again after a change of the members. A take-back erases only messages of its own person, and
-   * devices may now belong to other people than before.
-   * @returns the erased entries whose take-back is no longer valid, because its signer and their author are now
-   *   different people
+   * Applies the take-backs again after a change of the members, since each may cover other entries than before.
+   * @returns the erased entries whose take-back is no longer by the same person
    */
   recount(): readonly Entry[] {
     const devices = [...this.#port.members.members.values()];
@@ -204,28 +148,20 @@ export class Eraser {
   }
 
   /**
-   * Erases the messages that were taken back during the group's current event, all in one pass over the message log.
-   * Call it near the end of each event.
-   * @returns whether there were any take-backs to apply
+   * Applies the event's new take-backs in one pass over the log. Call it near the end of each event.
+   * @returns whether there were any
    */
   flush(): boolean {
     if (this.#due.length === 0) return false;
     const takeBacks = this.#due.splice(0);
     this.#apply(takeBacks);
     for (const takeBack of takeBacks) this.#erasePruned(takeBack);
-    // Erasing a message stores its log entry again, without the content, and with the author's request to delete it
-    // (the take-back) embedded as proof. Storing any entry that contains a take-back adds that take-back to `#due`, the
-    // queue of deletions to carry out. So the deletions that this method has just carried out are in the queue again.
-    // Discard them.
+    // Storing the erased entries has listed their take-backs again.
     this.#due.length = 0;
     return true;
   }
 
-  /**
-   * Saves the index of the log entries that hold a take-back (an author's deletion of their own message), if that index
-   * has changed. Such an entry is either the take-back itself, or an erased message with the take-back embedded in it.
-   * Call this after {@link flush}, which erases messages and so can change the index.
-   */
+  /** Saves the {@link HOLDERS} index if it has changed. Call it after {@link flush}. */
   saveIndex(): void {
     if (!this.#hasUnsavedHolders) return;
     this.#hasUnsavedHolders = false;
@@ -233,11 +169,7 @@ export class Eraser {
     this.#port.save(HOLDERS, lines.length === 0 ? undefined : Object.fromEntries(lines));
   }
 
-  /**
-   * Erases the content of the stored entries that these take-backs delete. An entry that arrives with its content
-   * already erased is held in memory until a take-back justifies the erasure. If one of these take-backs does, that
-   * entry is now added to the message log, without content.
-   */
+  /** Erases the stored entries that these take-backs cover, and stores the covered blank ones in erased form. */
   #apply(takeBacks: readonly Entry[]): void {
     if (takeBacks.length === 0) return;
     const { log, members } = this.#port;
@@ -253,10 +185,7 @@ export class Eraser {
     }
   }
 
-  /**
-   * Erases the remains of a message that was taken back after retention had pruned it. They may still be in its block,
-   * the database's files or at keepers.
-   */
+  /** Erases the remains of a pruned message, which may still be in its block, the database's files or at keepers. */
   #erasePruned(takeBack: Entry): void {
     const { log, members } = this.#port;
     const [author, digits] = takeBack.changes!.id.split('/');
@@ -264,9 +193,7 @@ export class Eraser {
     if (!isPeerId(author) || !Number.isInteger(number) || number < 1 || number > log.floor(author)) return;
     if (log.get(author, number) !== undefined) return;
     if (!isSamePerson(members.members, { author, number }, takeBack)) return;
-    // A pruned message can remain on disk if it shares a database value (a block) with newer messages. Delete such
-    // pruned messages for every device of the person who took the message back, since any of those devices may have
-    // written an edit of it.
+    // The message's edits may be by other devices of the same person.
     for (const device of this.#devicesBeside([takeBack])) if (log.floor(device) > 0) this.#port.trim(device);
     this.#port.erased(author, number);
   }
@@ -282,11 +209,7 @@ export class Eraser {
     if (this.#blanks.size > MAX_BLANKS) this.#release(this.#blanks.keys().next().value!);
   }
 
-  /**
-   * Stops tracking a message that arrived with its content erased. Such a message is held outside the log while this
-   * device waits for the take-back (the author's deletion) that justifies the erasure.
-   * @returns whether a message with this id was being held
-   */
+  /** Forgets a blank entry. @returns whether it was held */
   #release(id: string): boolean {
     const wasHeld = this.#blanks.delete(id);
     if (wasHeld) this.#port.save(BLANKS + id, undefined);
@@ -334,11 +257,7 @@ export class Eraser {
   }
 }
 
-/**
- * Finds the take-back (the entry by which an author deletes a message) in a log entry. Returns the entry itself if it
- * is a take-back within the size limit. If the entry is a message whose content was erased, returns the take-back that
- * is stored in place of that content.
- */
+/** The take-back that an entry is, or that stands in place of its content. */
 function takeBackIn(entry: Entry): Entry | undefined {
   return isTakeBack(entry) && entry.signed.length <= MAX_TAKE_BACK_BYTES ? entry : entry.takeBack;
 }

@@ -12,18 +12,12 @@ import type { Entry } from '../message-log.ts';
 import type { Member } from '../../membership/membership-log.ts';
 import { hashOfMessage, isDetached } from '../../keys/group-crypto.ts';
 
-/**
- * Identifies a message. A device that runs on an outdated copy of its data may give two messages the same id, and the
- * hash then tells them apart.
- */
+/** Names a message. After a fork an id has two versions, and the hash tells them apart. */
 type Name = readonly [id: string, hash?: string | undefined];
 
 type Position = Pick<Entry, 'author' | 'number'>;
 
-/**
- * Whether this entry is the message that the take-back deletes, or an edit or a duplicate of that message. It does not
- * check who signed the take-back.
- */
+/** Whether the take-back names this entry. It does not check who signed the take-back. */
 export function isNamedBy(entry: Entry, takeBack: Entry): boolean {
   if (!isDetached(entry.signed) || isTakeBack(entry) || isOfApp(entry) || !appliesTo(entry, takeBack)) return false;
   const names = namesOf(entry);
@@ -56,11 +50,7 @@ export class TakeBackTargetMatcher {
     }
   }
 
-  /**
-   * Finds a take-back (a request to delete a message) that erases this log entry. The take-back must refer to the entry
-   * itself or, if the entry is an edit, to the edited message. The same person must have written both the take-back and
-   * the entry.
-   */
+  /** A take-back that covers the entry, if there is one. */
   covering(entry: Entry, members: ReadonlyMap<PeerId, Member>): Entry | undefined {
     if (this.#byId.size === 0) return undefined;
     for (const id of idsOf(entry))
@@ -70,34 +60,21 @@ export class TakeBackTargetMatcher {
   }
 }
 
-/**
- * Lists the messages that an entry refers to, each by id and hash. A take-back can erase an entry only if their two
- * lists have a message in common. An ordinary message refers to itself, and an edit or a take-back refers to the
- * message that it changes. If the message referred to is a copy of an earlier one, signed again under a new id as in a
- * merge of groups, the list also has the original.
- */
+/** A message goes by its own name and by that of its original. An edit or a take-back goes by those of its target. */
 function namesOf({ author, number, signed, changes, origin }: Entry): readonly Name[] {
   const name: Name = changes === undefined ? [idOf(author, number), hashOfMessage(signed)] : [changes.id, changes.hash];
   const original = changes === undefined ? origin : changes.origin;
   return original === undefined ? [name] : [name, partsOfOrigin(original)];
 }
 
-/**
- * The message ids that a take-back may name in order to erase this entry. The first is the entry's own id or, if the
- * entry is itself an edit or a take-back, the id of the message that it refers to. If that message is a copy that was
- * signed again under a new id, as after a merge of groups, the second id is that of the original message. No hash is
- * computed, so this function is cheap.
- */
+/** The ids in {@link namesOf}, without the cost of a hash. */
 function idsOf({ author, number, changes, origin }: Entry): readonly string[] {
   const id = changes?.id ?? idOf(author, number);
   const original = changes === undefined ? origin : changes.origin;
   return original === undefined ? [id] : [id, partsOfOrigin(original)[0]];
 }
 
-/**
- * Whether two pairs of a message id and a hash refer to the same message. One hash need only be a prefix of the other,
- * since an edit or a take-back in group protocol v2 carries only the start of its target message's hash, or no hash.
- */
+/** Compares hashes by prefix, since a change of group protocol v2 has only the start of a hash, or none. */
 function isSameMessage([id, hash = '']: Name, [otherId, otherHash = '']: Name): boolean {
   return id === otherId && (hash.startsWith(otherHash) || otherHash.startsWith(hash));
 }
