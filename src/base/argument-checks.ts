@@ -13,20 +13,14 @@ export function expectObject(field: string, value: unknown): void {
   expect(typeof value === 'object' && value !== null && !Array.isArray(value), field, 'to be an object', value);
 }
 
-/**
- * Checks an optional `options` argument, and returns `{}` if it is missing. An integer counts as missing, because
- * `lines.forEach(group.send)` passes the index as the second argument.
- */
+/** Reads optional options. `lines.forEach(group.send)` passes an index in their place, which counts as none. */
 export function optionsOf<Options extends object>(given: Options | undefined): Partial<Options> {
   if (given === undefined || Number.isSafeInteger(given)) return {};
   expectObject('options', given);
   return given;
 }
 
-/**
- * For a renamed option: returns the name that the caller used, so that errors can repeat it. Throws if the caller gave
- * both the current and the former name.
- */
+/** For a renamed option: returns the name that the caller used, so that errors can repeat it. Refuses both at once. */
 export function nameInUse<Options, Name extends keyof Options & string>(
   options: Options,
   name: Name,
@@ -47,10 +41,7 @@ export function expectKey(field: string, value: unknown): void {
   if (typeof value !== 'number') expectText(field, value);
 }
 
-/**
- * Checks an optional `options` argument whose fields are all booleans, and fills in the defaults. Other types throw, so
- * that the string `'false'` does not count as true.
- */
+/** Reads optional options that are all booleans. Text such as `'false'` must not count as a yes. */
 export function flagsOf<Name extends string>(
   given: Readonly<Partial<Record<NoInfer<Name>, boolean | undefined>>> | undefined,
   defaults: Readonly<Record<Name, boolean>>,
@@ -68,10 +59,7 @@ export function expectFunction(field: string, value: unknown): void {
   expect(typeof value === 'function', field, 'to be a function', value);
 }
 
-/**
- * Requires an object with the methods `names`. Unlike `instanceof`, this duck typing also accepts an object from
- * another JavaScript realm or from another copy of a package.
- */
+/** Recognises an object by its methods, which also works for one of another realm or another copy of a package. */
 export function expectMethods(field: string, value: unknown, what: string, ...names: readonly string[]): void {
   const fits = names.every((name) => typeof (value as Record<string, unknown> | undefined)?.[name] === 'function');
   expect(fits, field, `to be ${what}`, value instanceof Object ? value.constructor?.name : value);

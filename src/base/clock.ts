@@ -15,18 +15,14 @@ export interface Clock {
 /** The longest delay of a Node timer. Longer ones would fire at once. */
 const MAX_DELAY_MS = 2 ** 31 - 1;
 
-/**
- * Only timers longer than this are rescheduled when the computer wakes from sleep. A shorter timer fires before the
- * wake would be detected.
- */
+/** Delays up to this length end before a wake from sleep would be detected, so they do not listen for one. */
 const SHORT_MS = 5_000;
 
 /** The system clock. Time that the computer spends asleep counts towards a delay. */
 export const systemClock: Clock = {
   now: () => Date.now(),
   after(delayMs, run) {
-    // Keep a deadline on both clocks, and fire at the earlier one. Neither clock is enough alone: the wall clock may be
-    // set back, and the monotonic clock stops while the computer sleeps, as timers do.
+    // Two deadlines: the wall clock may be set back, and the monotonic clock stops during sleep, as timers do.
     const [dueMs, dueAwakeMs] = [Date.now() + delayMs, performance.now() + delayMs];
     const begin = (): ReturnType<typeof setTimeout> => {
       const leftMs = Math.min(dueMs - Date.now(), dueAwakeMs - performance.now());

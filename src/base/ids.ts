@@ -22,8 +22,7 @@ export const MAX_SEEN_IDS: number = 2 ** 27;
 const ID_DIGITS: number = 2 * ID_BYTES;
 const DIGITS = '0123456789abcdef';
 
-// The last peer id and the last rumor id that passed validation. One event names the same ids many times, and a string
-// comparison is cheaper than checking 64 digits.
+// The last valid peer id and rumor id. An event repeats them, and comparing is cheaper than checking 64 digits.
 let lastPeer: string | undefined;
 let lastRumor: string | undefined;
 
@@ -66,10 +65,7 @@ export function writeHex(hex: string, into: Uint8Array, at: number, count: numbe
   for (let i = 0; i < count; i += 1) into[at + i] = byteOf(hex, i);
 }
 
-/**
- * The most bytes to convert to hex in one call of `String.fromCharCode`. Each hex digit is passed as a separate
- * argument, and too many arguments overflow the stack.
- */
+/** The most bytes per call of `String.fromCharCode`: each digit is an argument, and too many overflow the stack. */
 const MAX_HEX_BYTES = 1_024;
 
 /** Encodes `count` bytes at offset `at` as lower-case hex. By default, a whole id. */
@@ -95,25 +91,18 @@ function byteOf(hex: string, i: number): number {
   return (hexDigit(hex.charCodeAt(2 * i)) << 4) | hexDigit(hex.charCodeAt(2 * i + 1));
 }
 
-/**
- * The value of a lower-case hex digit, from its character code. A version with a branch takes twice as long (measured),
- * since the processor cannot predict whether a digit or a letter comes next.
- */
+/** The value of a lower-case hex digit. Branchless, since a mispredicted branch doubles the time (measured). */
 export function hexDigit(code: number): number {
   return (code & 15) + 9 * (code >>> 6);
 }
 
-/**
- * Whether `value` is 64 lower-case hex digits. Has no branch per digit, because a processor cannot predict random
- * digits. Measured: 110 ns, against 410 with branches and 730 for a regular expression.
- */
+/** Whether `value` is 64 lower-case hex digits. Branchless: 110 ns, against 410 with branches and 730 for a regex. */
 function isHex(value: string): boolean {
   if (value.length !== ID_DIGITS) return false;
   let faults = 0;
   for (let i = 0; i < ID_DIGITS; i += 1) {
     const code = value.charCodeAt(i);
-    // The left operand of `&` is negative outside 0 to 9, and the right one outside a to f. So any other character sets
-    // the sign bit of `faults`.
+    // The left side is negative outside 0 to 9, the right side outside a to f.
     faults |= ((code - 0x30) | (0x39 - code)) & ((code - 0x61) | (0x66 - code));
   }
   return faults >= 0;

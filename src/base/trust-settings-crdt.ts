@@ -4,27 +4,19 @@
  * lower hop limit. Sans-I/O.
  */
 
-/**
- * The version vector of one trust setting, such as the hop limit. It has a counter for each of the user's devices that
- * has written the setting, keyed by a prefix of the device's id.
- */
+/** The version vector of one setting: a counter for each device that wrote it, keyed by a prefix of its id. */
 export type RegisterVersion = Readonly<Record<string, number>>;
 export type Register = readonly [value: unknown, version: RegisterVersion];
 export type Registers = Readonly<Record<string, Register>>;
-/**
- * Scores how permissive `value` is for the trust setting named `key`: a higher hop limit, for example, scores higher.
- * If two of the user's devices write a setting concurrently, the value with the lower score wins. Only the order of the
- * scores matters.
- */
+/** Ranks a register's value by how much trust it grants. Of concurrent writes, the lower rank wins. */
 export type Permissiveness = (key: string, value: unknown) => number;
 
 /** The length of the id prefix, in hex digits, that tells one person's devices apart. */
 const DEVICE_DIGITS = 8;
 
 /**
- * Returns the version vector for a new write by `device`, in which that device's counter is incremented.
- * @param least a lower bound for the counter. Pass the wall-clock time, so that the counter still rises after the
- *   device's directory was restored from an older copy
+ * The version vector for a new write by `device`.
+ * @param least a lower bound for its counter. Pass the time, so that it still rises after a restore
  */
 export function nextVersion(before: RegisterVersion | undefined, device: string, least: number): RegisterVersion {
   const key = device.slice(0, DEVICE_DIGITS);

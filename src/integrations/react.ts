@@ -20,8 +20,7 @@ export function useApp<V>(app: { readonly changed$: Observable<void> }, read: ()
   const [tracker] = useState(() => new MutationTracker());
   useEffect(() => {
     const subscription = app.changed$.subscribe(() => render());
-    // Render once more, since the hearsay app's state may have changed after the last render and before this
-    // subscription.
+    // The app may have changed between the render and this effect.
     render();
     return () => subscription.unsubscribe();
   }, [app]);
@@ -90,8 +89,7 @@ export function useFile<T>(group: Group<T>, attachment: Attachment | undefined):
     const open = async (): Promise<void> => {
       expectGroup(group);
       const found = group.file(attachment);
-      // `show` merges fields into the previous state. A progress event omits `isUnavailable` once the file is available
-      // again, so the flag is reset explicitly.
+      // A progress event without `isUnavailable` must clear that flag.
       const progress = found.progress$.subscribe((step) => show({ isUnavailable: undefined, ...step }));
       stop = () => progress.unsubscribe();
       url = await found.url({ signal: over.signal });
@@ -104,8 +102,7 @@ export function useFile<T>(group: Group<T>, attachment: Attachment | undefined):
       stop();
       if (url !== undefined) URL.revokeObjectURL(url);
     };
-    // `attachment` is left out of the effect's dependencies, because every new object for a message has a new
-    // `attachment` object, even though the file is the same.
+    // `attachment` is no dependency, because every new message object brings a new one for the same file.
   }, [group, file, type]);
   return shown.file === file ? shown : NOTHING;
 }
@@ -142,8 +139,7 @@ export function useShared<V>(shared: SharedValue<V>): V {
         changed();
       };
       shared.observeDeep(again);
-      // Invalidate the cached content once on subscribing: the shared value may have changed while nothing observed it,
-      // between the render and now, or while the component was hidden.
+      // The cache is stale if the value changed between the render and now, or while the component was hidden.
       again();
       return () => shared.unobserveDeep(again);
     },

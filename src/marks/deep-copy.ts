@@ -8,10 +8,7 @@ import { isPlain } from './payload-cbor-encoder.ts';
 /** The recursion limit, which is deeper than any data that can be stored or sent. */
 const MAX_DEPTH = 32;
 
-/**
- * Deep-copies arrays, bytes and plain objects. Any other value is passed through, for a schema to judge.
- * @param copies the copies so far by their original, so that cycles end
- */
+/** Deep-copies arrays, bytes and plain objects, and leaves the rest to a schema. `copies` ends cycles. */
 export function copyPlain(data: unknown, copies?: Map<object, object>, depth = 0): unknown {
   if (typeof data !== 'object' || data === null || depth > MAX_DEPTH) return data;
   // `Uint8Array.prototype.slice` copies a Buffer into a Buffer, whereas a Buffer's own `slice` would share the memory.

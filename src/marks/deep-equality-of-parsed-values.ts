@@ -2,22 +2,15 @@
 import { isBytes } from '../base/util/is-bytes.ts';
 import { isPlain } from './payload-cbor-encoder.ts';
 
-/**
- * The result of comparing two outputs of a schema. `unknown`: no difference is observable, but the outputs contain
- * functions or opaque objects.
- */
+/** `unknown`: no difference is observable, but the outputs contain functions or opaque objects. */
 export type Comparison = 'same' | 'different' | 'unknown';
 
-/**
- * The deepest nesting that is compared: twice what a payload may have. The limit ends the recursion into getters that
- * create new objects forever.
- */
+/** Twice the depth of a payload. Bounds the recursion into getters that create new objects forever. */
 const MAX_DEPTH = 32;
 
 /**
- * Compares two outputs of a schema, ignoring nondeterministic values such as timestamps.
- * @param before a second output for the same input as `one`. A value that differs between `one` and `before` is
- *   nondeterministic
+ * Compares `one` with `other`, ignoring nondeterministic values.
+ * @param before a second output for the same input as `one`. A value that differs there does not depend on the input
  */
 export function compareOutputs(one: unknown, other: unknown, before: unknown): Comparison {
   const visited = new Map<object, unknown>();
@@ -48,8 +41,7 @@ function viewOf(value: object): ReadonlyMap<PropertyKey, unknown> {
   const view = new Map<PropertyKey, unknown>();
   for (let owner: object = value; Object.getPrototypeOf(owner) !== null; owner = Object.getPrototypeOf(owner) as object)
     for (const key of Object.getOwnPropertyNames(owner)) {
-      // Leave an `Error`'s stack trace out of the comparison: two errors that are otherwise equal have different traces
-      // if they were created by different calls.
+      // An error's stack records where the schema ran, which differs between runs.
       if (view.has(key) || (key === 'stack' && value instanceof Error)) continue;
       const isMethod = key === 'toJSON' || key === 'toString';
       const isState = owner === value || Object.getOwnPropertyDescriptor(owner, key)?.get !== undefined;
@@ -58,10 +50,7 @@ function viewOf(value: object): ReadonlyMap<PropertyKey, unknown> {
   return view;
 }
 
-/**
- * Reads one property of `value` for the comparison, and calls it if `isMethod`. Ignores a class instance that an
- * inherited getter returns, since a getter such as a matrix's `inverse` creates a new instance at each read.
- */
+/** Reads one member. Omits class instances from inherited getters, which may create a new one at each read. */
 function shown(value: object, key: string, isMethod: boolean, isOwn: boolean): unknown {
   try {
     const member: unknown = Reflect.get(value, key);

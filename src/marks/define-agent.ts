@@ -70,8 +70,7 @@ export function defineAgent<P extends PokeSchemas = Record<never, never>, R = Re
   const { pokes = {}, peeks = {}, onPoke, ...handlers } = definition;
   expectObject('pokes', pokes);
   expectObject('peeks', peeks);
-  // Look up marks and paths in Maps, because peers choose those names. In a plain object, a name such as `constructor`
-  // would match a property inherited from `Object.prototype`.
+  // These are Maps, because a peer's mark may be called `constructor`.
   const schemas = new Map<Mark, Schema>(Object.entries(pokes));
   const readers = new Map<Path, PeekReaders[Path]>(Object.entries(peeks));
   for (const [mark, schema] of schemas)

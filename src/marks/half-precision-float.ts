@@ -8,19 +8,13 @@ const HALF_MIN_NORMAL = 2 ** -14;
 const HALF_UNITS = 2 ** 24;
 /** A mask for the last 13 fraction bits of a single-precision float, which a half-precision float lacks. */
 const LOST_BITS = 0x1fff;
-/**
- * The difference between the exponent biases of single precision (127) and half precision (15), shifted to the position
- * of a half-precision exponent.
- */
+/** The exponent of a single is biased by 127, that of a half by 15. */
 const REBIAS = (127 - 15) << 10;
 
 /** The canonical NaN: the only one that the codec writes and accepts. */
 export const HALF_NAN = 0x7e00;
 
-/**
- * The 16 bits of the half-precision float that equals `value`, or `undefined` if there is none. Every NaN becomes
- * {@link HALF_NAN}.
- */
+/** The 16 bits of the half that equals `value`, or `undefined` if there is none. Every NaN becomes {@link HALF_NAN}. */
 export function toHalf(value: number): number | undefined {
   if (Number.isNaN(value)) return HALF_NAN;
   const sign = value < 0 || Object.is(value, -0) ? 0x8000 : 0;

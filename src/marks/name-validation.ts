@@ -19,9 +19,8 @@ export function isName(name: unknown): name is string {
 }
 
 /**
- * Matches the characters that a display name must not contain: control characters, lone surrogates, line separators,
- * and bidirectional controls. The latter two are listed by code point, since JavaScript engines support different
- * Unicode versions, and all members of a group must agree on which names are valid.
+ * Control characters, lone surrogates, line separators, and bidirectional controls. The latter two are listed by code
+ * point, since engines support different Unicode versions, and all members must agree.
  */
 const UNSAFE = /[\p{Cc}\p{Cs}\u2028-\u202e\u2066-\u2069]/u;
 const ALL_UNSAFE = new RegExp(UNSAFE, 'gu');

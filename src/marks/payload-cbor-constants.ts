@@ -1,9 +1,6 @@
 /** Constants of the CBOR profile (RFC 8949), shared by the encoder and the decoder. Sans-I/O. */
 
-/**
- * The deepest nesting of arrays and maps in a payload (our choice). Apps need far less, and a recursive decoder cannot
- * overflow the stack at this depth.
- */
+/** Containers may nest this deep. Our choice: far more than apps use, and safe for a recursive decoder. */
 export const MAX_DEPTH = 16;
 
 /** CBOR major types, as the upper bits of an item's first byte. */

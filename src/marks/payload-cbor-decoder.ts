@@ -60,24 +60,15 @@ export function viewBytes(bytes: Uint8Array, from: number = 0): Uint8Array | und
 // `ignoreBOM: true` keeps a leading U+FEFF.
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-/**
- * Up to this length, a loop decodes ASCII faster than `TextDecoder`. The loop saves a fifth of the time for a typical
- * payload.
- */
+/** Up to this length, a loop is faster than `TextDecoder`. This saves a fifth of the time for a typical payload. */
 const SHORT_TEXT_BYTES = 32;
-/**
- * Byte strings up to this length, which is that of a SHA-256 hash, are copied by a loop. That is faster than `set` with
- * a view.
- */
+/** Up to this length, that of a hash, a loop copies faster than `set` with a view. */
 const SHORT_BYTES = 32;
 
 /** A cache of decoded CBOR map keys, since an app's objects repeat the same few field names. */
 const keys = /* @__PURE__ */ new Utf8DecodeCache(decodeText);
 
-/**
- * The least argument of a CBOR head (an integer or a length) that needs 1, 2, 4 or 8 extra bytes. A smaller argument in
- * that width is not canonical.
- */
+/** The least argument that needs 1, 2, 4 or 8 bytes. Smaller ones have a shorter form. */
 const LEAST_ARGUMENT = [24, 2 ** 8, 2 ** 16, 2 ** 32] as const;
 
 /**
@@ -139,16 +130,14 @@ class PayloadReader {
   }
 
   #unsigned(at: number, width: number): number | bigint {
-    // Assemble the integer from its bytes in a plain loop, which is faster than using a DataView or a bigint. Speed
-    // matters even for 8-byte integers, because every message has one as its timestamp.
+    // Every message has an 8-byte timestamp, so this path avoids both a DataView and a bigint.
     let value = 0;
     for (let i = 0; i < width; i += 1) value = value * 256 + this.#bytes[at + i]!;
     return value <= Number.MAX_SAFE_INTEGER ? value : this.#view.getBigUint64(at);
   }
 
   #byteString(length: number): Uint8Array {
-    // Copies the bytes, so that the decoded value does not keep the whole network frame in memory. This way is faster
-    // than `slice`, which on a Node Buffer would also return a Buffer.
+    // Copy, or the value would retain the whole frame. Faster than `slice`, which on a Buffer also returns a Buffer.
     const copy = new Uint8Array(length);
     const bytes = this.#bytes;
     const at = this.#at;
@@ -214,10 +203,7 @@ class PayloadReader {
     return key ?? this.#fail('bad-utf8');
   }
 
-  /**
-   * Compares the encoded map key at `start` with the previous key, byte by byte, to check the canonical order. A key's
-   * CBOR head holds its length, so keys of different lengths already differ in their heads.
-   */
+  /** Compares the encoded key at `start` with the previous one. Keys of different lengths differ in their heads. */
   #compareKeys(start: number, lastStart: number, lastEnd: number): number {
     const bytes = this.#bytes;
     for (let i = 0; i < lastEnd - lastStart; i += 1) {

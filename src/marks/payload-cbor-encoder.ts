@@ -11,10 +11,7 @@ import { toHalf } from './half-precision-float.ts';
 import { MAJOR, MAX_DEPTH, SIMPLE } from './payload-cbor-constants.ts';
 import { MAX_SHARED_BYTES, Slab } from '../base/util/slab-allocator.ts';
 
-/**
- * The size of the output buffer that the CBOR encoder reuses from one payload to the next. For a larger payload, it
- * borrows a buffer from the buffer pool.
- */
+/** Size of the buffer that a writer reuses. Larger payloads are written into a pooled buffer. */
 const REUSED_BYTES = 32 * 1024;
 /** Longest text that is encoded without allocating, in UTF-16 units. */
 const SHORT_TEXT_UNITS = 4096;
@@ -23,20 +20,14 @@ const SHOWN_KEY_CHARACTERS = 40;
 const MAX_UINT64 = 2n ** 64n - 1n;
 const LONE_SURROGATE = /\p{Surrogate}/u;
 const encoder = new TextEncoder();
-/**
- * A cache of the UTF-8 encodings of short object keys, which saves work because an app's objects repeat the same few
- * keys. It holds as many keys as the corresponding cache in the CBOR decoder.
- */
+/** A cache of short keys in UTF-8, since an app's objects repeat the same few. As large as the decoder's. */
 const knownKeys = new Map<string, Uint8Array>();
 const MAX_KNOWN_KEYS = 64;
 const MAX_KNOWN_KEY_UNITS = 32;
 /** The scratch buffer for short text. A UTF-16 unit takes up to three bytes. */
 const shortText = new Uint8Array(3 * SHORT_TEXT_UNITS);
 
-/**
- * The reusable `Writer`, since making one takes longer than encoding a small payload. The variable is `undefined` while
- * the writer is in use, because a getter in the data may call the encoder again.
- */
+/** Reused, since making one costs more than a small payload. `undefined` while in use: a getter may re-enter. */
 let idleWriter: Writer | undefined;
 
 /**
@@ -59,19 +50,14 @@ const published = new Slab();
 
 /**
  * Encodes a value to publish, after `headroom` free bytes for the rumor's header, which do not count against
- * `maxBytes`. The result may be a pooled buffer: after copying it, the caller may release it with `giveBack`
- * (base/util/buffer-pool.ts).
+ * `maxBytes`. The result may be a pooled buffer: the caller that copies it may give it back (base/util/buffer-pool.ts).
  * @throws HearsayError as {@link encodePayload} does
  */
 export function encodeWithHeadroom(headroom: number, value: unknown, maxBytes: number): Uint8Array {
   return encodeWith(value, maxBytes, MAX_DEPTH, headroom, lentCopyOf);
 }
 
-/**
- * Encodes a value as CBOR with the reusable `Writer`, passes the bytes to the callback `take`, and returns its result.
- * @param take receives the encoded bytes, which are valid until `take` returns. If its second argument, `isLent`, is
- *   true, they are in a pooled buffer that `take` now owns, and may retain
- */
+/** @param take receives the encoded bytes, which are valid until it returns. It may retain them only if `isLent` */
 function encodeWith(
   value: unknown,
   maxBytes: number,
@@ -104,9 +90,8 @@ function copyOf(bytes: Uint8Array, isLent: boolean): Uint8Array {
 }
 
 /**
- * Encodes a value that is about to be sent. The caller must not retain the result, which may be a view of a larger,
- * shared buffer. A byte string of 256 bytes to 64 KiB, such as an encoded rumor, is written straight into that buffer,
- * which saves a copy.
+ * Encodes a value to send and then drop. The result may be a view of a slab. Rumors are byte strings, and this copies
+ * them once instead of twice.
  * @throws HearsayError as {@link encodePayload} does
  */
 export function encodeToSend(value: unknown, maxBytes: number): Uint8Array {
@@ -145,8 +130,7 @@ export function copyData(data: unknown): unknown {
   for (const key of Object.keys(data)) {
     const value = copyData((data as typeof copy)[key]);
     if (value === undefined) continue;
-    // If the key names a property of `Object.prototype`, such as `__proto__`, plain assignment could call an inherited
-    // setter. `Object.defineProperty` always creates an own property on the copy.
+    // Defines an own property, even if Object.prototype has a setter of that name.
     if (key in copy) Object.defineProperty(copy, key, { value, writable: true, enumerable: true, configurable: true });
     else copy[key] = value;
   }
@@ -168,12 +152,7 @@ class Writer {
   /** The keys and indexes that lead to the current value. */
   readonly #path: (string | number)[] = [];
 
-  /**
-   * Encodes a value as CBOR, leaving `headroom` free bytes before it, and passes the result to the callback `take`.
-   * Normally the result is in a buffer that the encoder reuses, and is valid only until `take` returns. If the value
-   * outgrew that buffer, the result is in one from the buffer pool: `take` is then called with `isLent` set to true,
-   * and owns that buffer.
-   */
+  /** See {@link encodeWith}. */
   encode(
     value: unknown,
     maxBytes: number,
@@ -320,10 +299,7 @@ class Writer {
     this.#bytes[at] = byte;
   }
 
-  /**
-   * Writes the head of a CBOR item: its major type, and its argument in the shortest form. `argument` is a safe integer
-   * of 0 or more.
-   */
+  /** Writes the major type and argument of an item. `argument` is a safe integer of 0 or more. */
   #head(major: number, argument: number): void {
     if (argument < 24) return this.#byte(major | argument);
     if (argument < 2 ** 8) {
@@ -384,14 +360,10 @@ interface Entry {
   readonly value: unknown;
 }
 
-/**
- * Sorts map entries into canonical CBOR order, which compares the encoded keys byte by byte. An encoded key begins with
- * its length, so shorter keys come first; UTF-8 sorts by code point.
- */
+/** Canonical CBOR order, by encoded bytes: shorter keys first, and then by code point. */
 function compareEntries(a: Entry, b: Entry): number {
   if (a.utf8.length !== b.utf8.length) return a.utf8.length - b.utf8.length;
-  // Find the first character in which the keys differ. There always is one: they are distinct keys of one object, and
-  // have the same length in bytes.
+  // The loop ends: two keys of one object differ, and at equal length neither is a prefix of the other.
   let i = 0;
   while (a.key.charCodeAt(i) === b.key.charCodeAt(i)) i += 1;
   return a.key.codePointAt(i)! - b.key.codePointAt(i)!;

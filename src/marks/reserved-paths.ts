@@ -1,9 +1,6 @@
 /** The reserved paths and marks of the gossip wrapper, named as in Urbit's /lib/gossip. Sans-I/O. */
 
-/**
- * The longest subscription path, in bytes of UTF-8 (our choice). That is four times the 64-byte limit on the name of a
- * topic, an agent or a mark.
- */
+/** Longest path, in bytes of UTF-8. Our choice: four times a name. */
 export const MAX_PATH_BYTES = 256;
 
 /** The prefix of the paths, wires and keys of saved values that belong to wrappers such as `withGossip`. */
@@ -20,10 +17,7 @@ export const SOURCE_PATH = '/~/gossip/source';
 /** Peers subscribe to this path for this node's rumors. The wrapped agent gets rumors on a wire of the same name. */
 export const RUMORS_PATH = '/~/gossip/gossip';
 
-/**
- * The node delivers a fact on this wire when its user has blocked or unblocked a peer, or changed a friend's labels, so
- * that `withGossip` applies `hear` and `tell` again.
- */
+/** The node delivers a fact on this wire when its user's blocks or labels have changed. */
 export const TRUST_WIRE = '/~/gossip/trust';
 
 /** The exchange runs a logged object's tasks on this wire. The pokes of catching up use wires below it. */
@@ -38,21 +32,12 @@ export const CONFIG_PATH = '/~/gossip/config';
 /** The mark of facts and pokes that change the gossip config. */
 export const GOSSIP_CONFIG_MARK = 'gossip-config';
 
-/**
- * The mark of the poke that `app.publish` sends to the agent. The poke's data are an effect that publishes the message,
- * the same as a handler would get from `marks.invent`.
- */
+/** The mark of the poke behind `app.publish`, whose data are the effect that `marks.invent` returns. */
 export const GOSSIP_PUBLISH_MARK = 'gossip-publish';
 
-/**
- * The key prefix under which `withGossip` saves a rumor that it has passed to a proxy, in case the proxy does not
- * publish it. The rumor's id follows the prefix.
- */
+/** The key prefix of rumors that are held for a proxy. The rumor's id follows it. */
 export const HELD_PATH = '/~/gossip/held/';
-/**
- * The key prefixes under which a logged object saves its method calls: each call under its id, or many calls packed
- * into numbered segments.
- */
+/** The key prefixes of a wrapped object's saved calls: each under its id, or packed into numbered segments. */
 export const CALLS_PATH = '/object/call/';
 /** The key of an object's count of unconfirmed calls, and the wire on which confirmations arrive. */
 export const UNCONFIRMED_PATH = '/object/unconfirmed';

@@ -21,10 +21,7 @@ export const KNOWN_KINDS: readonly number[] = [0];
 const MARK_LENGTH_AT = 1;
 const MARK_AT = 2;
 const encoder = new TextEncoder();
-/**
- * Decodes marks. Without `ignoreBOM`, a mark with a leading byte order mark and one without it would decode to the same
- * string.
- */
+/** Without `ignoreBOM` two byte strings would read as one mark. */
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 const known = new Utf8DecodeCache(decodeMark);
 
@@ -47,10 +44,7 @@ export function encodeRumor(mark: Mark, payload: Uint8Array): WireRumor {
   return encodeRumorInPlace(mark, (headroom) => concat([new Uint8Array(headroom), payload]));
 }
 
-/**
- * Builds a rumor without copying its payload, by writing the rumor's header into the buffer that holds the payload.
- * @param encode must return a buffer that starts with `headroom` unused bytes for the header, followed by the payload
- */
+/** Builds a rumor without copying its payload. @param encode returns the payload after `headroom` free bytes */
 export function encodeRumorInPlace(mark: Mark, encode: (headroom: number) => Uint8Array): WireRumor {
   if (last.mark !== mark) last = { mark, name: encoder.encode(mark) };
   const { name } = last;
@@ -85,10 +79,7 @@ function decodeMark(utf8: Uint8Array): Mark | undefined {
 /** The domain-separation tag of rumor ids. */
 const DOMAIN = encoder.encode('hearsay/1 datum');
 
-/**
- * The hash that gives a rumor's id begins with a prefix that depends only on the topic and the mark. The prefixes are
- * cached for this many topics, and this many marks in each (our choice). A typical node has fewer.
- */
+/** The capacity of each level of the prefix cache. Our choice: more topics, and marks per topic, than is typical. */
 const MAX_KNOWN = 64;
 
 /** A cache of the bytes that precede the payload in the hash input of a rumor's id, by topic and mark. */

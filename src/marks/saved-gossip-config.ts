@@ -4,17 +4,12 @@ import { nextVersion } from '../base/trust-settings-crdt.ts';
 import type { Permissiveness, Registers, RegisterVersion } from '../base/trust-settings-crdt.ts';
 import { CONFIG_PATH } from './reserved-paths.ts';
 
-/**
- * The key of the saved value that holds a version vector for each field of the gossip config, by which a user's devices
- * merge their choices. The config itself is saved under {@link CONFIG_PATH}.
- */
+/** The key under which the version vectors of the fields in {@link CONFIG_PATH} are saved. */
 export const VERSIONS_KEY = '/~/gossip/versions';
 
 /**
- * Decodes a saved gossip config: the inverse of `toSaved` in wrapper/config.ts. A config whose `tell` names a label is
- * saved with `hops: 0`, because earlier releases do not understand such a `tell`, and must send nothing after a
- * downgrade. Its real hop limit is saved in the extra field `hopsBesideLabel`, and restored here, unless an earlier
- * release has saved another `hops` since.
+ * The inverse of the wrapper's `toSaved`. A `tell` with a label is saved with `hops: 0`, so that a downgrade sends
+ * nothing, and the real limit is in `hopsBesideLabel`. If an earlier release has changed `hops` since, that wins.
  */
 export function fromSaved(saved: unknown): unknown {
   const { hopsBesideLabel, hops, ...rest } = Object(saved) as Readonly<Record<string, unknown>>;
@@ -23,21 +18,14 @@ export function fromSaved(saved: unknown): unknown {
   return chosen === null ? rest : { ...rest, hops: chosen };
 }
 
-/**
- * Ranks the values of the gossip config's fields from least to most permissive. If two of the user's devices write a
- * field concurrently, the less permissive value wins. The first three values are for `pass` (proxy passing), and the
- * rest for `hear` and `tell`. Any value that is not listed ranks lowest, such as a label of pals like `family`, or a
- * value that a newer release has introduced.
- */
+/** Config values from least to most permissive. Labels, and values from newer releases, rank below all of these. */
 const BY_PERMISSIVENESS: readonly unknown[] = ['stem', true, false, 'mutuals', 'targets', 'pals', 'anybody'];
 
 export const configPermissiveness: Permissiveness = (_field, value) =>
   typeof value === 'number' ? value : BY_PERMISSIVENESS.indexOf(value);
 
 /**
- * Reads the gossip config that the user chose, as one CRDT register for each field: its value, and the version vector
- * by which the user's devices merge their writes. A field that was saved without a version vector counts as this
- * device's first write.
+ * Reads the user's config as CRDT registers. A field without a version counts as this device's first write.
  * @param read returns a saved value of the app
  */
 export function choicesIn(read: (key: string) => unknown, our: PeerId): Registers {

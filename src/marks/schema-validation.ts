@@ -30,9 +30,7 @@ export type OutputOf<S> = S extends StandardSchemaV1
 export type Validated =
   { readonly ok: true; readonly value: unknown } | { readonly ok: false; readonly reason: string };
 
-/**
- * The most characters in the text that says why data failed validation (our choice). The text should fit one log line.
- */
+/** The longest reason for a failed validation. Our choice: one line of a log. */
 const MAX_REASON_CHARACTERS = 200;
 /** Matches the errors of zod's `safeParse` and Yup's `validateSync` for an asynchronous check. */
 const ASYNC_CHECK = /encountered .*during synchronous parse|returned a Promise during a synchronous validate/i;
@@ -57,9 +55,7 @@ export function validate(schema: Schema, value: unknown): Validated {
       return isStandard(schema) ? readResult(answer as StandardSchemaV1.Result<unknown>) : { ok: true, value: answer };
     // The schema's promise is never awaited, and its unhandled rejection would end the process.
     Promise.resolve(answer).catch(() => undefined);
-    // Zod also returns a promise if a synchronous check throws, because it then retries the validation asynchronously.
-    // To tell this case from a schema that really is asynchronous, validate again with zod's synchronous `safeParse`,
-    // which throws the check's own error.
+    // When a check throws, zod retries asynchronously and returns a promise. `safeParse` rethrows the original error.
     if (isZod(schema)) schema.safeParse(value);
   } catch (error) {
     if (!ASYNC_CHECK.test(messageOf(error))) return { ok: false, reason: reasonOf(messageOf(error)) };
@@ -106,10 +102,7 @@ function messageOf(error: unknown): string {
   return error instanceof Error && error.message !== '' ? error.message : 'refused';
 }
 
-/**
- * Shortens a schema's error message, and replaces its control characters. The result ends up in log files and
- * terminals, and may contain field names that a peer chose.
- */
+/** Replaces control characters: reasons end up in logs and terminals, and a path may contain a peer's keys. */
 function reasonOf(text: string): string {
   // Truncate first, because that may leave half of a surrogate pair, which `oneLine` then replaces.
   const cut = text.length > MAX_REASON_CHARACTERS ? `${text.slice(0, MAX_REASON_CHARACTERS - 1)}…` : text;

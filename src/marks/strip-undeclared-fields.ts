@@ -18,24 +18,16 @@ import { MAX_DEPTH } from './payload-cbor-constants.ts';
 import { validate } from './schema-validation.ts';
 import type { Schema } from './schema-validation.ts';
 
-/**
- * The result of validating outgoing data against a schema. On success, `value` is the schema's output, and `toSend` is
- * the original data without the fields that the schema drops. On failure, `reason` says why the data are invalid.
- */
+/** The schema's output and the data to send, or why they are invalid. */
 export type CheckedToSend =
   | { readonly ok: true; readonly value: unknown; readonly toSend: unknown }
   | { readonly ok: false; readonly reason: string };
 
-/**
- * The most trials for one outgoing message (our choice). A trial leaves out a set of the message's fields and runs the
- * schema again, up to twice, to learn whether those fields affect its output. If they do, the set is halved and each
- * half is tried. So the limit is enough for 512 fields if all affect the output, or for thousands if only dozens do.
- */
+/** The most trial removals, of up to two runs each (our choice: 512 needed fields, or dozens in thousands). */
 const MAX_TRIES = 1_024;
 /**
- * To learn whether the schema needs an input value, the schema is run again without it. Up to this many values at one
- * nesting depth are tested one by one, and more are tested in sets (our choice). Each run is linear in the size of the
- * data, so testing all values singly would take quadratic time.
+ * The most parts of one depth that are tested one by one (our choice). Each run is linear in the data, so the total is
+ * quadratic.
  */
 const MAX_SINGLY = 64;
 /** The most characters of a path that an error shows. */
@@ -45,39 +37,20 @@ const LEFT_OUT = Symbol();
 /** A node in the tree of the data that the app wants to send: the root, an object's field or an array's item. */
 interface Part {
   readonly key: string;
-  /**
-   * The dotted path of this value within the outgoing data. It has no array indexes, so all items of an array share one
-   * path.
-   */
+  /** The dotted path without array indexes, so all items of an array share one path. */
   readonly path: string;
   readonly depth: number;
   readonly given: unknown;
-  /**
-   * Finds the counterpart of this input value in a result of running the schema. For example, if this value is
-   * `input.items[2]`, the function returns `output.items[2]`.
-   */
+  /** Looks up this part's position in an output of the schema. */
   readonly at: (output: unknown) => unknown;
-  /**
-   * Validating the outgoing data against their schema returns a parsed copy of them. This is the value in that copy
-   * that corresponds to this field or item: the one under the same keys and indexes.
-   */
+  /** The value at this path in the schema's output. */
   readonly made: unknown;
-  /**
-   * True if the schema's output lacks or changes this input value, or anything nested in it. Only such values are
-   * candidates for being stripped from the outgoing data.
-   */
+  /** True unless `made` holds all of `given`. */
   readonly isInDoubt: boolean;
   isRead?: true;
-  /**
-   * The value to send to peers in place of this field or array item of the app's data. It is the original value if the
-   * schema needs that, `null` if the schema only requires some value to be present, or the sentinel {@link LEFT_OUT} if
-   * the value can be omitted.
-   */
+  /** The value to send: `given`, `null` or {@link LEFT_OUT}. */
   sent: unknown;
-  /**
-   * If this part of the outgoing data is an object or an array, its fields or elements. The list is built only when it
-   * is needed, since the data may contain a huge value that the schema never reads.
-   */
+  /** The child parts. Listed on demand, since a field that the schema never reads may be huge. */
   members?: readonly Part[];
 }
 
@@ -185,12 +158,7 @@ function expectDepth(depth: number): void {
   });
 }
 
-/**
- * Finds the values in the outgoing data that do not affect the schema's output, and marks each to be omitted or sent as
- * `null`. It tests values by running the schema again without them.
- * @returns a value that could not be decided, if there is one: the limit on runs was reached, or the outputs with and
- *   without it could not be compared
- */
+/** Clears `sent` of each part that the schema does not need. @returns a part that could not be decided, if any */
 function reduce(schema: Schema, root: Part): Part | undefined {
   const runWith = (parts: readonly Part[], other: (part: Part) => unknown): ReturnType<typeof validate> => {
     const before = parts.map(({ sent }) => sent);
@@ -199,28 +167,19 @@ function reduce(schema: Schema, root: Part): Part | undefined {
     parts.forEach((part, i) => (part.sent = before[i]));
     return validate(schema, data);
   };
-  /**
-   * Tests whether some values in the outgoing data (`parts`) affect the schema's output, by running the schema with
-   * each of them omitted or set to `null`, as `other` specifies. If the output stays the same, that change is also made
-   * to the data that will be sent.
-   */
+  /** Replaces the parts if the output stays the same. */
   const replace = (parts: readonly Part[], other: unknown): Comparison => {
     const again = runWith(parts, () => other);
     if (!again.ok) return 'different';
-    // The output for the reduced data is about to be compared with the earlier output for the app's original data. Some
-    // values, such as a timestamp that the schema adds, differ between runs even for equal input. To find and ignore
-    // them, run the schema on the original data a second time. Do so after the run on the reduced data: if the clock
-    // had advanced by that run, the two outputs for the original data then differ as well.
+    // A control run on the unchanged input. It comes last, so that any value that the clock changed differs in it too.
     const before = validate(schema, root.given);
     const comparison = before.ok ? compareOutputs(root.made, again.value, before.value) : 'unknown';
     if (comparison === 'same') for (const part of parts) part.sent = other;
     return comparison;
   };
   /**
-   * Whether the schema computes its output from the input values `parts`. The test changes each string and number
-   * slightly, runs the schema again, and checks whether the output at their paths changes, or validation fails.
-   * Omitting the values would be a weaker test: the schema might fill in a default that happens to equal them, such as
-   * the current time.
+   * Whether perturbing the parts changes the output. Removal would miss that if a default happens to equal the value,
+   * or if the output depends on the clock.
    */
   const isTransformed = (parts: readonly Part[]): boolean => {
     const again = runWith(parts, ({ given }) => (/^(str|num)/.test(typeof given) ? (given as number) + 1 : given));
@@ -228,11 +187,8 @@ function reduce(schema: Schema, root: Part): Part | undefined {
   };
   let tries = 0;
   /**
-   * Finds, by bisection, the fields of the outgoing data that do not affect the output of the mark's schema, and omits
-   * them from the message. If the schema requires a field but ignores its value, the field is sent as `null`.
-   * @param sets the values to try omitting, grouped by field. For example, all values of `rows[i].name` form one set
-   * @returns a value for which it remains unknown whether the schema needs it, if there is one. That happens if the
-   *   schema has been run too often for this message, or if its outputs with and without the value cannot be compared
+   * Bisects for the parts that the schema needs. One that only has to be present is sent as `null`. Returns a part that
+   * could not be decided, if any.
    */
   const leaveOut = (sets: readonly (readonly Part[])[]): Part | undefined => {
     if (sets.length === 0 || (tries += 1) > MAX_TRIES) return sets[0]?.[0];
@@ -261,20 +217,12 @@ function reduce(schema: Schema, root: Part): Part | undefined {
   return undefined;
 }
 
-/**
- * Takes one value within the data that the app wants to send, such as a field. Returns whether the message's schema
- * reads that value during validation, and the schema's output also has a value at the same path.
- */
+/** Whether the schema reads the part, and outputs another value at its position. */
 function isReplaced({ isRead, made }: Part): boolean {
   return isRead === true && made !== undefined;
 }
 
-/**
- * Groups the values in an outgoing message into sets, to test which of them can be stripped. A whole set is tested at
- * once: if the message's schema parses the message to the same result without the set, none of its values has to be
- * sent. With `isSingly`, each value is a set of its own. Otherwise a set holds the same field from the items of an
- * array, such as every `rows[i].name`.
- */
+/** Groups parts that are tested together: each part alone, or the corresponding parts of all items of an array. */
 function setsOf(parts: readonly Part[], isSingly: boolean): (readonly Part[])[] {
   const sets = new Map<unknown, Part[]>();
   for (const part of parts) {
@@ -284,20 +232,13 @@ function setsOf(parts: readonly Part[], isSingly: boolean): (readonly Part[])[] 
   return [...sets.values()];
 }
 
-/**
- * Runs the schema on a copy of the input whose getters record each read.
- * @returns the input values that the schema never read, and that so cannot affect its output
- */
+/** Runs the schema on a copy whose getters record each read. @returns the parts whose values cannot matter */
 function unreadParts(schema: Schema, root: Part): readonly Part[] {
   const traced = validate(schema, traceOf(root));
-  // The schema has just run on a copy of the input that records which fields are read; unread fields will be stripped.
-  // But a schema can pass an object through to its output without reading its fields, and those must stay. This
-  // comparison reads every field of the output, so the copy records those fields as read, too.
+  // The output may contain objects of the input. Comparing it reads their fields.
   const comparison = traced.ok ? compareOutputs(root.made, traced.value, traced.value) : 'different';
   const unreadIn = ({ members = [] }: Part): readonly Part[] =>
-    // Fields of the input that the schema never read are stripped before sending. But the schema's output may contain
-    // values that cannot be inspected, such as a closure that reads an input object later. If it does, strip fields
-    // only from objects of which the schema has already read at least one field.
+    // An opaque output may hold an input object of which no field has been read yet.
     comparison === 'same' || members.some(({ isRead }) => isRead)
       ? members.flatMap((part) => (part.isInDoubt && !part.isRead ? part : unreadIn(part)))
       : [];
@@ -329,10 +270,7 @@ function membersOf(part: Part): readonly Part[] {
   }));
 }
 
-/**
- * Builds the data to send, without copying unchanged values. An array item that the schema does not need becomes `null`
- * if later items are sent, so that those keep their indexes.
- */
+/** Builds the data to send, sharing unchanged values. Unneeded array items become `null`, to keep later indexes. */
 function toSend({ given, sent, members }: Part): unknown {
   if (sent !== given || members === undefined) return sent;
   const values = members.map(toSend);
@@ -343,10 +281,7 @@ function toSend({ given, sent, members }: Part): unknown {
     : Object.fromEntries(members.map(({ key }, i) => [key, values[i]] as const).filter(([, value]) => isSent(value)));
 }
 
-/**
- * Whether validating `data` against a schema dropped and changed nothing: every value nested in `data` appears under
- * the same keys and indexes in `output`, the value that the schema returned. This is the common case.
- */
+/** Whether the output has each value of the data at the same path, which is the common case. */
 function isPreserved(data: unknown, output: unknown): boolean {
   if (data === undefined || Object.is(data, output)) return true;
   if (!isContainer(data) || typeof output !== 'object' || output === null) return false;

@@ -3,10 +3,7 @@
  * than parsing the rest of a rumor. Sans-I/O.
  */
 
-/**
- * The number of slots in the cache of decoded strings, a power of two (our choice). A typical app has far fewer
- * distinct marks and field names.
- */
+/** The number of slots, a power of two. Our choice: several times the marks and keys of a typical app. */
 const SLOTS = 64;
 const FNV_OFFSET = 0x811c9dc5;
 const FNV_PRIME = 0x01000193;
@@ -21,10 +18,7 @@ export class Utf8DecodeCache {
     SLOTS,
   ).fill(undefined);
 
-  /**
-   * Creates an empty cache of decoded strings.
-   * @param decode Returns the text, or `undefined` if the bytes are not a text. Must not throw.
-   */
+  /** @param decode Returns the text, or `undefined` if the bytes are not a text. Must not throw. */
   constructor(decode: (utf8: Uint8Array) => string | undefined) {
     this.#decode = decode;
   }

@@ -29,15 +29,11 @@ const RANGES: string = [
 
 /** Variation selectors, keycaps and skin tones, which must be dropped together with the emoji that they modify. */
 const EMOJI_MODIFIER = /[\ufe0e\ufe0f\u20e3\u{1f3fb}-\u{1f3ff}]/u;
-/**
- * The first and last code point of each range of characters that group protocol v1 accepts in a display name, as one
- * sorted list. Decoded on first use.
- */
+/** The first and last code point of each range, as one sorted list. Decoded on first use. */
 let known: readonly number[] | undefined;
 
 /**
- * Strips from a display name the characters that nodes of group protocol v1 reject. A name that they accept is returned
- * unchanged.
+ * Strips from a display name the characters that v1 nodes reject. A name that they accept is returned unchanged.
  * @param fallback the result if no character is left
  */
 export function v1NameOf(name: string, fallback: string): string {
@@ -63,9 +59,7 @@ function isKnown(point: number): boolean {
     if (known[middle]! < point) low = middle + 1;
     else high = middle;
   }
-  // `known` lists the first and last code point of each accepted range. So if the binary search ends at an odd index
-  // (`low`), the code point is inside a range or at its end. At an even index, the code point is accepted only if a
-  // range starts with it.
+  // An odd index means that the code point is inside a range or at its end. Otherwise it must be a range's start.
   return low % 2 === 1 || known[low] === point;
 }
 

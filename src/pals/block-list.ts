@@ -9,10 +9,7 @@ import type { PeerId } from '../base/ids.ts';
 /** `forgotten` has the devices whose calls are also taken out of objects, as long as they are blocked. */
 export type BlockList = 'blocked' | 'forgotten';
 
-/**
- * The maximum number of devices that the user can block (our choice). It equals the number of pals that a node may have
- * by default.
- */
+/** The most blocked devices. Our choice: the default of `limits.maxPals`. */
 export const MAX_BLOCKED = 10_000;
 
 export function isBlockedIn(saved: Bowl['saved'], device: PeerId, list: BlockList = 'blocked'): boolean {

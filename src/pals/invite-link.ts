@@ -28,9 +28,8 @@ const MAX_INVITE_ADDRESSES = 8;
 export const INVITE_LIFE_MS: number = 7 * 24 * 60 * 60 * 1000;
 
 /**
- * The purposes that an invite link of version 2 can state. `group` and `group-v3`: joining a group. `device`: linking
- * another of the user's devices. `guest`: joining a group without becoming the inviter's friend. `any-member`: joining
- * a group through any member, see groups/invites/any-member.
+ * The purposes of a version 2 link: joining a group (`group`, `group-v3`), without friendship (`guest`) or through any
+ * member (`any-member`), and linking a device.
  */
 const PURPOSES = ['group', 'group-v3', 'device', 'guest', 'any-member'] as const;
 export type InvitePurpose = (typeof PURPOSES)[number];
@@ -71,8 +70,7 @@ const body = z.object({
   expiresMs: z.int().check(z.minimum(0), z.maximum(MAX_DATE_MS)),
   inviter: z.custom<Uint8Array>(isBytes).check(z.refine((bytes) => bytes.length === 32)),
   token: z.custom<Uint8Array>(isBytes).check(z.refine((bytes) => bytes.length === TOKEN_BYTES)),
-  // The name appears in error messages, so an invalid name, such as one with control characters, is dropped. The invite
-  // works without a name.
+  // The name appears in error messages, so an unsafe one is dropped. The link works without it.
   name: orElse(z.optional(z.string().check(z.refine(isPersonName))), undefined),
   for: z.optional(z.string()),
   group: z.optional(z.custom()),
@@ -82,15 +80,11 @@ export interface InviteContent extends Pick<Invite, 'token' | 'expiresMs' | 'nam
   readonly identity: Identity;
   /** The inviter's addresses, best first. The invite takes the first eight dialable ones, so not 0.0.0.0 or port 0. */
   readonly addresses: readonly string[];
-  /**
-   * The action that the invite link allows, such as joining a group or linking another of the user's devices. If this
-   * field is absent, the link is encoded in format version 1, which every release can redeem.
-   */
+  /** The link's purpose. Without one, it is encoded in version 1, which every release can redeem. */
   readonly for?: InvitePurpose | undefined;
 }
 
 /**
- * Encodes and signs an invite link.
  * @throws HearsayError `HEARSAY_NO_ADDRESS` if no address can be dialled, `HEARSAY_BAD_ADDRESS` for one that does not
  *   parse
  */
@@ -135,8 +129,7 @@ export function isDeviceLink(link: string): boolean {
 }
 
 /**
- * Parses and verifies the first intact invite link in a pasted text, such as a mail, a chat message or the address of a
- * page.
+ * Reads the first whole link in a pasted text, such as a mail, a chat message or the address of a page.
  * @param wanted `device` to expect a link that adds one of the user's own devices. By default, such links are refused
  * @throws HearsayError `HEARSAY_BAD_INVITE`, `HEARSAY_INVITE_EXPIRED`
  */
@@ -183,10 +176,7 @@ function readSigned(link: unknown): z.infer<typeof body> {
   throw bad('This invite is incomplete or was changed. Copy the whole link again.');
 }
 
-/**
- * Decodes and verifies the signed invite that a link carries in its query parameter `i`.
- * @returns `undefined` unless `text` is exactly a signature and the body that it signs
- */
+/** @returns `undefined` unless the text is exactly a signature and the body that it signs */
 function verified(version: number, text: string): z.infer<typeof body> | undefined {
   const bytes = Buffer.from(text, 'base64'); // This decoder also accepts base64url.
   const signed = bytes.subarray(SIGNATURE_BYTES);
@@ -205,9 +195,7 @@ function base64url(bytes: Buffer): string {
   return bytes.toString('base64').replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
 }
 
-/**
- * Creates the error for a bad invite link. The error never includes the link, whose secret token may still be valid.
- */
+/** Creates the error for a bad link. It never includes the link, which may still be valid. */
 function bad(message: string): HearsayError {
   return new HearsayError('HEARSAY_BAD_INVITE', { field: 'link', message });
 }

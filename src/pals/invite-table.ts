@@ -17,31 +17,21 @@ export interface SavedInvite {
   readonly isOwn?: boolean | undefined;
   /** True if the invite admits to a group without creating a friendship. */
   readonly isGuest?: boolean | undefined;
-  /**
-   * The token's hash, set if any member of the group can admit the redeemer. The group's replicated state then decides
-   * whether the invite is valid, and this saved entry only mirrors that state.
-   */
+  /** The token's hash, if any member can admit the redeemer. This entry then only mirrors the group's state. */
   readonly link?: string | undefined;
   readonly expiresMs: number;
   /** The number of people who may redeem the invite. */
   readonly people: number;
   /** The peers that have redeemed the invite. Each may redeem it again, in case the first attempt failed. */
   readonly by: readonly PeerId[];
-  /**
-   * The peers that have redeemed the invite more than once. A group uses this list to tell a newcomer from a device
-   * that the invite may already have admitted, and that may have been removed since.
-   */
+  /** The peers that redeemed it more than once. They may have been admitted, and removed since. */
   readonly again?: readonly PeerId[] | undefined;
   /**
-   * For an invite to a group: the removals that had already happened when the invite was made, each as a prefix of the
-   * id of the grant that it ended. A device whose removal is not listed was removed later, and the invite does not
-   * readmit it. Absent in invites of earlier releases and of group protocol v1.
+   * The grants that were removed when the invite was made, as id prefixes. It readmits no device that was removed
+   * later. Absent in invites of earlier releases and of group protocol v1.
    */
   readonly expelled?: readonly string[] | undefined;
-  /**
-   * For an invite to a group: the grants by which this device was a member when it made the invite, each as a prefix of
-   * its id. The invite ends with the last of them. Absent in invites of earlier releases and of group protocol v1.
-   */
+  /** The inviter's grants at the time, as id prefixes. The invite ends with the last. Absent as `expelled` is. */
   readonly grants?: readonly string[] | undefined;
 }
 
@@ -68,10 +58,7 @@ interface LegacyInvite {
 /** The most people who can redeem one invite: as many as one person may admit to a group. */
 export const MAX_PEOPLE = 32;
 const PREFIX = '/invite/';
-/**
- * The most invites that a node retains (our choice). Past it, an old invite is evicted and stops working. A program
- * that makes a new invite at each start can start a thousand times before that happens.
- */
+/** The most invites; an old one then stops working (our choice: a new invite at each of a thousand starts). */
 const MAX_INVITES = 1_000;
 const DOMAIN: Uint8Array = new TextEncoder().encode('hearsay/1 invite token');
 
@@ -80,18 +67,14 @@ export function tokenHash(token: Uint8Array): string {
 }
 
 /**
- * The hash of an invite's token that a newcomer to a group saves, to remember which invite admitted it. It differs from
- * {@link tokenHash}, under which the inviter saves invites. Early releases saved group invites under this hash, too.
+ * The hash by which a newcomer remembers its invite. The inviter uses {@link tokenHash}; early releases used this one.
  */
 export function memberHash(token: Uint8Array): string {
   const text = `hearsay/1 group invite ${readHex(token, 0, token.length)}`;
   return primitives().sha256Hex(new TextEncoder().encode(text)).slice(0, 32);
 }
 
-/**
- * All invites among the pals agent's saved values, by the key that they are saved under, including used and expired
- * ones.
- */
+/** All invites by key, including used and expired ones. */
 export function invitesIn(saved: ReadonlyMap<string, unknown>): ReadonlyMap<string, SavedInvite> {
   return new Map(
     [...saved.keys()].filter((key) => key.startsWith(PREFIX)).map((key) => [key, readInvite(saved.get(key))]),
@@ -114,8 +97,8 @@ function readInvite(saved: unknown): SavedInvite {
 }
 
 /**
- * Adds invites, keyed by token hash. Past {@link MAX_INVITES}, those that expire first are evicted. Used and expired
- * invites stay until they are evicted, so that a peer that comes too late learns why it is refused.
+ * Adds invites by token hash. Past {@link MAX_INVITES}, those that expire first go. Used and expired ones stay until
+ * then, so that a late peer learns why it is refused.
  */
 export function addInvites(
   saved: ReadonlyMap<string, unknown>,
@@ -154,10 +137,9 @@ export function useInvite(
 }
 
 /**
- * Returns the effects that invalidate the saved invites that match the filter.
- * @param isLeft true if this node has left the group that the invites lead into. They then stay saved, so that a
- *   newcomer who uses one is told that the inviter has left. Their `group` is set to `null`, since another group may
- *   now take the same local name. If false, the invites are deleted
+ * Ends the invites that match the filter.
+ * @param isLeft this node has left their group, whose name may now be reused. The invites stay, so that redeemers learn
+ *   this. Otherwise they are revoked and deleted
  */
 export function endInvites(
   saved: ReadonlyMap<string, unknown>,

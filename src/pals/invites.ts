@@ -45,10 +45,7 @@ export interface InvitePort {
   barrier(peer: PeerId): Promise<void>;
 }
 
-/**
- * The longest lifetime of an invite (our choice). It equals the 30 days for which a node keeps retransmitting a `hey`,
- * which tells a peer that it was added.
- */
+/** The longest lifetime of an invite. Our choice: as long as a gesture is retransmitted. */
 const MAX_INVITE_LIFE_MS = RETRY_FOR_MS;
 
 /** A null object for an unknown invite: it has expired, and has no uses left. */
@@ -68,10 +65,7 @@ export class Invites {
   readonly #app: PalsCommandPort;
   readonly port: InvitePort;
   readonly #limits: NodeLimits;
-  /**
-   * A hook that runs before invites are deleted from this node. If any member of a group can honour such an invite, the
-   * hook must first revoke it in that group.
-   */
+  /** Runs before invites are deleted, to revoke those that any member can honour in their groups. */
   beforeRevoke: ((which: InviteFilter) => Promise<void> | undefined) | undefined;
   /** A hook for groups: whether the invite admits nobody, whatever slots it has left. */
   isBarred: ((invite: SavedInvite) => boolean) | undefined;
@@ -161,8 +155,7 @@ export class Invites {
   }
 
   /**
-   * Returns the token of an invite link that this node made.
-   * @throws HearsayError `HEARSAY_BAD_INVITE` for another node's link
+   * Returns the token of a link that this node made. @throws HearsayError `HEARSAY_BAD_INVITE` for another node's link
    */
   #ownToken(link: string, wanted?: 'device'): Uint8Array {
     const { inviter, token } = parseInvite(link, 0, wanted);
@@ -174,9 +167,8 @@ export class Invites {
   }
 
   /**
-   * Implements `node.pals.redeem`: connects to the node that made an invite link, and presents the link's token.
-   * @param isForGroup true if the caller will next join the group to which the link invites. Some links admit their
-   *   holder to a group without making the holder and the inviter pals. Such a link is rejected unless this is true
+   * Serves `node.pals.redeem`.
+   * @param isForGroup true if the caller joins the link's group next. Otherwise a guest link is rejected
    * @param siblings the user's other devices, on which the group's decision can depend
    */
   async redeem(link: string, isForGroup = false, siblings?: string): Promise<PeerId> {
@@ -198,9 +190,7 @@ export class Invites {
       map(({ data }) => data as RedeemAnswer),
       filter((answer) => answer.peer === inviter && answer.hash === hash),
     );
-    // The order matters when redeeming an invite: subscribe to the inviter's answers first, and only then send this
-    // command to the agent that manages the friend graph, so that no answer is missed. RxJS's `merge` ensures that
-    // order, since it subscribes to its arguments from left to right.
+    // `merge` subscribes to the answers before it sends the command, so that none is missed.
     const type = isGuest ? 'redeem-as-guest' : 'redeem';
     // Release 0.1 refuses a redemption with another key.
     const redemption = { token, siblings: hasPurpose && siblings };
@@ -220,10 +210,7 @@ export class Invites {
     return inviter;
   }
 
-  /**
-   * Waits for the first value of `source`, a stream of the inviter's responses. The timeout is twice `pokeTimeoutMs`:
-   * once for the poke to the inviter, which the host answers within that time, and once for events queued ahead of it.
-   */
+  /** The inviter's first response. The timeout is twice `pokeTimeoutMs`: for the poke, and for events ahead of it. */
   #first<T>(source: Observable<T>, message: string): Promise<T> {
     const boundMs = 2 * this.#limits.pokeTimeoutMs;
     const late = (): HearsayError =>
@@ -258,8 +245,7 @@ const REFUSALS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
 
 /** Converts an inviter's refusal to an error. @param more additional or overriding entries for {@link REFUSALS} */
 export function refusalError(reason: string, more: typeof REFUSALS = {}): HearsayError {
-  // The inviter can send any string as its reason, so the lookup uses a Map. In a plain object, a string such as
-  // "constructor" would find an inherited property.
+  // This is a Map, because an inviter's reason may be `constructor`.
   const known = new Map(Object.entries({ ...REFUSALS, ...more }));
   const [code, message] = known.get(reason) ?? ['HEARSAY_REFUSED', `The inviter refused: ${reason}.`];
   return new HearsayError(code, { field: 'link', message, value: reason });

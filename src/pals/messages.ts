@@ -17,15 +17,9 @@ export const HELLO = 'pals-hello';
 export const REDEEM = 'pals-redeem';
 export const NAME = 'pals-name';
 export const COMMAND = 'pals-command';
-/**
- * The mark of the facts that report changes of the friend graph (`PalsEvent`) to local subscribers of the pals agent's
- * paths `/targets` and `/leeches`.
- */
+/** The mark of facts on `/targets` and `/leeches`, whose data are a `PalsEvent`. */
 export const EFFECT = 'pals-effect';
-/**
- * The mark of the facts that pass an inviter's answer, accepted or refused, to local subscribers of the pals agent's
- * path `/redeems`. Their data are a {@link RedeemAnswer}.
- */
+/** The mark of facts on `/redeems`, whose data are a {@link RedeemAnswer}. */
 export const REDEEM_ANSWER = 'pals-redeem-answer';
 
 /** The length of an invite's token: 128 bits, which cannot be guessed. */
@@ -34,10 +28,7 @@ export const TOKEN_BYTES = 16;
 /** The inviter's answer to this node's attempt to redeem an invite. */
 export interface RedeemAnswer {
   readonly peer: PeerId;
-  /**
-   * The hash of the invite's secret token. It matches this answer to its request when several invites are redeemed at
-   * once.
-   */
+  /** The hash of the token, to tell several redemptions apart. */
   readonly hash: string;
   /** The reason for a refusal, or `null` if the inviter accepted. */
   readonly refused: string | null;
@@ -56,11 +47,7 @@ export type PalsCommand =
   | { readonly type: 'announce' }
   /** Saves new invites, by the hashes of their tokens. */
   | { readonly type: 'invite'; readonly invites: Readonly<Record<string, SavedInvite>> }
-  /**
-   * Revokes the invites that match the filter `which`. Normally they are deleted. `isLeft` is true if they are invites
-   * to a group that this node has left: then they stay saved, so that a peer who tries to redeem one can be told that
-   * the inviter has left.
-   */
+  /** Deletes the matching invites. With `isLeft` they stay, to tell a redeemer that the inviter has left the group. */
   | { readonly type: 'end'; readonly which: InviteFilter; readonly isLeft: boolean }
   /** Gives a peer a slot of this node's invite, without friendship. */
   | { readonly type: 'use'; readonly peer: PeerId; readonly token: Uint8Array }
@@ -86,11 +73,7 @@ const hello = z.object({
 }) satisfies z.ZodMiniType<Hello, unknown>;
 const redeem = z.object({ token, siblings: z.optional(z.string()) });
 const named = z.object({ name: z.custom<string>(isPersonName) });
-/**
- * The schema of the invites in a command to save them. The command comes from this process, so the schema checks only
- * for an object. Zod's `z.record` is avoided, since no other schema in the browser bundle needs it, and it costs 0.7 KB
- * with gzip.
- */
+/** Avoids `z.record`, which no other schema of a page needs, and which costs 0.7 KB with gzip. */
 const invites = z.custom<Record<string, SavedInvite>>((value) => typeof value === 'object' && value !== null);
 const command = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal(['meet', 'part']), peer, lists }),

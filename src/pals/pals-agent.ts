@@ -48,15 +48,9 @@ export interface PalsAgentOptions {
 }
 
 const LINKS = '/links';
-/**
- * The delay before a refused watch of the built-in `links` agent, which reports opened and closed links, is repeated.
- * That agent refuses only if the node is overloaded.
- */
+/** The delay before watching the `links` agent again. It refuses a watch only if the node is overloaded. */
 const LINKS_RETRY_MS = 60_000;
-/**
- * The errors with which a request to redeem an invite fails when the inviter has not processed it. They do not mean
- * that the inviter rejected the invite.
- */
+/** The refusal reasons that mean that the inviter did not process the poke. */
 const NO_ANSWER: readonly string[] = ['unreachable', 'overloaded'];
 
 /**
@@ -173,10 +167,7 @@ export class PalsAgent implements Agent {
     }
   }
 
-  /**
-   * The effects of a failed event are dropped, so `PalsCore` may be ahead of the disk. It is rebuilt from the saved
-   * records, and learns again which links are open.
-   */
+  /** A failed event's effects are dropped, so `PalsCore` may be ahead of the disk, and is rebuilt. */
   onFail(_error: Error, bowl: Bowl): readonly Effect[] {
     this.#core = undefined;
     return [leave(LINKS, bowl.our, 'links'), ...this.onInit(bowl)];
@@ -218,10 +209,7 @@ export class PalsAgent implements Agent {
     }
   }
 
-  /**
-   * Redeems an invite: adds the inviter as a pal, and pokes it with the token. The poke's wire records whether the
-   * inviter was already a pal, since a refusal drops only an inviter that was newly added.
-   */
+  /** Adds the inviter, and pokes it with the token. The wire records whether it is new: a refusal then drops it. */
   #redeem(inviter: PeerId, redemption: Redemption, bowl: Bowl): readonly Effect[] {
     if (inviter === bowl.our) return [refuse('bad-invite')];
     const before = this.#graph(bowl).friends.isAdded(inviter) ? 'old' : 'new';
@@ -255,8 +243,7 @@ export class PalsAgent implements Agent {
   #use(token: Uint8Array, bowl: Bowl): readonly Effect[] {
     const { src, saved, now } = bowl;
     const { by = [], isGuest = false } = inviteOf(saved, token) ?? {};
-    // If this peer became a pal through this invite, and the user has unfriended it since, it cannot use the same
-    // invite to become a pal again.
+    // A peer that was dropped after its redemption cannot come back with the same invite.
     if (by.includes(src) && !isGuest && !this.#graph(bowl).friends.isAdded(src)) return [refuse('invite-used')];
     const used = useInvite(saved, token, src, now);
     if (typeof used === 'string') return [refuse(used)];
@@ -283,10 +270,7 @@ export class PalsAgent implements Agent {
     }
   }
 
-  /**
-   * Returns the friend graph's state machine. The first event after each start of the agent builds it from the saved
-   * records.
-   */
+  /** Returns the state machine of this run. The first event after a start builds it from the saved records. */
   #graph(bowl: Bowl): PalsCore {
     if (this.#core === undefined || this.#run !== bowl.run) {
       const { incarnation, random, limits, devicesOf } = this.#options;

@@ -41,14 +41,11 @@ export interface PeopleLookup {
   /** Whether `peer` is another of the user's own devices. */
   isOurs(peer: PeerId): boolean;
   nameOf(peer: PeerId): string | undefined;
-  /**
-   * Called once the pals agent has saved a block, an unblock or a change of labels.
-   * @param block the devices that were just blocked or unblocked
-   */
+  /** Called once a change of blocks or labels is saved. `block` has the devices just blocked or unblocked. */
   trustChanged?(block?: BlockChange): void;
   /**
-   * Called after a new label or an unblock. Resolves once each app has queued the subscription requests that it refused
-   * earlier, so that a peer whom `tell` now allows gets every message that is published afterwards.
+   * Called after a new label or an unblock. Resolves once each app has queued the watches that it refused, so that a
+   * peer whom `tell` now allows gets every later message.
    */
   readmit?(): Promise<void>;
 }
@@ -92,9 +89,8 @@ export class PalsHandle {
     this.#invites = invites;
     this.#known = known;
     const once$ = merge(app.watch('/targets'), app.watch('/leeches')).pipe(map(({ data }) => data as PalsEvent));
-    // Subscribes again whenever the pals agent ends its watches, as it does when it reloads after a failed write. Once
-    // the node has closed, the new watch is refused, and the stream completes. The `repeat` operator of RxJS would do
-    // the same, but adds its schedulers to the browser bundle.
+    // The agent ends its watches when it reloads after a failed write. Once the node has closed, it refuses new
+    // watches. The `repeat` of RxJS would add its schedulers to every page.
     const again$ = new Observable<PalsEvent>((subscriber) => {
       const next = (change: PalsEvent): void => subscriber.next(change);
       const watch = (): void =>

@@ -8,10 +8,7 @@ import { MAX_LISTS_PER_PAL } from './core/labels.ts';
 import { COMMAND } from './messages.ts';
 import type { PalsCommand } from './messages.ts';
 
-/**
- * The methods for calling the running `pals` agent, which maintains the friend graph. The handle that the node returns
- * when it starts an agent (`App`) satisfies this interface.
- */
+/** The calls on the running `pals` agent. An `App` satisfies it. */
 export interface PalsCommandPort {
   /** @throws HearsayError `HEARSAY_REFUSED` if the agent refuses the poke. The error's `value` says why */
   poke(mark: string, data: unknown): Promise<void>;

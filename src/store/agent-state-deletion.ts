@@ -2,8 +2,7 @@
 import type { Store } from './store.ts';
 
 /**
- * Deletes the saved values and timers of an agent that is not running, in one commit. Also schedules a purge, which
- * removes from the database's files every value that the agent ever saved, even if it has none left.
+ * Deletes the values and timers of a stopped agent in one commit, and schedules a purge of all that it ever saved.
  * @throws HearsayError `HEARSAY_STORE_FAILED`, `HEARSAY_CLOSED`
  */
 export async function eraseAgent(store: Store, agent: string): Promise<void> {

@@ -29,9 +29,8 @@ export interface StoreOptions {
    */
   readonly durability?: 'process' | 'power';
   /**
-   * Called with `HEARSAY_STORE_DAMAGED` if the database was corrupt; the error's `value` is a {@link Rescue}, which
-   * says what was done about it and what was lost. Also called with `HEARSAY_STORE_FAILED` when the database starts to
-   * reject writes.
+   * Called with `HEARSAY_STORE_DAMAGED` if the database was corrupt; the error's `value` is a {@link Rescue}. Also
+   * called with `HEARSAY_STORE_FAILED` when the database starts to reject writes.
    */
   readonly damaged?: (error: HearsayError) => void;
 }

@@ -5,8 +5,5 @@
 
 /** The package's `package.json`. */
 export const MANIFEST: URL = new URL('../../package.json', import.meta.url);
-/**
- * The folder of the bundled web pages. Its path is public API, because apps copy the service worker `film-worker.js`
- * from there (docs/guides/file-sharing.md).
- */
+/** The folder of the built pages. Apps copy `film-worker.js` from there, so its path is public. */
 export const BUILT_PAGES: URL = new URL('../web/page/', import.meta.url);

@@ -151,10 +151,7 @@ export class MemoryNetwork {
     });
   }
 
-  /**
-   * Imitates WebRTC hole punching. The offering side registers itself under a unique id, which it sends in its offer.
-   * The answering side looks that id up, and the two are connected.
-   */
+  /** Imitates WebRTC hole punching: the offer holds a name, and the answering side connects to that name. */
   #holePunch(host: string, { offer, tell, signal }: HolePunchOptions): Promise<Connection> {
     const name = offer?.name ?? `place${(this.#lastOffer += 1)}`;
     const own = { name, password: 'x'.repeat(22), fingerprint: '0'.repeat(64), candidates: [] };
@@ -206,10 +203,7 @@ class MemoryConnection implements Connection {
   /** How many messages in the inbox have arrived. The others are still in flight. */
   #arrived = 0;
   #paused = false;
-  /**
-   * True once this end of the connection has begun to close, or the connection has broken. From then on, `send`
-   * discards its messages.
-   */
+  /** This end sends nothing more. */
   #closing = false;
   /** True once the connection is broken, after which this end of it neither sends nor reads. */
   #broken = false;
@@ -246,8 +240,7 @@ class MemoryConnection implements Connection {
     this.#closing = true;
     this.#paused = false;
     this.#other.#take(END);
-    // Closing completes only when this end reads the other end's end-of-stream marker. If this end never had a
-    // listener, `read` discards the messages in the inbox to get to that marker.
+    // If nobody ever listened here, this discards the inbox, up to the other end's close.
     this.#network.schedule(() => this.read());
   }
 
@@ -272,11 +265,7 @@ class MemoryConnection implements Connection {
     this.#other.#break('lost');
   }
 
-  /**
-   * Delivers the messages that have arrived at this end of the connection. It delivers nothing while this end is paused
-   * or has no listener, or while the in-memory network simulates that this end's node has stopped reading from all its
-   * connections.
-   */
+  /** Delivers the messages that have arrived, unless this end is paused, its host is stalled, or nobody listens. */
   read(): void {
     while (
       this.#arrived > 0 &&
@@ -329,10 +318,7 @@ class MemoryConnection implements Connection {
     this.#reportClose();
   }
 
-  /**
-   * Tells the connection's listener that the connection has closed, by calling its `onClose` at most once. If no
-   * listener is attached yet, this does nothing, and attaching one later calls this method again.
-   */
+  /** Calls `onClose` once. The listener may have come after the end. */
   #reportClose(): void {
     if (this.#closeReported || this.#listener === undefined || this.#closeReason === undefined) return;
     this.#closeReported = true;

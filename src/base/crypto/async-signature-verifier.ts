@@ -9,37 +9,22 @@ import { isWeakEd25519Key, isWeakSignature } from './weak-keys.ts';
 
 type Key = Awaited<ReturnType<typeof crypto.subtle.importKey>>;
 
-/**
- * The capacity of the cache of imported public keys, and of the cache of verified signatures: as many entries as a
- * group can have devices.
- */
+/** The capacity of both caches, of imported keys and of successes: as many entries as a group has devices. */
 const MAX_CACHED = 256;
-/**
- * The longest message whose signature is verified ahead of its use, in bytes (our choice). A verified signature is
- * cached with its message, so this limit bounds the cache at 8 MiB.
- */
+/** A success is cached with its message, so this bounds the cache at 8 MiB (our choice). */
 const MAX_MESSAGE_BYTES: number = 32 * 1_024;
 /** The most signatures that wait for WebCrypto: two flow-control windows of rumors (our choice). */
 const MAX_PENDING = 4_096;
 
-/**
- * The Ed25519 public key for the invalid signatures (`INVALID_PROBES`) that test whether WebCrypto verifies as strictly
- * as this library does. They are signatures of the empty message. The key is the curve's base point, so its secret
- * scalar is 1.
- */
+/** The base point, which is the public key of the scalar 1. The probes sign the empty message with it. */
 const PROBE_KEY = '5866666666666666666666666666666666666666666666666666666666666666';
-/**
- * Test signatures that lenient verifiers accept and `ed25519Verify` rejects. WebCrypto is used only if it rejects them
- * all, since all peers must agree on which signatures are valid.
- */
+/** Signatures that lenient verifiers accept and `ed25519Verify` rejects. Peers must agree on what is valid. */
 const INVALID_PROBES = [
-  // A test signature (R, S) whose point R has a component of order 8. Only verifiers that multiply by the cofactor
-  // accept it.
+  // R has a component of order 8: valid only by the equation with the cofactor.
   'da99e28ba529cdde35a25fba9059e78ecaee239f99755b9b1aa4f65df00803e2a740471e19e5af796b8edcce2d1b69fbe40981a710e31583aaee7ff4f87e0b05',
   // A test signature (R, S) whose point R is not encoded canonically: y = p + 1, where p is the field prime.
   'eeffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f58d453ec84dba31cfaf6deefdf3bb44b935052b9ef89d0fdbf032368e620160b',
-  // An invalid Ed25519 signature, for checking that WebCrypto rejects it. Its second half, the scalar S, is not reduced
-  // modulo the group order, as RFC 8032 requires.
+  // S is not reduced modulo the group order.
   '5866666666666666666666666666666666666666666666666666666666666666576431b7988737166aa2584bf90acd495b2dd7f3249d4c1a64bbfcf5bc16ad16',
 ];
 
@@ -51,11 +36,7 @@ export class SignaturePreverifier {
   #pending = 0;
   #isStrict: Promise<boolean> | undefined;
 
-  /**
-   * Verifies an Ed25519 signature asynchronously with WebCrypto. A valid signature is cached, so that a later
-   * synchronous verification can look it up with {@link take} instead of repeating the work. The arguments are copied
-   * before this method returns, so the caller may reuse their buffers. Never rejects.
-   */
+  /** Verifies a signature and caches a success for {@link take}. Copies its arguments at once. Never rejects. */
   async verify(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): Promise<void> {
     if (publicKey.length !== 32 || signature.length !== 64 || message.length > MAX_MESSAGE_BYTES) return;
     if (this.#pending >= MAX_PENDING || isWeakSignature(signature)) return;
@@ -72,9 +53,7 @@ export class SignaturePreverifier {
       this.#verified.set(name + readHex(proof, 0, 64), signed);
       keepNewest(this.#verified, MAX_CACHED);
     } catch {
-      // The runtime lacks WebCrypto or its Ed25519 support, or the public key is not a point on the curve. The error
-      // can be ignored: no result is cached, so the caller later verifies the signature itself, with the synchronous
-      // `ed25519Verify`.
+      // No WebCrypto, no Ed25519 in it, or a key that is not on the curve: the caller's verification decides.
     } finally {
       this.#pending -= 1;
     }

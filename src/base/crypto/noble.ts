@@ -60,9 +60,8 @@ export function makePrimitives(): Primitives {
 }
 
 /**
- * Verifies as OpenSSL does (RFC 8032, section 5.1.7): computes R from S and k, and compares it as bytes with the R in
- * the signature. noble's own `verify` multiplies by the cofactor first. So noble accepts some forged edge cases, with a
- * key or an R of mixed order, that node:crypto refuses. All peers must agree on what is valid, wherever they run.
+ * Verifies without the cofactor, as OpenSSL does (RFC 8032, section 5.1.7). noble's own `verify` accepts some keys and
+ * R of mixed order that node:crypto refuses, and all peers must agree on what is valid.
  */
 function verify(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): boolean {
   if (publicKey.length !== 32 || signature.length !== 64 || isWeakEd25519Key(publicKey)) return false;

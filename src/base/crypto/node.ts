@@ -23,31 +23,21 @@ import { isWeakEd25519Key, isWeakSignature, isWeakX25519Key } from './weak-keys.
 
 type Curve = 'Ed25519' | 'X25519';
 
-// Old versions of Node have no `hash` in `node:crypto`, so a named import of it would make this module fail to load.
-// Reading it as a property lets platform/node.ts run, and tell the user that their version of Node is unsupported.
+// `hash` is not imported by name: unsupported versions of Node lack it, and must reach the error in platform/node.ts.
 const { hash } = crypto;
 
 /** The most Ed25519 public keys that are cached as `KeyObject`s: as many as a group can have devices. */
 const MAX_CACHED_KEYS = 256;
-/**
- * Up to this total size, `sha256HexOf` concatenates its two inputs and hashes them in one call, which is faster than
- * streaming them into a `Hash` object. At 16 KiB both ways take 12 µs.
- */
+/** Up to this size, hashing a concatenation is faster than streaming. At 16 KiB both take 12 µs. */
 const MAX_JOINED_BYTES: number = 16 * 1024;
-/**
- * Requests for up to this many random bytes, such as nonces and salts, are served from a prefetched batch. Secret keys
- * are longer, so each comes straight from the CSPRNG.
- */
+/** Nonces and salts up to this size come from a batch. Secret keys are longer, and come straight from the CSPRNG. */
 const MAX_BATCHED_BYTES = 16;
 const BATCH_BYTES = 2_048;
 const AEAD = 'chacha20-poly1305';
 const TAG_BYTES = 16;
 const AEAD_OPTIONS = { authTagLength: TAG_BYTES } as const;
 
-/**
- * Creates the cryptographic primitives for Node. They give exactly the same results as the implementation for browsers,
- * in `noble.ts`.
- */
+/** Creates the primitives. Their results are byte for byte those of noble.ts. */
 export function makePrimitives(): Primitives {
   return { isSame, ...digests(), ...signatures(), ...agreement(), ...(hasAead() ? aead() : nobleAead) };
 }
@@ -74,8 +64,7 @@ function digests(): Pick<Primitives, 'sha256' | 'sha256Hex' | 'sha256HexOf' | 'h
     hmacSha256: (key, data) => createHmac('sha256', key).update(data).digest(),
     randomBytes: batchedRandomBytes(),
     scrypt: (password, salt, log2Cost) => {
-      // With the block size r = 8, scrypt needs a little more than 1,024 * N bytes of memory, where N is its cost
-      // parameter. Node allows it only 32 MiB by default, so `maxmem` is set to 2,048 * N.
+      // scrypt needs a little more than 2^10 N bytes. Node's default limit is 2^25.
       const options = { N: 2 ** log2Cost, r: 8, p: 1, maxmem: 2 ** (log2Cost + 11) };
       return new Promise((resolve, reject) =>
         scrypt(password, salt, 32, options, (error, key) => (error === null ? resolve(key) : reject(error))),
@@ -98,10 +87,7 @@ function joinedHashes(): Primitives['sha256HexOf'] {
   };
 }
 
-/**
- * Returns a `randomBytes` that serves short requests from a prefetched batch, since a call to OpenSSL costs about the
- * same for 16 bytes as for a whole batch. Node's `randomUUID` draws batches, too.
- */
+/** Serves short requests from a batch, as `randomUUID` does: a call to OpenSSL costs the same for 16 bytes or all. */
 function batchedRandomBytes(): Primitives['randomBytes'] {
   const batch = new Uint8Array(BATCH_BYTES);
   let used = BATCH_BYTES;
@@ -195,8 +181,8 @@ const PKCS8_HEADS: Readonly<Record<Curve, Uint8Array>> = {
 };
 
 /**
- * Caches imported secret keys. Importing a key takes up to ten times as long as using it (OpenSSL 3.0). The cache is
- * weak, and drops a key with the caller's byte array: otherwise an ephemeral key would outlive its handshake.
+ * Caches imported secret keys: importing takes up to ten times as long as using one (OpenSSL 3.0). The cache is weak,
+ * or an ephemeral key would outlive its handshake.
  */
 function secretKeys(crv: Curve): (secret: Uint8Array) => KeyObject {
   const kept = new WeakMap<Uint8Array, { readonly digest: string; readonly key: KeyObject }>();

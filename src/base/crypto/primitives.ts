@@ -11,15 +11,9 @@
 export interface Primitives {
   /** Whether two byte strings are equal. Not in constant time, so not for secrets. */
   isSame(a: Uint8Array, b: Uint8Array): boolean;
-  /**
-   * Hashes data with SHA-256.
-   * @returns 32 bytes
-   */
+  /** @returns 32 bytes */
   sha256(data: Uint8Array): Uint8Array;
-  /**
-   * Hashes data with SHA-256.
-   * @returns the hash as 64 lower-case hex digits
-   */
+  /** @returns 64 lower-case hex digits */
   sha256Hex(data: Uint8Array): string;
   /** SHA-256 of `head` followed by `rest`, in hex. Saves the caller a concatenation. */
   sha256HexOf(head: Uint8Array, rest: Uint8Array): string;
@@ -46,10 +40,7 @@ export interface Primitives {
   ed25519Preverify?(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): Promise<void>;
   /** Derives the X25519 public key, of 32 bytes, from a secret key of 32 bytes. */
   x25519PublicKey(secret: Uint8Array): Uint8Array;
-  /**
-   * Diffie-Hellman key agreement.
-   * @returns the shared secret of 32 bytes, or `undefined` for a public key of small order (an all-zero result).
-   */
+  /** @returns 32 bytes, or `undefined` for a public key of small order (an all-zero result). */
   x25519(secret: Uint8Array, publicKey: Uint8Array): Uint8Array | undefined;
   /**
    * Encrypts with ChaCha20-Poly1305 (RFC 8439).

@@ -33,9 +33,7 @@ const SMALL_ORDER_U: readonly bigint[] = [
 
 /** Whether an Ed25519 public key of 32 bytes is not canonical (RFC 8032, section 5.1.3: y < p), or of small order. */
 export function isWeakEd25519Key(key: Uint8Array): boolean {
-  // An Ed25519 public key encodes a curve point as its y-coordinate and the sign bit of its x-coordinate. Besides y >=
-  // p, an encoding is also non-canonical if x = 0 and the sign bit is set. That case needs no check of its own: the
-  // points with x = 0 have order 1 or 2, so the check for points of small order already rejects them.
+  // x = 0 with the sign bit set, the other non-canonical form, has order 1 or 2.
   const y = littleEndian(key) & LOW_255_BITS;
   return y >= P || SMALL_ORDER_Y.includes(y);
 }

@@ -13,10 +13,7 @@ const turns: Turn[] = [];
 const { port1, port2 } = new MessageChannel();
 port1.onmessage = () => turns.shift()!.run();
 
-/**
- * Schedules `run` for the next turn of the event loop, through a MessageChannel. Timers are unsuitable: in a hidden tab
- * they fire once a second, and later once a minute.
- */
+/** Runs in the next turn, through a MessageChannel: a hidden tab's timers fire once a second, or once a minute. */
 export function nextTurn(run: () => void): Turn {
   const turn = { run };
   turns.push(turn);
@@ -28,10 +25,7 @@ export function cancelTurn(turn: Turn | undefined): void {
   if (turn !== undefined) turn.run = () => undefined;
 }
 
-/**
- * Does nothing in a browser. In Node, the function of this name checks that enough file descriptors are free to load
- * the library's modules from disk.
- */
+/** Does nothing: browsers need no file descriptors to load code. */
 export function expectFileDescriptors(): void {
   return undefined;
 }
@@ -39,17 +33,13 @@ export function expectFileDescriptors(): void {
 /** Whether lazily imported code comes from this machine. False, since a page downloads that code. */
 export const isCodeLocal = false;
 
-/**
- * The delay before lazily imported code is prefetched, so that the download does not compete with the page's first
- * requests (our choice).
- */
+/** Delays the prefetch, so that it does not compete with the page's first requests (our choice). */
 const PREFETCH_AFTER_MS = 2_000;
 let isPrefetchPlanned = false;
 
 /**
- * Calls `load` once per page, shortly after the first call, so that lazily imported code is already loaded if the web
- * server becomes unreachable. Waits while the browser is offline, because Chromium caches a failed `import()` until the
- * page reloads.
+ * Calls `load` once per page, shortly after the first call, so that on-demand code is there if the page's host goes
+ * away. Waits while the browser is offline, because Chromium caches a failed `import()` until the page reloads.
  */
 export function prefetch(load: () => unknown): void {
   if (isPrefetchPlanned) return;
@@ -92,10 +82,7 @@ export function localHosts(): readonly string[] {
   return [];
 }
 
-/**
- * The host name of this page, which tells whether the page is public. Chrome asks the user before a public page may
- * dial this computer or its local network.
- */
+/** The host of this page. Chrome asks the user before a public page may dial this computer or its local network. */
 export function pageHost(): string | undefined {
   return location.hostname;
 }
@@ -174,17 +161,10 @@ export function crc32(bytes: Uint8Array, start: number = 0): number {
 
 /** The only key of the IndexedDB database that holds the seed of the node's identity: `seed` in ASCII. */
 const SEED_KEY: Uint8Array = Uint8Array.from([0x73, 0x65, 0x65, 0x64]);
-/**
- * An in-memory copy of the secret seed from which each node in this page derives its identity, keyed by the node's
- * `dir` option. If the browser or the user deletes a seed from IndexedDB while the node runs, {@link restoreSeed} saves
- * it again from this copy.
- */
+/** The seeds of this page's nodes, by `dir`, for {@link restoreSeed} if the browser deletes one meanwhile. */
 const seeds = new Map<string, Uint8Array>();
 
-/**
- * False, so that a node in a browser does not act as a keeper for friends by default: tabs close, and browsers evict
- * their storage.
- */
+/** A browser is a poor keeper of other people's data: tabs close, and browsers evict their storage. */
 export const hasDurableStorage = false;
 
 /**

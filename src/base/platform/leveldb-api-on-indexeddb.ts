@@ -13,10 +13,7 @@ interface Range {
   readonly lt?: Uint8Array;
   readonly lte?: Uint8Array;
   readonly reverse?: boolean;
-  /**
-   * The most entries to read from the key range. It applies only when the range is read in one call, with the
-   * iterator's `all()` method, and is ignored when iterating step by step.
-   */
+  /** The maximum number of entries. Only `all()` honours it. */
   readonly limit?: number;
 }
 
@@ -191,10 +188,7 @@ function lastOf(request: IDBRequest<IDBCursorWithValue | null>, count: number): 
   });
 }
 
-/**
- * Converts a range of `abstract-level` to an `IDBKeyRange`.
- * @returns `null` for all keys, and `undefined` for an empty range, on which IndexedDB throws
- */
+/** Converts a range. @returns `null` for all keys, and `undefined` for an empty range, on which IndexedDB throws */
 function keyRange({ gt, gte, lt, lte }: Range): IDBKeyRange | null | undefined {
   const [lower, upper] = [gt ?? gte, lt ?? lte];
   if (lower === undefined && upper === undefined) return null;

@@ -16,10 +16,7 @@ const LIFETIME_S = 7_200;
 const MIN_RENEW_MS = 500;
 /** The delay before asking again when no router answered, in case the router has been replaced. */
 const RETRY_MS = 3_600_000;
-/**
- * The timeouts of the three attempts at each NAT-PMP request. RFC 6886 starts with the same values, and continues for a
- * minute.
- */
+/** The timeouts of three attempts. RFC 6886 starts with the same values, and continues for a minute. */
 const WAITS_MS = [250, 500, 1_000];
 
 export interface Endpoint {
@@ -31,8 +28,7 @@ export interface Endpoint {
 export type OpenPort = Endpoint | undefined;
 
 /**
- * Asks the home router to forward a TCP or UDP port to this computer, and renews the mapping until the returned
- * function is called.
+ * Maps a port, and renews the mapping until the returned function is called.
  * @param kinds the protocols to map. The first must succeed; the others may fail
  * @param changed called with the result of each request or renewal
  * @param routers by default, the likely routers of this computer's networks
@@ -94,8 +90,7 @@ function listenForAnnouncements(onAnnouncement: () => void): () => void {
     try {
       socket.addMembership(ANNOUNCE_GROUP);
     } catch {
-      // A failure to join the multicast group of router announcements is ignored: it is the all-hosts group, which most
-      // systems join by themselves.
+      // Most systems join the all-hosts multicast group by themselves.
     }
   });
   socket.unref();
@@ -146,17 +141,13 @@ function exchange<T>(
       const answer = read(message);
       if (answer !== undefined) end(answer);
     });
-    // Connect the UDP socket, so that it accepts answers only from the router. Wait for the `connect` event instead of
-    // passing a callback to `socket.connect`, because that callback would also run if connecting fails.
+    // A connected socket accepts answers only from the router. A callback of `connect` would also be called on errors.
     socket.once('connect', () => send(0));
     socket.connect(port, host);
   });
 }
 
-/**
- * Guesses the addresses of this computer's routers, since Node does not expose the default gateway. Most home routers
- * have the first or the last address of their subnet.
- */
+/** Guesses the routers, since Node hides the default gateway. Most have the first or last address of their subnet. */
 function likelyRouters(): readonly Endpoint[] {
   const networks = ownAddresses().filter(({ isIpv4 }) => isIpv4);
   const hosts = networks.flatMap(({ host, netmask }) => {

@@ -39,9 +39,8 @@ export function ownAddresses(): readonly OwnAddress[] {
 export function localHosts(): readonly string[] {
   const outward = defaultRouteInterfaces();
   const all = ownAddresses();
-  // If this computer has the first address of a subnet, such as 172.17.0.1, the interface is probably a virtual one for
-  // containers, so such addresses go last. Their order is reversed, because the system lists the oldest interface
-  // first, and the newest is the most likely to be physical after all, such as a cable that was just plugged in.
+  // The system lists interfaces in the order of their creation. Among those that look virtual, the newest is the most
+  // likely to be a real one, such as a cable that was just plugged in.
   const likeliest = [
     ...all.filter((own) => !hasFirstHostAddress(own)),
     ...all.filter(hasFirstHostAddress).toReversed(),
@@ -57,10 +56,7 @@ function moveToFront<Item>(items: readonly Item[], test: (item: Item) => boolean
   return [...items.filter(test), ...items.filter((item) => !test(item))];
 }
 
-/**
- * Whether this computer has the first address of its subnet, as routers do. Such a subnet most likely belongs to
- * containers or virtual machines on this computer.
- */
+/** Whether this computer has its subnet's first address, which suggests a subnet of containers or virtual machines. */
 function hasFirstHostAddress({ host, netmask, isIpv4 }: OwnAddress): boolean {
   return isIpv4 ? (ipv4ToNumber(host) & ~ipv4ToNumber(netmask)) === 1 : host.endsWith('::1');
 }

@@ -43,10 +43,7 @@ export function pageHost(): string | undefined {
   return undefined;
 }
 
-/**
- * Whether the user would be asked for permission before this node may connect to this computer or its local network.
- * Always `false` in Node, since only browsers ask for that permission.
- */
+/** Always `false`: only browsers prompt the user before a dial. */
 export function needsLocalNetworkPermission(): Promise<boolean> {
   return Promise.resolve(false);
 }
@@ -91,8 +88,7 @@ export async function resolveTxt(
   try {
     return await resolver.resolveTxt(name);
   } finally {
-    // The caller's `AbortSignal` lives as long as the node, so without this, each DNS lookup would leave a listener on
-    // it.
+    // The signal lives as long as the node, so listeners would pile up.
     signal.removeEventListener('abort', cancel);
   }
 }

@@ -16,21 +16,14 @@ const FILE_NAME = 'identity';
 const FILE_TAG = 'hearsay-identity-1';
 /** Editors and secret stores change the white space, which includes a byte order mark. */
 const FILE_FORM = /^\s*hearsay-identity-1\s+([0-9a-f]{64})\s*$/;
-/**
- * The entries for the directory's `.gitignore`. Many apps have `dir` among their sources, where a "git add ." would
- * publish the node's secret key. The patterns match only hearsay's files, since `dir` may hold others.
- */
+/** Keeps "git add ." from publishing the node's secret key. It matches only hearsay's files: `dir` may hold others. */
 const GIT_IGNORES: readonly string[] = ['/identity', '/identity.new', '/db/', '/db.damaged-*', '/files/'];
 /** Unix permission bits. */
 const GROUP = 0o070;
 const WORLD = 0o007;
 const MAX_FILE_BYTES = 1_024;
 
-/**
- * Reads the seed of the node's identity.
- * @returns `undefined` if the file does not exist
- * @throws HearsayError `HEARSAY_BAD_IDENTITY`
- */
+/** Reads the seed. @returns `undefined` if the file does not exist @throws HearsayError `HEARSAY_BAD_IDENTITY` */
 export async function readSeed(dir: string, allowGroupAccess?: boolean): Promise<Uint8Array | undefined> {
   const path = join(dir, FILE_NAME);
   const text = await readIdentityFile(path, allowGroupAccess);
@@ -42,8 +35,7 @@ export async function readSeed(dir: string, allowGroupAccess?: boolean): Promise
 }
 
 /**
- * Writes the seed of the node's identity, and creates the directory if needed. The seed is synced to disk before this
- * resolves.
+ * Writes the seed, and creates the directory if needed. The seed is synced to disk before this resolves.
  * @throws HearsayError `HEARSAY_STORE_FAILED`
  */
 export async function writeSeed(dir: string, seed: Uint8Array): Promise<void> {
@@ -142,10 +134,7 @@ async function supportsModes(trial: string): Promise<boolean> {
   }
 }
 
-/**
- * Opens a file, runs `work` on it, and closes it. It avoids `await using`, because the file handles that Node returns
- * when Yarn runs it support neither that nor `sync()`.
- */
+/** Runs `work` on an open file, and closes it. Yarn's file handles support neither `await using` nor `sync()`. */
 async function withFile<T>(path: string, flags: string, work: (file: FileHandle) => Promise<T>): Promise<T> {
   const file = await open(path, flags, 0o600);
   try {

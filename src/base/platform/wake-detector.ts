@@ -4,10 +4,7 @@
  */
 import { ownAddresses } from './network-interfaces.ts';
 
-/**
- * The interval at which this machine's IP addresses and wall clock are polled, to notice a change of network or a wake
- * from sleep (our choice). It is short enough that a laptop reconnects within 5 s.
- */
+/** The polling interval (our choice: a laptop that changed networks then reconnects within 5 s). */
 const POLL_MS = 2_000;
 /** A poll that is this late or early means that the computer slept, the process was suspended, or the clock was set. */
 const LATE_MS = 3_000;

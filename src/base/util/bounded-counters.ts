@@ -4,10 +4,7 @@
  */
 import { keepNewest } from './fifo-eviction.ts';
 
-/**
- * The most counters in one `BoundedCounters`. Past this number, the least recently incremented one is dropped
- * (our choice). That is enough to count a few kinds of events for each of a node's 256 links.
- */
+/** The most counters; the least recent goes first (our choice: a few for each of a node's 256 links). */
 const MAX_KEYS = 1_000;
 
 export class BoundedCounters {

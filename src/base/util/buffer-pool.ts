@@ -7,20 +7,14 @@
 
 interface Pool {
   readonly bytes: number;
-  /**
-   * The most free buffers of this size that are retained for reuse (our choice). The numbers are set so that the free
-   * buffers of all sizes total about 8 MiB at most.
-   */
+  /** The maximum number of spare buffers. Our choice: all pools together retain about 8 MiB at most. */
   readonly most: number;
   readonly spare: ArrayBuffer[];
 }
 
 /**
- * The sizes of pooled buffers, each with space for headers:
- * - 20 KiB for a message of 16 KiB.
- * - 64 KiB for an encrypted frame. The largest rumor takes 17 such frames.
- * - 256 KiB for a block of a topic's rumor log.
- * - 1 MiB for the largest rumor.
+ * The size classes, each with space for headers: a message of 16 KiB; an encrypted frame, of which the largest rumor
+ * needs 17; a part of a rumor log; the largest rumor.
  */
 const POOLS: readonly Pool[] = [
   { bytes: 20 * 1024, most: 16, spare: [] },
@@ -30,9 +24,7 @@ const POOLS: readonly Pool[] = [
 ];
 /** Buffers up to this size are not pooled, because allocating them is cheap. */
 export const MAX_UNPOOLED_BYTES: number = 8 * 1024;
-/**
- * The reference count of each buffer that the pool has handed out. A buffer can be reused once its count falls to 0.
- */
+/** The reference count of each lent buffer. */
 const refCounts = new WeakMap<ArrayBufferLike, { count: number }>();
 
 /** A test hook. Tests overwrite returned buffers with garbage, to expose any use after release. */
@@ -46,18 +38,12 @@ export function lend(leastBytes: number): ArrayBuffer {
   return buffer;
 }
 
-/**
- * Increments the reference count of a buffer from the buffer pool. Each call must be matched by one more call to
- * {@link giveBack}, which decrements the count, before the buffer can be reused.
- */
+/** Increments the reference count of a lent buffer. */
 export function share(buffer: ArrayBuffer): void {
   refCounts.get(buffer)!.count += 1;
 }
 
-/**
- * Releases one reference to a buffer from the pool, and recycles the buffer when its reference count reaches 0. Does
- * nothing for a buffer that did not come from the pool, or that has already been returned to it.
- */
+/** Decrements the reference count, and recycles the buffer at 0. Does nothing for a buffer that is not lent. */
 export function giveBack(buffer: ArrayBufferLike): void {
   const use = refCounts.get(buffer);
   if (use === undefined || (use.count -= 1) > 0) return;

@@ -4,8 +4,7 @@
  */
 
 /**
- * Groups the items by the key that `ownerOf` returns, such as a peer or an IP address range, and returns the items of
- * the key with the largest total weight, in their original order. A tie goes to the key that appears first.
+ * The items of the owner whose items weigh most, in their given order. A tie goes to the owner that appears first.
  * @param weightOf by default, every item weighs 1
  */
 export function ofLargestOwner<Item>(

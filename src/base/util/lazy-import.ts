@@ -25,10 +25,7 @@ export function lazily<Code>(load: () => Promise<Code>): () => Promise<Code> {
   return part;
 }
 
-/**
- * Loads every code-splitting chunk that was registered with `lazily`, including those that the loaded chunks register.
- * Never rejects: a chunk that fails is tried again by the code that needs it, which then gets the error.
- */
+/** Loads all chunks registered with `lazily`, transitively. Never rejects: the code that needs a failed one retries. */
 export async function loadAll(): Promise<void> {
   for (const part of parts) await part().catch(() => undefined);
 }

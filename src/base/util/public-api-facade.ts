@@ -5,9 +5,8 @@ const facades = new WeakMap<object, object>();
 const implementations = new WeakMap<object, object>();
 
 /**
- * Returns a facade for apps: an object that exposes only the public members of `implementation`. Each call for one
- * implementation returns the same facade.
- * @param names the names of the members to expose. The compiler checks that they are all members of `Type`
+ * Returns the facade of `implementation`, which is the same object at each call.
+ * @param names all members of the type, which the compiler checks
  */
 export function facadeOf<Type extends object>(implementation: Type, names: Readonly<Record<keyof Type, true>>): Type {
   const facade = (facades.get(implementation) ?? {}) as Type;
@@ -27,20 +26,14 @@ export function facadeOf<Type extends object>(implementation: Type, names: Reado
   return facade;
 }
 
-/**
- * Copies a facade, which is an object that exposes only the public members of an internal object. The copy stands for
- * the same internal object, and has the given `members` in place of the original ones.
- */
+/** Returns another facade of the same implementation, with `members` overridden. */
 export function variantOf<Type extends object>(facade: Type, members: Partial<Type>): Type {
   const variant = Object.defineProperties({}, Object.getOwnPropertyDescriptors(facade)) as Type;
   implementations.set(variant, implementationOf(facade));
   return Object.assign(variant, members);
 }
 
-/**
- * Takes a facade, which is an object that exposes only the public members of an internal object, and returns that
- * internal object. Any other object is returned as it is.
- */
+/** Returns the implementation behind a facade, or the object itself if it is not a facade. */
 export function implementationOf(facade: object): object {
   return implementations.get(facade) ?? facade;
 }

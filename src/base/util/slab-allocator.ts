@@ -4,10 +4,7 @@
  */
 
 const SLAB_BYTES: number = 64 * 1024;
-/**
- * The longest array that is a view of a shared buffer (a slab). A longer array gets its own buffer: at that size, the
- * allocation takes less time than filling the array, so sharing would save little.
- */
+/** Longer arrays get their own buffer, since allocating one then takes less time than filling it. */
 export const MAX_SHARED_BYTES: number = 4 * 1024;
 
 /**

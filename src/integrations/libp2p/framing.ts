@@ -18,10 +18,7 @@ export class MessageReader {
   #frame = new Uint8Array(HEADER_BYTES);
   #filled = 0;
 
-  /**
-   * Parses the next bytes of the stream, which may begin or end in the middle of a message.
-   * @returns the messages that are complete now that these bytes have arrived
-   */
+  /** @returns the messages that this chunk completes */
   read(bytes: Uint8Array): (Uint8Array | string)[] {
     const messages: (Uint8Array | string)[] = [];
     for (let rest = bytes; rest.length > 0;) {

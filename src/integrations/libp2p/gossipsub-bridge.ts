@@ -31,10 +31,7 @@ export interface GossipsubBridgeOptions {
   readonly waitMs?: number;
 }
 
-/**
- * The most content hashes that each end of a bridge retains for deduplication (our choice). This many take about 2 MB
- * of memory.
- */
+/** Message ids that each end retains for deduplication (our choice: 2 MB). */
 const MAX_SEEN = 10_000;
 /** The largest message to publish on gossipsub. go-libp2p accepts 1 MiB, which must include the message's envelope. */
 const MAX_MESSAGE_BYTES = 1_000_000;
@@ -89,11 +86,7 @@ class DeduplicatingEnd implements BridgeEnd {
     return this.#seen.has(idOf(bytes));
   }
 
-  /**
-   * Publishes a message that the bridge copies from its other topic. The hash of its content enters the seen-set first,
-   * so that the bridge does not copy a duplicate that arrives while publishing is in progress. If publishing fails, the
-   * hash is removed from the set again.
-   */
+  /** Marks the bytes as seen before publishing, so that no duplicate crosses meanwhile. A failure clears the mark. */
   async publishCopy(message: Parameters<BridgeEnd['publishCopy']>[0]): Promise<Published> {
     this.#remember(message.bytes);
     let isThere = false;
@@ -124,8 +117,7 @@ function gossipsubEnd(libp2p: Libp2pWithGossipsub, name: string): BridgeEnd {
       share(),
     ),
     publishCopy: async ({ bytes }) => {
-      // Gossipsub validates only messages from other peers, so before it publishes, the bridge itself runs any
-      // validator that the app has registered for the gossipsub topic.
+      // Gossipsub validates only messages from other peers, so the bridge runs the validator itself.
       const validator = pubsub.topicValidators.get(name);
       const message = {
         type: pubsub.globalSignaturePolicy === 'StrictSign' ? 'signed' : 'unsigned',
@@ -154,8 +146,7 @@ function gossipsubEnd(libp2p: Libp2pWithGossipsub, name: string): BridgeEnd {
 }
 
 /**
- * Returns `true` for the error with which gossipsub refuses to publish a duplicate message. If gossipsub identifies
- * messages by the hash of their content, this happens when another node's bridge has already published the same bytes.
+ * Recognises gossipsub's error for a duplicate: another bridge was faster, and message ids are content hashes.
  * @throws any other error
  */
 function isDuplicate(error: Error): true {

@@ -8,10 +8,7 @@ import type { Gossipsub, GossipsubEvent, Libp2pWithGossipsub } from './libp2p-ty
 
 interface SharedSubscription {
   bridges: number;
-  /**
-   * True if one of hearsay's bridges created this gossipsub subscription. False if the app had already subscribed to
-   * the topic through libp2p, in which case the subscription stays when the last bridge closes.
-   */
+  /** True if a bridge subscribed. False if the user did, whose subscription stays when the last bridge closes. */
   isOurs: boolean;
 }
 
@@ -47,8 +44,7 @@ export function messagesOf(libp2p: Libp2pWithGossipsub, name: string): Observabl
       shared.bridges -= 1;
       if (shared.bridges > 0) return;
       byName.delete(name);
-      // Unsubscribe only if a bridge made the gossipsub subscription, and not the app itself. The subscription may
-      // already be gone, since gossipsub forgets its topics when the libp2p node stops.
+      // A stopped libp2p node has no subscription left to cancel.
       if (shared.isOurs && pubsub.getTopics().includes(name)) pubsub.unsubscribe(name);
     };
   });

@@ -15,9 +15,8 @@ import type { Libp2pConnection, Libp2pNode, Libp2pStream, Libp2pStreamOptions } 
 
 const PROTOCOL = '/hearsay/1';
 /**
- * Lets streams use libp2p's limited connections: those through a relay that caps their duration and bytes. Otherwise a
- * peer that is reachable only through such a relay could never be contacted. The node redials when the relay ends the
- * connection.
+ * Allows relayed connections with limits on time and bytes, without which peers behind such a relay could make no first
+ * contact. The node redials when such a connection ends.
  */
 const OPTIONS: Libp2pStreamOptions = { runOnLimitedConnection: true };
 
@@ -86,9 +85,7 @@ async function dial(libp2p: Libp2pNode, address: string, signal: AbortSignal): P
   }
 }
 
-/**
- * Splits a `libp2p://` address into the libp2p peer id and the multiaddr that follows it (`place`), which may be empty.
- */
+/** @returns the libp2p peer id, and the multiaddr that follows it in the address, which may be empty */
 function parse(address: string): { readonly id: string; readonly place: string } {
   const [, id, place = ''] = /^libp2p:\/\/([^/]+)(.*)$/.exec(parseAddress(address).url) ?? [];
   if (id === undefined)
@@ -107,8 +104,7 @@ function connect(stream: Libp2pStream, remoteAddr: Libp2pConnection['remoteAddr'
       try {
         stream.send(frame(message));
       } catch {
-        // Sending throws if the libp2p stream has just closed. Ignore the error, since the stream's `close` event will
-        // report the closure.
+        // The stream has just closed, and its `close` event follows.
       }
     },
     end: () => stream.abort(new Error('hearsay has closed this connection')),

@@ -5,10 +5,7 @@ import type { Libp2pNode } from './libp2p-types.ts';
 
 /** The libp2p events after which a node's addresses may have changed. */
 const ADDRESS_EVENTS = ['self:peer:update', 'transport:listening', 'transport:close'] as const;
-/**
- * How long to wait for a first multiaddr, since a relay reservation takes a moment. A libp2p node without a multiaddr
- * is still found by its peer id if both sides use a DHT.
- */
+/** How long to wait for a first multiaddr, as from a relay. Without one, only a DHT can find the node. */
 const WAIT_MS = 5_000;
 
 /** Picks the most reachable address: public, then private, then loopback, then the bare peer id. */

@@ -11,10 +11,8 @@ export type Yjs = typeof Y;
 export const importedYjs: Yjs = Y;
 
 /**
- * Finds which loaded copy of the Yjs library created a document, since an app may load several.
- * @param known the copies of the library to try first. After them, the copy that Node's `require('yjs')` returns is
- *   tried
- * @throws HearsayError `HEARSAY_BAD_CONFIG` if `doc` is not a Yjs document, or was created by none of these copies
+ * @param known the instances that may have created the document
+ * @throws HearsayError `HEARSAY_BAD_CONFIG` if `doc` is no document, or comes from an unreachable instance
  */
 export function yjsOf(doc: Y.Doc, known: Iterable<Yjs> = [Y]): Yjs {
   const isFrom = (yjs: Yjs | undefined): boolean => yjs !== undefined && doc instanceof yjs.Doc;

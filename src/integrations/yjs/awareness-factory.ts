@@ -6,9 +6,8 @@ import { Awareness, removeAwarenessStates } from 'y-protocols/awareness';
 import type * as Y from 'yjs';
 
 /**
- * Creates a Yjs `Awareness`, which holds each user's cursor, and keeps its client id equal to the document's. Yjs gives
- * a document a new client id when it finds that another client has used the same one, as happens if an app assigns a
- * fixed id to each user. If the two ids differed, text editors would show the user's own cursor as another person's.
+ * Yjs replaces a document's client id when it finds that another client has used it, such as a fixed id per user. The
+ * awareness must follow, because editors take every other client id for another person.
  */
 export function awarenessOf(doc: Y.Doc): Awareness {
   const awareness = new Awareness(doc);

@@ -18,29 +18,15 @@ import { kindOf } from './document-ephemeral-message-tag.ts';
 
 /** The minimum interval between two broadcasts of this device's awareness state, such as its cursor, in ms. */
 const THROTTLE_MS = 50;
-/**
- * When another device asks for everybody's awareness state (cursor), this device waits this many ms for each device
- * that has the document open before it answers. With n devices, each answers at most once in n × 50 ms, which makes at
- * most 20 answers a second in all.
- */
+/** The delay of a reply to a query, in ms per known client. All replies together stay within 20 a second. */
 const ANSWER_MS = 50;
-/**
- * The most bytes in a Yjs awareness update, which carries a device's cursor. The update is sent as an ephemeral message
- * of at most 64 KiB, which must also hold a signature, the encryption overhead and a label for the message's type.
- */
+/** The largest awareness update: a payload of 64 KiB, less its signature, encryption overhead and kind. */
 const MAX_BYTES = 65_320;
-/**
- * The threshold that tells two kinds of Yjs awareness clock apart. That clock is the counter that orders a client's
- * cursor updates. The current release starts it at the time in ms since 1970, which is above this value. Release
- * 8aa7245 restarts it at 0 whenever a document opens, so a lower value identifies a peer that runs that release.
- */
+/** Awareness clocks above this are times in ms. Release 8aa7245 restarts at 0 whenever a document opens. */
 const FIRST_CLOCK = 1e12;
 /** The payload that asks the other devices for their awareness states. */
 const QUERY = null;
-/**
- * The last awareness clock (the counter that orders a Yjs client's cursor updates) of each document that was open in
- * this process. If the document opens again, its clock continues above that value.
- */
+/** The last awareness clock of each document that was open in this process. */
 const lastClocks = new WeakMap<object, number>();
 
 export class AwarenessSync {
@@ -54,11 +40,7 @@ export class AwarenessSync {
   /** The person that each device belongs to. */
   #people: ReadonlyMap<PeerId, Person> = new Map();
   #online: ReadonlySet<PeerId> = new Set();
-  /**
-   * Callbacks that this object registers with the group, so that the other members stop showing this device's editing
-   * cursor when the group closes. The group holds one such registration for each document name, so a `Y.Doc` that is
-   * opened later under the same name replaces this one.
-   */
+  /** This instance's entry in `group.companions`. For each name, the group holds only the one registered last. */
   readonly #companion: Companion = { finish: () => this.leave(), restored: () => undefined };
   #timer: ReturnType<typeof setTimeout> | undefined;
   /** The time at which `#timer` fires, by `performance.now`. */
@@ -75,24 +57,17 @@ export class AwarenessSync {
     this.#name = name;
     this.#kind = kindOf(`see/${name}`);
     this.#awareness = awareness;
-    // Yjs's awareness protocol shares a user's transient state, such as the editing cursor. Each update carries a
-    // counter, called `clock`, and members ignore an update whose counter is lower than the last that they saw from the
-    // same Yjs client id. The document may have been open under this id before, so start the counter higher than any
-    // value that it had then.
+    // Members ignore a clock below the last one they saw from this client, which may have opened the document before.
     const mine = awareness.meta.get(awareness.clientID);
     const last = Math.max(mine?.clock ?? 0, lastClocks.get(awareness.doc) ?? 0);
     if (mine !== undefined) mine.clock = Math.max(last + 1, Date.now());
     const changed = (changes: Readonly<Record<'added' | 'updated' | 'removed', number[]>>, origin: unknown): void => {
       if (origin === this || !Object.values(changes).flat().includes(awareness.clientID)) return;
-      // The Lexical editor clears the awareness state when its tab closes, so a removal is sent at once, without
-      // throttling.
+      // Lexical clears the state when its tab closes, which leaves no time for throttling.
       if (awareness.getLocalState() === null) this.#sendState();
       else this.#scheduleSend();
     };
-    // Yjs re-announces the local awareness state, such as the user's cursor, every 15 s even if it is unchanged. Send
-    // that to the group in only two cases: a member on release 8aa7245 is online, since that release hides a cursor
-    // that is not refreshed; or the other members are not showing this device's cursor, as after it told them to remove
-    // it.
+    // Yjs renews each state every 15 s. Only members on release 8aa7245 need that, and those who saw this cursor hide.
     const renewed = (changes: Readonly<Record<'added' | 'updated' | 'removed', number[]>>, origin: unknown): void => {
       if (!this.#isShown || group.hasLegacyMemberOnline) changed(changes, origin);
     };
@@ -118,11 +93,7 @@ export class AwarenessSync {
     void this.#sendEphemeral(QUERY);
   }
 
-  /**
-   * Stops syncing cursors with the group: tells the other devices to remove this device's cursor, and removes theirs
-   * here. The Yjs `Awareness` object, which holds the cursors, stays usable, and can be passed to a new
-   * `AwarenessSync`.
-   */
+  /** Withdraws the local cursor and drops the remote ones. The awareness can then be shared again. */
   async leave(): Promise<void> {
     for (const stop of this.#stops.splice(0)) stop();
     clearTimeout(this.#timer);
@@ -132,11 +103,7 @@ export class AwarenessSync {
     await this.#hide();
   }
 
-  /**
-   * Tells the other devices to remove this device's cursor. This also runs on a browser's `beforeunload`, after which
-   * the user may still keep the tab open. So the removal is not final: the next change or periodic renewal of the
-   * awareness state shows the cursor again.
-   */
+  /** Withdraws the local cursor until the next change or renewal, since the user may stay in the tab after all. */
   async #hide(): Promise<void> {
     if (!this.#isShown) return;
     this.#isShown = false;
@@ -156,8 +123,7 @@ export class AwarenessSync {
   }
 
   #sendState(): void {
-    // The app may have opened the same shared Yjs document several times on this device. Only the instance that was
-    // opened last sends its awareness state, such as the cursor position, to other members.
+    // A device shows one cursor: that of the document which it opened last.
     if ((this.#group.companions.get(this.#kind) ?? this.#companion) !== this.#companion) return;
     const isEmpty = Object.keys(this.#awareness.getLocalState() ?? {}).length === 0;
     if (isEmpty && !this.#isShown) return;
@@ -195,8 +161,7 @@ export class AwarenessSync {
     } catch (error) {
       const code = error instanceof HearsayError ? error.code : undefined;
       if (this.#stops.length === 0 || data === QUERY) return;
-      // The group refuses an update that passed this class's size check if the node is configured with a smaller
-      // payload limit than the default. Lower the check's limit, so that an update of this size is not sent again.
+      // This node's limit on payloads is below the default.
       if (code === 'HEARSAY_TOO_LARGE') this.#maxBytes = data.length - 1;
       if (code === 'HEARSAY_TOO_LARGE' || code === 'HEARSAY_OVERLOADED') this.#scheduleSend();
     }
@@ -218,13 +183,11 @@ export class AwarenessSync {
       applyAwarenessUpdate(this.#awareness, update, this);
       const client = this.#clients.get(device)!;
       if (this.#awareness.states.has(client)) {
-        // Yjs removes a remote client's cursor if it has not been updated for a while. Disable that timeout: the cursor
-        // is instead removed when the group reports that its device has gone offline.
+        // Disables Yjs's timeout: the group's presence decides when this cursor goes.
         this.#awareness.meta.get(client)!.lastUpdated = Infinity;
         return true;
       }
-      // The update removed the device's Yjs awareness state (its cursor and other presence data), which means that the
-      // device has closed the document.
+      // The device closed the document.
       this.#clients.delete(device);
       if ((this.#awareness.meta.get(client)?.clock ?? 0) < FIRST_CLOCK) this.#awareness.meta.delete(client);
       return false;
@@ -234,17 +197,12 @@ export class AwarenessSync {
     }
   }
 
-  /**
-   * Whether an awareness update is only about the sending device's own Yjs client id. Yjs does not check that, so a
-   * device could otherwise change the cursors of others.
-   */
+  /** Yjs accepts updates about any client from anybody. This check lets a device update only its own client. */
   #isAboutItself(device: PeerId, update: Uint8Array): boolean {
     const [count, client] = leadingVarints(update);
     if (count !== 1 || client === undefined || client === this.#awareness.clientID) return false;
     if (client === this.#clients.get(device)) return true;
-    // A Yjs client announces that it has closed the document with an awareness update whose state is `null`. Ignore
-    // such an update if its client id is not the one that the sending device uses now: the update has arrived late, and
-    // the device has since reopened the document under a new client id.
+    // A late removal for a client that the device has replaced by reopening the document.
     if (String.fromCharCode(...update.subarray(-4)) === 'null') return false;
     if (this.#awareness.states.has(client)) return false;
     this.#drop(device);
@@ -272,8 +230,7 @@ export class AwarenessSync {
     const before = this.#online;
     this.#online = online;
     for (const device of before) if (!online.has(device)) this.#drop(device);
-    // A device that has just come online has not seen this cursor, so the local awareness state is sent again. The same
-    // applies if this device has reconnected.
+    // A device came online, or this one did, so resend the local state.
     if ([...online].some((device) => !before.has(device))) this.#scheduleSend(ANSWER_MS * this.#clients.size);
   }
 }

@@ -1,10 +1,7 @@
 /** Merges many Yjs updates into one, in a tree of small batches. */
 import type { Yjs } from './apps-copy-of-yjs.ts';
 
-/**
- * The most Yjs updates that are merged in one call (our choice). Merged in batches of this size, 200,000 edits take
- * 1 s, whereas one call for all of them takes minutes.
- */
+/** Updates per batch (our choice: 200,000 edits then merge in 1 s instead of minutes). */
 const MERGED_AT_ONCE = 32;
 
 /** The cost of Yjs's `mergeUpdates` is quadratic in the number of updates, so it gets a few at a time. */

@@ -13,10 +13,7 @@ import { DisconnectedEditSaver } from './save-edits-while-disconnected.ts';
 import { ProviderEmitter } from './provider-events.ts';
 import { yjsOf } from './apps-copy-of-yjs.ts';
 
-/**
- * The type of a group parameter that accepts any `Group`, whatever the type of its messages. It lists only the method
- * `share`, which does not depend on that type.
- */
+/** Any `Group`, whatever the type of its messages, on which `share` does not depend. */
 export type AnyGroup = Pick<Group, 'share'>;
 
 /** Checks that the argument is a group. @throws HearsayError `HEARSAY_BAD_CONFIG` @internal */
@@ -47,26 +44,18 @@ export class HearsayProvider extends ProviderEmitter {
    * Saves the app's edits to disk while the provider is disconnected from the group. `undefined` while it is connected.
    */
   #draft: DisconnectedEditSaver | undefined;
-  /**
-   * Resolves once the Yjs document has synced with the group. A new promise replaces this one each time the provider
-   * connects again after a disconnect.
-   */
+  /** Like `whenSynced`, but for the latest connection. */
   #joined: Promise<void>;
   #isConnected = true;
   #isSynced = false;
   #isDestroyed = false;
-  /**
-   * Each request to emit the provider's `status` and `sync` events stores a new object here, and then waits for a
-   * microtask. If the object has been replaced by then, there is a newer request, and the older one emits nothing.
-   */
+  /** A token for the latest call of `#emitState`. Earlier calls see that it has changed, and emit nothing. */
   #latestReport = {};
 
   /** Connects at once. Several providers can share one name, and their documents then stay in sync. */
   constructor(group: AnyGroup, doc: Y.Doc, name?: string);
   /**
-   * The overload that the function `openDoc` uses. That function returns only the document, so it needs no Yjs
-   * awareness (cursors and selections).
-   * @param isWatched whether to start {@link awareness} at once
+   * @param isWatched whether to start {@link awareness} at once. `openDoc` has no use for it.
    * @internal
    */
   constructor(group: AnyGroup, doc: Y.Doc, name: string, isWatched: boolean);
@@ -178,9 +167,8 @@ export class HearsayProvider extends ProviderEmitter {
   }
 
   /**
-   * Emits `status` and `sync` asynchronously, so that a listener added right after the constructor, `connect` or
-   * `disconnect` gets them. React may unmount and remount a component synchronously; such a disconnect and connect
-   * cancel out.
+   * Emits `status` and `sync` asynchronously, so that a listener added right after the call gets them. React may
+   * unmount and remount a component synchronously; such a disconnect and connect cancel out.
    */
   async #emitState(): Promise<void> {
     const report = (this.#latestReport = {});

@@ -14,10 +14,7 @@ export interface ProviderEvents {
 
 type Listener<Event> = (event: Event) => void;
 
-/**
- * The event methods that editors and apps call on a provider. Any event name is accepted, because editors also listen
- * for events that only other providers emit.
- */
+/** A provider's event methods. Any name is accepted, since editors also listen for other providers' events. */
 export class ProviderEmitter {
   readonly #listeners = new Map<string, Set<Listener<never>>>();
 

@@ -9,16 +9,10 @@ import type { Yjs } from './apps-copy-of-yjs.ts';
 
 export interface ReadOnlyReplicaPort {
   readonly yjs: Yjs;
-  /**
-   * The Yjs transaction origins that mark an update as coming from the group. The replica uses the first origin in the
-   * set when it applies an update to the app's document.
-   */
+  /** The transaction origins of updates from the group. The app's observers see the first one. */
   readonly origins: ReadonlySet<unknown>;
   readonly group: Pick<DocumentGroup, 'isReader' | 'people' | 'warn'>;
-  /**
-   * The document's name in the group. It appears in the event (`not-saved`) that warns the app, once, that a reader's
-   * edits are not shared.
-   */
+  /** The document's name in the group, for the `not-saved` event at the first edit that is withheld. */
   readonly name: string;
 }
 
@@ -35,21 +29,13 @@ export function isReadOnly(group: ReadOnlyReplicaPort['group'], doc: Y.Doc): boo
 
 export class ReadOnlyReplica {
   readonly doc: Y.Doc;
-  /**
-   * Whether the app's Yjs document may have updates that are missing from `doc`, the copy that the group synchronises
-   * in its place. Edits that the user makes in the read-only role (reader) are such updates.
-   */
+  /** Whether the app's document may have updates that this replica is missing. */
   isBehind: boolean;
   readonly #appDoc: Y.Doc;
   readonly #port: ReadOnlyReplicaPort;
   #hasWarned = false;
 
-  /**
-   * Creates the copy of the app's Yjs document that the group synchronises in its place, and starts passing updates
-   * between the two.
-   * @param isShared if true, the copy starts with the current content of the app's document, so other members will
-   *   receive that content. If false, the copy starts empty
-   */
+  /** @param isShared whether the group may get everything that the app's document has so far */
   constructor(appDoc: Y.Doc, isShared: boolean, port: ReadOnlyReplicaPort) {
     const { yjs } = port;
     [this.#appDoc, this.#port, this.isBehind] = [appDoc, port, !isShared];
@@ -88,8 +74,7 @@ export class ReadOnlyReplica {
       });
     this.#hasWarned = this.isBehind;
     if (this.isBehind) return;
-    // Edits that the user made while having the read-only role (reader) were neither saved nor sent. Once the user may
-    // write again, a new edit may depend on those edits, so they are sent with it.
+    // After a promotion, a new edit depends on the withheld ones, so they are sent with it.
     const unsent = wasBehind ? yjs.encodeStateAsUpdate(this.#appDoc, yjs.encodeStateVector(this.doc)) : update;
     yjs.applyUpdate(this.doc, unsent, this);
   };

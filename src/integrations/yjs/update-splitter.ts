@@ -10,52 +10,32 @@ type Struct = Y.Item | Y.GC;
 
 export interface UpdatePart {
   readonly update: Uint8Array;
-  /**
-   * Whether the delta omits a value of the document that is too large to send, and all edits that depend on that value.
-   */
+  /** Whether a value over `maxValueBytes` was left out, with everything that depends on it. */
   readonly isTooLarge: boolean;
 }
 
 export interface PartLimits {
-  /**
-   * The difference between two Yjs documents is sent as a series of updates. This is the approximate size limit of each
-   * update. An update may be larger if it holds a single value of the document that cannot be split.
-   */
+  /** The approximate size of a part. A single value may exceed it. */
   readonly maxBytes: number;
   /** The size limit for a single value in a Yjs document, in bytes. A larger value is never sent to other members. */
   readonly maxValueBytes: number;
 }
 
-/**
- * Tracks how far the edits of one Yjs client have been encoded into an outgoing update. Yjs stores each client's edits
- * as an ordered list of items, which it calls structs.
- */
+/** The writer's position in the structs of one Yjs client. */
 interface ClientCursor {
   readonly structs: readonly Struct[];
-  /**
-   * The receiver's state vector entry (clock) for this Yjs client, before the receiver applies the part of the delta
-   * that is being written.
-   */
+  /** The receiver's clock for this client, before this part. */
   readonly fromClock: number;
   readonly fromIndex: number;
-  /**
-   * The state vector entry (clock) that the receiver will have for this Yjs client, once it has applied the structs
-   * written to the delta so far.
-   */
+  /** The receiver's clock for this client, after this part. */
   clock: number;
   index: number;
-  /**
-   * Whether this Yjs client's next struct (Yjs's unit of content) cannot be sent, because it exceeds the size limit for
-   * a single value, or depends on a struct that does.
-   */
+  /** Whether the next struct is too large, or depends on one that is. */
   isStuck: boolean;
   readonly written: Uint8Array[];
 }
 
-/**
- * A large Yjs update is sent in several parts of limited size, and a long text or list is cut to fit the space left in
- * a part. To avoid tiny pieces, that space is always taken to be at least this many bytes (our choice).
- */
+/** The smallest piece into which a value is split to fill a part (our choice). */
 const MIN_PIECE_BYTES = 1_024;
 
 /**
@@ -104,14 +84,9 @@ class PartWriter {
     };
   }
 
-  /**
-   * Adds one Yjs client's structs (Yjs's units of content) to the update that is being built, until the update reaches
-   * its size limit. If a struct depends on another client's struct that the receiver lacks, that one is added first.
-   */
+  /** Writes one client's structs, each after its dependencies, until the part is full. */
   #fill(client: number): void {
-    // A stack of Yjs client ids, for a depth-first walk through dependencies. Each client, an editor of the document,
-    // has a sequence of structs (Yjs's units of content). If a client's next struct depends on a struct of another
-    // client, that other client is pushed, so that its struct is added to the outgoing Yjs update first.
+    // A stack of clients, each waiting for a struct of the next.
     const waiting = [client];
     while (!this.#isFull) {
       const cursor = this.#cursors.get(waiting.at(-1)!)!;
@@ -126,30 +101,20 @@ class PartWriter {
     }
   }
 
-  /**
-   * Looks for a dependency of `struct` (Yjs's unit of content) that the receiver lacks, and that has not yet been
-   * written to the delta. The dependencies are the items between which it was inserted, or else its parent.
-   * @returns the Yjs client id of that dependency's author, or `undefined` if no dependency is missing
-   */
+  /** The client of an unwritten struct that `struct` depends on, if any: its neighbours at insertion, or its parent. */
   #neededBy(struct: Struct): number | undefined {
     if (!('content' in struct)) return undefined;
     const { origin, rightOrigin, parent } = struct;
-    // A Yjs item normally refers to the items that were to its left and right when it was inserted. Only if it had
-    // neither does it refer to its parent, the list or text that contains it.
+    // Only the first item of a list or text refers to its parent.
     const ids = origin === null && rightOrigin === null ? [idOf(parent)] : [origin, rightOrigin];
     return ids.find((id) => id !== null && id.clock >= (this.#cursors.get(id.client)?.clock ?? 0))?.client;
   }
 
-  /**
-   * Writes a Yjs struct into the current part of the delta, or as much of the struct as fits.
-   * @returns false if the struct exceeds `maxValueBytes`
-   */
+  /** Writes a struct, or as much of it as fits. @returns false if it exceeds `maxValueBytes` */
   #take(cursor: ClientCursor, struct: Struct): boolean {
     const offset = cursor.clock - struct.id.clock;
     const room = Math.max(this.#limits.maxBytes - this.#bytes, MIN_PIECE_BYTES);
-    // Finds how much of the Yjs struct fits the free bytes in this part of the delta, by doubling and halving a guess.
-    // For text, the first guess is one character per free byte. For a run of list values it is one value, because their
-    // size is known only after encoding.
+    // A character takes at least one byte. The size of other values is known only after encoding.
     let end = cutAt(struct, offset, offset + (isText(struct) ? room : 1));
     let bytes = this.#encoded(struct, offset, end);
     while (bytes.length < room / 2 && end < struct.length) {
@@ -176,10 +141,7 @@ class PartWriter {
     return encoder.toUint8Array();
   }
 
-  /**
-   * The Yjs delete set of this part of the delta, as the numbers to encode: the number of clients, then for each its
-   * id, its number of ranges, and their clocks and lengths.
-   */
+  /** The delete set: the number of clients, then for each its id, its number of ranges, and each clock and length. */
   #deletions(): readonly number[] {
     const cursors = [...this.#cursors];
     const isLast = cursors.every(([, { index, structs, isStuck }]) => index === structs.length || isStuck);
@@ -187,8 +149,7 @@ class PartWriter {
       const ranges = isLast ? deletedIn(cursor, 0, 0) : deletedIn(cursor, cursor.fromIndex, cursor.fromClock);
       return ranges.length === 0 ? [] : [[client, ranges]];
     });
-    // Flatten the deleted ranges with a plain loop, not with `flat` or spread arguments, because their starts and
-    // lengths may amount to a million numbers.
+    // Neither `flat` nor spread: there may be a million numbers.
     const numbers = [all.length];
     for (const [client, ranges] of all.sort(([a], [b]) => b - a)) {
       numbers.push(client, ranges.length / 2);
@@ -217,21 +178,13 @@ function endOf(struct: Struct): number {
   return struct.id.clock + struct.length;
 }
 
-/**
- * Yjs stores a nested list, text or map as one item (`Y.Item`) of its enclosing collection. Given such a nested
- * collection, returns the id of that item. Returns `null` for a collection at the top level of the document, which has
- * no item.
- */
+/** The id of the item that contains a list, text or map; `null` for a root type. */
 function idOf(parent: Y.Item['parent']): Y.ID | null {
   if (parent === null || typeof parent !== 'object') return null;
   return 'clock' in parent ? parent : (parent._item?.id ?? null);
 }
 
-/**
- * Lists the deleted ranges in the content that one Yjs client has created. Yjs numbers each client's content with a
- * counter, its clock. The ranges lie between `fromClock` and `end`, the clock up to which this client's content has
- * been encoded for sending so far. The result is a flat list of pairs: start clock, length, start clock, length …
- */
+/** Lists the deleted ranges from `fromClock` up to the cursor's clock, flattened: clock, length, clock, length … */
 function deletedIn({ structs, clock: end }: ClientCursor, fromIndex: number, fromClock: number): number[] {
   const ranges: number[] = [];
   let lastEnd = -1;
@@ -247,10 +200,7 @@ function deletedIn({ structs, clock: end }: ClientCursor, fromIndex: number, fro
   return ranges;
 }
 
-/**
- * Returns the text or the array of values in a Yjs struct (one run of a document's content). Only such content can be
- * cut into pieces to keep a Yjs update small, so any other struct gives `undefined`.
- */
+/** Returns a struct's content if it can be split: text, or a run of list values. */
 function partsOf(struct: Struct): string | readonly unknown[] | undefined {
   if (!('content' in struct)) return undefined;
   const { str, arr } = struct.content as { readonly str?: string; readonly arr?: readonly unknown[] };
@@ -261,11 +211,7 @@ function isText(struct: Struct): boolean {
   return typeof partsOf(struct) === 'string';
 }
 
-/**
- * Chooses where to split a Yjs struct (a run of content, such as text or list values). Returns a position at or near
- * `end`, and after `offset`. If the struct cannot be split, or `end` is at or beyond its end, returns the struct's
- * length.
- */
+/** Returns the offset near `end` at which a struct can be split, or its length if it cannot. */
 function cutAt(struct: Struct, offset: number, end: number): number {
   const parts = partsOf(struct);
   if (parts === undefined || end >= struct.length) return struct.length;

@@ -13,32 +13,21 @@ const MAX_ATTEMPTS = 8;
 
 export interface HolePuncherPort {
   readonly meet: NonNullable<Transport['meet']>;
-  /**
-   * Whether to accept this peer's WebRTC offer, which starts a hole-punching attempt. Accepting it reveals this node's
-   * IP addresses to the peer.
-   */
+  /** Whether to accept an offer from this peer, which reveals this node's IP addresses to it. */
   admits(peer: PeerId): boolean;
   /** The STUN servers from which to learn this node's public address. */
   stun(): readonly Candidate[];
-  /**
-   * Whether the peer accepts ICE candidates whose host is an mDNS name (`….local`). A peer of link protocol v1 refuses
-   * an offer or answer that has one.
-   */
+  /** Whether the peer accepts mDNS candidates. Link protocol v1 refuses a description that has one. */
   acceptsMdnsNames(peer: PeerId): boolean;
   signal(word: SignallingMessage): void;
-  /**
-   * Called when hole punching has opened a direct connection to the peer.
-   * @param begins whether this node is the initiator of the Noise handshake on that connection
-   */
+  /** Called with a direct connection. `begins`: whether this node initiates the handshake. */
   opened(peer: PeerId, connection: Connection, begins: boolean): void;
 }
 
 interface Attempt {
   readonly number: number;
   readonly abort: AbortController;
-  /**
-   * Called when the peer answers this node's WebRTC offer for a direct connection. `end` describes the peer's endpoint.
-   */
+  /** Receives the peer's answer to this node's offer. */
   answered(end: EndpointDescription): void;
 }
 

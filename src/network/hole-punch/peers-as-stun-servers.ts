@@ -11,9 +11,8 @@ import { answerStun } from '../../transport/rtc/rtc-transport.ts';
 const MAX_STUN_SERVERS = 2;
 
 /**
- * Picks STUN servers: the last `ws://` or `rtc://` addresses in the list.
- * @param dialled the addresses at which this node dialled its current links. They may come from peers, so only IP
- *   addresses and well-formed host names pass
+ * Picks STUN servers from the most recently dialled addresses.
+ * @param dialled addresses of current links, the latest last. They may come from peers, so only plain hosts pass
  */
 export function stunServers(dialled: readonly string[]): readonly Candidate[] {
   const servers = dialled.map(parseAddress).flatMap(({ scheme, host, port }) => {
@@ -23,10 +22,7 @@ export function stunServers(dialled: readonly string[]): readonly Candidate[] {
   return servers.slice(-MAX_STUN_SERVERS);
 }
 
-/**
- * Serves STUN at the UDP port of the same number as each `ws://` listening address.
- * @returns a function that stops these STUN servers
- */
+/** Serves STUN at the UDP port of the same number as each `ws://` listening address. @returns a function that stops */
 export function serveStunAt(listening: readonly string[]): () => void {
   // Errors are ignored: without STUN, hole punching merely succeeds less often.
   const answering = listening

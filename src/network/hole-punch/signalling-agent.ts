@@ -12,11 +12,7 @@ import type { EndpointDescription } from '../../transport/rtc/ice-dtls-parameter
 
 /** The name of the agent that exchanges hole-punching offers and answers. It is the same on every node. */
 export const SIGNALLING_AGENT = 'direct';
-/**
- * The node passes each outgoing WebRTC offer or answer ({@link SignallingMessage}) to the hole-punching agent as a
- * fact, and the agent sends it to the peer. This is the wire (the local subscription name) by which the agent
- * recognises those facts.
- */
+/** The wire on which the node hands the agent each outgoing {@link SignallingMessage}. */
 export const SIGNAL_WIRE = '/word';
 
 const MARKS = { offer: 'direct-offer', answer: 'direct-answer' } as const;
@@ -37,10 +33,7 @@ const signalSchema = z.object({
   candidates: z.array(candidate).check(z.maxLength(MAX_CANDIDATES)),
 });
 
-/**
- * A WebRTC offer or answer for hole punching, sent to or received from `peer`. The field `number` identifies an offer,
- * and the answer to that offer repeats it.
- */
+/** An offer or an answer, to or from `peer`. An answer has the `number` of its offer. */
 export interface SignallingMessage {
   readonly peer: PeerId;
   readonly number: number;

@@ -25,10 +25,7 @@ import { StepContext } from './step-context.ts';
 import { PartialViews } from './views/partial-views.ts';
 
 const SHUFFLE_JITTER_PERCENT = 10;
-/**
- * The shuffle interval is multiplied by this while membership does not change (our choice). The default interval of one
- * minute then becomes 8 minutes.
- */
+/** The shuffle interval is multiplied by this while membership does not change (our choice: to 8 minutes). */
 const IDLE_SHUFFLE_FACTOR = 8;
 
 export class HyParView {
@@ -57,10 +54,7 @@ export class HyParView {
     return this.#views.active.members.map(({ contact }) => contact.peer);
   }
 
-  /**
-   * The neighbours that are leaves, oldest first. A leaf cannot be dialled, or only receives or only sends, and takes
-   * no slot of the active view.
-   */
+  /** The neighbours that are leaves, oldest first. */
   get leaves(): readonly PeerId[] {
     return this.#views.active.leaves.map(({ contact }) => contact.peer);
   }
@@ -168,9 +162,7 @@ export class HyParView {
   }
 
   #onShuffleTimer(): void {
-    // Lengthen the interval until the next HyParView shuffle (an exchange of peer samples) if this node has seen no
-    // member come or go since the last one. In a small topic every member soon knows all others, so frequent shuffles
-    // add nothing.
+    // Shuffle rarely without churn: in a small topic, every member soon knows all others.
     const calm = this.#views.takeChurn() ? 1 : IDLE_SHUFFLE_FACTOR;
     this.#setShuffleTimer(jittered(calm * this.#config.shuffleIntervalMs, SHUFFLE_JITTER_PERCENT, this.#random));
     this.#search.clearAvoided();
@@ -185,10 +177,7 @@ export class HyParView {
     this.#search.fill();
   }
 
-  /**
-   * Replaces the oldest of the neighbours that forward no rumors, but only if the active view is full. Neighbours in
-   * the `leaf` role are exempt, because they have nothing to forward.
-   */
+  /** Replaces the oldest neighbour that forwards nothing, if the active view is full. Leaves are exempt. */
   #onSilenceNoticed(peers: readonly PeerId[]): void {
     const { isFull, members } = this.#views.active;
     const silent = isFull ? members.find(({ contact }) => peers.includes(contact.peer)) : undefined;
@@ -199,8 +188,7 @@ export class HyParView {
     const link = this.#views.active.get(peer);
     if (link !== undefined) this.#views.down(link, 'lost');
     const request = this.#search.requests.take(peer);
-    // The link closed while a request to the peer was pending. The peer stays in the passive view, since it is probably
-    // alive: it may have closed the link as idle just before the request arrived.
+    // The peer is probably alive: it may have closed an idle link just before the request arrived.
     if (request !== undefined) this.#search.failed(request, true);
     else if (link !== undefined) this.#search.fill();
   }

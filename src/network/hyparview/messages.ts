@@ -5,10 +5,7 @@
  */
 import type { PeerId } from '../../base/ids.ts';
 
-/**
- * A member of the topic and its signed address record. The core never looks inside the record: the caller checks it
- * first, and leaves out contacts whose record is invalid or says "not dialable".
- */
+/** A member and its signed address record, which is opaque here. The caller omits invalid and undialable ones. */
 export interface OverlayContact {
   readonly peer: PeerId;
   readonly record: Uint8Array | undefined;
@@ -20,10 +17,7 @@ export interface OverlayContact {
  */
 export type Priority = 'low' | 'high' | 'probe';
 
-/**
- * Identifies a Join or Neighbor request and the neighbour link that it creates, so that a late message about an earlier
- * link is ignored (test/rules.md#h13). A u32 from a counter of the peer that sends the request.
- */
+/** Identifies a request and the link it leads to (test/rules.md#h13). A u32, counted by the peer that asks. */
 export type Generation = number;
 
 export type Join = {
@@ -47,20 +41,14 @@ export type Neighbor = {
   readonly leaf: boolean;
   readonly record: Uint8Array | undefined;
 };
-/**
- * The reply to HyParView's Neighbor message, by which a peer asks to join the receiver's active view. `offer` names a
- * third peer that is looking for a neighbour, which the requester can ask (test/rules.md#offers).
- */
+/** The answer to a Neighbor. `offer`: another peer that is looking for a neighbour (test/rules.md#offers). */
 export type NeighborReply = {
   readonly type: 'NeighborReply';
   readonly generation: Generation;
   readonly accepted: boolean;
   readonly offer: OverlayContact | null;
 };
-/**
- * Ends a neighbour link. `alive`: the sender stays in the topic. `offer`: another peer that is looking for a neighbour,
- * which the receiver can ask instead.
- */
+/** Ends a neighbour link. `alive`: the sender stays in the topic. `offer`: as in NeighborReply. */
 export type Disconnect = {
   readonly type: 'Disconnect';
   readonly generation: Generation;
@@ -68,10 +56,8 @@ export type Disconnect = {
   readonly offer: OverlayContact | null;
 };
 /**
- * HyParView's Shuffle: a message that takes a random walk, so that its sender (`origin`) can exchange passive-view
- * entries with the node where the walk ends. `generation`: the number of the Join or Neighbor request that made the two
- * peers of this hop neighbours. `contacts`: the peers that the origin offers, at most 8. `nonce`: a 32-bit counter of
- * the origin's Shuffles, starting at 1, which matches a reply to its Shuffle.
+ * A random walk that exchanges passive-view entries. `generation`: that of the link over which it comes. `contacts`: at
+ * most 8. `nonce`: a u32 from 1, new for each Shuffle of an origin.
  */
 export type Shuffle = {
   readonly type: 'Shuffle';
@@ -95,42 +81,29 @@ export type ShuffleReply = {
 export type OverlayMessage =
   Join | JoinReply | ForwardJoin | Neighbor | NeighborReply | Disconnect | Shuffle | ShuffleReply;
 
-/**
- * The nonce that marks an unsolicited HyParView ShuffleReply. A node sends such a message just before it disconnects a
- * neighbour, to suggest other peers to which that neighbour can connect.
- */
+/** The nonce of the ShuffleReply before a Disconnect. */
 export const PARTING_NONCE = 0;
 
 /**
- * The timers of the HyParView state machine. `shuffle` starts the periodic exchange of known peers with another member.
- * `requests` checks whether a Join or Neighbor request has timed out. `repair` retries the search for neighbours to
- * fill the active view. At most one timer of each kind is set at a time.
+ * The core's timers. `requests`: a request may have expired. `repair`: look for neighbours again. At most one of each
+ * is set at a time.
  */
 export type OverlayTimer = 'shuffle' | 'requests' | 'repair';
 
-/**
- * A node's role in an overlay. A `leaf` cannot be dialled, or only receives or only sends rumors. It links to members
- * without taking a slot of their active views, and accepts no neighbours itself (test/rules.md#leaves).
- */
+/** A node's role in an overlay. A leaf cannot be dialled, or only hears or only tells (test/rules.md#leaves). */
 export type OverlayRole = 'member' | 'leaf';
 
 /** An input of the HyParView core. */
 export type OverlayInput =
   /** The first input, with this node's address record. */
   | { readonly type: 'Started'; readonly role: OverlayRole; readonly record: Uint8Array | undefined }
-  /**
-   * This node has a new address record. If `isDialable` is true, other peers can now dial this node, so it stops being
-   * a leaf (a node that takes no slot in active views) and becomes a full member of the overlay.
-   */
+  /** This node has a new address record. With `isDialable`, a leaf becomes a member. */
   | { readonly type: 'RecordChanged'; readonly record: Uint8Array | undefined; readonly isDialable?: boolean }
   /** Join through one of these peers. The core asks the first 8, one after another. */
   | { readonly type: 'JoinRequested'; readonly contacts: readonly OverlayContact[] }
   /** Ask this peer from the topic's address book to become a neighbour, in case it is across a network partition. */
   | { readonly type: 'ProbeRequested'; readonly contact: OverlayContact }
-  /**
-   * Drop this neighbour and find another, because most of its recent rumors failed the app's schema, or were duplicates
-   * of rumors that it had already sent to this node.
-   */
+  /** Most of what a neighbour sends is useless, so it is to be replaced. */
   | { readonly type: 'Dismissed'; readonly peer: PeerId }
   /** These neighbours, oldest first, forward nothing. If the active view is full, one of them is replaced. */
   | { readonly type: 'SilenceNoticed'; readonly peers: readonly PeerId[] }
@@ -145,17 +118,11 @@ export type OverlayInput =
 
 /** An effect that the HyParView core asks its caller to perform. */
 export type OverlayEffect =
-  /**
-   * Send a message over the existing link to the peer. If the link is gone, drop the message without reporting a
-   * failure: the core learns of the lost link from the input `LinkLost`.
-   */
+  /** Send over the open link. If it is gone, do nothing: `LinkLost` has come or will. */
   | { readonly type: 'Send'; readonly to: PeerId; readonly message: OverlayMessage }
   /** Send a request to the peer, and dial it first if there is no link. */
   | { readonly type: 'Connect'; readonly to: OverlayContact; readonly message: Join | Neighbor }
-  /**
-   * This topic no longer needs the link to the peer. Send the messages that are queued for the peer, and then close the
-   * link, unless another topic or another part of the node still needs it.
-   */
+  /** This topic no longer needs the link. Send what is queued first, and keep the link if something else needs it. */
   | { readonly type: 'Close'; readonly peer: PeerId }
   | { readonly type: 'SetTimer'; readonly timer: OverlayTimer; readonly delayMs: number }
   | { readonly type: 'Emit'; readonly event: OverlayEvent };
@@ -167,25 +134,16 @@ export type OverlayEffect =
  */
 export type DownReason = 'displaced' | 'evicted' | 'left' | 'lost' | 'leaving' | 'dismissed';
 
-/**
- * Why the core ignored a message, for metrics. A reason is no proof of malice: most also occur when two honest peers
- * send each other messages at the same time.
- */
+/** Why the core ignored a message, for counters. No proof of malice: most of these also happen when messages cross. */
 export type IgnoredReason =
   'from-ourselves' | 'not-a-neighbor' | 'own-shuffle' | 'stale-generation' | 'too-many-shuffles' | 'unknown-reply';
 
 export type OverlayEvent =
   | { readonly type: 'NeighborUp'; readonly peer: PeerId }
   | { readonly type: 'NeighborDown'; readonly peer: PeerId; readonly reason: DownReason }
-  /**
-   * This node has no neighbours in the topic, and no peers left to ask. The caller should pass in members from the
-   * topic's address book, with the input `JoinRequested`. The event repeats with exponential back-off.
-   */
+  /** No neighbours, and nobody left to ask. Answer with `JoinRequested`. It repeats with exponential back-off. */
   | { readonly type: 'Isolated' }
-  /**
-   * Newly received contacts, for the topic's address book. Contacts in a Shuffle that this node only forwards are
-   * excluded: they are its neighbours' neighbours, and links to them would form cliques in the overlay.
-   */
+  /** New contacts for the address book. Those of a forwarded Shuffle are left out: links to them would form cliques. */
   | { readonly type: 'Learned'; readonly contacts: readonly OverlayContact[] }
   | {
       readonly type: 'Ignored';

@@ -10,23 +10,13 @@ const SALT_DIGITS = 16;
 const CODE_DIGITS = 6;
 
 export interface BlindedId {
-  /**
-   * The text that stands for the peer id in an mDNS announcement: 16 random hex digits, then 16 hex digits of a hash of
-   * those and the peer id.
-   */
+  /** The announced value: 16 hex digits of salt, then 16 of a hash. */
   readonly shown: string;
-  /**
-   * The secret that a pal puts into the address when it dials the announcing node on the LAN, 32 hex digits. Only peers
-   * that know the unblinded peer id can compute it.
-   */
+  /** The access key of the LAN listener, 32 hex digits. Only peers that know the id can compute it. */
   readonly key: string;
 }
 
-/**
- * Blinds a peer id with a salted hash, so that only those who know the id recognise it in an mDNS announcement.
- * @param salt 16 random hex digits, which are hashed with the id so that the result differs each time. More are
- *   ignored, so a received blinded id, which begins with its salt, can be passed whole
- */
+/** Blinds a peer id. @param salt 16 hex digits. More are ignored, so an announced value can serve as its own salt */
 export function blindedIdOf(peer: PeerId, salt: string): BlindedId {
   const own = salt.slice(0, SALT_DIGITS);
   const hash = hashOf('hearsay/1 nearby', own, peer);
@@ -36,20 +26,15 @@ export function blindedIdOf(peer: PeerId, salt: string): BlindedId {
 export interface TopicTag {
   /** The hash that stands for the topic in an mDNS announcement: 8 hex digits. */
   readonly tag: string;
-  /**
-   * The secret that a member puts into the address when it dials the announcing node on the LAN, 32 hex digits. Only
-   * members of the topic can compute it.
-   */
+  /** The access key of the LAN listener, 32 hex digits. Only members of the topic can compute it. */
   readonly key: string;
 }
 
 /**
- * Computes the short hash (tag) that stands for a topic in a node's mDNS announcement. Members of the topic on the same
- * LAN compute the same hash, and so recognise the node as a member.
+ * The tag by which members of a topic recognise each other.
  * @param topic the topic's name on the wire, which only members know
- * @param id the random id of the announcement. It changes every 15 minutes, and the tag changes with it
- * @param host the IP address from which the announcement is sent. It is part of the hash, so that another machine
- *   cannot replay the tag and identify members by seeing who dials it
+ * @param id the announcement's id. It changes every 15 minutes, and the tag with it
+ * @param host the announcement's source address, so that another host cannot replay the tag to see who dials
  */
 export function topicTag(topic: string, id: string, host: string): TopicTag {
   const hash = hashOf('hearsay/1 nearby member', id, host, topic);

@@ -13,34 +13,22 @@ import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import type { Announcement } from './dns-sd-record.ts';
 
-/**
- * How long this node keeps its mDNS instance name, listening port and blinded peer id. It then changes all three, so
- * that observers cannot track it.
- */
+/** How long an instance name, port and salt are used before they rotate. */
 export const ROTATE_MS: number = 15 * 60_000;
 /** How many times each new mDNS announcement or query is sent, because Wi-Fi loses packets. */
 const SEND_COUNT = 2;
 const RESEND_MS = 1_000;
-/**
- * The least time between two mDNS announcements, however many queries arrive (our choice). It is short enough that two
- * pals on a LAN connect within a second, even if this limit delays two announcements before one pal dials the other.
- */
+/** The least time between two announcements (our choice: two delayed ones still let pals connect within a second). */
 const ANNOUNCE_INTERVAL_MS = 250;
-/**
- * The least time between two mDNS queries (our choice). Few queries are needed: a pal that joins the LAN announces
- * itself unasked, so this node mainly queries when a pal has lost its link, or a topic its neighbours.
- */
+/** The least time between two queries (our choice: few are needed, since a pal that arrives announces itself). */
 const QUERY_INTERVAL_MS = 1_000;
-/**
- * The mDNS query interval while the user searches the LAN for new people. A person who has not answered for `GONE_MS`
- * is removed from the results.
- */
+/** The query interval during a search for people. A person who has not answered for `GONE_MS` leaves the list. */
 const LOOK_INTERVAL_MS = 10_000;
 const GONE_MS = 35_000;
 
 /**
- * The window of the rate limits on new mDNS announcements, per host and in all. Checking whether an announcement is
- * from a pal costs one hash for every pal without a link. The limits keep that below half a second of CPU a minute.
+ * The window of the rate limits on new announcements. Each costs a hash for every unlinked pal, and the limits keep
+ * that below half a second of CPU a minute.
  */
 const WINDOW_MS = 60_000;
 const MAX_NEW_PER_HOST = 16;
@@ -71,10 +59,7 @@ export type NearbyInput =
       readonly announcement: Announcement;
       readonly isGone: boolean;
     }
-  /**
-   * There is reason to search the local network for peers again: this node has no link to one of its pals, has no
-   * neighbour in one of its topics, or has moved to another network.
-   */
+  /** A pal has no link, a topic has no neighbour, or this node changed networks. */
   | { readonly type: 'Missed' }
   | { readonly type: 'TopicOpened' }
   /** The user started or stopped searching the LAN for new people. */
@@ -87,10 +72,7 @@ export type NearbyEffect =
   /** Choose a new mDNS instance name, listening port and blinded peer id, so that observers cannot track this node. */
   | { readonly type: 'Rotate' }
   | { readonly type: 'Meet'; readonly peer: PeerId; readonly host: string; readonly announcement: Announcement }
-  /**
-   * Dial a host in the local network, in order to find a neighbour for a topic in which this node has none. The host's
-   * mDNS announcement lists a salted hash of that topic, so the host appears to be a member.
-   */
+  /** Dial a host whose tags match a topic in which this node has no neighbour. */
   | { readonly type: 'Visit'; readonly topic: string; readonly host: string; readonly announcement: Announcement }
   /** Show this list of people to the user. */
   | { readonly type: 'Show'; readonly people: readonly DiscoveredPerson[] }
@@ -125,21 +107,11 @@ export class DiscoveryCore {
   #queriesLeft = 0;
   #queriedMs = -Infinity;
   #isLooking = false;
-  /**
-   * The blinded ids (salted hashes of peer ids) that this node has seen in other nodes' mDNS announcements. Each maps
-   * to the pal whose peer id gives that hash, if such a pal was found.
-   */
+  /** Blinded ids seen so far, each with the pal that it matched, if any. */
   readonly #known = new Map<string, SeenBlindedId>();
-  /**
-   * The lists of topic tags (salted hashes of topic names) in other nodes' announcements that were already compared
-   * with this node's topics. A repeated announcement then costs no more hashing.
-   */
+  /** Tag lists that have been matched against this node's topics. */
   readonly #seenTags = new Set<string>();
-  /**
-   * For each host on the LAN, how many of its mDNS announcements in the current rate-limit window had content that this
-   * node had not seen before. These are limited because they cost CPU time: an announcement has only salted hashes of a
-   * peer id and of topic names, so this node must hash its own pals' ids and topic names to find a match.
-   */
+  /** The number of new announcements in the current window, by host. */
   readonly #new = new Map<string, number>();
   #windowMs = -Infinity;
   /** The people found so far while the user searches the LAN for new friends, by mDNS instance name. */
@@ -169,8 +141,7 @@ export class DiscoveryCore {
       case 'Missed':
         return this.#onMissed();
       case 'TopicOpened':
-        // A new topic needs a new mDNS announcement, which includes the topic's tag (salted hash). It is delayed,
-        // because several topics often open at once and one announcement covers all.
+        // Rotation is delayed, because several topics often open at once and one new announcement covers all.
         this.#rotateAtMs = Math.min(this.#rotateAtMs, this.#nowMs + RESEND_MS);
         return this.#onMissed();
       case 'LookChanged':
@@ -188,12 +159,7 @@ export class DiscoveryCore {
     this.#announce(SEND_COUNT);
   }
 
-  /**
-   * Searches the local network again, after this node has lost its link to a pal or its last neighbour in a topic. To
-   * save hashing, each mDNS announcement is checked only once, and only against the pals and topics that have no link
-   * at the time. An announcement that matched nothing may match now, so this forgets the earlier checks and sends a new
-   * mDNS query.
-   */
+  /** Forgets unrecognised announcements and queries again: they may belong to pals that were not missing before. */
   #onMissed(): void {
     for (const [disguise, { peer }] of this.#known) if (peer === undefined) this.#known.delete(disguise);
     this.#seenTags.clear();
@@ -203,8 +169,7 @@ export class DiscoveryCore {
   #onLookChanged(isLooking: boolean): void {
     this.#isLooking = isLooking;
     this.#people.clear();
-    // The user's display name is announced only during a search for new people. Change the announced random identifiers
-    // when a search starts or ends, so that observers cannot tie that name to earlier or later announcements.
+    // Rotate, so that the public display name cannot be linked to earlier or later announcements.
     this.#effects.push({ type: 'Rotate' });
     if (isLooking) this.#query(SEND_COUNT);
   }
@@ -237,11 +202,7 @@ export class DiscoveryCore {
     return added;
   }
 
-  /**
-   * Whether an announcement has topic tags (salted hashes of topic names) that were not yet compared with this node's
-   * topics, and the rate limit allows the comparison. Even a node that was seen before can have new tags, because they
-   * differ for each of its addresses.
-   */
+  /** Whether an announcement has tags that were not matched yet. A node has different tags at each of its addresses. */
   #hasNewTags(host: string, { members }: Announcement, isAllowed: boolean): boolean {
     const tags = members?.join('');
     if (tags === undefined || this.#seenTags.has(tags) || !(isAllowed || this.#allowsNew(host))) return false;
@@ -265,9 +226,7 @@ export class DiscoveryCore {
   #notePerson(host: string, { id, port, name }: Announcement, isGone: boolean): void {
     const before = this.#people.get(id);
     if (isGone || name === undefined) {
-      // This mDNS announcement says that a person has left, or no longer gives a name. Remove that person from the list
-      // of people found in the local network, but only if the announcement comes from the same IP address as the one
-      // that added them.
+      // Only the host that announced a person can withdraw the announcement.
       if (before?.host === host && this.#people.delete(id)) this.#show();
     } else if (before === undefined) {
       this.#people.set(id, { id, name, host, port, seenMs: this.#nowMs });
@@ -297,10 +256,7 @@ export class DiscoveryCore {
     this.#queryAtMs = Math.min(this.#queryAtMs, Math.max(this.#nowMs, this.#queriedMs + QUERY_INTERVAL_MS));
   }
 
-  /**
-   * Emits the effects that are due: changing the announced identifiers, announcing, and querying by mDNS. Then sets the
-   * timer for the next one.
-   */
+  /** Emits the rotation, announcement and query that are due, and sets the timer for the next one. */
   #due(): void {
     if (this.#rotateAtMs <= this.#nowMs) {
       this.#rotateAtMs = Infinity;

@@ -6,10 +6,7 @@
  */
 import { isPersonName } from '../../marks/name-validation.ts';
 
-/**
- * The number of topic tags, which are hashes of topic names, in every mDNS announcement (our choice). A node with fewer
- * topics adds decoys. This many tags fit into one string of a DNS TXT record.
- */
+/** Topic tags in one announcement (our choice: they fit into one TXT string). */
 export const MAX_TAGS = 16;
 /** The service type of DNS-SD. */
 export const SERVICE = '_hearsay._tcp.local';
@@ -18,15 +15,9 @@ export interface Announcement {
   /** The name of this announcement in DNS-SD (its service instance name): 16 random hex digits. */
   readonly id: string;
   readonly port: number;
-  /**
-   * The blinded peer id: 16 random hex digits, then 16 hex digits of a hash of those and the peer id. Only peers that
-   * know the id can recognise it.
-   */
+  /** The blinded peer id: 16 hex digits of salt and 16 of a hash. Only peers that know the id can recognise it. */
   readonly disguise?: string | undefined;
-  /**
-   * Salted hashes of the names of the announcing node's topics, 8 hex digits each, padded with random values to a list
-   * of 16. Members of a topic or group can compute its hash, and so recognise it. To anybody else, all 16 look random.
-   */
+  /** 16 topic tags of 8 hex digits. Members of a topic or group recognise its tag; to others all look random. */
   readonly members?: readonly string[] | undefined;
   /** The user's display name, present only while the user searches the LAN for new people. */
   readonly name?: string | undefined;

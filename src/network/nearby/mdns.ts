@@ -23,10 +23,7 @@ export interface MdnsListener {
 type MakeSocket = typeof multicastDns;
 type Records = Parameters<multicastDns.MulticastDNS['respond']>[0];
 
-/**
- * Loads the optional package `multicast-dns`.
- * @throws HearsayError `HEARSAY_NOT_SUPPORTED` if the package is missing
- */
+/** @throws HearsayError `HEARSAY_NOT_SUPPORTED` if the package is missing */
 export const loadMulticast: () => Promise<MakeSocket> = lazily(async () => {
   // Bundlers only leave out a missing package if its import is in a `try`.
   try {
@@ -45,10 +42,7 @@ export class Mdns {
   /** One socket for each network, by this node's address in it. */
   readonly #sockets: ReadonlyMap<string, multicastDns.MulticastDNS>;
 
-  /**
-   * Opens one mDNS socket for each network.
-   * @param hosts this node's address in each network
-   */
+  /** @param hosts this node's address in each network */
   constructor(makeSocket: MakeSocket, hosts: readonly string[], listener: MdnsListener) {
     const open = (host: string): multicastDns.MulticastDNS => {
       const socket = makeSocket({ interface: host, bind: '0.0.0.0' });
@@ -58,8 +52,7 @@ export class Mdns {
       });
       socket.on('response', ({ answers = [] }, { address }) => {
         const port = answers.find((answer) => answer.type === 'SRV' && answer.name.endsWith(SERVICE));
-        // The node may dial the source of an announcement, and the socket also gets unicast packets from any network.
-        // So the source must be on the local link (RFC 6762, section 11).
+        // The source may be dialled, and unicast comes from anywhere, so require the local link (RFC 6762, section 11).
         if (port?.type !== 'SRV' || !isOnLink(address)) return;
         const text = answers.flatMap((answer) =>
           answer.type === 'TXT' && answer.name === port.name ? [answer.data].flat() : [],

@@ -55,15 +55,9 @@ export interface NearbyPort {
   missing(): readonly PeerId[];
   /** This node's topics and groups, by their names on the wire. `isAlone`: the overlay has no neighbour. */
   topics(): readonly { readonly topic: string; readonly isAlone: boolean }[];
-  /**
-   * Dials the address of a node on the LAN that has announced itself as a member of the topic, and asks that node to
-   * become a neighbour in the topic's HyParView overlay.
-   */
+  /** Dials a member of a topic, and joins the overlay through it. */
   visit(topic: string, address: string): void;
-  /**
-   * Opens a LAN listener that accepts a connection only if its URL ends in `/near/<access key>`, and `admits` approves
-   * that key.
-   */
+  /** Opens a LAN listener that accepts only URLs ending in `/near/<access key>`, if `admits` approves the key. */
   openGate(address: string, admits: (key: string) => boolean): Promise<Listening>;
   meet(peer: PeerId, address: string): void;
   /**
@@ -83,15 +77,9 @@ export interface NearbyPort {
 export interface Nearby {
   /** The people on the LAN who are searching for friends now. The stream behind `node.nearby$`. */
   readonly people$: Observable<readonly NearbyPerson[]>;
-  /**
-   * Starts announcing this node to pals by mDNS, if the user has allowed that with the node option `nearby`.
-   * @throws HearsayError `HEARSAY_NOT_SUPPORTED`
-   */
+  /** Starts announcing to pals, if `showsPals` is set. @throws HearsayError `HEARSAY_NOT_SUPPORTED` */
   start(): Promise<void>;
-  /**
-   * Sends another mDNS query on the local network. Called when this node has no link to one of its pals, or has lost a
-   * neighbour in a topic.
-   */
+  /** Queries the network again, because a pal has no link or a topic has lost a neighbour. */
   missed(): void;
   topicOpened(): void;
   close(): Promise<void>;

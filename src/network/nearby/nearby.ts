@@ -25,16 +25,10 @@ import { PalPairingSession } from './pal-pairing-session.ts';
 const SEARCH_MS: number = 10 * 60_000;
 const LOOPBACK = '127.0.0.1';
 
-/**
- * The service record that this node currently advertises by mDNS, and the listener (`gate`) that accepts connections
- * from the LAN at the advertised port. Both are replaced every 15 minutes.
- */
+/** This node's current announcement and its LAN listener (`gate`). Both are replaced every 15 minutes. */
 interface OwnAnnouncement {
   readonly announcement: Announcement;
-  /**
-   * The salted hashes of topic names that this node announces by mDNS, so that other members of those topics can find
-   * it. There is one list for each local network, keyed by this node's IP address in that network.
-   */
+  /** The announced topic tags, by this node's address in each network. */
   readonly members: ReadonlyMap<string, readonly string[]>;
   readonly gate: Listening;
 }
@@ -191,14 +185,9 @@ class MdnsNearby implements Nearby {
     this.#step({ type: 'Rotated', id: announcement.id });
   }
 
-  /**
-   * The tags (salted hashes) that stand for this node's topics in its mDNS announcement, for each of its local
-   * addresses.
-   */
+  /** The tags of this node's topics, for each of its local addresses. */
   #topicTags(id: string): ReadonlyMap<string, readonly TopicTag[]> {
-    // This node's mDNS announcement has room for at most `MAX_TAGS` topics. To choose them, sort the topics by a hash
-    // of each topic and the announcement's random id, and take the first ones. A node with more topics thus announces a
-    // different subset each time it picks a new id.
+    // With more than `MAX_TAGS` topics, a random subset is announced: the hashes differ for each announcement.
     const topics = this.#port
       .topics()
       .map(({ topic }) => ({ topic, rank: topicTag(topic, id, '').key }))
@@ -268,10 +257,7 @@ class MdnsNearby implements Nearby {
   }
 }
 
-/**
- * Pads the announced hashes of this node's topics (tags) with random ones to a fixed number, and sorts them, so that
- * observers cannot count the topics.
- */
+/** Pads tags to `MAX_TAGS` with random ones and sorts them, so that observers cannot count this node's topics. */
 function withDecoys(tags: readonly string[]): readonly string[] {
   const noise = Array.from({ length: MAX_TAGS - tags.length }, () => randomDigits().slice(0, 8));
   return [...tags, ...noise].sort();

@@ -11,22 +11,13 @@
 import { assertNever } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 
-/**
- * How often the user may start to pair with somebody on the LAN without then confirming that the two six-digit codes
- * match. Each attempt gives a man in the middle one chance in a million.
- */
+/** Pairing attempts without a confirmed code. Each gives a man in the middle one chance in a million. */
 const MAX_TRIES = 3;
-/**
- * The most peers to remember that have asked to pair with this node (to become pals by comparing a code), and that its
- * user has not chosen in turn.
- */
+/** The most peers to remember that sent a commitment, and that the user has not greeted. */
 const MAX_CALLERS = 32;
 
 export type PairingInput =
-  /**
-   * The user chose to pair with this peer. `nonce`: this node's random input to the six-digit code that both users will
-   * compare; 32 hex digits, new each time.
-   */
+  /** The user chose this peer. `nonce`: 32 random hex digits, new each time. */
   | { readonly type: 'Greeted'; readonly peer: PeerId; readonly nonce: string }
   | { readonly type: 'CommitmentReceived'; readonly from: PeerId; readonly commitment: string }
   | { readonly type: 'NonceReceived'; readonly from: PeerId; readonly nonce: string }
@@ -40,26 +31,17 @@ export type PairingEffect =
   | { readonly type: 'Compare'; readonly peer: PeerId; readonly code: string }
   /** The peer violated the protocol, so the attempt to pair with it has failed. */
   | { readonly type: 'Fail'; readonly peer: PeerId }
-  /**
-   * Refuse the poke that is being handled: the user has started to pair too often without confirming a code, or the
-   * peer broke the protocol.
-   */
+  /** Refuse the poke: too many unconfirmed attempts, or the peer broke the protocol. */
   | { readonly type: 'Refuse'; readonly reason: 'too-many-tries' | 'unexpected' };
 
 export interface PairingHashes {
   commitment(of: PeerId, nonce: string): string;
-  /**
-   * Derives the six-digit code that two users compare, from each side's peer id and nonce. The order of the arguments
-   * does not matter, so both sides get the same code.
-   */
+  /** The six-digit code for two pairs of id and nonce. Symmetric, so both sides get the same. */
   code(one: readonly [PeerId, string], other: readonly [PeerId, string]): string;
 }
 
 interface PairingAttempt {
-  /**
-   * This node's random input to the six-digit code that both users compare. It exists once the user has picked the peer
-   * from the people found on the LAN.
-   */
+  /** This node's nonce, once the user has greeted the peer. */
   nonce: string | undefined;
   isNonceSent: boolean;
   /** The hash by which the peer has committed to its nonce, before either side reveals one. */
@@ -71,11 +53,7 @@ export class Pairing {
   readonly #hashes: PairingHashes;
   /** The pairing attempts in progress, by peer, oldest first. */
   readonly #attempts = new Map<PeerId, PairingAttempt>();
-  /**
-   * Peers for which the user was shown a six-digit pairing code, and has not yet confirmed that the peer's user sees
-   * the same code. The number of pairing attempts is limited, because each gives a man in the middle a chance to match
-   * the code. Once the user confirms the code of a peer in this set, that attempt no longer counts towards the limit.
-   */
+  /** Peers whose code the user saw, and has not confirmed. Each counts towards {@link MAX_TRIES} until then. */
   readonly #compared = new Set<PeerId>();
   #tries = 0;
 
@@ -104,10 +82,7 @@ export class Pairing {
     if (this.#tries >= MAX_TRIES) return [{ type: 'Refuse', reason: 'too-many-tries' }];
     this.#tries += 1;
     const before = this.#attempts.get(peer);
-    // In a pairing attempt, each side first sends a commitment (a hash of its random nonce), and reveals the nonce only
-    // after it has the other side's commitment. If the peer's commitment has already arrived, use it for this attempt.
-    // But if this node has already revealed a nonce in response, that commitment belongs to an earlier attempt, and the
-    // peer must send a new one.
+    // A peer that has seen a nonce of this node must commit again.
     const attempt: PairingAttempt = {
       nonce,
       isNonceSent: false,
@@ -123,10 +98,7 @@ export class Pairing {
   #onCommitmentReceived(from: PeerId, commitment: string): readonly PairingEffect[] {
     const attempt = this.#attempts.get(from);
     if (attempt === undefined || attempt.isNonceSent) {
-      // The peer has started a new attempt to pair, that is, to become pals by comparing a code that derives from a
-      // random nonce of each side. For now, only store its commitment, the hash of its nonce. This node draws its own
-      // nonce and answers only when its user chooses to pair with that peer, even if the user already chose so for an
-      // earlier attempt.
+      // The peer starts a new attempt. The user has to greet it again, with a fresh nonce.
       this.#attempts.delete(from);
       this.#attempts.set(from, { nonce: undefined, isNonceSent: false, commitment });
       this.#trim();

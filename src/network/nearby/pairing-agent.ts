@@ -11,10 +11,7 @@ import type { PeerId } from '../../base/ids.ts';
 import type { PairingEffect, PairingInput, Pairing } from './numeric-comparison-pairing.ts';
 
 export const NEARBY = 'nearby';
-/**
- * The mark of the pokes by which this node passes its user's actions, such as choosing or accepting a person, to the
- * pairing state machine.
- */
+/** The mark of local pokes, whose data is a {@link PairingInput}. */
 export const COMMAND = 'nearby-command';
 const COMMITMENT = 'nearby-commitment';
 const NONCE = 'nearby-nonce';
@@ -23,10 +20,7 @@ const commitment = z.object({ commitment: z.string().check(z.regex(/^[0-9a-f]{64
 const nonce = z.object({ nonce: z.string().check(z.regex(/^[0-9a-f]{32}$/)) });
 
 export interface PairingPort {
-  /**
-   * Shows the six-digit code that the user compares with the peer's. Both sides get the same code unless there is a man
-   * in the middle.
-   */
+  /** Shows the pairing code. Both sides get the same code unless there is a man in the middle. */
   compare(peer: PeerId, code: string): void;
   failed(peer: PeerId, reason: string): void;
 }

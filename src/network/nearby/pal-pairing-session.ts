@@ -15,10 +15,7 @@ import type { PairingInput } from './numeric-comparison-pairing.ts';
 import type { DiscoveredPerson } from './discovery-core.ts';
 import type { Greeted, NearbyPerson, NearbyPort } from './nearby-types.ts';
 
-/**
- * The URL of a LAN listener must end in an access key, which normally proves that the dialler is a pal or a topic's
- * member. A node that is searching for new people admits every key, so this placeholder is enough to dial it.
- */
+/** A placeholder access key: during a search for people, the LAN listener admits every key. */
 const ANY_KEY = '0'.repeat(32);
 const NOT_GREETED = 'They have not greeted you. Look for people again.';
 
@@ -32,10 +29,7 @@ export class PalPairingSession {
   readonly #pairing: Pairing;
   readonly #ended = new ReplaySubject<void>(1);
   readonly #waiting = new Map<PeerId, Waiting>();
-  /**
-   * Keeps open the links to the people on the LAN whom the user has chosen to become pals with. Unsubscribing releases
-   * those links, which happens when this pairing session ends.
-   */
+  /** Releases the links to greeted people when the search ends. */
   readonly #links = new Subscription();
   #app: Awaited<ReturnType<NearbyPort['run']>> | undefined;
 
@@ -68,8 +62,7 @@ export class PalPairingSession {
 
   async #greet({ host, port }: DiscoveredPerson): Promise<Greeted> {
     const { peer, release } = await this.#port.greet(nearbyAddress(`ws://${host}:${port}`, ANY_KEY));
-    // Keep the link to this peer until the pairing session ends. If the session has already ended during the dial,
-    // `#links` is a closed RxJS Subscription, whose `add` calls `release` at once.
+    // If the search has ended meanwhile, `add` releases the link at once.
     this.#links.add(release);
     if (this.#links.closed) throw timedOut(NOT_GREETED);
     this.#waiting.get(peer)?.reject(refused('You greeted this person again.', 'again'));

@@ -100,10 +100,9 @@ export class NodeEvents {
   }
 
   /**
-   * Counts a node event, and emits it with a `count` field: how often the same peer or host has caused an event of this
-   * type and reason. Since peers can cause such events by the thousand, only the 1st, 2nd, 4th, 8th … is emitted. The
-   * exception is the event `dropped`, which reports dropped rumors: it is always emitted, and its count is the total
-   * over all peers.
+   * Emits an event with the number of times that its peer or host has caused it for this reason. Since peers can cause
+   * these by the thousand, only the 1st, 2nd, 4th, 8th … is emitted. Dropped rumors are always reported, with their
+   * total over all peers.
    */
   count(
     event:

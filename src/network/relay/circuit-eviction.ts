@@ -5,12 +5,10 @@
 import { maxBy } from '../../base/util/fair-eviction.ts';
 
 /**
- * Chooses the circuit that a full relay evicts for a new caller from the IP address range `hostPrefix`. It is the
- * newest circuit of the range that has the most, provided that this range has more than the caller's range would have.
- * So one range cannot lock out the others. Reservations and standby connections are evicted in the same way.
- * @param calls the relay's circuits, oldest first
- * @param shortCalls the number of an address range's recent short-lived circuits. They count too, or a few ranges could
- *   take all slots by closing and reopening circuits all the time
+ * The circuit that a full relay evicts: the newest of the address range with the most, if that has more than the
+ * caller's would have. So one range cannot lock out the others. Reservations and standby connections go likewise.
+ * @param calls oldest first
+ * @param shortCalls a range's recent short circuits. They count too, or reopening could take all slots
  */
 export function circuitToEvict<Call extends { readonly hostPrefix: string }>(
   calls: readonly Call[],

@@ -7,10 +7,7 @@ import type { NodeLimits } from '../../base/limits.ts';
 import type { Connection } from '../../transport/transport.ts';
 import { TokenBucket } from '../../base/util/token-bucket.ts';
 
-/**
- * The overhead that the rate limit charges for each message, so that empty messages count too (our choice). It is about
- * the size of a small packet's headers.
- */
+/** The rate limit's overhead for each message, so that empty ones count too (our choice: about a packet's headers). */
 const MESSAGE_COST_BYTES = 64;
 /** The shortest throttling pause, so that a rate-limited circuit does not keep the relay busy. */
 const MIN_PAUSE_MS = 20;
@@ -27,10 +24,7 @@ export class Circuit {
   /** Whether a message was forwarded since the last call of {@link wasUsed}. */
   #wasUsed = true;
 
-  /**
-   * Starts forwarding messages in both directions between the two connections.
-   * @param onEnd called when both ends are closed
-   */
+  /** @param onEnd called when both ends are closed */
   constructor(caller: Connection, callee: Connection, clock: Clock, limits: CircuitLimits, onEnd: () => void) {
     this.#ends = [caller, callee];
     this.#onEnd = onEnd;
@@ -69,10 +63,7 @@ export class Circuit {
   }
 }
 
-/**
- * One direction of a circuit. It stops reading while it is above its rate limit or the receiver's buffer is full, which
- * applies backpressure to the sender.
- */
+/** One direction of a circuit. Backpressure: it stops reading above its rate limit, or while the receiver is full. */
 class Pipe {
   readonly #from: Connection;
   readonly #to: Connection;
@@ -103,9 +94,7 @@ class Pipe {
     if (waitMs > 0 || this.#to.bufferedBytes > this.#maxBufferedBytes) this.#pause();
   }
 
-  /**
-   * Resumes reading if the rate limit allows it and the buffer towards the receiver has drained to half its size limit.
-   */
+  /** Resumes reading if the rate limit allows it and the receiver's buffer has drained to half. */
   resumeIfReady(): void {
     if (!this.#paused || this.#cancelPause !== undefined || this.#to.bufferedBytes > this.#maxBufferedBytes / 2) return;
     this.#paused = false;

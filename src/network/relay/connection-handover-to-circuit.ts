@@ -6,16 +6,10 @@
 import { assert } from '../../base/errors.ts';
 import type { Connection, ConnectionListener } from '../../transport/transport.ts';
 
-/**
- * The byte with which a peer accepts a relayed circuit. It sends it on its idle connection to the relay, after the
- * relay has announced a caller there.
- */
+/** The byte with which a callee accepts a call, in answer to the caller's tag. */
 export const READY = 1;
 
-/**
- * The hosts that a connection reports once it has become part of a relayed circuit: `remoteHost` for the peer at the
- * other end, and `carrier` for the relay.
- */
+/** The remote host and relay host that the connection reports after the handover. */
 export interface HandoverInfo {
   readonly remoteHost: string;
   readonly carrier?: string | undefined;
@@ -25,10 +19,7 @@ export class TransferableConnection implements Connection {
   readonly #inner: Connection;
   #info: HandoverInfo;
   #listener: ConnectionListener | undefined;
-  /**
-   * Messages that arrived after one listener was detached and before the next was attached. They are few, because the
-   * connection is paused then.
-   */
+  /** Messages that arrived between the two listeners. They are few, because the connection is paused then. */
   #early: Uint8Array[] = [];
   #closeReason: string | undefined;
   #terminated = false;
@@ -62,11 +53,7 @@ export class TransferableConnection implements Connection {
     return this.#inner.safeMessageBytes;
   }
 
-  /**
-   * Prepares the connection to carry a relayed circuit, once the messages that set up the circuit have been exchanged.
-   * Removes the callbacks that received those messages, and pauses reading until {@link listen} registers new
-   * callbacks.
-   */
+  /** Detaches the first listener and pauses the connection. Call `listen` to attach the next one. */
   handOver(info: HandoverInfo = this.#info): void {
     this.#info = info;
     this.#listener = undefined;
@@ -75,8 +62,7 @@ export class TransferableConnection implements Connection {
 
   listen(listener: ConnectionListener): void {
     assert(this.#listener === undefined, 'a connection has one listener');
-    // Attach the listener in a microtask, so that its callbacks never run synchronously within this call of `listen`.
-    // Messages that arrive until then are buffered, and the listener gets those first.
+    // Deferred, so that the listener is never called from within `listen`. Until then, messages queue in `#early`.
     queueMicrotask(() => {
       for (let message = this.#early.shift(); message !== undefined && !this.#terminated; message = this.#early.shift())
         listener.onMessage(message);

@@ -12,9 +12,7 @@ import type { Connection, Listening, Transport } from '../../transport/transport
 import { reservationIdOf, KEEPALIVE_MS, TAG_BYTES } from './relay-protocol.ts';
 import { TransferableConnection, READY } from './connection-handover-to-circuit.ts';
 
-/**
- * The idle connections to hold open at the relay for callers: two, so that a second caller need not wait for a new one.
- */
+/** Standby connections to hold open, so that a second caller need not wait for a new one. */
 const STANDBY_CONNECTIONS = 2;
 /** An idle (standby) connection to the relay counts as dead after this long without a keepalive. */
 const SILENCE_MS = 3 * KEEPALIVE_MS;
@@ -105,10 +103,7 @@ class RelayListener implements Listening {
     });
   }
 
-  /**
-   * Opens the first standby connection, on which this node waits at the relay for callers.
-   * @throws HearsayError `HEARSAY_LISTEN_FAILED`
-   */
+  /** @throws HearsayError `HEARSAY_LISTEN_FAILED` */
   async open(): Promise<void> {
     try {
       await this.#wait();
@@ -141,10 +136,7 @@ class RelayListener implements Listening {
     );
   }
 
-  /**
-   * Handles a failed standby connection by opening another. After `MAX_FAILURES` failures in a row it stops trying, and
-   * reports the reservation as lost once the last standby connection has gone.
-   */
+  /** Handles a failed standby connection. After `MAX_FAILURES`, the reservation is lost once no connection is left. */
   #failed(): void {
     this.#failures += 1;
     if (this.#abort.signal.aborted) return;
@@ -154,10 +146,7 @@ class RelayListener implements Listening {
     this.#lose();
   }
 
-  /**
-   * Opens an idle (standby) connection to the relay, and presents the secret that proves this node's reservation.
-   * Resolves with the relay's first keepalive.
-   */
+  /** Opens a standby connection and presents the secret. Resolves with the relay's first keepalive. */
   async #wait(): Promise<void> {
     this.#dialling += 1;
     const connection = await this.#inner
@@ -166,8 +155,7 @@ class RelayListener implements Listening {
     this.#waiting.add(connection);
     connection.send(this.#secret);
     const accepted = new Promise<void>((resolve, reject) => this.#listenTo(connection, resolve, reject));
-    // This node may have stopped listening at the relay while the dial was in progress. The method `close` terminates
-    // only the connections that exist when it is called, so the new connection must be terminated here.
+    // The listener may have closed during the dial.
     if (this.#abort.signal.aborted) connection.terminate();
     await accepted;
   }

@@ -19,31 +19,20 @@ import { StandbyConnection } from './standby-connection.ts';
 /** The peers for which this node acts as a circuit relay: the user's pals, anybody who asks, or nobody. */
 export type Carry = 'pals' | 'anybody' | false;
 
-/**
- * A peer's reservation expires once that peer has had neither a standby connection nor a circuit at this relay for this
- * many keepalive intervals in a row, which add up to one minute.
- */
+/** Keepalive rounds after which a reservation without standby connections or calls expires: one minute. */
 const IDLE_ROUNDS = 3;
-/**
- * The number of keepalive intervals after which a circuit without traffic is closed: three minutes. Peers ping each
- * other after 15 s of silence, but in hidden browser tabs only every two minutes.
- */
+/** Keepalive rounds after which a silent circuit closes: three minutes. Hidden tabs ping only every two. */
 const IDLE_CALL_ROUNDS = 9;
 /** The most standby connections of one peer with a reservation (our choice). A correct peer opens half as many. */
 const MAX_WAITING = 4;
 /** Standby connections that have yet to present their secret, as a share of `maxHalfOpen`. */
 const UNIDENTIFIED_SHARE = 1 / 4;
 const SECRET_TIMEOUT_MS = 5_000;
-/**
- * How long the relay waits for a standby connection of the called peer, and then again for that peer to accept the
- * circuit. Diallers give up after 5 s.
- */
+/** How long a caller waits for a standby connection, and then for the callee's answer. Diallers give up after 5 s. */
 const ANSWER_TIMEOUT_MS = 2_000;
 /**
- * A full relay makes room for a caller by evicting a circuit from the IP address range that has the most. A circuit
- * that ends within this time may never have completed a handshake, and is still counted against its caller's range for
- * a while afterwards. Otherwise, a few ranges could fill the relay by closing and reopening circuits. The value is
- * twice the handshake timeout.
+ * A call that ends within this time may never have been genuine, and still counts against its address range, or
+ * reopening calls could fill the relay. Twice the handshake timeout.
  */
 const SHORT_CALL_MS = 10_000;
 
@@ -66,10 +55,7 @@ interface Callee {
   readonly waiting: StandbyConnection[];
   /** The callers that wait until the peer with this reservation opens another idle (standby) connection. */
   readonly callers: Caller[];
-  /**
-   * Whether the peer that holds this reservation seems to be offline: the last of the standby connections that it kept
-   * open to this relay closed without having been given to a caller, and it has not opened another.
-   */
+  /** Whether the callee's last standby connection closed without a call, and no new one has come. */
   isAway: boolean;
   idleRounds: number;
 }
@@ -83,11 +69,7 @@ interface Call {
   readonly callee: Callee;
   readonly hostPrefix: string;
   readonly sinceMs: number;
-  /**
-   * The standby connection that the relay has picked for this incoming call: an idle connection that the called peer
-   * had opened to the relay in advance. The relay uses it to tell that peer of the call. `undefined` until one has been
-   * picked.
-   */
+  /** The standby connection on which the callee is being rung, or has answered. */
   standby: StandbyConnection | undefined;
   joined: Circuit | undefined;
   idleRounds: number;
@@ -108,10 +90,7 @@ export class RelayServer {
   /** All circuits, oldest first, including those that the called peer has not accepted yet. */
   readonly #calls = new Set<Call>();
   readonly #unidentified = new Set<Unidentified>();
-  /**
-   * Counts of short-lived and refused circuits by the caller's address range, for the current keepalive interval and
-   * the one before. Ranges with high counts get lower priority.
-   */
+  /** Short and refused circuits by address range, in this keepalive round and the last. They lower the priority. */
   #shortCalls = [new BoundedCounters(), new BoundedCounters()] as const;
   readonly #salt = primitives().randomBytes(16);
   #cancelRound: (() => void) | undefined;
@@ -134,10 +113,8 @@ export class RelayServer {
   }
 
   /**
-   * Grants `peer` a relay reservation. `call` is the reservation id, which becomes part of its relay address. A peer
-   * has one reservation, so a new id replaces its earlier one.
+   * Grants `peer` the reservation `call` in place of any earlier one, or returns the reason for a refusal.
    * @param prefix the peer's IP address range
-   * @returns the reason, if the request is refused
    */
   reserve(peer: PeerId, call: string, isPal: boolean, prefix: string = ''): 'forbidden' | 'full' | undefined {
     if (this.#closed || this.#carry === false || (this.#carry === 'pals' && !isPal)) return 'forbidden';
@@ -170,10 +147,7 @@ export class RelayServer {
     }
   }
 
-  /**
-   * Handles an inbound connection to the relay: from a peer with a reservation that comes to wait for callers, or from
-   * a caller.
-   */
+  /** Handles a dial of a relay path: a callee's standby connection, or a caller. */
   visited(visitor: Visitor): void {
     const name = reservationIdIn(visitor.path);
     if (this.#closed) visitor.refuse();
@@ -255,9 +229,7 @@ export class RelayServer {
   #addStandby(callee: Callee, standby: StandbyConnection): void {
     standby.sendKeepalive();
     callee.isAway = false;
-    // Give this new standby connection to one of the callers that are waiting for the callee. Prefer the caller whose
-    // IP address range (an IPv4 address or an IPv6 /64) has recently had the fewest circuits that were refused or that
-    // ended within seconds.
+    // Of the waiting callers, the one whose address range made the fewest short calls goes first.
     const [caller] = [...callee.callers].sort(
       (a, b) => this.#countShortCalls(a.hostPrefix) - this.#countShortCalls(b.hostPrefix),
     );
@@ -284,14 +256,12 @@ export class RelayServer {
     };
     this.#calls.add(call);
     callee.calls.add(call);
-    // If the caller is a browser, accept its connection without waiting for the callee to accept the circuit, because a
-    // browser opens no other connection to this relay while one is still being established. If the callee then does not
-    // answer, the caller's connection is closed instead of refused.
+    // A page is admitted early, because its browser opens no other connection to this host while the dial is pending.
+    // If the callee does not answer, the connection just closes.
     const mayAnswer = callee.waiting.length > 0 || !callee.isAway;
     const early = visitor.isPage === true && mayAnswer ? visitor.admit() : undefined;
     const standby = await this.#ringCallee(call);
-    // Check again that the circuit can still be set up. While the relay waited for the callee to answer, it may have
-    // dropped this pending request to make room for another caller's, or the caller may have disconnected.
+    // Meanwhile the call may have been evicted, and the caller may have gone.
     const caller = standby !== undefined && this.#calls.has(call) ? (early ?? visitor.admit()) : undefined;
     if (standby !== undefined && caller !== undefined) {
       call.joined = new Circuit(caller, standby.connection, this.#clock, this.#limits, () => this.#ended(call));
@@ -335,9 +305,7 @@ export class RelayServer {
     const { callee, hostPrefix } = call;
     const tag = primitives().hmacSha256(this.#salt, new TextEncoder().encode(hostPrefix)).slice(0, TAG_BYTES);
     for (let tries = 0; tries < 2; tries += 1) {
-      // Take one of the idle connections that the called peer holds open at this relay. If there is none, wait for a
-      // new one, unless that peer seems to be offline. When it comes back online, it dials the peers that were calling
-      // it anyway, so a call that had waited here would only produce a second connection between the same two peers.
+      // Callers do not wait for an absent callee: all would reach it on its return, when it has already dialled them.
       const standby = callee.waiting.shift() ?? (callee.isAway ? undefined : await this.#nextOf(callee, hostPrefix));
       if (standby === undefined || !this.#calls.has(call)) return standby;
       call.standby = standby;

@@ -9,29 +9,20 @@ import type { PeerId } from '../../base/ids.ts';
 
 /** The name of the agent that requests and grants relay reservations. It is the same on every node. */
 export const RESERVATION_AGENT = 'carrier';
-/**
- * The wire on which the node tells its own reservation agent to ask a relay for a reservation. Each fact on this wire
- * is a {@link ReservationRequest}.
- */
+/** The wire on which the node hands the agent each outgoing {@link ReservationRequest}. */
 export const RESERVE_WIRE = '/wish';
 
 const ASK = 'carry-ask';
 const ask = z.object({ call: z.string().check(z.regex(/^[0-9a-f]{32}$/)) });
 
-/**
- * A request for a reservation at the relay `peer`. The field `call` is the reservation's id, which becomes part of the
- * address at which others dial this node through the relay.
- */
+/** A request for a reservation at the relay `peer`. `call` is the reservation id. */
 export interface ReservationRequest {
   readonly peer: PeerId;
   readonly call: string;
 }
 
 export interface ReservationPort {
-  /**
-   * A peer asks this node for a relay reservation. `call` is the reservation id.
-   * @returns the reason, if this node refuses
-   */
+  /** A peer requests a reservation with the id `call`. @returns the reason, if this node refuses */
   reserve(peer: PeerId, call: string): string | undefined;
   /** A relay answered this node's request. `refused`: the reason, if it refused. */
   answered(peer: PeerId, refused: string | undefined): void;

@@ -9,10 +9,7 @@ import { TransferableConnection, READY } from './connection-handover-to-circuit.
 const KEEPALIVE = new Uint8Array(0);
 
 export interface StandbyPort {
-  /**
-   * The peer that opened this connection has presented the secret that proves its relay reservation.
-   * @returns whether the connection may stay
-   */
+  /** The callee presented its secret. @returns whether the connection may stay */
   identified(secret: Uint8Array): boolean;
   /** Called if the standby connection closes before it has become part of a circuit. */
   gone(): void;
@@ -40,10 +37,7 @@ export class StandbyConnection {
     this.connection.send(KEEPALIVE);
   }
 
-  /**
-   * Announces a caller to the callee, by sending `tag`: a keyed hash of the caller's IP address range. If `onAnswer`
-   * gets `true`, the connection is ready for the circuit.
-   */
+  /** Announces a caller by its tag. If `onAnswer` gets `true`, the connection is ready for the circuit. */
   ring(tag: Uint8Array, onAnswer: (isReady: boolean) => void): void {
     this.#onAnswer = onAnswer;
     this.connection.send(tag);
@@ -54,8 +48,7 @@ export class StandbyConnection {
       this.#isIdentified = this.#port.identified(message);
       if (this.#isIdentified) return;
     } else if (this.#onAnswer !== undefined && message.length === 1 && message[0] === READY) {
-      // The callee has accepted the caller, so its next message may already be data for that caller. Detach the
-      // listener that parses the relay's control messages at once, so that it does not consume that data.
+      // Hand over at once, because the first message of the circuit may be right behind.
       this.connection.handOver();
       return this.#onAnswer(true);
     }

@@ -22,10 +22,7 @@ export function isGivenUp(mine: Gesture, nowMs: number): boolean {
   return nowMs - mine.seq > RETRY_FOR_MS;
 }
 
-/**
- * Chooses the record to evict from a full table: of the peers with no friendship in either direction, the one whose
- * last `hey` or `bye` is oldest.
- */
+/** Finds the evictable peer whose last gesture is oldest. */
 export function oldestEvictable(pals: ReadonlyMap<PeerId, PalRecord>, nowMs: number): PeerId | undefined {
   let oldest: PeerId | undefined;
   let oldestSeq = Infinity;
@@ -38,10 +35,7 @@ export function oldestEvictable(pals: ReadonlyMap<PeerId, PalRecord>, nowMs: num
   return oldest;
 }
 
-/**
- * Whether a peer's record may be evicted: neither side has added the other, and this node no longer retransmits the
- * `bye` by which it dropped the peer.
- */
+/** Whether neither side has added the other, and this node's `bye` was acknowledged or abandoned. */
 function isEvictable(record: PalRecord, nowMs: number): boolean {
   const { lists, mine } = record;
   return lists === null && !hasAddedUs(record) && (mine === null || mine.acked || isGivenUp(mine, nowMs));

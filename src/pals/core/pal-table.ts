@@ -9,10 +9,7 @@ export type Friends = Pick<
   'added' | 'addedUs' | 'mutuals' | 'isAdded' | 'isMutual' | 'labelsOf' | 'lists' | 'receipts'
 >;
 
-/**
- * The table of pals is limited to a number of people, but has one record for each device. So the records are bounded
- * too, at this many times the limit on people (our choice).
- */
+/** The table is bounded in people. Its records, one for each device, at this many times that (our choice). */
 const DEVICES_EACH = 4;
 
 export class PalTable {
@@ -60,10 +57,7 @@ export class PalTable {
     return [...new Set([...this.#records.values()].flatMap(({ lists }) => lists ?? []))].sort();
   }
 
-  /**
-   * Whether each added peer acknowledged (`true`) or refused (`false`) the `hey`, the message that says that this node
-   * has added it. Peers that have not answered are absent.
-   */
+  /** Whether each added peer acknowledged or refused the `hey`. Peers that have not answered are absent. */
   receipts(): Map<PeerId, boolean> {
     return new Map(
       [...this.#records].flatMap(([peer, { receipt }]) => (receipt === null ? [] : [[peer, receipt] as const])),
@@ -95,9 +89,7 @@ export class PalTable {
   }
 
   /**
-   * Ensures that the table has room for a record of `peer`. If the table is full, evicts the least recently active peer
-   * with no friendship in either direction.
-   * @param bound the number of people at which the table counts as full
+   * Ensures capacity for a peer. At `bound` people, evicts the oldest peer that neither side has added.
    * @returns whether the peer fits, and the evicted peer
    */
   makeRoom(peer: PeerId, bound: number, nowMs: number): { readonly ok: boolean; readonly forgotten?: PeerId } {

@@ -16,28 +16,19 @@ import { PalTable } from './pal-table.ts';
 import type { Friends } from './pal-table.ts';
 import type { PalRecord, PalsEffect, PalsEvent, PalsInput, PalsNotice, PalsOptions, PalsRefusal } from './types.ts';
 
-/**
- * Unknown peers that add this node may fill the table of pals only up to this fraction of `maxPals` (our choice). A
- * flood of fake peers then still leaves room for the people whom the user adds.
- */
+/** The share of `maxPals` that unknown peers may fill, so that a flood leaves room for the user's (our choice). */
 const STRANGERS_SHARE = 3 / 4;
 
 export class PalsCore {
   readonly #options: PalsOptions;
   readonly #table: PalTable;
   readonly #hellos: SentHelloTracker;
-  /**
-   * For each peer, how often this node has sent its unacknowledged `hey` or `bye`, for the backoff. Not saved, so
-   * retries start quickly again after a restart.
-   */
+  /** How often each unacknowledged gesture was sent. Not saved, so retries start quickly again after a restart. */
   readonly #attempts = new Map<PeerId, number>();
   #effects: PalsEffect[] = [];
   #nowMs = 0;
 
-  /**
-   * @param saved the friendship records from before a restart. This core emits a `Save` effect to store a peer's
-   *   record, and a `Forget` effect to delete it. Pass the latest record of each peer, unless it was deleted
-   */
+  /** @param saved The records of earlier `Save` effects, without those that `Forget` dropped. */
   constructor(options: PalsOptions, saved: Iterable<readonly [PeerId, PalRecord]> = []) {
     this.#options = options;
     this.#table = new PalTable(saved, options.devicesOf);
@@ -121,16 +112,13 @@ export class PalsCore {
     if (from === this.#options.self) return this.#refuse('self');
     const wasReset = this.#wasReset(from, incarnation);
     if (wasReset) this.#onReset(from);
-    // The field `mine` of a peer's `Hello` message repeats the last gesture (`hey` or `bye`) that the peer sent to this
-    // node. If this node refuses the repeated gesture, it sends no refusal here. The peer also retransmits the gesture
-    // as a separate message, and gets the refusal and its reason in reply to that one.
+    // A refusal of `mine` is not reported here. The peer learns the reason when it resends `mine` as a gesture.
     if (mine !== null) this.#accept(from, { ...mine, incarnation }, false);
     if (this.#table.has(from) && this.#table.of(from).incarnation !== incarnation)
       this.#table.put(from, { ...this.#table.of(from), incarnation });
     if (wasReset) this.#resendAfterReset(from);
     else this.#compareHeld(from, held);
-    // The peer's `Hello` (its view of the friendship) may arrive before this state machine is told that the link to the
-    // peer is up. In that case, record the link as open now, so that this node sends its own `Hello`.
+    // The peer's hello may arrive before the local `LinkUp`.
     if (!this.#hellos.isOpen(from)) this.#hellos.open(from);
     this.#sendHello(from);
   }
@@ -148,33 +136,24 @@ export class PalsCore {
     if (hasAddedUs(before) || before.lists !== null) this.#notify('reset', peer);
   }
 
-  /**
-   * Sends a new `hey` to a pal that has lost its data, so that it learns again that this node has added it. If this
-   * node has dropped the peer, no `bye` is sent, since the peer no longer remembers the friendship.
-   */
+  /** Repeats a `hey` to a pal that has lost its data. A `bye` is not needed: it remembers no friendship. */
   #resendAfterReset(peer: PeerId): void {
     const { lists, mine } = this.#table.of(peer);
     if (lists === null) this.#compareHeld(peer, null);
     else this.#gesture(peer, 'hey', mine?.seq);
   }
 
-  /**
-   * Resends this node's last `hey` or `bye` if the peer does not have it. `held` is the `seq` of the last one that the
-   * peer has from this node.
-   */
+  /** Resends this node's last gesture if the peer does not have it. `held`: the `seq` of the one that it has. */
   #compareHeld(peer: PeerId, held: number | null): void {
     if (!this.#table.has(peer)) return;
     const record = this.#table.of(peer);
     const { mine, lists } = record;
     if (held !== null && held > (mine?.seq ?? -1) && isCredible(held, this.#nowMs)) {
-      // The peer has a newer `hey` or `bye` from this node than this node remembers sending, so this node was restored
-      // from a backup. Send a new `hey` or `bye` with a higher sequence number than the peer's copy, so that it
-      // supersedes that copy.
+      // This node was restored from a backup. Its next gesture must outrank those that it has forgotten.
       return this.#gesture(peer, lists === null ? 'bye' : 'hey', held);
     }
     if (mine === null) return;
-    // The peer is up to date if it has this node's last `hey` or `bye`. It is also up to date if it has no message from
-    // this node at all and the last one was a `bye`, since it then knows of no friendship to end.
+    // A peer that holds no gesture from this node needs no `bye`.
     if (held === mine.seq || (held === null && mine.kind === 'bye')) return this.#acknowledged(peer);
     if (mine.acked) this.#table.put(peer, { ...record, receipt: null, mine: { ...mine, acked: false } });
     this.#sendMine(peer);
@@ -200,11 +179,7 @@ export class PalsCore {
     else this.#sendMine(peer);
   }
 
-  /**
-   * Stores a peer's `hey` (it added this node) or `bye` (it dropped this node), or returns why the message is refused.
-   * @param isReset true if the peer has lost its database. This skips the usual check that the message is newer than
-   *   the last `hey` or `bye` stored for that peer
-   */
+  /** Accepts a peer's gesture, or returns why not. `isReset`: the peer lost its data, so the stored one is void. */
   #accept(from: PeerId, { kind, seq, incarnation }: SentGesture, isReset: boolean): GestureRefusal | undefined {
     if (from === this.#options.self) return 'self';
     const standing = compare(isReset ? null : this.#table.of(from).theirs, { kind, seq }, this.#nowMs);
@@ -223,10 +198,7 @@ export class PalsCore {
     return undefined;
   }
 
-  /**
-   * Tells the peer that this node has added it (`hey`) or dropped it (`bye`), and retransmits that message until the
-   * peer acknowledges it.
-   */
+  /** Creates a new gesture, and retransmits it until the peer acknowledges it. */
   #gesture(peer: PeerId, kind: Gesture['kind'], last: number | undefined): void {
     this.#table.put(peer, {
       ...this.#table.of(peer),
@@ -240,8 +212,7 @@ export class PalsCore {
   #sendMine(peer: PeerId): void {
     const { mine } = this.#table.of(peer);
     if (mine === null) return;
-    // If the timestamp of the unsent or unacknowledged `hey` or `bye` is far in the future, this node's clock was wrong
-    // when it created that gesture. The peer would refuse it, so create the gesture again with a new timestamp.
+    // This node's clock was ahead when it made the gesture. Peers would refuse it, so it is replaced.
     if (!isCredible(mine.seq, this.#nowMs)) return this.#gesture(peer, mine.kind, undefined);
     const attempt = this.#attempts.get(peer) ?? 0;
     this.#attempts.set(peer, attempt + 1);
@@ -277,11 +248,7 @@ export class PalsCore {
     this.#effects.push({ type: 'SendHello', to: peer, hello });
   }
 
-  /**
-   * Whether the table of pals has room for a record of `peer`. If the table is full, evicts the least recently active
-   * peer with no friendship in either direction.
-   * @param bound the number of people at which the table counts as full
-   */
+  /** Whether another peer fits. At `bound`, evicts the oldest peer that neither side has added. */
   #makeRoom(peer: PeerId, bound: number): boolean {
     const { ok, forgotten } = this.#table.makeRoom(peer, bound, this.#nowMs);
     if (forgotten !== undefined) {

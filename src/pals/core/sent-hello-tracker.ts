@@ -18,9 +18,7 @@ export class SentHelloTracker {
     return this.#links.has(peer);
   }
 
-  /**
-   * Records a new link, on which this node has not sent its `Hello` yet. Past `maxLinks`, the oldest link is forgotten.
-   */
+  /** Records a new link, whose hello is now pending. Past `maxLinks`, the oldest link is forgotten. */
   open(peer: PeerId): void {
     this.#links.delete(peer);
     this.#links.set(peer, false);

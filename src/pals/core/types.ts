@@ -22,10 +22,7 @@ export type PalsInput =
   | { readonly type: 'Part'; readonly peer: PeerId; readonly lists: readonly string[] }
   | { readonly type: 'GestureReceived'; readonly from: PeerId; readonly gesture: SentGesture }
   | { readonly type: 'HelloReceived'; readonly from: PeerId; readonly hello: Hello }
-  /**
-   * The peer's answer to this node's `hey` or `bye` with the timestamp `seq`. `refused` has the reason for a refusal;
-   * `unreachable` and `overloaded` mean that the peer did not process the gesture.
-   */
+  /** The peer's answer to the gesture `seq`. `unreachable` and `overloaded` mean that it was not processed. */
   | { readonly type: 'GestureAnswered'; readonly peer: PeerId; readonly seq: number; readonly refused?: string }
   | { readonly type: 'LinkUp'; readonly peer: PeerId }
   | { readonly type: 'LinkDown'; readonly peer: PeerId }
@@ -38,19 +35,13 @@ export interface PalsEvent {
   readonly peer: PeerId;
 }
 
-/**
- * A notification for the user that a peer has added or dropped this node as a pal. The type `reset` means that the peer
- * has lost its stored data, including its list of pals.
- */
+/** A notification for the user: a peer added or dropped this node. `reset`: the peer lost its data and its friends. */
 export interface PalsNotice {
   readonly type: 'added' | 'dropped' | 'reset';
   readonly peer: PeerId;
 }
 
-/**
- * The reason why the friend graph's state machine rejected an input, such as a request to add a pal or to label one. It
- * then leaves its state unchanged, and only reports this reason.
- */
+/** Why an input was refused. A refused input changes nothing and has no other effect. */
 export type PalsRefusal = GestureRefusal | 'bad-list' | 'too-many-lists';
 
 /** An action that the caller of `step` must perform. */

@@ -32,8 +32,7 @@ export function put(key: Uint8Array, value: Uint8Array): Operation {
 }
 
 /**
- * Like {@link put}, without a copy: `padded` ends with free bytes for the checksum. The database takes ownership of the
- * array.
+ * Like {@link put}, for a value with free bytes for the checksum at its end. The database takes ownership of the array.
  */
 export function putInPlace(key: Uint8Array, padded: Uint8Array): Operation {
   writeChecksum(key, padded);
@@ -51,20 +50,13 @@ export function checkedValue(key: Uint8Array, value: Uint8Array, what: string): 
   return plain;
 }
 
-/**
- * Reads a value from the database, verifies its checksum, and returns the value without that checksum.
- * @param what names the value in the error message
- * @throws HearsayError `HEARSAY_STORE_DAMAGED` if the checksum is wrong. Errors of the database are passed on unchanged
- */
+/** Reads and verifies a value. @throws HearsayError `HEARSAY_STORE_DAMAGED`, and errors of the database */
 export async function readChecked(db: Database, key: Uint8Array, what: string): Promise<Uint8Array | undefined> {
   const value = await db.get<Uint8Array, Uint8Array>(key, VIEW);
   return value && checkedValue(key, value, what);
 }
 
-/**
- * Converts an error of the database to a {@link HearsayError}. An I/O error does not count as corruption: it may be
- * transient, and the data still exist.
- */
+/** Converts a database error. An I/O error is no corruption: it may be transient, and the data still exist. */
 export function storeError(error: unknown): HearsayError {
   if (error instanceof HearsayError) return error;
   const cause = rootCause(error);
@@ -82,10 +74,7 @@ export function isDamage(error: unknown): error is HearsayError {
   return error instanceof HearsayError && error.code === 'HEARSAY_STORE_DAMAGED';
 }
 
-/**
- * Creates the error for corruption.
- * @param found completes "The database is damaged: …". It must not quote stored data.
- */
+/** Creates the error for corruption. @param found completes "The database is damaged: …". It must not contain data. */
 export function damage(found: string, cause?: unknown): HearsayError {
   return new HearsayError('HEARSAY_STORE_DAMAGED', {
     field: 'store',
@@ -106,16 +95,10 @@ export function rootCause(error: unknown): { readonly code: unknown; readonly me
   return { code: root?.code, message: String(root?.message ?? root) };
 }
 
-/**
- * How many entries a range scan fetches from the database at a time (our choice). Scans get no faster beyond a few
- * hundred.
- */
+/** The read-ahead of a range scan, in entries. Our choice: more than a few hundred is no faster. */
 const READ_AHEAD = 1000;
 
-/**
- * Reads a range in batches, which takes half the time of reading one entry after another.
- * @param bytes the size limit of a batch, which only LevelDB honours
- */
+/** Reads a range in batches, which halves the time. Only LevelDB honours their size limit, `bytes`. */
 export async function* batchesOf(
   db: Database,
   range: { readonly gte: Uint8Array; readonly lt: Uint8Array },

@@ -15,10 +15,7 @@ export function withChecksum(key: Uint8Array, value: Uint8Array): Uint8Array {
   return stored;
 }
 
-/**
- * Writes a value's checksum in place: `padded` is the value, followed by {@link CHECKSUM_BYTES} spare bytes. Unlike
- * `withChecksum`, this function does not copy the value, which may be large.
- */
+/** Writes the checksum into the {@link CHECKSUM_BYTES} spare bytes at the end of `padded`, without a copy. */
 export function writeChecksum(key: Uint8Array, padded: Uint8Array): void {
   const length = padded.length - CHECKSUM_BYTES;
   writeUint32(padded, length, checksum(key, padded.subarray(0, length)));
@@ -28,8 +25,7 @@ export function writeChecksum(key: Uint8Array, padded: Uint8Array): void {
 export function withoutChecksum(key: Uint8Array, stored: Uint8Array): Uint8Array | undefined {
   const length = stored.length - CHECKSUM_BYTES;
   if (length < 0) return undefined;
-  // Return a plain Uint8Array, not the Buffer that LevelDB supplies. V8 optimises code for the types that it has seen,
-  // so passing Buffers as well would make it recompile the CBOR decoder.
+  // A plain Uint8Array, not LevelDB's Buffer, for which V8 would compile the decoder a second time.
   const value = new Uint8Array(stored.buffer, stored.byteOffset, length);
   return new DataView(stored.buffer, stored.byteOffset, stored.byteLength).getUint32(length) === checksum(key, value)
     ? value

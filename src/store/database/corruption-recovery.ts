@@ -38,8 +38,7 @@ export async function repairDir(dir: string, found: string): Promise<Rescue | un
 }
 
 /**
- * Renames a corrupt database with a timestamp, and starts a new one. If the new one fails to open, the rename is
- * undone.
+ * Renames the database with a timestamp, and starts a new one. If that fails, the rename is undone.
  * @param start opens the new database
  */
 export async function setAside<T>(
@@ -61,18 +60,15 @@ export async function setAside<T>(
 
 /**
  * Deletes entries with a wrong checksum.
- * @returns for each kind of database key, a text that says how many entries were deleted; or `undefined` if the
- *   database's schema version cannot be read
+ * @returns a description of the losses of each kind, or `undefined` if there is no readable header
  */
 async function salvage(db: Database): Promise<string[] | undefined> {
   const schema = await db.get<Uint8Array, Uint8Array>(SCHEMA_KEY, VIEW);
   const number = schema === undefined ? '' : String.fromCharCode(...schema);
   if (!/^[1-9][0-9]*$/.test(number)) return undefined;
-  // Nothing can be verified: database schema 1 has no checksums, and schemas newer than this release may have different
-  // ones.
+  // Schema 1 has no checksums, and schemas newer than this release may have different ones.
   if (Number(number) === 1 || Number(number) > SCHEMA_VERSION) return [];
-  // Delete the checkpoint, which records how much of the journal the database already has. The node then replays the
-  // whole journal at its next start, which restores any changes in the journal that the damaged database has lost.
+  // Without the checkpoint, the next start replays the whole journal, which restores lost changes.
   await db.del<Uint8Array>(CHECKPOINT_KEY, { keyEncoding: VIEW.keyEncoding });
   return deleteUnsound(db);
 }

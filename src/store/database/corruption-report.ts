@@ -12,10 +12,7 @@ export interface Rescue {
   readonly kept: string | undefined;
 }
 
-/**
- * Creates the `HEARSAY_STORE_DAMAGED` error that tells the user that a corrupt database was repaired and what was lost,
- * or where it was moved to make way for an empty one.
- */
+/** Wraps the report in a `HEARSAY_STORE_DAMAGED` error. */
 export function rescued(rescue: Rescue, cause?: unknown): HearsayError {
   const { found, outcome, lost, kept } = rescue;
   const result =

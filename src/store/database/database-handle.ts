@@ -7,8 +7,7 @@ import type { Database } from './abstract-level-operations.ts';
 
 /**
  * Makes a failed database writable again, or rejects with the reason. A browser may close its database at any time, and
- * LevelDB must start a new write-ahead log of its own after a failed write. `undefined` for a database that needs no
- * recovery.
+ * LevelDB needs a new log after a failed write. `undefined` for a database that needs no recovery.
  */
 export type Recover = (() => Promise<void>) | undefined;
 
@@ -18,13 +17,10 @@ export interface DatabaseHandle {
   readonly dropped: string | undefined;
   /**
    * Creates the journal that belongs to this database.
-   * @param keptBytes the journal retains at least this many bytes of its newest records
-   * @param isSynced whether records are synced to disk, so that they survive a power cut
-   * @param secret a number that only this node knows, which is XORed into each record's header. After corrupt bytes,
-   *   the journal is scanned for the next valid header. Without the secret, a peer could send a rumor containing bytes
-   *   that this scan would mistake for a record
-   * @param recover makes the database writable after a failure. Only a journal that is stored inside the database calls
-   *   this function
+   * @param keptBytes the minimum size of the newest records that the journal retains
+   * @param isSynced whether records survive a power cut
+   * @param secret masks the record headers, so that a peer cannot forge a record inside a rumor
+   * @param recover used by a journal that is stored inside the database
    */
   readonly makeJournal: (keptBytes: number, isSynced: boolean, secret: number, recover: Recover) => Journal;
   readonly recover: Recover;
@@ -36,9 +32,6 @@ export interface DatabaseHandle {
 export interface RepairedDatabase extends Pick<DatabaseHandle, 'db' | 'release'> {
   /** The names of the data files (SSTables) that LevelDB removed from the corrupt database while repairing it. */
   readonly lost: readonly string[];
-  /**
-   * The folder to which LevelDB's repair of a corrupt database moved the table files (SSTables) that it discarded.
-   * `undefined` if it discarded none.
-   */
+  /** The folder that now holds the lost files, if there are any. */
   readonly kept: string | undefined;
 }

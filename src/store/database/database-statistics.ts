@@ -48,15 +48,11 @@ export interface AgentInspection {
   readonly bytes: number;
 }
 
-/**
- * The most attempts at a consistent copy of the database, whose files a busy node may change during the copy
- * (our choice). In a measurement 1 copy in 12 was inconsistent, so five failures in a row are very unlikely.
- */
+/** The most attempts at a consistent copy, as a busy node changes its files. Our choice: 1 in 12 failed. */
 const MAX_COPIES = 5;
 
 /**
- * Reads the statistics of the database in `<dir>/db` from a temporary copy, so a node may be using the database
- * meanwhile. Any schema version is accepted.
+ * Reads the database in `<dir>/db`. A node may be using it, and it may have any schema.
  * @throws HearsayError `HEARSAY_STORE_DAMAGED` if it cannot be opened, `HEARSAY_STORE_FAILED` if there is none, or no
  *   room for the copy
  */
@@ -90,10 +86,7 @@ async function inspectCopy(dir: string): Promise<Inspection> {
   }
 }
 
-/**
- * Copies the files of a database's folder, except the journal's segments.
- * @returns the total size of the folder's files, and the size of the journal's segments among them
- */
+/** Copies all files except the journal. @returns the total size, and the journal's share of it */
 async function copyFiles(
   from: string,
   to: string,

@@ -13,9 +13,8 @@ interface CompactableDatabase {
 
 export const KEYS: { readonly keyEncoding: 'view' } = { keyEncoding: VIEW.keyEncoding };
 /**
- * The least reclaimable size that justifies a compaction (our choice). It equals the size of LevelDB's memtable. A
- * higher threshold saves no work, and makes closing wait longer for a running compaction (measured on a busy disk: up
- * to 2 s for 4 MiB, up to 13 s for 16 MiB).
+ * The least size worth a compaction (our choice: LevelDB's memtable). More saves no work, and delays closing: on a busy
+ * disk, up to 2 s for 4 MiB, and 13 s for 16 MiB.
  */
 export const WORTHWHILE_BYTES: number = 4 * 1024 * 1024;
 
@@ -25,26 +24,17 @@ export function compactable(db: Database): CompactableDatabase | undefined {
   return approximateSize === true && compactRange === true ? (db as unknown as CompactableDatabase) : undefined;
 }
 
-/**
- * Frees disk space after the oldest entries of the journal or the seen-log have been deleted from the database, by
- * asking LevelDB to compact the range of keys that held them.
- */
+/** Compacts the deleted prefix of an append-only key range in the database: the journal or the seen-log. */
 export class DiskSpaceReclaimer {
   readonly #db: CompactableDatabase | undefined;
   readonly #start: Uint8Array;
-  /**
-   * The database key before which the next LevelDB compaction will free the disk space of deleted entries. `undefined`
-   * if no compaction is waiting to start.
-   */
+  /** The end of the range that is waiting for compaction. */
   #waiting: Uint8Array | undefined;
   /** Bytes that the last compaction could not free, because an open iterator still reads them. */
   #pinned = 0;
   #running: Promise<void> | undefined;
 
-  /**
-   * @param start the lowest database key that the log can have (the journal or the seen-log, whichever this object
-   *   reclaims disk space for). Each compaction begins at this key
-   */
+  /** @param start the first key that the log can have */
   constructor(db: Database, start: Uint8Array) {
     this.#db = compactable(db);
     this.#start = start;
@@ -57,10 +47,7 @@ export class DiskSpaceReclaimer {
     this.#running ??= this.#run(this.#db);
   }
 
-  /**
-   * Cancels any database compaction that is scheduled but has not started. If one is already running, this resolves
-   * when it has finished, since LevelDB cannot interrupt it.
-   */
+  /** Cancels the waiting compaction. Resolves when the running one is over, since LevelDB cannot interrupt it. */
   async stop(): Promise<void> {
     this.#waiting = undefined;
     await this.#running;
@@ -77,8 +64,7 @@ export class DiskSpaceReclaimer {
 
   async #compact(db: CompactableDatabase, end: Uint8Array): Promise<void> {
     const range = [this.#start, end, KEYS] as const;
-    // Compact only if the deleted range is large enough. The threshold rises by twice the bytes that the last
-    // compaction could not free, or else every delete would trigger another futile compaction of those bytes.
+    // The threshold includes twice the bytes that the last compaction left, or every delete would compact them again.
     if ((await db.approximateSize(...range)) < WORTHWHILE_BYTES + 2 * this.#pinned) return;
     await db.compactRange(...range);
     this.#pinned = await db.approximateSize(...range);

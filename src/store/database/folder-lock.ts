@@ -13,9 +13,8 @@ const LOCK_FILE = 'LOCK';
 
 const HELD = Symbol.for('hearsay/held-folders');
 /**
- * The real paths of the LevelDB folders that nodes in this process have open, or are about to open. The set is stored
- * on `globalThis`, because a development server's hot reloading evaluates this module again, which would otherwise
- * start with an empty set.
+ * Folders that nodes of this process hold, or are about to open. The set is global, since hot reloading loads this
+ * module again.
  */
 const held: Set<string> = ((globalThis as { [HELD]?: Set<string> })[HELD] ??= new Set());
 
@@ -30,8 +29,7 @@ export async function holdFolder(folder: string): Promise<() => void> {
   if (held.has(name)) throw taken;
   held.add(name);
   const release = (): void => void held.delete(name);
-  // Also ask the operating system, because the in-memory set of locked folders can miss a node of this process: a
-  // worker thread has its own set, and a mounted folder has two real paths.
+  // The set can miss a holder: a worker thread has its own set, and a mounted folder has two real paths.
   const isUsed = (await isLockedHere(join(folder, LOCK_FILE))) || (await new FolderSocket(folder).isListening());
   if (!isUsed) return release;
   release();
@@ -39,22 +37,19 @@ export async function holdFolder(folder: string): Promise<() => void> {
 }
 
 /**
- * Runs `work` under the inter-process lock, to repair, check or move the files of a closed database. LevelDB takes no
- * lock for such work. The caller must already have locked the folder against other nodes of this process, with
- * {@link holdFolder}.
+ * Runs `work` under the inter-process lock, for changes to the files of a held folder whose database is closed. LevelDB
+ * takes no lock for such changes.
  * @throws an error with the code `LEVEL_LOCKED` if another process uses the folder
  */
 export async function withLock<T>(folder: string, work: () => Promise<T>): Promise<T> {
   const lock = join(folder, LOCK_FILE);
-  // While another process uses the folder, Windows refuses to open `LOCK`, and to move the folder's open files. So on
-  // Windows this `open` is the whole check.
+  // While another process uses the folder, Windows refuses both this open and any move of its open files.
   const file = await open(lock, 'a').catch((error: NodeJS.ErrnoException) => {
     throw error.code === 'EBUSY' ? Object.assign(error, { code: 'LEVEL_LOCKED' }) : error;
   });
   await file.close();
   if (process.platform === 'win32') return work();
-  // Node cannot lock a file, but LevelDB can. So the lock is taken by opening an empty database whose `LOCK` is a
-  // symlink to the folder's `LOCK`.
+  // Node cannot lock a file, so open an empty LevelDB whose `LOCK` is a symlink to the folder's.
   const scratch = await mkdtemp(join(tmpdir(), 'hearsay-lock-'));
   try {
     await symlink(await realpath(lock), join(scratch, LOCK_FILE));

@@ -79,9 +79,7 @@ class LockedDatabase {
     }
   }
 
-  /**
-   * Reopens the database. Browsers close the databases of background pages, and of pages whose data the user deletes.
-   */
+  /** Reopens the database. Browsers close those of background pages, and of pages whose data the user deletes. */
   async reopen(): Promise<void> {
     if (this.#isLost) throw new Error('another tab may have taken over. Reload this page');
     if (this.db.status === 'open') await this.db.close();
@@ -118,25 +116,17 @@ function refused(dir: string, cause: unknown): HearsayError {
   });
 }
 
-/**
- * The browser's counterpart of LevelDB's recovery after a failed write. It returns no recovery function, since a
- * database that the app supplied in a browser (the node's option `store`) needs none.
- */
+/** Always `undefined`: a database that the caller opened in a browser needs no recovery. */
 export function recoveryOf(_db: Database, _isOurs: boolean): undefined {
   return undefined;
 }
 
-/**
- * The browser's counterpart of LevelDB's repair. It only opens the database, since the browser repairs its own files.
- */
+/** Only opens the database, since the browser repairs its own files. */
 export async function repairFiles(dir: string): Promise<RepairedDatabase> {
   return { ...(await openDir(dir, false)), lost: [], kept: undefined };
 }
 
-/**
- * Sets a corrupt database aside: copies it to a new name, since IndexedDB cannot rename, and empties the original.
- * @returns the name of the copy
- */
+/** Copies the database, since IndexedDB cannot rename one, and empties it. @returns the name of the copy */
 export async function moveAside(dir: string, suffix: string): Promise<string> {
   const kept = dir + suffix;
   const { db, release } = await openDir(dir, false);
@@ -148,10 +138,7 @@ export async function moveAside(dir: string, suffix: string): Promise<string> {
   return kept;
 }
 
-/**
- * Undoes {@link moveAside}, which copied a corrupt database to the name `kept` and emptied the original. It is called
- * if the node fails to start even with an empty database.
- */
+/** The reverse of {@link moveAside}. */
 export async function moveBack(dir: string, kept: string): Promise<void> {
   const copy = await open(kept);
   const { db, release } = await openDir(dir, false);
@@ -161,10 +148,7 @@ export async function moveBack(dir: string, kept: string): Promise<void> {
   await release();
 }
 
-/**
- * The browser's counterpart of the check for a truncated LevelDB table. It never finds one, since the browser manages
- * its own files.
- */
+/** Never finds a torn table, since the browser manages its own files. */
 export function findTorn(_dir: string, _error: unknown): Promise<string | undefined> {
   return Promise.resolve(undefined);
 }

@@ -20,10 +20,7 @@
  * Every value ends with a checksum (checksum.ts), except those of `schema`, `migrating` and the journal. Sans-I/O.
  */
 
-/**
- * The schema version of a new database. Raise it when the format of any key or value changes, and add a step to
- * migrations.ts.
- */
+/** The schema of a new database. Raise it when any key or value changes, and add a step to migrations.ts. */
 export const SCHEMA_VERSION = 7;
 
 /** Encodes the database's schema version as it is stored: in ASCII digits. */
@@ -46,9 +43,8 @@ export interface LogPosition {
 export const LOG_START: LogPosition = { bucket: 0, sequence: 0 };
 
 /**
- * The kinds of database entries of an agent, as the byte that follows its name in the key. `ran` marks that the agent
- * has run here, and holds the one-byte number by which the seen-log refers to it. `handed` holds the number of the last
- * rumor that the agent has processed.
+ * The kinds of an agent's entries, as the byte in their keys. `ran` holds its number in the seen-log, and `handed` that
+ * of the last rumor it processed.
  */
 export const AgentPart = { ran: 0, saved: 1, timer: 2, handed: 3 } as const;
 
@@ -57,10 +53,7 @@ const KINDS = Object.keys(PREFIX) as readonly (keyof typeof PREFIX)[];
 const LOG_KEY_BYTES = 13;
 const TWO_TO_32 = 0x1_0000_0000;
 
-/**
- * The key of the database's schema version. This key must never change, since every release reads it to identify the
- * schema.
- */
+/** The key of the schema's number. It must never change, since every release reads it to identify the schema. */
 export const SCHEMA_KEY: Uint8Array = headerKey('schema');
 export const INCARNATION_KEY: Uint8Array = headerKey('incarnation');
 export const MIGRATING_KEY: Uint8Array = headerKey('migrating');
@@ -73,10 +66,7 @@ interface KeyRange {
   readonly lt: Uint8Array;
 }
 
-/**
- * The key ranges whose checksums are verified when the store opens: agent state, the database's header (its schema
- * version, id and secret), and the values of the node itself.
- */
+/** The key ranges that a start verifies: agent state, the database's header, and the values of the node itself. */
 export const VALUES_RANGES: readonly KeyRange[] = [PREFIX.agents, PREFIX.header, PREFIX.values].map(rangeOf);
 
 /** The key of the cold value whose stub has this key. */
@@ -119,10 +109,7 @@ export function hasChecksum(key: Uint8Array): boolean {
   return !isSame(key, SCHEMA_KEY) && !isSame(key, MIGRATING_KEY) && key[0] !== PREFIX.journal;
 }
 
-/**
- * The number of the six-hour time bucket that contains `ms`, a time in ms since 1970. Times before 1970 are in bucket
- * 0.
- */
+/** The bucket of a time in ms since 1970. Times before 1970 are in bucket 0. */
 export function bucketOf(ms: number): number {
   return Math.max(Math.floor(ms / BUCKET_MS), 0);
 }
@@ -140,10 +127,7 @@ export function logKey({ bucket, sequence }: LogPosition): Uint8Array {
 /** The first key after the seen-log. */
 export const LOG_END: Uint8Array = Uint8Array.of(PREFIX.ids + 1);
 
-/**
- * Reads the seen-log position from the database key of a batch of rumor ids; `undefined` if the key has the wrong
- * length.
- */
+/** The reverse of {@link logKey}; `undefined` if the key has another length. */
 export function logPosition(key: Uint8Array): LogPosition | undefined {
   if (key.byteLength !== LOG_KEY_BYTES) return undefined;
   const view = new DataView(key.buffer, key.byteOffset, key.byteLength);
@@ -167,11 +151,7 @@ export function valueName(key: Uint8Array): string {
   return readText(key, 1);
 }
 
-/**
- * The database key of an agent's entry.
- * @param part the kind of entry: a value of {@link AgentPart}
- * @param name a saved value's key or a timer's wire; empty for the kinds of which an agent has only one entry
- */
+/** The key of an agent's entry. @param name a saved value's key or a timer's wire; empty for `ran` and `handed` */
 export function agentKey(agent: string, part: number, name = ''): Uint8Array {
   const head = 5 + 2 * agent.length;
   const key = new Uint8Array(head + 1 + 2 * name.length);
@@ -190,9 +170,8 @@ export function agentEnd(agent: string): Uint8Array {
 }
 
 /**
- * Returns a predicate: whether a database key belongs to `agent`. For speed it compares bytes and decodes no names,
- * since opening a group may test the keys of thousands of changes that have not reached the database yet. It compares
- * from the end of the name, because each group is stored as an agent, and their names share a prefix.
+ * Returns a test of whether a key belongs to `agent`. It decodes no names, since thousands of changes may be pending
+ * while many groups open. It compares from the end, because the names of groups share a prefix.
  */
 export function isKeyOf(agent: string): (key: Uint8Array) => boolean {
   const head = agentKey(agent, 0).subarray(0, -1);
@@ -210,19 +189,13 @@ export function agentOf(key: Uint8Array): string {
   return readText(key.subarray(0, 5 + 2 * length), 5);
 }
 
-/**
- * Parses a database key that belongs to the named agent. In the result, `part` says which kind of data the key stores,
- * such as a saved value or a timer (see {@link AgentPart}), and `name` is the name of that value or timer.
- */
+/** The reverse of {@link agentKey}, for a key of that agent. */
 export function agentPart(agent: string, key: Uint8Array): { readonly part: number; readonly name: string } {
   const head = 5 + 2 * agent.length;
   return { part: key[head] ?? 0xff, name: readText(key, head + 1) };
 }
 
-/**
- * Writes a big-endian number without a `DataView`. A `DataView` needs the array's `buffer`, and reading that makes V8
- * move a short array off its heap, which is slow.
- */
+/** Writes big-endian without a `DataView`, whose read of `buffer` makes V8 move a short array off its heap. */
 export function writeUint32(into: Uint8Array, at: number, value: number): void {
   for (let i = 0; i < 4; i += 1) into[at + i] = value >>> (24 - 8 * i);
 }
@@ -239,10 +212,7 @@ function isSame(a: Uint8Array, b: Uint8Array): boolean {
   return a.length === b.length && a.every((byte, i) => byte === b[i]);
 }
 
-/**
- * Scratch space for the fast path of `readText`, for short Latin-1 names. Decoding the names in database keys takes
- * much of the time to open a group with many messages.
- */
+/** Scratch space for the fast path of short Latin-1 names. Decoding names is much of the time to open a long group. */
 const latin = new Uint8Array(256);
 
 // Names are stored as UTF-16: they may be any string, and UTF-8 would map all lone surrogates to one character.
@@ -266,7 +236,6 @@ function readText(bytes: Uint8Array, at: number): string {
   }
   const units = new Uint16Array(length);
   for (let i = 0; i < units.length; i += 1) units[i] = (bytes[at + 2 * i]! << 8) | bytes[at + 2 * i + 1]!;
-  // Converts all code units in one call. Converting them one by one dominated the time to open a group with many
-  // messages.
+  // Converts in one call. Character by character, this dominated the time to open a long group.
   return String.fromCharCode.apply(undefined, units as unknown as number[]);
 }

@@ -26,18 +26,12 @@ const NAMED_TABLE: RegExp = /[0-9]+\.(ldb|sst)/;
 /** The magic number in the last 8 bytes of every LevelDB table. */
 const TABLE_END = '57fb808b247547db';
 const LOG: RegExp = /^[0-9]+\.log$/;
-/**
- * The size of LevelDB's block cache (our choice). It is small because a running node rarely reads the database. It
- * holds four of the seen-log's batches, which have up to 256 KiB each.
- */
+/** The size of LevelDB's block cache. Our choice: a few full batches, since a running node rarely reads. */
 const CACHE_BYTES: number = 1024 * 1024;
 
 /** Matches the system's errors for a file system that cannot lock files. */
 const NO_LOCKS: RegExp = /no locks available|not supported|not implemented/i;
-/**
- * The interval between attempts to open a directory that another node is using. Our choice: a person hardly notices
- * such a delay.
- */
+/** The polling interval for a directory that another node is using. Our choice: a person hardly notices it. */
 const RETRY_MS = 100;
 
 /**
@@ -53,8 +47,7 @@ export function openDir(dir: string, wait: boolean): Promise<DatabaseHandle> {
       throw failed(dir, `The directory ${dir} cannot be created: ${cause.code}.${hint}`, cause);
     });
     await makeDirectory(folder);
-    // An existing or copied folder may be readable by other users. On a file system without permission bits `chmod`
-    // fails, which is harmless.
+    // An existing or copied folder may have a wider mode. A file system without modes refuses, which is harmless.
     await chmod(folder, 0o700).catch(() => undefined);
     const { db, dropped, letGo } = await openFiles(folder, wait);
     const reopener = new Reopener(db, folder);
@@ -102,8 +95,7 @@ async function openHeld(folder: string): Promise<Held> {
   const { Level } = await loadLevel();
   const letGo = await holdFolder(folder);
   try {
-    // Files come and go while another process opens or writes the database, which can look like corruption. So if the
-    // check for missing files fails, it is repeated under the folder's lock.
+    // Files come and go while another process starts or writes, so a finding of corruption is confirmed under the lock.
     const { isNew, dropped } = await inspect(folder).catch(() => withLock(folder, () => inspect(folder)));
     const db: Database = new Level<unknown, unknown>(folder, { cacheSize: CACHE_BYTES, createIfMissing: isNew });
     await db.open();
@@ -126,9 +118,7 @@ export function repairFiles(dir: string): Promise<RepairedDatabase> {
       const { repair } = Level as unknown as { repair(location: string): Promise<void> };
       // Without free space for new tables, a repair would lose the contents of LevelDB's own write-ahead logs.
       await withLock(folder, () => expectFreeSpace(folder).then(() => repair(folder)));
-      // LevelDB's repair moves the data files (SSTables) that it cannot read to the folder `lost`. It also moves its
-      // old write-ahead log and manifest there, after reading them, so only the SSTables in that folder mean that data
-      // were lost.
+      // Only tables count as lost: LevelDB also moves its log and manifest to `lost`, after reading them.
       const lost = (await filesIn(join(folder, 'lost'))).filter((file) => TABLE.test(file) && !before.has(file));
       const db: Database = new Level<unknown, unknown>(folder, { createIfMissing: false });
       await db.open();
@@ -152,10 +142,7 @@ export async function moveAside(dir: string, suffix: string): Promise<string> {
   return kept;
 }
 
-/**
- * Gives a corrupt database's folder, which {@link moveAside} renamed to `kept`, its original name again, for when no
- * new database could be created.
- */
+/** Undoes {@link moveAside}, for when no new database could be created. */
 export async function moveBack(dir: string, kept: string): Promise<void> {
   await renameHeld(dir, basename(kept), DATABASE_FOLDER);
 }
@@ -163,8 +150,7 @@ export async function moveBack(dir: string, kept: string): Promise<void> {
 async function renameHeld(dir: string, from: string, to: string): Promise<void> {
   const folder = folderIn(dir);
   await withStoreErrors(dir, async () => {
-    // The lock file is inside the database's folder. That folder may be missing if a corrupt database was moved aside,
-    // and its replacement failed to start.
+    // The new database may have failed before there was a folder.
     await makeDirectory(folder);
     const letGo = await holdFolder(folder);
     try {
@@ -186,10 +172,7 @@ async function renameHeld(dir: string, from: string, to: string): Promise<void> 
   });
 }
 
-/**
- * Checks whether an error of LevelDB is due to a truncated table, which LevelDB reports like an unreadable disk.
- * @returns a description of the corruption, or `undefined` if the error says nothing about the data
- */
+/** Describes a truncated table, which LevelDB reports like an unreadable disk. `undefined` for any other error. */
 export async function findTorn(dir: string, error: unknown): Promise<string | undefined> {
   const [table] = NAMED_TABLE.exec(rootCause(error).message) ?? [];
   if (table === undefined) return undefined;
@@ -219,8 +202,7 @@ async function checkFiles(folder: string, files: readonly string[]): Promise<boo
   const [manifest] = /^MANIFEST-[0-9]+(?=\n$)/.exec(current) ?? [];
   // CURRENT names LevelDB's manifest file. If it holds no such name, LevelDB itself reports the corruption.
   if (manifest !== undefined && !files.includes(manifest)) throw damage(`the file ${manifest} is missing`);
-  // Once a database was opened, it always has LevelDB's write-ahead log, a `.log` file. If that file is missing, the
-  // last writes are lost.
+  // Once a database was opened, it always has a log. Without it, the last writes are lost.
   if (current !== 'MANIFEST-000001\n' && !files.some((file) => file.endsWith('.log')))
     throw damage('the log file is missing');
   return false;

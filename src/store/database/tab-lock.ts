@@ -39,8 +39,7 @@ export async function lockForTab(dir: string, wait: boolean, lost: () => void): 
   const [name, waiting] = [nameOf(dir), new AbortController()];
   const request = { dir, isHeld: false, drop: () => waiting.abort() };
   claims.add(request);
-  // Browsers offer the Web Locks API only in a secure context. So a page that is served over plain HTTP from another
-  // machine uses a lock built on IndexedDB instead.
+  // Pages over plain http from another machine have no Web Locks.
   const locking = 'locks' in navigator ? webLock(name, wait, waiting.signal) : databaseLock(name, wait, lost);
   const unlock = await locking.finally(() => claims.delete(request));
   if (unlock === undefined) return undefined;
@@ -55,10 +54,7 @@ export async function lockForTab(dir: string, wait: boolean, lost: () => void): 
   return release;
 }
 
-/**
- * Handles the back/forward cache. In Safari, a restored page has lost its cross-tab lock on the node's database, and
- * another tab may have written meanwhile. So a restored page is reloaded.
- */
+/** Reloads a page from the back/forward cache: in Safari it has lost its lock, and another tab may have written. */
 function watchPage(lost: () => void): () => void {
   const end = new AbortController();
   const { signal } = end;
@@ -82,15 +78,12 @@ const ASK = 'Is this place taken?';
 const TAKEN = 'It is.';
 
 /**
- * Takes the lock without Web Locks. IndexedDB deletes a database only once no tab has it open. So the tab that creates
- * the database `name`, and keeps it open, has the lock. A lease would need a timer, and browsers slow down the timers
- * of hidden tabs or stop them.
+ * IndexedDB deletes a database only once no tab has it open. So the tab that creates the database `name`, and keeps it
+ * open, has the lock. A lease would need a timer, and browsers slow down the timers of hidden tabs or stop them.
  */
 function databaseLock(name: string, wait: boolean, lost: () => void): Promise<Unlock | undefined> {
   return new Promise((resolve, reject) => {
-    // A tab tries to take the lock by deleting the lock's database, and the `blocked` event tells it that another tab
-    // holds the lock. But if several tabs are waiting, IndexedDB fires that event only in the first. So each tab also
-    // asks on a BroadcastChannel whether the lock is taken, and the tab that holds it answers.
+    // IndexedDB reports `blocked` only to the first waiting request. So the holder also answers on a BroadcastChannel.
     const channel = new BroadcastChannel(name);
     let hasGivenUp = false;
     const taken = (): void => {
@@ -120,8 +113,7 @@ function databaseLock(name: string, wait: boolean, lost: () => void): Promise<Un
           return resolve(unlock);
         }
         database.close();
-        // Another tab was first to create the IndexedDB database that serves as the lock, and so holds the lock. This
-        // tab waits again, by requesting that database's deletion.
+        // Another tab created the database first.
         if (!hasGivenUp) remove();
       };
     };
@@ -138,9 +130,8 @@ function databaseLock(name: string, wait: boolean, lost: () => void): Promise<Un
 }
 
 /**
- * Keeps the cross-tab lock by holding open the IndexedDB database that serves as the lock. Browsers may close the
- * databases of background pages, so the database is reopened unless another tab has deleted it meanwhile.
- * @param mark the name of an object store that distinguishes this tab's database from another tab's
+ * Holds the lock's database open. Browsers may close it, so it is reopened unless another tab has deleted it.
+ * @param mark the name of an object store that tells this tab's database from another's
  */
 function keepOpen(database: IDBDatabase, mark: string, lost: () => void): () => void {
   let current = database;

@@ -11,22 +11,17 @@ import type { Database } from './abstract-level-operations.ts';
 import { rm } from '../../base/util/retry-while-held.ts';
 
 /**
- * The free disk space that is required before the database is reopened after a failed write (our choice). On opening,
- * LevelDB turns its write-ahead log into a table of up to 4 MiB, and this is four times that. A trial write of 8 MiB
- * must also succeed.
+ * The free space that recovery requires, since the current log becomes a table of 4 MiB. Our choice: four times that
+ * must be free, and a trial write of twice that must succeed.
  */
 const MIN_FREE_BYTES: number = 16 * 1024 * 1024;
 const TRIAL_BYTES: number = 8 * 1024 * 1024;
 const TRIAL_FILE = 'hearsay-trial';
-/**
- * The options for reopening LevelDB. By default, it would create an empty database if its folder were briefly
- * unreachable.
- */
+/** Without this option, LevelDB would replace a database that is briefly unreachable with an empty one. */
 const NOT_NEW = { createIfMissing: false } as const;
 
 /**
- * Checks that a folder has the space that LevelDB needs to start a new write-ahead log. If LevelDB fails while
- * switching logs, it rejects all further writes.
+ * Checks that a folder has space for a new log. If LevelDB fails while switching logs, it rejects all further writes.
  * @throws the system's error
  */
 export async function expectFreeSpace(folder: string): Promise<void> {
@@ -43,15 +38,11 @@ export async function expectFreeSpace(folder: string): Promise<void> {
 export class Reopener {
   readonly #db: Database;
   readonly #folder: string;
-  /**
-   * The content of LevelDB's file CURRENT when this node closed the database. Every opening changes that file, so a
-   * difference reveals that another process has used the database meanwhile.
-   */
+  /** The content of CURRENT when this node closed the database. It changes whenever a process opens the database. */
   #left = '';
   /**
-   * Set while the database is being reopened. LevelDB's file lock is released meanwhile, so another process could take
-   * the folder, and nothing may be written. The promise resolves when this node holds the lock again, and rejects if it
-   * cannot.
+   * Set while the lock is released, so that another process may take the folder. Resolves when this node holds the
+   * folder again, and rejects if it cannot. Nothing may be written in between.
    */
   absence: Promise<void> | undefined;
 
@@ -91,8 +82,7 @@ interface ClassicLevel {
 }
 
 /**
- * Returns a function that makes a LevelDB which the app supplied safe to write again after a failed write, by making it
- * start a new write-ahead log.
+ * Returns a function that starts a new log in a database that the caller opened.
  * @param db the root database, not a sublevel
  * @param isOurs whether the node uses the whole database, and so may reopen it
  * @returns `undefined` for databases other than LevelDB, which need no recovery
@@ -104,12 +94,9 @@ export function recoveryOf(db: Database, isOurs: boolean): (() => Promise<void>)
   const { keyEncoding } = VIEW;
   return async () => {
     await expectFreeSpace(level.location);
-    // Any `compactRange` first flushes the memtable, which starts a new write-ahead log. The range given here has no
-    // keys, so nothing else is compacted.
+    // Any `compactRange` first flushes the memtable, which starts a new log. This range has no keys.
     await level.compactRange(LAST_KEY, LAST_KEY, { keyEncoding });
-    // If LevelDB has once failed to write its in-memory table to a full disk, it rejects all writes until it is
-    // reopened. So try a harmless write, the deletion of an unused key, to find out whether the database must be
-    // reopened.
+    // If a flush has failed on a full disk, LevelDB rejects writes until it is reopened. This write detects that.
     await db.del<Uint8Array>(LAST_KEY, { keyEncoding }).catch(async (error: unknown) => {
       if (!isOurs) throw error;
       await db.close();

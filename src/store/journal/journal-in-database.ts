@@ -29,7 +29,7 @@ export class JournalInDatabase implements Journal {
   /**
    * @param keptBytes the minimum size of the newest records that the journal retains
    * @param isSynced whether records survive a power cut
-   * @param secret is XORed into each record's header, so that a peer cannot forge a record inside a rumor
+   * @param secret masks the record headers, see record-format.ts
    * @param recover makes the database writable again after a failure
    */
   constructor(db: Database, keptBytes: number, isSynced: boolean, secret: number, recover?: Recover) {
@@ -113,13 +113,9 @@ export class JournalInDatabase implements Journal {
     return this.#writeSafely(records.filter(({ position }) => position >= this.#segments[0]!));
   }
 
-  /**
-   * Writes records. After a failure it makes the database writable again, for example by reopening it, and retries
-   * once. A database batch is atomic, so a failed one can be repeated.
-   */
+  /** Writes records, with one retry after recovery. Batches are atomic, so a failed one can be repeated. */
   async #writeSafely(records: readonly Rewritten[]): Promise<void> {
-    // The `sync` option makes LevelDB flush the write to disk (fsync) before it reports success. Database backends that
-    // do not support the option ignore it.
+    // Databases that do not know `sync` ignore it.
     const options = { ...VIEW, sync: this.#isSynced };
     const put = (): Promise<void> =>
       this.#db.batch<Uint8Array, Uint8Array>(

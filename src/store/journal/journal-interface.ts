@@ -5,11 +5,7 @@
  */
 import type { JournalRecord, JournalVisitor } from './record-format.ts';
 
-/**
- * Called when a record has been written to the journal, or the write has failed.
- * @param rumorsAt a record can append rumors to the logs of several agents (`JournalRecord.rumors`). For each such
- *   addition, in order, this is the journal position at which its bytes begin. Empty after an error
- */
+/** The callback of a write. @param rumorsAt the positions of the record's rumors, in order; empty after an error */
 export type Written = (error: Error | undefined, rumorsAt: readonly number[]) => void;
 
 /** A replacement for the record at `position`, of the same length. */
@@ -35,19 +31,11 @@ export interface Journal {
   write(record: JournalRecord, done: Written): void;
   /** Reads bytes of a record. `done` gets `undefined` if their segment was dropped. */
   read(position: number, length: number, done: (bytes: Uint8Array | undefined) => void): void;
-  /**
-   * Overwrites records in place, to erase deleted values, and skips those whose segment was dropped. Each replacement
-   * is atomic, even on a power cut. Calls must not overlap.
-   */
+  /** Replaces records, except dropped ones. Each replacement is atomic, even on a power cut. Calls must not overlap. */
   rewrite(records: readonly Rewritten[]): Promise<void>;
-  /**
-   * While the journal has more segments than its size limit allows for, the oldest ones are surplus, and this is the
-   * position at which they end. `undefined` if there is no surplus.
-   */
+  /** Set when the journal exceeds its size: the position before which all segments can be dropped. */
   readonly excessEnd: number | undefined;
-  /**
-   * The journal position at which the oldest segment ends. `undefined` unless the journal has more than one segment.
-   */
+  /** The end of the oldest segment, unless it is the only one. */
   readonly oldestEnd: number | undefined;
   /** Drops all segments that end at or before `position`. */
   dropBefore(position: number): void;
@@ -57,24 +45,14 @@ export interface Journal {
 /** The division of a journal into segments of equal size. The oldest segment is dropped as a whole. */
 export interface SegmentPlan {
   readonly bytes: number;
-  /**
-   * The number of segments that the journal normally retains. Older segments beyond this number are dropped, but only
-   * once nothing in them is needed.
-   */
+  /** The usual number of segments. One more exists until nothing in the oldest is needed. */
   readonly usual: number;
 }
 
-/**
- * The upper bound on a journal segment's target size (our choice). A segment is read into RAM whole, so the bound is
- * far below the 2 GiB that Node's `readFile` allows.
- */
+/** A segment is read in one call, which Node limits to 2 GiB. Our choice: much less, to save RAM. */
 const MAX_SEGMENT_BYTES: number = 256 * 1024 * 1024;
 
-/**
- * Chooses the size of the journal's segments, and how many of them it normally retains.
- * @param keptBytes how many bytes of its most recent records the journal must still hold after it has dropped its
- *   oldest segment
- */
+/** @param keptBytes the minimum size of the newest records that the journal retains */
 export function segmentPlanOf(keptBytes: number): SegmentPlan {
   const bytes = Math.min(keptBytes / 2, MAX_SEGMENT_BYTES);
   return { bytes, usual: Math.ceil(keptBytes / bytes) + 1 };

@@ -14,8 +14,7 @@ import { Slab } from '../../base/util/slab-allocator.ts';
 import { writeUint32 } from '../database/key-layout.ts';
 import type { Operation } from '../database/abstract-level-operations.ts';
 
-// The kinds of entries in a journal record. Readers skip unknown kinds, such as kind 0, which marks an entry that
-// purge/journal-value-eraser.ts has erased.
+// The kinds of entries. Readers skip unknown kinds, and a purge leaves entries of kind 0.
 
 /** Sets a key of the database. */
 const PUT = 1;
@@ -23,36 +22,24 @@ const PUT = 1;
 const DELETE = 2;
 /** Adds ids to the seen-set (seen/id-record.ts). */
 const IDS = 3;
-/**
- * The kind of journal entry whose value is appended to an agent's rumor log. The entry's key is the agent's name,
- * encoded as UTF-16 because a name may be any JavaScript string.
- */
+/** Appends to an agent's rumor log. The key is the agent's name, in UTF-16 since it may be any string. */
 const RUMORS = 4;
 
 export const HEAD_BYTES = 12;
 const GAP_MARKER_BYTES = 8;
 export const ENTRY_BYTES = 8;
 const NOTHING = new Uint8Array(0);
-/**
- * A value up to this size is copied into the record's buffer. That is faster than leaving it in its own buffer, which
- * needs its own CRC call and its own item in `writev`.
- */
+/** A value up to this size is copied, which is faster than a checksum call and an I/O vector of its own. */
 const MAX_COPIED_BYTES = 1024;
 
-/**
- * Allocates the small buffers for encoding journal records: their headers, and copies of small values. These buffers
- * are needed only until the record is written to disk.
- */
+/** Holds the copied bytes of records until they are written. */
 const slab = new Slab();
 
 export interface JournalRecord {
   readonly operations: readonly Operation[];
   /** The ids that this journal record adds to the seen-set, as concatenated id records of a fixed size. */
   readonly ids: Uint8Array;
-  /**
-   * The data that this journal record appends to each agent's log of rumors. An agent's data come as a list of buffers
-   * (`parts`), which are written back to back.
-   */
+  /** Additions to the agents' rumor logs. The parts of each addition are written contiguously. */
   readonly rumors: readonly { readonly agent: string; readonly parts: readonly Uint8Array[] }[];
 }
 
@@ -64,10 +51,9 @@ export interface EncodedRecord {
 }
 
 /**
- * Encodes a journal record.
- * @param secret a number below 2^32 that only this node knows, and that is XORed into the record's header. Without it,
- *   a peer could send a rumor whose bytes look like a journal record, and recovery could take them for a real one when
- *   it scans past a corrupt part of the journal
+ * Encodes a record.
+ * @param secret a private number below 2^32, XORed into the header. Without it, a scan past corrupt bytes could take a
+ * peer's rumor for a record
  */
 export function encodeRecord(record: JournalRecord, secret: number): EncodedRecord {
   const writer = new RecordWriter(copiedBytesOf(record));
@@ -89,10 +75,7 @@ export function encodeRecord(record: JournalRecord, secret: number): EncodedReco
   return { pieces: writer.end(secret), length: writer.length, rumorsAt };
 }
 
-/**
- * The size of the buffer into which a record's headers, keys and small values are copied. Large values do not count,
- * since they are written from their own buffers.
- */
+/** The size of a record without its large values, which are not copied. */
 function copiedBytesOf({ operations, ids, rumors }: JournalRecord): number {
   let bytes = HEAD_BYTES + (ids.length > 0 ? ENTRY_BYTES + copied(ids) : 0);
   for (const operation of operations)
@@ -125,10 +108,7 @@ class RecordWriter {
   length: number = HEAD_BYTES;
   readonly #copied: Uint8Array;
   readonly #pieces: Uint8Array[] = [];
-  /**
-   * A record is written as a list of buffers (`#pieces`), in which slices of one buffer for headers and small values
-   * (`#copied`) alternate with large values. The slice that is being filled now runs from `#from` to `#at`.
-   */
+  /** The range from `#from` to `#at` holds the copied bytes that are not yet in a piece. */
   #from = 0;
   #at = HEAD_BYTES;
 
@@ -182,8 +162,7 @@ export interface Gap {
 
 /**
  * Reads all intact records, and resynchronises after corrupt bytes.
- * @param secret the number that was XORed into each record's header when it was written, so that a peer cannot forge a
- *   record inside a rumor
+ * @param secret as for {@link encodeRecord}
  * @param reader is called for each record, with its offset in `bytes`
  * @returns the end of the last record, and the corrupt ranges before it
  */
@@ -217,10 +196,7 @@ export function readRecords(
   return { end, gaps };
 }
 
-/**
- * Encodes a marker that makes later scans skip a range of corrupt bytes without reporting it again. Write the marker
- * over the first bytes of that range.
- */
+/** Encodes a marker that makes later scans skip a gap without reporting it. Write it over the gap's first bytes. */
 export function gapMarkerOf({ length }: Gap, secret: number): Uint8Array {
   const cover = new Uint8Array(GAP_MARKER_BYTES);
   writeUint32(cover, 0, length);
@@ -230,16 +206,10 @@ export function gapMarkerOf({ length }: Gap, secret: number): Uint8Array {
 
 /** Receives the entries of one record. The bytes are views, not copies. */
 export interface JournalVisitor {
-  /**
-   * Receives a put or a delete of a database key. This callback is optional, and so is `ids`, which receives additions
-   * to the seen-set. If one is absent, its entries are skipped without being decoded.
-   */
+  /** Optional, as is `ids`: entries without a handler are skipped at no cost. */
   operation?(operation: Operation): void;
   ids?(records: Uint8Array): void;
-  /**
-   * Receives bytes that this journal record appends to an agent's log of rumors.
-   * @param offset the position of those bytes, counted from the start of the journal record
-   */
+  /** @param offset the offset of `part` in the record */
   rumors(agent: string, part: Uint8Array, offset: number): void;
 }
 

@@ -12,26 +12,17 @@ import { GrowableBuffer } from '../seen-log/growable-buffer.ts';
 import type { BatchSequenceNumberAllocator } from '../seen-log/batch-sequence-number-allocator.ts';
 import { ID_RECORD_BYTES } from '../seen/id-record.ts';
 
-/**
- * The interval at which the journal's changes are flushed to the database. A restart after a crash replays about this
- * much time from the journal. Our choice: long enough that even a quiet node flushes several messages at once.
- */
+/** The flush interval, and so the span that a restart replays. Our choice: a quiet node batches several messages. */
 const DELAY_MS = 5_000;
 /** The delay before retrying a database that rejected a write (our choice). */
 const RETRY_MS = 1_000;
 /** Pending changes above this size are flushed at once, without waiting for the timer (our choice). */
 const MAX_WAITING_BYTES: number = 4 * 1024 * 1024;
-/**
- * While the database rejects writes, commits still succeed in the journal. Once the database lags this many bytes
- * behind the journal, commits fail too (our choice).
- */
+/** How far the checkpoint may lag behind the journal while the database fails, before commits fail too (our choice). */
 const MAX_STUCK_BYTES: number = 64 * 1024 * 1024;
 /** The database key of the checkpoint: the database has all changes before this position of the journal. */
 export const CHECKPOINT_KEY: Uint8Array = valueKey('~journal');
-/**
- * The database key that stores the position of the journal's first record with rumors. When the store opens, its search
- * for rumors begins there, and not at the journal's beginning.
- */
+/** The key of the journal position before which there are no rumors, so that a start need not scan that far back. */
 export const RUMORS_KEY: Uint8Array = valueKey('~rumors');
 
 export interface WriteBehindPort {
@@ -41,10 +32,7 @@ export interface WriteBehindPort {
   readonly isSynced: boolean;
   readonly sequence: BatchSequenceNumberAllocator;
   readonly recover: Recover;
-  /**
-   * Returns the position in the journal before which no record contains rumors, or `Infinity` if no record contains
-   * any.
-   */
+  /** The position of the first record with rumors, or `Infinity`. */
   rumorsFrom(): number;
   /** Reports that the database rejects writes. Called again only after a write has succeeded. */
   refused(error: unknown): void;
@@ -60,10 +48,7 @@ export class WriteBehind {
   #writing: ReadonlyMap<string, Operation> | undefined;
   readonly #ids = new GrowableBuffer();
   #bytes = 0;
-  /**
-   * The journal position just after the last record whose changes were handed to this object, which buffers them and
-   * writes them to the database later.
-   */
+  /** The journal position up to which changes have been added. */
   #end: number;
   /** The database has all changes before this position of the journal. */
   #checkpoint: number;
@@ -83,10 +68,7 @@ export class WriteBehind {
     return this.#hasFailed && this.#end - this.#checkpoint > MAX_STUCK_BYTES;
   }
 
-  /**
-   * Whether a write has failed, so that the database must be made writable again, for example by reopening it, before
-   * the next one.
-   */
+  /** Whether the database must be recovered before its next write. */
   get hasFailed(): boolean {
     return this.#hasFailed;
   }
@@ -125,21 +107,14 @@ export class WriteBehind {
     return this.#exclusively(() => this.#write());
   }
 
-  /**
-   * Flushes so that everything in the database survives a power cut. Call it before the journal drops a segment.
-   * @returns the checkpoint: the journal position before which the database has all changes
-   */
+  /** Flushes durably, before the journal drops a segment. Returns the checkpoint, up to which the database has all. */
   async sync(): Promise<number> {
-    // While the database rejects writes, only the timer retries, once a second. Otherwise every attempt to truncate the
-    // journal, which calls this method, would cause another retry.
+    // A failing database is retried by the timer, once a second, and not each time that a segment could be dropped.
     if (!this.#hasFailed) await this.#exclusively(() => this.#write(true));
     return this.#checkpoint;
   }
 
-  /**
-   * Writes the buffered changes to the database one last time, and stops the periodic writes. If that write fails, the
-   * changes are not lost, since they remain in the journal.
-   */
+  /** Flushes for the last time. Changes that the database rejects remain in the journal. */
   close(): Promise<void> {
     return this.#exclusively(async () => {
       await this.#write();
@@ -153,18 +128,14 @@ export class WriteBehind {
     clearTimeout(this.#timer);
   }
 
-  /**
-   * Call it when a database write outside this class has failed, so that the database is made writable again, for
-   * example by reopening it, before the next write.
-   */
+  /** Call it when another write to the database has failed, so that the next write recovers the database first. */
   failed(): void {
     this.#hasFailed = true;
   }
 
   /**
-   * Runs database operations one at a time. A checkpoint (the journal position up to which the database has all
-   * changes) must not be written before those changes, and the database cannot be read while it is being reopened after
-   * a failure.
+   * Serialises database access: a checkpoint must not overtake the changes before it, and a database that is being
+   * reopened cannot be read.
    */
   async #exclusively<T>(work: () => Promise<T>): Promise<T> {
     while (this.#busy !== undefined) await this.#busy;
@@ -230,8 +201,7 @@ export class WriteBehind {
 
 /** Converts a binary key to a string, for use in a `Map`. */
 export function nameOf(key: Uint8Array): string {
-  // Convert a short key without reading `key.buffer`: V8 keeps a typed array of up to 64 bytes on its heap, and reading
-  // `buffer` makes V8 move it off the heap, which is slow.
+  // V8 keeps an array of up to 64 bytes on its heap, and would have to move it to make its `buffer`.
   if (key.length <= 64) return String.fromCharCode.apply(undefined, key as unknown as number[]);
   return Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1');
 }

@@ -10,29 +10,16 @@ import type { AgentCompactionPort } from './force-leveldb-compaction.ts';
 import { scrubJournal } from './journal-value-eraser.ts';
 import type { ScrubPort } from './journal-value-eraser.ts';
 
-/**
- * The delay from a request to physically erase deleted values until they are purged from the files of the journal and
- * the database. It lets several requests share one purge (our choice).
- */
+/** Erasures within this time share one purge, in ms. Our choice. */
 export const PURGE_DELAY_MS = 10_000;
-/**
- * The rate limit of purges: this many in a row, then one per interval (our choice). A purge physically erases deleted
- * values, and is costly, since it reads the journal and rewrites an agent's LevelDB tables.
- */
+/** The rate limit of purges, which read the journal and rewrite tables: a burst, then one per interval (our choice). */
 const PURGE_BURST = 10;
 export const PURGE_INTERVAL_MS: number = 15 * 60 * 1000;
 
 export interface PurgerPort extends ScrubPort, AgentCompactionPort {
-  /**
-   * The agents whose deleted values still have to be erased from the files of the journal and the database. Each
-   * request for erasure sets the agent's entry to a new object. If that object changes while the erasure runs, another
-   * request has arrived, and the agent stays in this map.
-   */
+  /** The agents that wait for a purge. Each erasure sets a new stamp, which reveals an erasure during a purge. */
   readonly unpurged: Map<string, object>;
-  /**
-   * Saves the names of the agents whose deleted values are still in the files of the journal or the database, so that a
-   * restart resumes erasing those values. The names are written with the next group commit.
-   */
+  /** Writes the names in `unpurged` with the next batch. */
   saveUnpurged(): void;
   flush(): Promise<void>;
   now(): number;
@@ -41,10 +28,7 @@ export interface PurgerPort extends ScrubPort, AgentCompactionPort {
 export class Purger {
   readonly #port: PurgerPort;
   readonly #budget: TokenBucket;
-  /**
-   * The timer that delays the next purge, the physical erasure of deleted values: either to collect several requests,
-   * or to enforce the rate limit.
-   */
+  /** The timer of the rate-limit pause after a purge, or of the delay before the next one. */
   #timer: ReturnType<typeof setTimeout> | undefined;
   #running: Promise<void> | undefined;
   #isClosed = false;
@@ -54,19 +38,13 @@ export class Purger {
     this.#budget = new TokenBucket(1000 / PURGE_INTERVAL_MS, PURGE_BURST - 1, port.now());
   }
 
-  /**
-   * Schedules a purge, which erases deleted values from the files of the journal and the database. Call it after each
-   * change of the list of agents that await a purge (`unpurged`).
-   */
+  /** Schedules a purge. Call it after each change of `unpurged`. */
   wake(): void {
     if (this.#isClosed || this.#timer !== undefined || this.#port.unpurged.size === 0) return;
     this.#timer = unref(setTimeout(() => void (this.#running = this.#run()), PURGE_DELAY_MS));
   }
 
-  /**
-   * Erases from the files of the journal and the database all deleted values that still await physical erasure, and
-   * schedules no further erasure. Such erasures are normally delayed and rate-limited, but this last one runs at once.
-   */
+  /** Runs a final purge at once, regardless of the rate limit. */
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#running;
@@ -90,15 +68,12 @@ export class Purger {
     try {
       await port.flush();
       const { end } = port.journal;
-      // Erase overwritten or deleted values from the files only once the changes that overwrote or deleted them would
-      // survive a power cut. So give up for now, unless the database has synced every change up to the end of the
-      // journal.
+      // A value may be erased only once its replacement would survive a power cut.
       if ((await port.behind.sync()) < end) return;
       await scrubJournal(port, [...due.keys()], end);
       await compactAgents(port, [...due.keys()]);
     } catch {
-      // The agents stay on the list of those whose deleted values await physical erasure, so the next attempt includes
-      // them. The error needs no report here, since ordinary commits report a failing disk.
+      // The agents stay in `unpurged`, so the next purge retries. Other writes report a failing disk.
       return;
     }
     for (const [agent, stamp] of due) if (port.unpurged.get(agent) === stamp) port.unpurged.delete(agent);

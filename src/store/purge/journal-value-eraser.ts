@@ -11,21 +11,13 @@ import { ENTRY_BYTES, HEAD_BYTES, readRecords } from '../journal/record-format.t
 import { nameOf } from '../journal/write-behind.ts';
 import type { WriteBehind } from '../journal/write-behind.ts';
 
-/**
- * To erase deleted or overwritten values from the journal, the records that contain them are read into memory, and the
- * values are zeroed. The modified records are written back to disk whenever this many bytes of them have accumulated
- * (our choice). The write-behind buffer flushes to the database at the same size.
- */
+/** The size of one rewrite batch. Our choice: as much as the write-behind buffer holds. */
 const REWRITE_BYTES: number = 4 * 1024 * 1024;
 
 export interface ScrubPort {
   readonly journal: Journal;
   readonly behind: WriteBehind;
-  /**
-   * The secret that is XORed into the header of each journal record. After corrupt bytes, recovery scans the journal
-   * for the next valid header. Without the secret, a peer could send a rumor that contains a fake record, which that
-   * scan would accept.
-   */
+  /** Masks the record headers. See journal/record-format.ts. */
   readonly secret: number;
 }
 
@@ -39,14 +31,11 @@ export async function scrubJournal(port: ScrubPort, agents: readonly string[], e
   let records: Rewritten[] = [];
   let bytes = 0;
   const rewrite = async (): Promise<void> => {
-    // `behind` is the write-behind buffer that copies the journal's changes to the database, and `behind.read` keeps it
-    // from flushing while the callback runs. After a flush the journal may drop old segments, which must not happen to
-    // a segment whose records are being overwritten here.
+    // Serialised with the database's writes, after which the journal may drop segments.
     await behind.read(() => journal.rewrite(records));
     [records, bytes] = [[], 0];
   };
-  // Zero the overwritten and deleted values in journal order, oldest first. That way, a crash partway through cannot
-  // leave an older value of a key readable after a newer value of that key has been zeroed.
+  // Oldest first, so that after a crash no value outlives a newer value of its key.
   for (const [position, keys] of await findSuperseded(journal, agents, end)) {
     const record = await readRecordAt(journal, position);
     blank(record, keys, secret);
@@ -88,10 +77,7 @@ async function readRecordAt(journal: Journal, position: number): Promise<Uint8Ar
   return read(new DataView(head.buffer, head.byteOffset).getUint32(0));
 }
 
-/**
- * Zeroes the `put` entries of the database keys `keys` in a journal record, and updates its checksum. The entries get
- * kind 0, which every release skips when it reads the journal.
- */
+/** Turns the entries of these keys into zeros of kind 0, which every release skips. */
 function blank(record: Uint8Array, keys: ReadonlySet<string>, secret: number): void {
   const { end } = readRecords(record, secret, () => ({
     operation: (operation) => {

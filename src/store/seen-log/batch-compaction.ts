@@ -16,25 +16,16 @@ import { IdRing } from '../seen/id-ring-buffer.ts';
 import { ID_RECORD_BYTES, mergeStates } from '../seen/id-record.ts';
 import { GrowableBuffer } from './growable-buffer.ts';
 
-/**
- * The size up to which small batches of ids are merged into one database value (our choice). At 36 bytes for each id
- * record, a million ids then take about 140 database values.
- */
+/** The size of a full batch. Our choice: a million ids are then 140 batches. */
 const FULL_BYTES: number = 256 * 1024;
-/**
- * The most bytes of the seen-log that are read and processed in one turn of the event loop while its small batches are
- * merged into larger ones (our choice). That takes a few ms.
- */
+/** The bytes that are read and processed in one event-loop turn. Our choice: a few ms of work. */
 const READ_BYTES: number = 256 * 1024;
 
 /** A run of adjacent batches of the seen-log that are merged into one. */
 interface Run {
   readonly bucket: number;
   readonly keys: Uint8Array[];
-  /**
-   * Maps each rumor id to the offset of its record in the output buffer `merged`, so that further records of that id
-   * are merged into it.
-   */
+  /** The offset in `merged` of each id's record. */
   readonly records: IdRing<{ readonly at: Uint32Array }>;
   readonly merged: GrowableBuffer;
   read: number;

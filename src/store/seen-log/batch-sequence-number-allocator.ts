@@ -16,20 +16,14 @@ export class BatchSequenceNumberAllocator {
     return this.#next;
   }
 
-  /**
-   * The current time bucket, in six-hour periods since 1970. It never goes back, even if the clock does, because the
-   * seen-log is in chronological order.
-   */
+  /** The current time bucket. It never goes back, even if the clock does, because the log is in chronological order. */
   bucket(): number {
     const bucket = bucketOf(this.#now());
     if (bucket > this.#next.bucket) this.#next = { bucket, sequence: this.#next.sequence };
     return this.#next.bucket;
   }
 
-  /**
-   * Allocates the seen-log position of a new batch of ids. A position is never reused, even if the batch cannot be
-   * written.
-   */
+  /** Allocates a position. It is never reused, even if the batch cannot be written. */
   take(): LogPosition {
     const at: LogPosition = { bucket: this.bucket(), sequence: this.#next.sequence };
     this.advancePast(at);

@@ -17,58 +17,33 @@ import type { BatchSequenceNumberAllocator } from './batch-sequence-number-alloc
 
 const loadMerging = /* @__PURE__ */ lazily(() => import('./batch-compaction.ts'));
 
-/**
- * How often expired rumor ids are deleted (our choice). Ids expire together in six-hour buckets, so an hourly check is
- * often enough.
- */
+/** The interval of expiry. Our choice: frequent enough for buckets of six hours. */
 const EXPIRY_INTERVAL_MS: number = 60 * 60 * 1000;
-/**
- * The fraction by which the seen-log may hold more ids than the seen-set's limit (`maxSeen`) before it is truncated
- * (our choice). The excess costs 1.6 % more disk space, and lets ids be deleted in a few large steps.
- */
+/** The fraction by which the log may exceed `maxSeen` before truncation. Our choice: 1.6 % more disk, few deletes. */
 const SLACK = 1 / 64;
 /**
- * The seen-log's small batches are merged into larger ones each time that this many id records have been added (our
- * choice). Together, these records slightly exceed the size of a full batch, 256 KiB. Merging many more at once costs
- * memory: in a measurement with five nodes, merging 800,000 records took 200 MiB of RAM, of which 20 MiB stayed
- * allocated.
+ * The number of new id records that triggers a merge. Our choice: slightly more than a full batch. Merging 800,000 at
+ * once took 200 MiB of RAM on five nodes, and 20 MiB stayed.
  */
 const MERGE_EVERY = 8_192;
-/**
- * A batch of the seen-log with at least this many id records is not worth merging (our choice). That is about half of a
- * full batch, so any two smaller batches roughly fit into one.
- */
+/** A batch of this many records needs no merge. Our choice: two smaller batches make at most a full one. */
 const LARGE_BATCH: number = MERGE_EVERY / 2;
-/**
- * Bounds the size of the seen-log (our choice). Each change of a rumor id's entry in the seen-set appends a record to
- * that log, and a typical id ends up with two. Once the log has more than this many records for each id that the
- * seen-set can hold (`limits.maxSeen`), it is rewritten with one record for each id.
- */
+/** The most records per id of `maxSeen` before the whole log is merged. Our choice: twice the two that an id needs. */
 const MAX_RECORDS_PER_ID = 4;
-/**
- * The database key of two u32 that are saved for the next start: the time that the seen-set takes as the present when
- * it expires rumor ids, in six-hour periods since 1970, and the number of ids in the set.
- */
+/** The key of the node-wide value that holds the {@link CompactionState}, as two u32. */
 const STATE_KEY = '~store';
 const STATE_BYTES = 8;
 
-/**
- * The state of the seen-set that is saved every hour and at closing, for the next start: the time against which the age
- * of its rumor ids is measured in order to expire them, and the number of those ids.
- */
+/** The state that compaction saves every hour and at closing, for the next start. */
 export interface CompactionState {
-  /**
-   * The clock against which rumor ids expire, in six-hour buckets since 1970. It follows the wall clock at a limited
-   * rate, so that a clock jump does not empty the seen-set.
-   */
+  /** The expiry clock, in buckets. Ids expire relative to it, not to the wall clock. */
   readonly expiryBucket: number;
   /** The size of the seen-set, so that the next start can preallocate it. */
   readonly ids: number;
 }
 
 /**
- * Reads two values that the node's previous run saved: the number of ids in the seen-set, and the time bucket that it
- * treated as the present when deciding which ids had expired.
+ * Reads the saved state.
  * @returns `undefined` for a new database
  * @throws HearsayError `HEARSAY_STORE_DAMAGED`, and errors of the database
  */
@@ -93,21 +68,14 @@ export interface SeenLogCompactionPort {
 export class Compaction {
   readonly #port: SeenLogCompactionPort;
   /**
-   * The time by which rumor ids expire, in six-hour buckets since 1970. The wall clock may be wrong by a day and be
-   * corrected later, but expired ids do not come back. So this time advances by at most one bucket an hour, and one at
-   * each start. It never goes back.
+   * The expiry clock. The wall clock may be wrong by a day and be corrected later, but expired ids do not come back. So
+   * this clock advances by at most one bucket an hour, and one at each start. It never goes back.
    */
   #expiryBucket: number;
   readonly #truncationPoints: TruncationPoints;
-  /**
-   * The position in the seen-log before which all rumor ids have expired or been evicted from the seen-set, so that
-   * they can be deleted from disk.
-   */
+  /** The position before which the log can be deleted. */
   #idsFrom = LOG_START;
-  /**
-   * Rumor ids are appended to the seen-log in small batches, which compaction later merges into larger ones. This is
-   * the position in the seen-log up to which that has been done.
-   */
+  /** The position up to which the log is merged. */
   #mergedTo = LOG_START;
   /** The number of id records in the seen-log. */
   #records = 0;
@@ -122,10 +90,7 @@ export class Compaction {
     this.#truncationPoints = new TruncationPoints(Math.ceil(port.limits.maxSeen * SLACK));
   }
 
-  /**
-   * Counts id records that were loaded from the seen-log or appended to it, to decide when to merge its small batches
-   * and delete its oldest ones.
-   */
+  /** Counts id records that were read or written. */
   added(records: number): void {
     this.#records += records;
     this.#unmerged += records;
@@ -160,17 +125,11 @@ export class Compaction {
     this.#port.put(STATE_KEY, state);
   }
 
-  /**
-   * Deletes the seen-log's oldest batches, and merges its small ones into larger ones, as needed. Call it after each
-   * flush of the write-behind buffer.
-   * @param records the number of id records that the flush appended
-   */
+  /** Truncates and merges as needed. Call it once a batch is on disk. @param records the batch's id records */
   committed(records: number): void {
     this.added(records);
     this.#truncate();
-    // The seen-log's small batches of ids are merged into larger ones from time to time. If the batch that was just
-    // written is large already, mark it as merged, so that it is not rewritten. Do so only if no earlier batch awaits
-    // merging, no merge is running, and the seen-log is within its size limit.
+    // A large batch needs no merge, unless smaller batches are waiting for one.
     if (records === this.#unmerged && records >= LARGE_BATCH && !this.#isLong && !this.#merging) {
       this.#unmerged = 0;
       this.#mergedTo = this.#port.sequence.next;
@@ -206,22 +165,16 @@ export class Compaction {
     return this.#records > MAX_RECORDS_PER_ID * this.#port.limits.maxSeen;
   }
 
-  /**
-   * Merges the small batches that were appended to the seen-log since the last merge. If the seen-log has too many
-   * records for the seen-set's size limit, merges all its batches, which leaves one record for each id.
-   */
+  /** Merges the new batches, or the whole log if it is too long. */
   #merge(before: LogPosition): void {
     const from = this.#isLong ? LOG_START : this.#mergedTo;
     if (this.#merging || !isBefore(from, before)) return;
     this.#merging = true;
     const { db, log, seen } = this.#port;
-    // `#unmerged` counts the id records written since the seen-log's small batches were last merged into larger ones,
-    // and a high count triggers the next merge. Reset it before this merge starts, so that a merge that fails is not
-    // retried at once.
+    // The counter is reset even if the merge fails, so that a failing merge is not repeated at once.
     this.#unmerged = 0;
     const work = async (start: LogPosition): Promise<void> => {
-      // The code that merges batches is imported on demand. If the import fails, this merge is skipped, and the
-      // seen-log stays unchanged.
+      // If the lazy import fails, the seen-log stays unchanged until the next merge.
       const code = await loadMerging().catch(() => undefined);
       if (code === undefined) return;
       this.#records -= await code.mergeIds(db, isBefore(start, from) ? from : start, before, (bytes, at) =>

@@ -3,20 +3,14 @@ import { CHECKSUM_BYTES } from '../database/checksum.ts';
 
 /** The buffer's initial capacity in bytes, which doubles as needed (our choice). A few dozen id records fit. */
 const FIRST_BYTES = 2 * 1024;
-/**
- * The largest backing array that is reused or preallocated (our choice). It holds a full batch of the seen-log,
- * 256 KiB, with half as much again to spare.
- */
+/** Larger arrays are neither reused nor preallocated. Our choice: one and a half full batches. */
 const MAX_REUSED_BYTES: number = 384 * 1024;
 const NONE = new Uint8Array(0);
 
 export class GrowableBuffer {
   #bytes: Uint8Array = NONE;
   #length = 0;
-  /**
-   * The initial capacity of the next backing array, predicted from how many bytes the buffer held when it was last
-   * emptied.
-   */
+  /** The capacity of the next array, based on the size of the last `take`. */
   #first = FIRST_BYTES;
 
   /** How many bytes were appended. */
@@ -38,9 +32,8 @@ export class GrowableBuffer {
   }
 
   /**
-   * Returns the appended bytes, followed by space for a checksum, and empties the buffer. If the backing array is at
-   * least half full, the result is a view of it, which avoids copying megabytes. Otherwise the result is a copy: an
-   * in-memory database would retain the whole array behind a view, 60 times the size of a batch with one id.
+   * Returns the bytes with space for a checksum, and empties the buffer. They are a view if the array is at least half
+   * full, and otherwise a copy: an in-memory database would retain the whole array, up to 60 times the size.
    */
   take(): Uint8Array {
     const length = this.#length + CHECKSUM_BYTES;

@@ -8,26 +8,15 @@ import { isBefore, LOG_END, LOG_START, logKey, logPosition } from '../database/k
 import type { LogPosition } from '../database/key-layout.ts';
 import type { DiskSpaceReclaimer } from '../database/disk-space-reclaimer.ts';
 
-/**
- * How many bytes a scan of the seen-log fetches from the database at a time (our choice). That is four full batches of
- * ids, which have 256 KiB each.
- */
+/** The read-ahead of a scan, in bytes. Our choice: a few full batches. */
 const READ_AHEAD_BYTES: number = 1024 * 1024;
 
-/**
- * Reads and truncates the seen-log. Appends go through journal/write-behind.ts, in one atomic write with all other
- * changes.
- */
+/** Reads and truncates the log. Appends go through journal/write-behind.ts, in one batch with all other changes. */
 export class SeenLog {
-  /**
-   * The number of scans of the seen-log ({@link entries}) that are in progress. Each holds a database iterator open.
-   */
+  /** The number of unfinished iterations of {@link entries}. */
   readers = 0;
   readonly #db: Database;
-  /**
-   * The seen-log is empty before this position, so the next delete starts here. Starting at the first key would scan
-   * all of LevelDB's tombstones again.
-   */
+  /** The log is empty before this position. A delete from the first key would scan all tombstones again. */
   #start: LogPosition = LOG_START;
   #working: Promise<void> | undefined;
   readonly #space: DiskSpaceReclaimer;
@@ -55,10 +44,7 @@ export class SeenLog {
     }
   }
 
-  /**
-   * Deletes the seen-log's batches before `end`. Does nothing while batches are already being deleted or merged. The
-   * next call covers any range that was skipped, or whose delete failed.
-   */
+  /** Deletes the batches before `end`, unless a delete or merge is running. The next call covers what was missed. */
   clearBefore(end: LogPosition): void {
     if (this.#working !== undefined || !isBefore(this.#start, end)) return;
     void this.exclusively(async () => {
@@ -70,9 +56,8 @@ export class SeenLog {
   }
 
   /**
-   * A mutex for operations that delete or merge the seen-log's batches: runs `work` once the previous such operation
-   * has ended.
-   * @param work receives the position at which the seen-log begins
+   * Runs a delete or a merge after the one in progress.
+   * @param work receives the position at which the log begins
    */
   exclusively(work: (start: LogPosition) => Promise<void>): Promise<void> {
     const working = (this.#working ?? Promise.resolve())

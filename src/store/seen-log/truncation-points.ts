@@ -12,28 +12,16 @@ interface TruncationPoint {
 
 export class TruncationPoints {
   readonly #step: number;
-  /**
-   * The candidate positions for truncating the seen-log, oldest first. A position is recorded only after a minimum
-   * number of ids have been added since the previous one, so the size of the seen-set bounds the length of this list.
-   */
+  /** The points, oldest first: at most one for every `step` ids in the seen-set, plus one. */
   readonly #list: TruncationPoint[] = [];
   #last = 0;
 
-  /**
-   * @param step the least number of ids between two of the positions at which the seen-log can be truncated. The
-   *   seen-log may therefore be this many ids longer than necessary.
-   */
+  /** @param step the least number of ids between two points. The log may be this much longer than necessary. */
   constructor(step: number) {
     this.#step = step;
   }
 
-  /**
-   * Notes a position, `end`, before which the seen-log can be deleted later, once all ids up to there have left the
-   * seen-set. Does nothing if only a few ids were added since the previous such position, which keeps the list of
-   * positions short.
-   * @param added the total number of ids that have entered the seen-set so far. No id that enters it later may be
-   *   stored in the seen-log before `end`
-   */
+  /** Records that the log before `end` holds only ids among the first `added`. */
   note(added: number, end: LogPosition): void {
     if (added - this.#last < this.#step) return;
     this.#last = added;
@@ -41,11 +29,8 @@ export class TruncationPoints {
   }
 
   /**
-   * Finds how much of the start of the seen-log can be deleted, because the seen-set has evicted all the ids in it. The
-   * result is one of the positions that were recorded earlier as candidates for truncation. That candidate and all
-   * older ones are then discarded.
-   * @param dropped the total number of ids that the seen-set has evicted, oldest first
-   * @returns the position before which the seen-log can be deleted, or `undefined` if no candidate is safe yet
+   * Removes the points that are reached once the first `dropped` ids are evicted.
+   * @returns the position before which the log can be deleted, or `undefined` if no new point is reached
    */
   takeReached(dropped: number): LogPosition | undefined {
     let end: LogPosition | undefined;

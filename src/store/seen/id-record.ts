@@ -23,35 +23,23 @@ const RESERVED = 0x0c;
 const FLAGS = 0x0f;
 const HOPS = 0xf0;
 
-// A seen-set entry's hop count and its flags `delivered` and `relayed` are packed into one byte. This table has the
-// decoded form of all 256 values, so that `unpackSeen` allocates nothing.
+// All 256 states, so that reading one allocates nothing.
 const STATES: readonly Seen[] = Array.from({ length: 256 }, (_, state) =>
   Object.freeze({ hops: state >>> 4, delivered: (state & DELIVERED) !== 0, relayed: (state & RELAYED) !== 0 }),
 );
 
-/**
- * Packs a rumor's entry in the seen-set into one byte: its hop count, whether the agent has received it (`delivered`),
- * and whether this node has published or forwarded it (`relayed`).
- */
+/** Packs a seen-set entry into its state byte. */
 export function packSeen({ hops, delivered, relayed }: Seen): number {
   assert(Number.isInteger(hops) && hops >= 0 && hops <= MAX_HOPS, 'remembered hops are whole and from 0 to 15');
   return (hops << 4) | (relayed ? RELAYED : 0) | (delivered ? DELIVERED : 0);
 }
 
-/**
- * Decodes the byte in which the seen-set stores a rumor's state: the hops that the rumor has left, whether the agent
- * has received it (`delivered`), and whether this node has published or forwarded it (`relayed`). Equal bytes give the
- * same frozen object.
- */
+/** The reverse of {@link packSeen}; one frozen object for each state. */
 export function unpackSeen(state: number): Seen {
   return STATES[state & 0xff]!;
 }
 
-/**
- * Merges two versions of a rumor's entry in the seen-set, each packed into one byte. The result has the higher hop
- * count, and each flag that is set in either version: `delivered` (the agent has received the rumor) and `relayed`
- * (this node has published or forwarded it).
- */
+/** Merges two state bytes: the higher hop count wins, and flags stay set. */
 export function mergeStates(a: number, b: number): number {
   return Math.max(a & HOPS, b & HOPS) | ((a | b) & FLAGS);
 }
@@ -81,18 +69,12 @@ export function tagAt(bytes: Uint8Array, at: number): number {
   return (bytes[at + ID_BYTES + 1]! << 8) | bytes[at + ID_BYTES + 2]!;
 }
 
-/**
- * Erases, from the id record at offset `at`, the hash of the peer that sent the rumor. It becomes 0, as for this node's
- * own rumors, so the record no longer tells where the rumor came from.
- */
+/** Sets the sender's hash in the id record at offset `at` to 0, which this node's own rumors also have. */
 export function eraseTag(bytes: Uint8Array, at: number): void {
   bytes.fill(0, at + ID_BYTES + 1, at + ID_BYTES + 3);
 }
 
-/**
- * Reads, from the id record at offset `at`, the one-byte number that stands for the agent that saw the rumor.
- * agent-state-persistence.ts assigns these numbers.
- */
+/** Reads the number of the rumor's agent (see agent-state-persistence.ts) from the id record at offset `at`. */
 export function agentAt(bytes: Uint8Array, at: number): number {
   return bytes[at + ID_BYTES + 3]!;
 }

@@ -18,9 +18,8 @@ export type Column = Uint8Array | Uint16Array | Uint32Array | Float64Array;
 export type Columns = Readonly<Record<string, Column>>;
 
 /**
- * The secret key of the hash function: two random odd 32-bit numbers. Authors can grind ids with a common prefix to
- * flood one bucket of the table. So the index is a keyed hash of the first 64 bits (multiply-shift, Dietzfelbinger et
- * al. 1997). To collide without knowing the key, ids must share all 64 bits.
+ * Two secret odd 32-bit numbers. Authors can grind id prefixes, so the index is a keyed hash of the first 64 bits
+ * (multiply-shift, Dietzfelbinger et al. 1997), which ids must share entirely to collide.
  */
 export type IdHashKey = readonly [number, number];
 
@@ -35,10 +34,7 @@ export function hashIndex(first: number, second: number, key: IdHashKey, shift: 
 }
 
 const WORDS = 4;
-/**
- * The number of ids for which a new ring buffer has room. The capacity doubles as needed. It starts small, since large
- * empty buffers would take most of an idle node's RAM.
- */
+/** The initial capacity, which doubles as needed. It is small, since rings would be most of an idle node's RAM. */
 const FIRST_CAPACITY = 64;
 
 /** A bounded set of ids. The slot of an id, its index in the ring buffer, is valid until the next `add`. */
@@ -48,17 +44,13 @@ export class IdRing<C extends Columns> {
   readonly #makeColumns: (capacity: number) => C;
   #columns: C;
   #words: Uint32Array;
-  /**
-   * The hash table. Each cell holds an id's slot in the ring buffer plus 1, or 0 if it is empty. Its length is a power
-   * of two, and at least twice the capacity.
-   */
+  /** The hash table: slot + 1, or 0 if empty. Its length is a power of two, and at least twice the capacity. */
   #table: Uint32Array;
   #shift: number;
   #capacity: number;
   #head = 0;
   #size = 0;
-  // The first 16 bytes of the id that was last passed to `find` or `findBytes`, as four 32-bit words. The methods `add`
-  // and `replace` take no id as an argument, and insert this one into the ring buffer.
+  // The first four words of the id that was last looked up.
   #a = 0;
   #b = 0;
   #c = 0;
@@ -84,10 +76,7 @@ export class IdRing<C extends Columns> {
     return this.#size;
   }
 
-  /**
-   * The typed arrays in which the caller stores its own data about each id in this set. They are indexed by the id's
-   * position in the ring buffer. Do not keep a reference to them, since `add` replaces them when the buffer grows.
-   */
+  /** The columns, indexed by slot. Do not retain them, since `add` may replace them. */
   get columns(): C {
     return this.#columns;
   }
@@ -106,10 +95,7 @@ export class IdRing<C extends Columns> {
     return this.#locate();
   }
 
-  /**
-   * Looks up a rumor id in binary form, which starts at offset `at` of `bytes`. Only its first 16 bytes are compared.
-   * @returns the id's index in the ring buffer, or -1 if it is not there
-   */
+  /** Like {@link find}, for a binary id at offset `at`. Reads its first 16 bytes. */
   findBytes(bytes: Uint8Array, at: number): number {
     this.#a = byteWord(bytes, at);
     this.#b = byteWord(bytes, at + 4);
@@ -118,12 +104,7 @@ export class IdRing<C extends Columns> {
     return this.#locate();
   }
 
-  /**
-   * Adds the id that the last call of `find` or `findBytes` looked up and did not find. The caller must then write the
-   * data that it stores with each id into the arrays of {@link columns}, at the returned index. Until then, the arrays
-   * may hold the data of an evicted id there.
-   * @returns the id's index in the ring buffer
-   */
+  /** Adds the id that was last looked up and not found. Its columns still hold the values of the slot's former id. */
   add(): number {
     if (this.#size === this.#maxIds) this.dropOldest();
     if (this.#size === this.#capacity) this.#grow();
@@ -134,20 +115,14 @@ export class IdRing<C extends Columns> {
     return slot;
   }
 
-  /**
-   * Overwrites the id at index `slot` of the ring buffer. The new id is the one passed to the latest call of `find` or
-   * `findBytes`, which must not have found it. It will be evicted when the overwritten id would have been.
-   */
+  /** Overwrites `slot` with the id that was last looked up and not found. The new id inherits the slot's age. */
   replace(slot: number): void {
     this.#unlink(slot);
     this.#write(slot);
     this.#link(slot);
   }
 
-  /**
-   * Returns the index in the ring buffer of the id that is `n` places after the oldest, so 0 means the oldest. `n` must
-   * be less than the number of stored ids.
-   */
+  /** The slot of the n-th id after the oldest. `n` must be below `size`. */
   slotAt(n: number): number {
     return (this.#head + n) % this.#capacity;
   }

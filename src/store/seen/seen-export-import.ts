@@ -11,10 +11,7 @@ import { openStore } from '../open-store.ts';
 import type { StoreOptions } from '../open-store.ts';
 import type { SeenEntry, Store } from '../store.ts';
 
-/**
- * An import of a seen-set writes this many entries in each commit, with up to `MAX_COMMITS_IN_FLIGHT` commits at once
- * (our choice). One commit then has about 36 KB of id records, and overlapping commits keep the disk busy.
- */
+/** The size and the concurrency of an import's commits. Our choice: 36 KiB of log each, and the disk is never idle. */
 const ENTRIES_PER_COMMIT = 1000;
 const MAX_COMMITS_IN_FLIGHT = 4;
 
@@ -46,8 +43,7 @@ export async function restoreSeen(
     const written = new Promise<void>((resolve, reject) =>
       store.append(changes, (error) => (error === undefined ? resolve() : reject(error))),
     );
-    // The first failed commit ends the import, so nobody awaits the later ones. This handler keeps their rejections
-    // from being unhandled.
+    // The first failed commit ends the import, so later rejections would be unhandled.
     written.catch(() => undefined);
     inFlight.push(written);
     remember = [];
@@ -124,9 +120,8 @@ export async function importSeen(
 }
 
 /**
- * Opens the store of a stopped node with the highest possible limits on the size and age of the seen-set, so that no
- * rumor id is evicted or expires. The default limits could drop ids that the node would keep: it may be configured with
- * higher ones, and that configuration is not saved on disk. The node enforces its own limits again at its next start.
+ * Opens the store of a stopped node, and neither evicts nor expires any id. The node's limits are not saved, and may be
+ * above the defaults. It applies them at its next start.
  */
 function openWithoutEviction(dir: string, damaged: StoreOptions['damaged']): Promise<Store> {
   const limits = nodeLimits({ maxSeen: MAX_SEEN_IDS, seenRetentionMs: Number.MAX_SAFE_INTEGER });

@@ -10,16 +10,12 @@ import type { IdHashKey } from './id-ring-buffer.ts';
 
 export const SOURCES_SECRET_BYTES = 8;
 
-/**
- * The capacity of the cache from peer id to hash, which is cleared when full (our choice). That is four times a node's
- * default limit of 256 links.
- */
+/** The capacity of the tag cache, which is cleared when full. Our choice: four times `limits.maxLinks`. */
 const MAX_KNOWN = 1_024;
 
 /**
- * Hashes the id of the peer that sent a rumor to a tag from 1 to 2^16 - 1, so that a full seen-set can evict the rumor
- * ids of the peer that sent the most. Tag 0 means that no sender is recorded. That applies to this node's own rumors,
- * to rumors of apps that use proxy passing, and to ids that were saved in version 1 of the database format.
+ * Hashes peer ids to tags from 1 to 2^16 - 1. Tag 0 stands for this node's own rumors, and for rumor ids that were
+ * stored without a sender: with the `pass` option, or under database schema 1.
  */
 export class SenderHashTags {
   readonly #key: IdHashKey;

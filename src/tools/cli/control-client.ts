@@ -9,10 +9,7 @@ import { HOME } from './shared-command-options.ts';
 import { controlChannel, MAX_REQUEST_BYTES } from '../../node/control/control-channel.ts';
 import type { ControlReply, ControlRequest } from '../../node/control/protocol.ts';
 
-/**
- * The timeout of a request on the control socket. The slowest request, redeeming an invite, can wait twice for up to 60
- * s.
- */
+/** The timeout of a request. The slowest one, redeeming an invite, can wait twice for up to 60 s. */
 const ANSWER_TIMEOUT_MS = 130_000;
 
 /**

@@ -5,10 +5,7 @@ import type { Readable } from 'node:stream';
 import { TextDecoder } from 'node:util';
 import { HearsayError } from '../../base/errors.ts';
 
-/**
- * The maximum length of a line on standard input, in UTF-16 code units. The number equals the highest possible limit on
- * a message's size in bytes, 1 MiB.
- */
+/** The longest line on standard input, in UTF-16 units: as many as the largest message has bytes. */
 export const MAX_LINE_CHARACTERS: number = 2 ** 20;
 const BOM_BYTES = 2;
 
@@ -23,8 +20,7 @@ export function textOf(bytes: Buffer): string {
 }
 
 /**
- * Decodes a stream of UTF-8 or UTF-16, and preserves its line endings. An overlong line is truncated to just over the
- * length limit, which bounds memory and still lets {@link expectWholeLine} refuse the line.
+ * Decodes UTF-8 or UTF-16, with line endings. An overlong line is cut just over the limit, for {@link expectWholeLine}.
  */
 export function textStream(input: Readable): Readable {
   let decoder: TextDecoder | undefined;
@@ -59,10 +55,7 @@ export function textStream(input: Readable): Readable {
   );
 }
 
-/**
- * Refuses a line of standard input that is over the length limit, and so may have been truncated while it was read.
- * @throws HearsayError `HEARSAY_TOO_LARGE`
- */
+/** @throws HearsayError `HEARSAY_TOO_LARGE` for a line that {@link textStream} has cut */
 export function expectWholeLine(text: string, which: string = 'A line'): void {
   if (text.length > MAX_LINE_CHARACTERS)
     throw new HearsayError('HEARSAY_TOO_LARGE', {

@@ -11,8 +11,7 @@ export const MAX_PORT = 65_535;
 export const LOCAL = 'localhost';
 
 /**
- * Builds the node's `listen` and `announce` options. `alias` is the value of `--host-alias`, the host name or address
- * at which peers reach this node. Without it, the node listens on all interfaces.
+ * Without an alias, the node listens on all interfaces.
  * @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_BAD_ADDRESS`
  */
 export async function listenOptions(
@@ -21,8 +20,7 @@ export async function listenOptions(
   port: number,
 ): Promise<Pick<NodeOptions, 'listen' | 'announce'>> {
   expect(isPort(port), '--port', `to be a whole number from 0 to ${MAX_PORT}`, port);
-  // With the default port and scheme, omit the `listen` option: the node then picks a port, and reuses it at later
-  // starts.
+  // Without `listen`, the node picks a port and reuses it at later starts.
   if (alias === undefined) return port === 0 && scheme === 'ws' ? {} : { listen: `${scheme}://0.0.0.0:${port}` };
   if (alias === LOCAL) return { listen: `${scheme}://${LOCAL}:${port}` };
   if (alias === 'router') return { listen: `${scheme}://0.0.0.0:${port}`, announce: alias };
@@ -43,10 +41,7 @@ export function pageForFriends(): Required<Pick<NodeOptions, 'transports'>> {
   return { transports: [wsTransport({ page: friendPage }), rtcTransport()] };
 }
 
-/**
- * Returns an invite as a URL for browsers, if the node with these addresses serves the friend page, which runs a node
- * in the browser.
- */
+/** Returns an invite as a URL for browsers, if the node with these addresses serves the friend page. */
 export async function inBrowser(link: string, addresses: readonly string[]): Promise<string | undefined> {
   const page = await friendPageOf({ addresses });
   return page === undefined ? undefined : `${page}#${link}`;

@@ -38,8 +38,7 @@ export async function main(args: readonly string[], terminal: Terminal, simulato
   try {
     const words = withCommand(args).map(hyphenated);
     const hearsay = program(terminal, () => (failed = true));
-    // The `sim` command is registered on demand, since it loads the simulator. It is needed only if the first argument
-    // names no other command, as with `sim` or `--help`.
+    // Load the simulator only for `sim` and the help.
     if (hearsay.commands.every((command) => command.name() !== words[0])) {
       const { addSim } = await import('./commands/sim.ts');
       addSim(hearsay, terminal, simulator);
@@ -63,10 +62,7 @@ function withCommand(args: readonly string[]): readonly string[] {
   return ['up', '--web', ...(process.env['HEARSAY_DIR'] === undefined ? ['--dir', HOME] : []), ...args];
 }
 
-/**
- * Turns the underscores of a flag such as `--message_interval` into hyphens, since p2pgossip, the command that
- * `hearsay up` replaces, accepted them.
- */
+/** Accepts underscores in flags, as p2pgossip did. */
 function hyphenated(arg: string): string {
   return arg.replace(/^--[a-z_]+/, (flag) => flag.replaceAll('_', '-'));
 }

@@ -15,10 +15,8 @@ import { ask, isRunning } from './control-client.ts';
 import { rm } from '../../base/util/retry-while-held.ts';
 
 /**
- * The name of an empty marker file, which means that the user changed their display name while the node was stopped. If
- * the file exists, the command calls `node.rename` after the next start. Passing the name as a start option is not
- * enough. Suppose that the node was started as "Ann", and renamed to "Bea" on the web page. If the user now changes
- * back to "Ann", the node sees the same start option as before, and keeps "Bea".
+ * An empty file that marks the saved name as changed while the node was stopped. Passing that name to the node is not
+ * enough: if it was passed before a rename on the page, the node takes it for unchanged, and the rename prevails.
  */
 const PENDING = 'name-pending';
 
@@ -26,10 +24,7 @@ export async function readName(dir: string): Promise<string> {
   return (await nameOptionFor(dir)).name ?? userName();
 }
 
-/**
- * The option `name` for a node that runs only for one command. It is left out if the last start had none, because such
- * a command must not rename the user.
- */
+/** The option `name` for a temporary node. Absent if the last start had none, since it must not rename the user. */
 export async function nameOptionFor(dir: string): Promise<{ readonly name?: string }> {
   // Trim the name, because an editor may have saved the file with a byte order mark and a final newline.
   const saved = (await readFile(join(dir, 'name'), 'utf8').catch(() => '')).trim();
@@ -42,10 +37,7 @@ export async function saveName(dir: string, name: string | undefined): Promise<v
   if (name !== undefined) await writeFile(join(dir, 'name'), name);
 }
 
-/**
- * The name of the node that runs in `dir`, or else the saved one. It leaves a stopped node's database closed, since
- * opening it would repair damage without a report, and apply other limits than that node's.
- */
+/** The running node's name, or else the saved one. Opening the database could repair or prune it silently. */
 export async function currentName(dir: string): Promise<string> {
   const given = await readName(dir);
   if (await isRunning(dir)) return ((await ask(dir, { do: 'status' })) as NodeStatus).name ?? given;
@@ -60,9 +52,8 @@ export async function changeName(dir: string, name: string): Promise<void> {
 }
 
 /**
- * Call this right after the node has started. Saves `given`, the user's display name from the option `--name`, if there
- * is one. If the user changed the display name while the node was stopped, this also applies the saved name to the
- * running node.
+ * Saves the name that was given for a node that has just started, if any, and completes a change of name that was made
+ * while the node was stopped.
  */
 export async function settleName(node: HearsayNode, dir: string, given: string | undefined): Promise<void> {
   await saveName(dir, given);

@@ -6,10 +6,7 @@ const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 /** npm forwards the signal that the terminal also sends. A repeat within this time is that echo (our choice). */
 const ECHO_MS = 1_000;
 
-/**
- * Handles SIGINT, SIGTERM and SIGHUP for a long-running CLI command. The first such signal asks the command to shut
- * down gracefully. Another one during that shutdown exits the process immediately.
- */
+/** Handles SIGINT, SIGTERM and SIGHUP: the first shuts down gracefully, and a second one exits at once. */
 export class Shutdown {
   #resolve: () => void = () => undefined;
   /** Resolves when the command must end. */

@@ -7,10 +7,7 @@ import { HearsayError } from '../../base/errors.ts';
 import type { ErrorCode, ErrorDetails } from '../../base/errors.ts';
 import type { Scenario, SimulateOptions, SimulationResult } from '../sim/index.ts';
 
-/**
- * The size of V8's young generation: three semi-spaces of 128 MiB. With Node's default of 16 MiB, a simulation of
- * 10,000 nodes takes 56 s instead of 46.
- */
+/** Three semi-spaces of 128 MiB. With Node's default of 16 MiB, 10,000 nodes take 56 s instead of 46. */
 const YOUNG_GENERATION_MB = 384;
 /** The worker's heap limit: 100,000 simulated nodes need 4 GB, and Node's default depends on the machine. */
 const OLD_GENERATION_MB = 16_384;
@@ -25,10 +22,7 @@ type ThreadMessage =
   | { readonly type: 'result'; readonly result: SimulationResult }
   | { readonly type: 'refused'; readonly code: ErrorCode; readonly details: ErrorDetails };
 
-/**
- * Runs a scenario of the simulator in a worker thread with a large heap.
- * @throws HearsayError `HEARSAY_BAD_CONFIG` for an invalid scenario or option
- */
+/** @throws HearsayError `HEARSAY_BAD_CONFIG` */
 export async function simulateInThread(
   scenario: Scenario,
   { progress, ...options }: SimulateOptions,

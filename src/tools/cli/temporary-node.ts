@@ -8,12 +8,7 @@ import { nameOptionFor } from './saved-user-display-name.ts';
 import { note } from './terminal-output.ts';
 import type { Terminal } from './terminal-output.ts';
 
-/**
- * Sets every limit that makes a node evict stored data to its maximum, for a temporary node that runs one command in
- * the directory of a stopped node. The limits with which the stopped node ran are not saved on disk, and may be above
- * the defaults, so the defaults could delete data that it would keep. The stopped node enforces its own limits again
- * when it next starts.
- */
+/** The highest limits, so that a temporary node evicts nothing: the stopped node's own limits are not saved. */
 export const WITHOUT_EVICTION: Partial<Limits> = {
   maxPals: Number.MAX_SAFE_INTEGER,
   maxSavedBytes: Number.MAX_SAFE_INTEGER,
@@ -22,10 +17,7 @@ export const WITHOUT_EVICTION: Partial<Limits> = {
   maxPayloadWindowBytes: Number.MAX_SAFE_INTEGER,
 };
 
-/**
- * Starts a node in the data directory `dir` for the duration of one CLI command. The node accepts no incoming
- * connections. If its database turns out to be damaged, a warning is printed to standard error.
- */
+/** Starts a node that does not listen, and that reports a damaged database on standard error. */
 export async function startTemporaryNode(dir: string, terminal: Terminal): Promise<HearsayNode> {
   const node = await createNode({ dir, listen: false, ...(await nameOptionFor(dir)), limits: WITHOUT_EVICTION });
   await reportDamage(node, terminal);
@@ -37,7 +29,6 @@ export async function reportDamage(node: HearsayNode, terminal: Terminal): Promi
   node.events$.subscribe((event) => {
     if (event.type === 'damaged') note(terminal, event.error.message, 'yellow');
   });
-  // If the node found its database damaged while starting, it emits the `damaged` event in the next turn of the event
-  // loop. Wait for that turn, or a quick command could close the node before the warning is printed.
+  // The node reports a repair in the turn after its start, and a quick command could close it before then.
   await setImmediate();
 }

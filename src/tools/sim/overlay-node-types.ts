@@ -8,10 +8,7 @@ import type { OverlayContact, OverlayInput, OverlayMessage } from '../../network
 /** Nodes are numbered from 0, in the order they were added. */
 export type NodeIndex = number;
 
-/**
- * The behaviour of one simulated node. An honest node runs the real HyParView state machine, and a scenario can give
- * other nodes a different behaviour, such as an attacker's.
- */
+/** A node's behaviour. Honest nodes run the HyParView core; scenarios can add others. */
 export interface Actor {
   input(input: OverlayInput): void;
   /** Called at the time set with {@link SimulatedNetwork.wake}. */
@@ -24,9 +21,7 @@ export interface SimulatedNode {
   readonly contact: OverlayContact;
   actor: Actor;
   alive: boolean;
-  /**
-   * The node's side of a network partition. While the partition lasts, only nodes on the same side reach each other.
-   */
+  /** The node's side of a network partition. */
   side: number;
   /**
    * For each link that is open at this end: the arrival time of the last message sent on it, which keeps links FIFO.
@@ -34,10 +29,7 @@ export interface SimulatedNode {
   readonly openLinks: Map<NodeIndex, number>;
 }
 
-/**
- * The number that stands for each input and message type in the hash over all inputs of a simulation, which shows
- * whether two runs were identical.
- */
+/** The number that stands for each input and message type in the trace hash. */
 export const INPUT_CODES: Readonly<Record<OverlayInput['type'] | OverlayMessage['type'], number>> = {
   Started: 1,
   RecordChanged: 2,
@@ -74,10 +66,7 @@ export function newNode(index: NodeIndex): SimulatedNode {
 
 const IDLE: Actor = { input: () => undefined, wake: () => undefined, neighbors: [] };
 
-/**
- * Makes a peer id that is fast to compare: its distinct digits come first, and using it as a property name makes V8
- * intern the string.
- */
+/** Makes an id that is fast to compare: its distinct digits come first, and V8 interns property names. */
 function peerIdOf(index: NodeIndex): PeerId {
   const [interned] = Object.keys({ [index.toString(16).padStart(8, '0').padEnd(64, '0')]: 0 });
   return interned as PeerId;

@@ -1,9 +1,6 @@
 /** Formats a simulation's result for the terminal. Sans-I/O. */
 
-/**
- * Formats a simulation's result as lines of text. A field that is an array becomes a table. Any other field becomes one
- * line with its name and value.
- */
+/** One line for each figure, and a table for each list. */
 export function reportLines(result: Readonly<Record<string, unknown>>): string[] {
   const lines: string[] = [];
   const width = Math.max(...Object.keys(result).map((name) => name.length));

@@ -122,12 +122,7 @@ export class SimulatedNetwork {
     this.#queue.runUntil(untilMs);
   }
 
-  /**
-   * Builds the graph of the simulated overlay, in which each live node has an edge to each peer in its HyParView active
-   * view.
-   * @param counts a filter that returns whether to include a node. By default, all live nodes are included
-   * @returns the graph, and an array `nodes` that maps each vertex number to that node's index in the simulation
-   */
+  /** Builds the graph of active views among the live nodes that `counts` accepts. Node i of the graph is `nodes[i]`. */
   graph(counts: (node: NodeIndex) => boolean = () => true): {
     readonly graph: Graph;
     readonly nodes: readonly NodeIndex[];

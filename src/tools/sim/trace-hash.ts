@@ -26,10 +26,7 @@ export class TraceHash {
     this.#high = imul(this.#high ^ low ^ high, PRIME_HIGH) ^ (this.#high >>> 15);
   }
 
-  /**
-   * Mixes the name of a simulation event into the hash. The hash of each name is cached and never evicted, so callers
-   * should use few distinct names.
-   */
+  /** Adds an event name. Names are cached for ever, so there should be few distinct ones. */
   addName(name: string): void {
     let code = codes.get(name);
     if (code === undefined) codes.set(name, (code = codeOf(name)));

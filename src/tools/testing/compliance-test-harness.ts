@@ -38,18 +38,12 @@ export interface ConnectionPair {
 export interface CaseTools {
   readonly transport: Transport;
   listen(address?: string): Promise<Listening>;
-  /**
-   * Given a listener that a test has opened, returns the address to pass to `listen` in order to open a new listener at
-   * the same endpoint, such as the same host and TCP port.
-   */
+  /** Returns the listen address that yields this listener's address again. */
   again(listening: Listening): string;
   dial(address: string): Promise<Connection>;
   /** Dials a listener made by `listen`, and returns both ends of the new connection. */
   connect(listening: Listening, signal?: AbortSignal): Promise<ConnectionPair>;
-  /**
-   * Polls until `condition` returns true, and fails the test case if that takes too long.
-   * @param what describes the awaited result for the failure message, which reads "Expected <what>; it did not happen."
-   */
+  /** Polls until `condition` holds, or fails the test case with "Expected <what>; it did not happen." */
   until(condition: () => boolean, what: string): Promise<void>;
   /** Waits for an attempt to fail with `code`, and returns the error. `what` names the attempt. */
   rejects(attempt: Promise<unknown>, code: ErrorCode, what: string): Promise<HearsayError>;
@@ -60,10 +54,7 @@ export interface CaseTools {
 /** The number of event-loop turns within which an unwanted event would occur. Closing a connection takes a handful. */
 const TURNS = 50;
 const DEFAULT_PATIENCE_MS = 60_000;
-/**
- * A connection must start to buffer within this many messages: 32 MiB, more than a kernel takes by default (Linux: 4
- * MiB to send, 6 MiB to receive).
- */
+/** A connection must buffer within this many messages: 32 MiB, more than a kernel takes (Linux: 4 + 6 MiB). */
 const MAX_FILL_MESSAGES = 512;
 
 /** Builds a test case whose body opens its own connections. The harness closes them afterwards. */
@@ -115,8 +106,7 @@ function toolsFor(tested: TransportUnderTest, opened: Connection[], listenings: 
     },
     again: (listening) => {
       const address = given.get(listening) ?? '';
-      // To listen at the same place again, reuse the address that was given to `listen`, since the address to dial may
-      // differ from it, as with a relay. The exception is port 0, which would pick another port.
+      // The dial address may differ from the listen address, as with a relay. Only a port of 0 has to be replaced.
       return parseAddress(address).port === 0 ? listening.address : address;
     },
     dial: (address) => transport.dial(address, new AbortController().signal),
@@ -205,11 +195,7 @@ export function record(connection: Connection, onMessage?: (recorder: Recorder) 
   return recorder;
 }
 
-/**
- * Builds up backpressure: sends large messages until one stays buffered for some turns, since an intermediary may keep
- * reading for a while. Then sends 16 more.
- * @returns the number of messages sent
- */
+/** Sends large messages until one stays buffered for some turns, and then 16 more. Returns how many. */
 export async function fill(
   connection: Connection,
   message: (i: number) => Uint8Array,

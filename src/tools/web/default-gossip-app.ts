@@ -1,10 +1,7 @@
 /** The web page's default gossip app, and the names of the groups that the page creates. */
 import type { GossipConfig } from '../../wrapper/config.ts';
 
-/**
- * The app and config for text gossip among friends, used by `hearsay up --web` and by the page that runs a node in an
- * invited friend's browser.
- */
+/** The app and config for text gossip among friends, used by `hearsay up --web` and the friend page. */
 export const DEFAULT_CHAT: { readonly app: string; readonly config: Partial<GossipConfig> } = {
   app: 'gossip',
   config: { hops: 3, hear: 'mutuals', tell: 'mutuals' },
@@ -12,11 +9,7 @@ export const DEFAULT_CHAT: { readonly app: string; readonly config: Partial<Goss
 
 const AUTO_GROUP_NAME = /^talk-(\d{13})$/;
 
-/**
- * Returns the local name for a group that the web page creates automatically, when the user invites somebody to a new
- * conversation. The name includes the current time, so that it is unlikely to equal the name of a group that the
- * invited friend already has.
- */
+/** Names a group that the page creates for one invite. The timestamp keeps it distinct from a friend's groups. */
 export function autoGroupName(nowMs: number): string {
   return `talk-${nowMs}`;
 }

@@ -29,10 +29,7 @@ export class DemoModeToggle implements PageSource {
   readonly #listeners = new Map<PageListener, () => void>();
   readonly #subscription: Subscription;
   #demo: Promise<Demo> | undefined;
-  /**
-   * The backend that pages see, the real node or the demo. It is `undefined` while the initial demo starts, and pages
-   * and their commands wait until it is set.
-   */
+  /** The source that pages see; `undefined` while the initial demo starts. Pages and their commands wait for it. */
   #current: PageSource | undefined;
   readonly #ready: Promise<void>;
 

@@ -13,10 +13,7 @@ import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import type { App } from '../../node/app-handle.ts';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
 
-/**
- * The longest display name or nickname, in UTF-8 bytes. A nickname is stored as the pal label `name: <nickname>`, and a
- * label has at most 64 bytes.
- */
+/** The longest display name in UTF-8 bytes. With `LABEL`, a nickname must fit the 64 bytes of a pal label. */
 const MAX_BYTES = 56;
 /** The most display names of peers that are retained: more than a node has pals by default. */
 const MAX_NAMES = 2_000;
@@ -72,20 +69,13 @@ export class DisplayNames {
     await this.#app?.poke(RENAMED, null);
   }
 
-  /**
-   * Returns a peer's nickname, or else the name that it announced.
-   * @param lists the user's labels for the peer
-   * @param instead the fallback if the peer has neither a nickname nor an announced name
-   */
+  /** A peer's nickname from its labels `lists`, or else its announced name, or else `instead`. */
   of(peer: PeerId, lists: readonly string[] = [], instead: string = peer.slice(0, 6)): string {
     const label = lists.find((list) => list.startsWith(LABEL));
     return label?.slice(LABEL.length) ?? (this.#announced.get(peer) || instead);
   }
 
-  /**
-   * Sets a friend's nickname, which is stored as a label on that pal. Throws for a peer who is not a friend, because
-   * giving a peer a label also adds it as a pal.
-   */
+  /** Sets a friend's nickname. Other peers are refused, because adding a label would make them pals. */
   async setNickname(peer: PeerId, name: string): Promise<void> {
     const { pals } = this.#node;
     const friend = pals.people().find(({ devices }) => devices.includes(peer));

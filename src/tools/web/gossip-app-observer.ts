@@ -24,20 +24,11 @@ export type ShownApp = Pick<GossipApp, 'name' | 'poke' | 'config$' | 'events$' |
   readonly received$: Observable<Rumor>;
 };
 
-/**
- * The minimum interval between two refreshes of the page's list of which peers have received a message. The reports
- * that a message crossed a link, which trigger these refreshes, come in bursts.
- */
+/** The minimum interval between refreshes of a message's delivery states, since its trace events come in bursts. */
 const THROTTLE_MS = 80;
-/**
- * The node may report that a message crossed a link before the page's view model has that message. This is the most
- * such reports to buffer (our choice). One message causes fewer, even if it crosses every link.
- */
+/** The most hops buffered for messages not yet in the view model (our choice: more than one message's fan-out). */
 const MAX_EARLY = 1_000;
-/**
- * When pals, links or the gossip config change, the page's list of which peers have received a message is refreshed for
- * this many of the latest messages.
- */
+/** The number of recent messages whose delivery states are refreshed when pals, links or the config change. */
 const RECENT = 20;
 
 export class GossipAppObserver {
@@ -45,19 +36,13 @@ export class GossipAppObserver {
   readonly #app: ShownApp;
   readonly #model: ViewModel;
   readonly #subscription = new Subscription();
-  /**
-   * Reports that this node sent a gossip message to a peer or received it from one, for messages that the web page does
-   * not list yet. Each report is buffered here until its message is added to the page, which may never happen.
-   */
+  /** Hops of messages that are not in the view model yet. Some of those messages never arrive. */
   readonly #early = new Map<string, HopView>();
   readonly #changed = new Set<string>();
   #timer: ReturnType<typeof setTimeout> | undefined;
   #archive: SavedGossipMessages | undefined;
 
-  /**
-   * @param seesAll true if other code already tells the page's view model each time that a message crosses a link, as
-   *   in the demo. This observer then does not report those crossings again
-   */
+  /** @param seesAll whether another source reports every hop to the view model, as the demo does */
   constructor(our: PeerId, app: ShownApp, model: ViewModel, seesAll: boolean) {
     [this.#our, this.#app, this.#model] = [our, app, model];
     const all = this.#subscription;
@@ -97,8 +82,7 @@ export class GossipAppObserver {
   }
 
   #message({ id, mark, data }: Rumor, mine: boolean): void {
-    // The app's `trace$` identifies a message by the first half of its id, as frames on the wire do. So the page uses
-    // that half as the message's id.
+    // Traces identify a message by the first half of its id, as frames do.
     const start = idStartOf(id);
     const message: MessageView = {
       id: start,
@@ -156,10 +140,7 @@ export function idStartOf(id: string): string {
   return id.slice(0, ID_START_DIGITS);
 }
 
-/**
- * The page's texts for the agent events that a user should see. The other events report problems that heal by
- * themselves, or concern the developer.
- */
+/** Texts for the agent events that a user should see. The other events heal by themselves, or concern the developer. */
 const TROUBLE: Readonly<Record<string, string>> = {
   failed: 'The app failed at a message',
   'store-failed': 'Saving failed. Is the disk full?',

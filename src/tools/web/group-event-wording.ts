@@ -5,10 +5,7 @@ import type { LeftOutFile } from '../../groups/attachments/file-backup-and-resto
 import type { GroupEvent, Person } from '../../groups/group-types.ts';
 import type { StillThere } from '../../groups/devices/me-types.ts';
 
-/**
- * Returns a sentence for an event that the user should see at once; `undefined` for events that belong only in the
- * activity log.
- */
+/** Returns a sentence for an event that the user should see at once; `undefined` for events that belong in a log. */
 export function eventText({ name, person, called }: GroupEvent, people: readonly Person[]): string | undefined {
   const found = people.find(({ devices }) => person !== undefined && devices.includes(person));
   const who = found?.name ?? 'somebody';
@@ -40,11 +37,7 @@ export function eventText({ name, person, called }: GroupEvent, people: readonly
   }
 }
 
-/**
- * The warning before a member is removed while other members are offline: messages and invitations of that member which
- * only the offline members have seen would be lost.
- * @param unheard the names of the members who are offline
- */
+/** The warning before a removal. @param unheard the names of the members who are offline */
 export function unheardText(name: string, unheard: readonly string[]): string {
   return `${unheard.join(', ')} ${unheard.length === 1 ? 'is' : 'are'} away. If you remove ${name} now, what only they have seen of ${name} is lost: messages, and friends whom ${name} let in.`;
 }
@@ -56,10 +49,7 @@ const REMEDIES: Readonly<Record<StillThere['reason'], string>> = {
   failed: 'Saving failed. hearsay tries again when it next starts.',
 };
 
-/**
- * Explains why a removed device or a revoked backup still has access to a group.
- * @param what names the device or backup
- */
+/** Explains why a device or backup still has access to a group. @param what names the device or backup */
 export function stillThereText(what: string, { group, friends, reason }: StillThere): string {
   const from = friends.length === 0 ? '' : `, from ${friends.join(' and ')}`;
   return `${what} still gets the messages of ${group}${from}. ${REMEDIES[reason]}`;
@@ -79,10 +69,7 @@ export function leftOutText(files: readonly LeftOutFile[]): string {
   return (sentence('no-room', 'for lack of room') + sentence('not-here', 'since this device has no copy')).trim();
 }
 
-/**
- * Returns the warning that is shown when the user creates a group invite for several people: everybody who uses the
- * invite also becomes the user's friend.
- */
+/** The warning that an invite for several people makes them all the user's friends. */
 export function allFriendsText(people: number): string {
   return `All ${people} also become your friends: they get what your apps share with friends, even after they are out of the group.`;
 }

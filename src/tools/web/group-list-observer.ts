@@ -7,10 +7,7 @@ import type { GroupView } from './page-protocol.ts';
 import type { ViewModel } from './view-model.ts';
 import { autoGroupCreatedMs } from './default-gossip-app.ts';
 
-/**
- * The node leaves a group that the page created for an invite if the group has no other member and no message after
- * this time. The invite has expired by then.
- */
+/** A group that the page created is left if it is still empty after this time, when its invite has expired. */
 const UNUSED_MS: number = 8 * 24 * 60 * 60 * 1_000;
 /** The delay before retrying a group that failed to open, since the user may free disk space meanwhile. */
 const RETRY_MS = 60_000;
@@ -29,13 +26,9 @@ export class GroupListObserver {
     [this.#node, this.#model] = [node, model];
   }
 
-  /**
-   * Opens and observes the node's groups that are not observed yet. Call it every few seconds. A group that the app has
-   * closed stays closed.
-   */
+  /** Opens new groups. Call it every few seconds. A group that the app has closed stays closed. */
   refresh(): Promise<void> {
-    // Refreshes run in sequence, so that the returned promise also waits for the groups that the previous refresh is
-    // still opening.
+    // Refreshes run in sequence, so that the result also covers the groups that the previous one is still opening.
     return (this.#refreshed = this.#refreshed.catch(() => undefined).then(() => this.#refresh()));
   }
 

@@ -20,10 +20,7 @@ export const PAGE_GROUP_OPTIONS: { readonly claim: false; readonly latest: numbe
   claim: false,
   latest: MAX_STORED,
 };
-/**
- * The most attachments of one message that a page gets (our choice). The page itself attaches at most 20 files, and
- * this leaves a margin for messages from other apps.
- */
+/** The most attachments of one message that a page gets (our choice: five times as many as a page may send). */
 const MAX_FILES = 100;
 /** The minimum interval between progress updates for one download. */
 const PROGRESS_MS = 250;
@@ -37,10 +34,7 @@ export class GroupObserver {
   /** The group's messages that are currently shown on the web page, oldest first. */
   #shown: readonly Said[] = [];
   readonly #orders = new Map<string, number>();
-  /**
-   * Caches the text and attachments extracted from each message. Whenever a member goes online or offline, all shown
-   * messages are re-emitted, which must not reread 100 MiB of payloads.
-   */
+  /** Cached, since each change of presence re-emits all shown messages, which may have 100 MiB of payloads. */
   readonly #contents = new WeakMap<Said, Content>();
   /** The progress subscriptions for the attachments of shown messages, by file id. */
   readonly #files = new Map<string, Subscription>();
@@ -49,11 +43,7 @@ export class GroupObserver {
     [this.#group, this.#model] = [group, model];
   }
 
-  /**
-   * Starts mirroring the group into the web page's view model.
-   * @param view receives the group's state, such as its members, at every change. Messages go directly to the view
-   *   model
-   */
+  /** @param view receives the group's state, except for its messages */
   follow(view: Pick<Observer<GroupView>, 'next' | 'complete'>): Subscription {
     const { people$, keepers$, history$, messages$, events$ } = this.#group;
     const views$ = combineLatest([people$, keepers$]).pipe(map(([people]) => this.#view(people)));
@@ -69,9 +59,7 @@ export class GroupObserver {
   #warn(event: GroupEvent): void {
     const { name, people } = this.#group;
     const text = eventText(event, people);
-    // `eventText` returns a sentence only for an event that the user should see at once. Log such an event with no peer
-    // attached, because the page then shows it as a warning in every conversation. An event with a peer attached
-    // appears only in the activity log.
+    // The page shows a warning without a peer in every conversation, and one with a peer only in the activity log.
     if (text === undefined) this.#model.logActivity(`${event.reason} (in ${name})`, event.person, true);
     else
       this.#model.logActivity(autoGroupCreatedMs(name) === undefined ? `In ${name}: ${text}` : text, undefined, true);
@@ -101,8 +89,7 @@ export class GroupObserver {
     this.#shown = latest;
     this.#assignOrder(latest);
     for (const message of latest) if (!before.has(message)) this.#upsert(message);
-    // The page gets only a group's latest `MAX_STORED` messages. A message that is no longer among them was deleted by
-    // its author if it sorts after the oldest one that remains. Otherwise newer messages have merely displaced it.
+    // A message that vanished after the first remaining one was taken back. Earlier ones only left the window.
     const [first] = latest;
     for (const { id } of lost)
       if (first === undefined || this.#orders.get(id)! > this.#orders.get(first.id)!) this.#model.takenBack(id);
@@ -187,10 +174,7 @@ function contentOf(data: unknown): Content {
   };
 }
 
-/**
- * Derives a group message's delivery state at each of the other members.
- * @param reached the members who sent a receipt
- */
+/** @param reached the members who sent a receipt */
 function deliveriesOf(author: string, people: readonly Member[], reached: readonly string[]): readonly DeliveryView[] {
   return people
     .filter(({ me }) => !me)

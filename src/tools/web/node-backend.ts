@@ -66,10 +66,7 @@ export class NodeBackend implements PageSource {
   readonly #interval: ReturnType<typeof setInterval>;
   #persons: ReadonlyMap<string, string> = new Map();
   #timer: ReturnType<typeof setTimeout> | undefined;
-  /**
-   * New devices that have asked to be linked to the user, and wait for the user to confirm that they are the user's
-   * own. The web page shows a confirmation prompt for one device at a time: the one that has waited longest.
-   */
+  /** Devices that await the user's confirmation to be linked. Pages ask about the first one. */
   readonly #newcomers = new Set<Newcomer>();
   /** The friend whom the user removed last, retained for undo. */
   #parted: Friend | undefined;
@@ -93,17 +90,12 @@ export class NodeBackend implements PageSource {
       }),
     );
     this.#interval = setInterval(() => void this.#refresh(), REFRESH_MS);
-    // Close this backend when the node closes. `#subscription` is a subscription to the node's events, so RxJS runs
-    // this teardown function when those events complete. A `complete` handler on one of its child subscriptions would
-    // not work, because RxJS unsubscribes the children before they see the completion.
+    // The parent subscription ends with the node's events, before its children see their own completion.
     this.#subscription.add(() => this.close());
     void this.#refresh();
   }
 
-  /**
-   * Resolves once the view model has all current groups. A page that opened sooner would show the wrong conversation,
-   * and send the user's first message there.
-   */
+  /** Resolves once the view model has all groups. Sooner, a page would send the first message to the wrong one. */
   ready(): Promise<void> {
     return this.#refresh();
   }
@@ -217,8 +209,7 @@ export class NodeBackend implements PageSource {
       case 'mute':
         return group.mute(command.peer as PeerId, command.on, { everywhere: true });
       case 'leave':
-        // If this device was removed from the group, the user is no longer among its people, and leaving only deletes
-        // this device's copy of the group.
+        // A device that was removed can only delete its own copy.
         return leaveGroup(
           group,
           group.people.some(({ me }) => me),
@@ -229,10 +220,7 @@ export class NodeBackend implements PageSource {
     }
   }
 
-  /**
-   * Adds a pal. If the peer is the friend whom the user most recently removed on the web page, this undoes that
-   * removal: all of the friend's devices become pals again, with their former labels.
-   */
+  /** Adds a pal. If this undoes the last removal, it restores all of that friend's devices and labels. */
   async #meet(peer: PeerId): Promise<void> {
     const { devices, lists } = this.#parted?.id === peer ? this.#parted : { devices: [peer], lists: [] };
     await Promise.all(devices.map((device) => this.#given.node.pals.meet(device, lists)));
@@ -254,10 +242,7 @@ export class NodeBackend implements PageSource {
     return (await this.#group(group)).file(attachment);
   }
 
-  /**
-   * Opens an existing group, and never creates one. A request from an out-of-date web page may name a group that the
-   * user has left, and must not create a new group of that name.
-   */
+  /** Opens an existing group, and never creates one: a page may not know yet that the user left it. */
   #group(name: string): Promise<Group> {
     return this.#given.node.group(name, { create: false, ...PAGE_GROUP_OPTIONS });
   }
@@ -283,8 +268,7 @@ export class NodeBackend implements PageSource {
   async #confirm(newcomer: Newcomer): Promise<boolean> {
     this.#newcomers.add(newcomer);
     this.refreshSoon();
-    // Several new devices may be waiting for the user's approval at once. Each has its own six-digit confirmation code,
-    // so accept only the user's answer that carries this device's code.
+    // Match by code, because another device may be waiting at the same time with another link.
     const answer$ = this.#answers.pipe(filter(({ code }) => code === newcomer.code));
     const answer = await firstValueFrom(answer$, { defaultValue: undefined });
     this.#newcomers.delete(newcomer);
@@ -319,10 +303,7 @@ export class NodeBackend implements PageSource {
     return { link, isLocal, ...(page !== undefined && { page: `${page}#${link}` }) };
   }
 
-  /**
-   * Accepts an invite from a friend or to a group. Both make the inviter a pal, except a group invite made with
-   * `befriend: false`.
-   */
+  /** Accepts an invite from a friend or to a group. Both make the inviter a pal, unless the invite is for guests. */
   async #accept(link: string): Promise<void> {
     const { node } = this.#given;
     const { inviter, group } = parseInvite(link, Date.now());
@@ -332,8 +313,7 @@ export class NodeBackend implements PageSource {
         return node.accept(link, { as: freeName(String(error.value), node.groups), ...PAGE_GROUP_OPTIONS });
       });
     } catch (error) {
-      // Ignore the rejection of the invite (`bad-invite`) if it was only for friendship, not for a group, and the user
-      // and the inviter are friends by now anyway.
+      // The invite named no group, and the two are pals now, so it has done its job.
       const isFriends = (error as HearsayError).value === 'bad-invite' && node.pals.mutuals().includes(inviter);
       if (!isFriends || group !== undefined) throw error;
     }

@@ -11,10 +11,7 @@ import type { Device, Me as User, Newcomer } from '../../groups/devices/me-types
 import type { RoleChange, ShownRoles } from '../../node/control/role-change-requests.ts';
 import type { GossipConfig } from '../../wrapper/config.ts';
 
-/**
- * A peer's relation to the user. `friend`: mutual pals. `asked`: only the user added the peer. `asks`: only the peer
- * added the user. `near`: neither added the other, but they exchange messages.
- */
+/** `friend`: mutual. `asked`: only the user added the peer. `asks`: the reverse. `near`: neither, but they gossip. */
 export type PageRelation = 'friend' | 'asked' | 'asks' | 'near';
 
 /** A person as the page shows them: their devices, their relation to the user, the link to them, and message counts. */
@@ -39,10 +36,7 @@ export interface PersonView {
   readonly waiting: number;
 }
 
-/**
- * A message's delivery state at one peer. `here` means that a group member is online but has not confirmed the message.
- * That is normal in a large group, whose members send no receipts.
- */
+/** A message's state at one peer. `here`: online without a receipt, which is normal in a large group. */
 export interface DeliveryView {
   readonly peer: string;
   readonly state: PeerExplanation['state'] | 'here';
@@ -67,10 +61,7 @@ export interface MessageView {
   /** How many more attachments the message has, which were left out of its list `files` to bound the list's length. */
   readonly moreFiles?: number;
   readonly edited?: true;
-  /**
-   * Set if the web page must not edit the message, because `text` is not its full content: either the message was too
-   * long and was truncated, or it holds an app's structured data, which `text` only displays.
-   */
+  /** Set if the page cannot edit the message, because `text` is truncated or renders an app's data. */
   readonly isFixed?: true;
 }
 
@@ -89,10 +80,7 @@ export interface ActivityEntry {
   readonly peer?: string;
   readonly text: string;
   readonly isTrouble: boolean;
-  /**
-   * The number of times that this event has been logged in the web page's activity list. An event with the same peer
-   * and text as an earlier one replaces the earlier entry, and increments this count.
-   */
+  /** The number of occurrences. An entry replaces the previous one with the same peer and text. */
   readonly count: number;
 }
 
@@ -192,9 +180,8 @@ export type PageCommand =
   | { readonly do: 'accept'; readonly link: string }
   | { readonly do: 'meet' | 'part'; readonly peer: string }
   /**
-   * Removes a member from a group for good, and answers with an empty list. A removal can lose those of the member's
-   * messages that only offline members have. So with `now: false`, if other members are offline, the command removes
-   * nobody and answers with their names.
+   * Removes a member for good, and answers with an empty list. With `now: false`, it instead answers with the names of
+   * the offline members, if there are any.
    */
   | {
       readonly do: 'remove';
@@ -209,11 +196,7 @@ export type PageCommand =
   | { readonly do: 'mute'; readonly group: string; readonly peer: string; readonly on: boolean }
   /** Leaves a group with all of the user's devices. Its owner may name a `successor`. */
   | { readonly do: 'leave'; readonly group: string; readonly successor?: string | null | undefined }
-  /**
-   * Changes a group's roles, and answers with an empty list. Making a member a reader can lose those of their messages
-   * that only offline members have. So while members are offline, that change is made only if the user insists;
-   * otherwise the answer lists their names.
-   */
+  /** Changes roles. Like `remove`, it may answer with the names of offline members instead. */
   | { readonly do: 'roles'; readonly group: string; readonly change: RoleChange }
   /** Revokes a backup. Answers with the groups to which the backup still gives access. */
   | { readonly do: 'revoke'; readonly id: string }
@@ -221,15 +204,9 @@ export type PageCommand =
   | { readonly do: 'rename'; readonly name: string }
   /** Makes a backup, and answers with a {@link BackupDownload}. */
   | { readonly do: 'backup' }
-  /**
-   * Creates an invite with which another device becomes one of the user's own, and answers with that {@link
-   * Invitation}.
-   */
+  /** Answers with an {@link Invitation} for another device of the user. */
   | { readonly do: 'link' }
-  /**
-   * While a new device is being linked to the user's devices, it shows a confirmation code. This gives the user's
-   * answer to whether the device that shows `code` is theirs, which accepts or rejects that device.
-   */
+  /** Confirms or rejects the new device that shows `code`. */
   | { readonly do: 'confirm'; readonly code: string; readonly isOurs: boolean }
   /** Removes a lost device from all groups, without waiting for absent members. */
   | { readonly do: 'lose'; readonly device: string }
@@ -245,10 +222,7 @@ export type ConfigChange = { readonly [Field in 'hops' | 'hear' | 'tell']?: Goss
 
 export interface Invitation {
   readonly link: string;
-  /**
-   * The invite as a URL of the page that runs a node in the friend's browser; `undefined` if this node does not serve
-   * that page.
-   */
+  /** The invite as a URL of the friend page, for browsers; `undefined` if this node does not serve that page. */
   readonly page?: string;
   /** Whether the invite has only loopback addresses, so that no other machine can use it. */
   readonly isLocal: boolean;
@@ -267,10 +241,7 @@ export interface BackupDownload {
 
 /** The backend of a page. The page's server calls it, or the page itself if the node runs in the same tab. */
 export interface PageSource {
-  /**
-   * Sends the listener the whole state that a page displays, and then every change to it.
-   * @returns a function that unsubscribes
-   */
+  /** Sends a snapshot, and then every update. @returns a function that unsubscribes */
   read(listener: PageListener): () => void;
   perform(command: PageCommand): Promise<unknown>;
   /** Stores a file as an attachment for a message in a group. */

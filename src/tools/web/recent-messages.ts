@@ -4,10 +4,7 @@ import type { MessageView } from './page-protocol.ts';
 /** The most messages retained per conversation (our choice). A user rarely scrolls back further. */
 const MAX_MESSAGES = 200;
 
-/**
- * Inserts or replaces a message, and evicts its conversation's oldest if needed.
- * @param messages the messages of all conversations, by id
- */
+/** Inserts or replaces a message, and evicts its conversation's oldest if needed. @param messages by id */
 export function upsertRecent(messages: Map<string, MessageView>, message: MessageView): void {
   const isNew = !messages.has(message.id);
   messages.set(message.id, message);

@@ -8,8 +8,7 @@ const MAX_SHOWN = 2_000;
 
 /** Renders a payload as text. It truncates a long text, and appends the number of omitted characters. */
 export function textOf(mark: string, data: unknown): string {
-  // A topic from `node.join` sends plain bytes. To send the same bytes again without their being dropped as a
-  // duplicate, it sends the array [nonce, bytes] under the mark `bytes-again`. Show only the bytes in that case.
+  // A topic's payload is bytes, or a pair of a nonce and bytes if equal messages may repeat.
   const content = mark === 'bytes-again' && Array.isArray(data) ? (data as readonly unknown[])[1] : data;
   const text = isBytes(content) ? Buffer.from(content).toString('utf8') : payloadText(content);
   if (text.length <= MAX_SHOWN) return text;

@@ -43,20 +43,12 @@ export function followText(name: string): string {
   return `${name} can then remove anybody, also you, and the present owner no longer counts as the owner for you. Ask the others first: you cannot take it back.`;
 }
 
-/**
- * The warning before a member is made a reader while other members are offline: messages of that member which only the
- * offline members have seen would be lost.
- * @param unheard the names of the members who are offline
- */
+/** The warning before a member becomes a reader. @param unheard the names of the members who are offline */
 export function unheardReaderText(name: string, unheard: readonly string[]): string {
   return `${unheard.join(', ')} ${unheard.length === 1 ? 'is' : 'are'} away. If ${name} can only read from now on, messages of ${name} that only they have seen are lost.`;
 }
 
-/**
- * The warning before the owner changes while members are offline: changes of roles that only they have seen would be
- * lost.
- * @param unheard the names of the members who are offline
- */
+/** The warning before a change of owner. `unheard` names the offline members, whose changes of roles would be lost. */
 export function unheardOwnerText(unheard: readonly string[]): string {
   return `${unheard.join(', ')} ${unheard.length === 1 ? 'is' : 'are'} away. If the owner changes now, changes that only they have seen are lost: who is an admin, who can only read, and who can invite.`;
 }

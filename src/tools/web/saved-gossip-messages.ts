@@ -6,10 +6,7 @@ import type { HearsayNode } from '../../node/hearsay-node.ts';
 import type { MessageView } from './page-protocol.ts';
 
 const NAME = 'diary';
-/**
- * The capacity of the ring buffer of saved messages. It is below the page's limit of 200 messages for a conversation,
- * which leaves room for new messages.
- */
+/** The ring's size. It is below the page's limit of 200, which leaves room for new messages. */
 const MAX_MESSAGES = 150;
 
 /** The fields of a message that are saved. The list of which peers have received it is not saved, but recomputed. */

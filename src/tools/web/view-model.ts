@@ -19,27 +19,14 @@ import type {
   PageListener,
 } from './page-protocol.ts';
 
-/**
- * The most entries of the activity log that are retained to show on a newly opened page (our choice). A user rarely
- * scrolls back further.
- */
+/** Activity entries retained for a snapshot (our choice: more than anybody scrolls through). */
 const MAX_ACTIVITY = 200;
-/**
- * The most message transmissions from peer to peer that are remembered, so that a newly opened page can animate them.
- * It allows ten for each of the 200 messages that a conversation retains.
- */
+/** Hops retained for a snapshot: ten for each message of a conversation. */
 const MAX_HOPS = 2_000;
-/**
- * The most attachments whose download progress is retained to show on a newly opened page (our choice). That covers the
- * attachments of the latest messages.
- */
+/** Attachments whose progress is retained for a snapshot (our choice: those of the latest messages). */
 const MAX_FILES = 1_000;
 
-/**
- * The states that a message's delivery to one device can have, ordered from the most advanced (the device has the
- * message) to the least (this node's `tell` policy forbids sending it there). For a person with several devices, the
- * web page shows the most advanced of their states.
- */
+/** Delivery states, best first. A person's state is the best one among their devices. */
 const STATE_PRIORITY: readonly DeliveryView['state'][] = ['had', 'has', 'here', 'sent', 'waiting', 'away', 'refused'];
 
 /** The fields of the page's state that no update ever changes. */
@@ -66,10 +53,7 @@ export class ViewModel {
     [this.#me, this.#fixed, this.#personOf] = [me, frame, personOf];
   }
 
-  /**
-   * Sends the listener the whole state that a page displays, and then every change to it.
-   * @returns a function that unsubscribes
-   */
+  /** Sends a snapshot, and then every update. @returns a function that unsubscribes */
   read(listener: PageListener): () => void {
     const [messages, happenings, hops] = [
       [...this.#messages.values()].sort((a, b) => a.at - b.at),
@@ -98,8 +82,7 @@ export class ViewModel {
 
   /** Inserts or replaces a message. */
   message(given: MessageView): void {
-    // A message outside any group came by gossip, and identifies its sender and recipients by device. Replace those
-    // device ids with the ids of the people who own the devices. A group message already has person ids.
+    // Group messages already refer to people, not devices.
     const message = given.group === undefined ? this.#ofPeople(given) : given;
     if (isSame(this.#messages.get(message.id), message)) return;
     upsertRecent(this.#messages, message);
@@ -117,10 +100,7 @@ export class ViewModel {
     this.#emit({ is: 'file', file });
   }
 
-  /**
-   * Records, for display on the web page, that one person sent a message to another over a link. A repeat of the same
-   * transmission is ignored, since a peer may resend a message any number of times.
-   */
+  /** Records a hop once, since a peer may send the same message without end. */
   hop(given: HopView): void {
     const hop = { ...given, from: this.#personOf(given.from), to: this.#personOf(given.to) };
     if (hop.from === hop.to) return; // A hop between two devices of one person is not shown.

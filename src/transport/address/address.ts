@@ -12,10 +12,7 @@ import type { Ip } from './ip.ts';
 import { fromMultiaddr } from './multiaddr.ts';
 
 export interface Address {
-  /**
-   * The URL that a transport gets: without the peer id or a lone slash, and normalised by the URL class (for `ws`:
-   * lower-case host, canonical IP, no default port).
-   */
+  /** The normalised URL that a transport gets: no peer id, lone slash or default port, and a canonical host. */
   readonly url: string;
   /** The URL scheme without the colon, such as `ws`. */
   readonly scheme: string;
@@ -28,10 +25,7 @@ export interface Address {
   readonly port: number | undefined;
   /** The peer that must answer at this address. */
   readonly peer?: PeerId;
-  /**
-   * If the address was given as a multiaddr, the part of it that hearsay does not use: a libp2p peer id (`/p2p/…`), or
-   * a port that follows a `dnsaddr` name.
-   */
+  /** A part of a multiaddr that hearsay does not use: `/p2p/…`, or the port behind a `dnsaddr`. */
   readonly ignored?: string;
 }
 
@@ -86,8 +80,7 @@ function fromUrl(url: string, text: string): Address {
   if (peer !== '' && !isPeerId(peer)) throw bad('to have a peer id of 64 hex digits behind `#`', text);
 
   const path = parsed.pathname === '/' ? '' : parsed.pathname;
-  // A libp2p multiaddr without a host, such as `/unix/…`, may lead to a socket of this machine, so it counts as
-  // `localhost`.
+  // A libp2p multiaddr without a host, such as `/unix/…`, may lead to a socket of this machine.
   const host = scheme === 'libp2p' && path !== '' ? (MULTIADDR_HOST.exec(path)?.[1] ?? 'localhost') : parsed.hostname;
   return {
     url: `${scheme}://${parsed.host}${path}`,
@@ -111,10 +104,7 @@ export function formatAddress(url: string, peer?: PeerId): string {
   return peer === undefined ? url : `${url}#${peer}`;
 }
 
-/**
- * A private address range, whose addresses name different hosts on every machine or local network. `nowhere` stands for
- * the reserved ranges in which no peer can be, such as multicast.
- */
+/** An address range that names different hosts on every machine or LAN. `nowhere`: reserved, such as multicast. */
 export type PrivateNetwork =
   'nowhere' | '10/8' | '100.64/10' | 'loopback' | 'link-local' | '172.16/12' | '192.168/16' | 'unique-local';
 
@@ -138,8 +128,7 @@ const PRIVATE_RANGES: readonly (readonly [Range, PrivateNetwork])[] = [
   [range('224.0.0.0', 3), 'nowhere'], // multicast, reserved, broadcast
   [range('::', 128), 'nowhere'],
   [range('::1', 128), 'loopback'],
-  // The next three IPv6 ranges embed an IPv4 address, which may be a private one, so none of them counts as public:
-  // IPv4-compatible (RFC 4291), IPv4-translated (RFC 2765) and 6to4 (RFC 7526).
+  // These may embed a private IPv4 address: IPv4-compatible (RFC 4291), translated (RFC 2765) and 6to4 (RFC 7526).
   [range('::', 96), 'nowhere'],
   [range('::ffff:0:0:0', 96), 'nowhere'],
   [range('2002::', 16), 'nowhere'],
@@ -152,11 +141,7 @@ const PRIVATE_RANGES: readonly (readonly [Range, PrivateNetwork])[] = [
 const UNSPECIFIED: readonly Range[] = [range('0.0.0.0', 32), range('::', 128)];
 const IPV4: Range = range('0.0.0.0', 0);
 
-/**
- * The private network that a host belongs to, if any. If a stranger names such a host, dialling it would probe our own
- * network. Recognises only the names `localhost` and `.local` (RFC 6761, RFC 6762), because names are not resolved
- * here.
- */
+/** A host's private network, if any. Names are not resolved: only `localhost` and `.local` count (RFC 6761, 6762). */
 export function privateNetworkOf(host: string): PrivateNetwork | undefined {
   const plain = withoutZone(host);
   const ip = parseIp(plain);
@@ -171,10 +156,7 @@ export function isDialable(address: Address): boolean {
   return address.port !== 0 && !(ip !== undefined && UNSPECIFIED.some((each) => holds(each, ip)));
 }
 
-/**
- * The address range that one attacker is assumed to hold, as the identifier under which per-source limits are counted:
- * a single IPv4 address (also if it is IPv4-mapped), the first 64 bits of an IPv6 address, or any other host as it is.
- */
+/** The range that one attacker is assumed to hold: an IPv4 address, even mapped, an IPv6 /64, or any other host. */
 export function hostPrefix(host: string): string {
   const plain = withoutZone(host);
   const ip = parseIp(plain);

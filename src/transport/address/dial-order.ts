@@ -23,9 +23,8 @@ function networkOf(host: string): string | undefined {
 }
 
 /**
- * In a browser, leaves out the addresses whose dial would make it ask the user for access to the local network,
- * provided that other addresses remain. It is meant for dials that the user did not request: the peer may just be
- * offline, which does not justify a prompt.
+ * In a browser, leaves out addresses that would trigger a local-network permission prompt, if other addresses remain.
+ * For background dials: the peer may just be offline, which does not justify a prompt.
  */
 export async function withoutPermissionPrompt(addresses: readonly string[]): Promise<readonly string[]> {
   const page = pageHost();

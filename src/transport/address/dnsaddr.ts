@@ -7,21 +7,14 @@ import { HearsayError } from '../../base/errors.ts';
 import { formatAddress, parseAddress, readAddress } from './address.ts';
 import type { Address } from './address.ts';
 
-/**
- * The most addresses that one `dnsaddr` name resolves to, including those of the nested `dnsaddr` names in its records.
- */
+/** The most addresses from one name, including those of names within it. */
 const MAX_ADDRESSES = 16;
-/**
- * The most DNS names to look up for one `dnsaddr` address, whose records may name others. Resolving the `dnsaddr`
- * addresses in public use takes five look-ups.
- */
+/** The most names to look up for one address. Public ones use five. */
 const MAX_NAMES = 16;
 /** Timeout of each of the two attempts at a DNS query. */
 const ANSWER_TIMEOUT_MS = 2_500;
 
-/**
- * Reads the TXT records of a DNS name. Each record is an array of strings to concatenate. Rejects if there are none.
- */
+/** Reads the TXT records of a name, each in pieces. Rejects if there are none. */
 export type LookUp = (name: string) => Promise<readonly (readonly string[])[]>;
 
 /**
@@ -43,11 +36,7 @@ export async function resolveAddress(
   throw new HearsayError('HEARSAY_UNREACHABLE', { field: 'address', message, value: address, cause });
 }
 
-/**
- * Resolves a `dnsaddr` name recursively, and adds its addresses to `found`. Looks up each name once, so that cyclic
- * records terminate.
- * @returns the error, if the look-up of this name failed
- */
+/** Looks up each name once, so that loops end. @returns the error, if a look-up failed */
 async function gather(
   { host, peer }: Address,
   lookUp: LookUp,

@@ -11,10 +11,7 @@ const load = /* @__PURE__ */ lazily(() => import('@multiformats/multiaddr'));
 export interface FromMultiaddr {
   /** `ws://…`, `wss://…`, or `dnsaddr://<name>`, whose TXT records hold the addresses. */
   readonly url: string;
-  /**
-   * The part of the multiaddr that hearsay does not use: `/p2p/…`, which is a libp2p peer id, or whatever follows a
-   * `dnsaddr` name, whose records are whole addresses.
-   */
+  /** The unused part: a libp2p peer id (`/p2p/…`), or whatever follows a `dnsaddr` name. */
   readonly ignored: string | undefined;
 }
 

@@ -9,10 +9,7 @@ const WAIT = '/wait';
 const NEAR = '/near/';
 const PATH_SUFFIX = /\/(?:wait|(?:to|near)\/[0-9a-f]{32})$/;
 
-/**
- * The URL at which a peer with a reservation opens its standby connections, to wait for callers at the relay that
- * listens on `address`.
- */
+/** The address of standby connections, at the relay that listens on `address`. */
 export function standbyAddress(address: string): string {
   return `${address}${WAIT}`;
 }
@@ -25,34 +22,22 @@ export function relayAddress(address: string, call: string): string {
   return `${address}/to/${call}`;
 }
 
-/**
- * Returns the suffix by which an address or URL path leads to a circuit relay (`/wait`, `/to/<reservation id>`) or to a
- * node's listener for the local network (`/near/<access key>`). Returns "" if there is no such suffix.
- */
+/** The suffix of a relay path (`/wait`, `/to/<reservation id>`) or a LAN listener (`/near/<access key>`), or "". */
 export function pathSuffixIn(address: string): string {
   return PATH_SUFFIX.exec(address)?.[0] ?? '';
 }
 
-/**
- * Extracts the reservation id from the URL path `/to/<reservation id>`, which callers dial at a circuit relay. Returns
- * `undefined` for `/wait`, the path of standby connections.
- */
+/** The reservation id in a suffix from {@link pathSuffixIn}; `undefined` for `/wait`. */
 export function reservationIdIn(path: string): string | undefined {
   return path === WAIT ? undefined : path.slice('/to/'.length);
 }
 
-/**
- * Builds the address at which to dial a node that mDNS found in the local network.
- * @param key the access key without which that node's listener refuses the connection, 32 hex digits
- */
+/** The address of the LAN listener of a node that mDNS found. @param key the access key, 32 hex digits */
 export function nearbyAddress(address: string, key: string): string {
   return `${address}${NEAR}${key}`;
 }
 
-/**
- * Extracts the key from a URL path of the form `/near/<key>`, or returns `undefined` for any other path. A node that
- * was found by mDNS accepts a connection at its listener for the local network only if the caller presents this key.
- */
+/** The access key in a suffix from {@link pathSuffixIn}, if the suffix is that of a LAN listener. */
 export function nearbyKeyIn(path: string): string | undefined {
   return path.startsWith(NEAR) ? path.slice(NEAR.length) : undefined;
 }

@@ -20,22 +20,13 @@ import type { CipherState } from './noise-state.ts';
 
 /** Callbacks of a secure channel. They are never called synchronously from one of the channel's own methods. */
 export interface ChannelListener {
-  /**
-   * The peer is authenticated and, if we dialled, has let us in. Called once, before any message. To refuse the peer,
-   * close the channel in this callback.
-   */
+  /** The peer is authenticated, and has accepted a dial. Called once, before any message. Close to refuse. */
   onReady(peer: PeerId): void;
-  /**
-   * Delivers one message. The listener may retain the bytes, but they may be a view of a frame of up to 64 KiB, which
-   * then stays in memory.
-   */
+  /** Delivers one message. The bytes may be retained, but may be a view of a frame of up to 64 KiB. */
   onMessage(message: Uint8Array): void;
   /** The peer has migrated its link to this channel. `number` is the sequence number of its next message. */
   onResume(number: number): void;
-  /**
-   * Delivers the next piece of a bulk transfer, a large run of bytes that the peer sent outside the channel's frames
-   * with `sendBulk`. `leftBytes` of the transfer are still to come. The listener may retain the bytes.
-   */
+  /** Delivers a piece of a bulk transfer, of which `leftBytes` remain. The listener may retain the bytes. */
   onBulkPiece(label: Uint8Array, piece: Uint8Array, leftBytes: number): void;
   /** The peer sent goaway: it sends nothing more on this channel, but keeps reading until the connection closes. */
   onGoaway(reason: string): void;
@@ -58,36 +49,28 @@ export interface ChannelOptions {
   readonly connection: Connection;
   readonly party: Party;
   readonly dialled: boolean;
-  /**
-   * Whether the connection goes through a relay, and so may be slow. If so, the channel's `bufferedBytes` also counts
-   * bytes that have left this machine but that the peer has not acknowledged yet.
-   */
+  /** Whether the connection is relayed, and so perhaps slow. Then `bufferedBytes` also counts bytes in flight. */
   readonly isRelayed?: boolean;
   /** The peer that must answer our dial, if we know it. */
   readonly expected: PeerId | undefined;
   /** Wall clock for certificates: ms since 1970, a whole number. */
   readonly now: () => number;
   readonly listener: ChannelListener;
-  /**
-   * Wraps the listener that receives the connection's messages. The wrapper may put messages off to a later event-loop
-   * turn, so that one busy connection cannot starve the others. By default nothing is put off.
-   */
+  /** Wraps the connection's listener, so that a scheduler can delay reads. By default nothing is delayed. */
   readonly inTurn?: (listener: ConnectionListener) => ConnectionListener;
   /** Rekey thresholds, for tests. Must be the same at both ends. @defaultValue {@link REKEY_AFTER} */
   readonly rekeyAfter?: RekeyAfter;
 }
 
 /**
- * The states of a secure channel. `handshake`: the peer is not authenticated yet. `admission`: the dialler waits for
- * the first frame, which says whether the peer accepts it. `open`: messages flow both ways. `closing`: this end has
- * sent everything and reads nothing more. `closed`: final.
+ * `handshake`: not authenticated yet. `admission`: the dialler waits for the first frame, which accepts or refuses it.
+ * `closing`: this end has sent everything, and reads nothing more.
  */
 type State = 'handshake' | 'admission' | 'open' | 'closing' | 'closed';
 
 /**
- * On a relayed connection, the channel sends a ping once more than this many sent bytes are unacknowledged, because the
- * pong proves that the peer has read them. The threshold must exceed the size of a ping, or two idle peers would ping
- * each other for ever.
+ * Unacknowledged bytes on a relayed connection above which the channel pings, to learn that the peer has read them.
+ * Larger than a ping, or two idle peers would ping each other for ever.
  */
 const ASK_FROM_BYTES = 512;
 
@@ -95,10 +78,7 @@ const ASK_FROM_BYTES = 512;
 export class SecureChannel {
   readonly #options: ChannelOptions;
   readonly #connection: Connection;
-  /**
-   * The handshake state, dropped once the handshake is done. Its secrets must not live as long as the link, because the
-   * keys of all frames derive from them.
-   */
+  /** Dropped once the handshake is done: the keys of all frames derive from its secrets. */
   #side: HandshakeSide | undefined;
   readonly #writer: ChannelFrameWriter;
   readonly #reader = new ChannelFrameReader();
@@ -113,16 +93,10 @@ export class SecureChannel {
   /** When the unanswered ping or handshake message was sent. */
   #askedAtMs: number | undefined;
   #rttMs: number | undefined;
-  /**
-   * How many bytes this channel had sent in total when it sent its latest ping. The answering pong proves that the peer
-   * has read at least that many.
-   */
+  /** `#sentBytes` at the latest ping. The pong copies it to `#readBytes`, which the peer has surely read. */
   #askedBytes = 0;
   #readBytes = 0;
-  /**
-   * The bulk transfer that is being received, if any: a run of bytes that the peer sends outside the channel's frames.
-   * Until all of them have arrived, incoming data is handed to the listener as it is, and not decrypted as frames.
-   */
+  /** The bulk transfer being received. Until it is complete, the connection delivers raw pieces and no frames. */
   #bulk: { readonly label: Uint8Array; leftBytes: number } | undefined;
   #isFlushDue = false;
   #pongDue = false;
@@ -162,10 +136,7 @@ export class SecureChannel {
     return this.#connection.remoteHost;
   }
 
-  /**
-   * How many frames, and pieces of unframed bulk data, have arrived so far. The link core takes a rising count as proof
-   * that the peer is alive.
-   */
+  /** Frames and pieces of bulk transfers received so far. The link core reads this as evidence of liveness. */
   get frames(): number {
     return this.#frames;
   }
@@ -207,10 +178,9 @@ export class SecureChannel {
   }
 
   /**
-   * Sends a bulk transfer: large data that go onto the connection as they are, without being copied into the channel's
-   * encrypted frames. So the caller must have encrypted the bytes. The peer must have requested them, because not every
-   * release understands bulk transfers. Does nothing once the channel is closed, or this side has announced that it
-   * will close it (`goaway`).
+   * Sends a bulk transfer outside the frames, without copying. The caller must have encrypted the bytes, and the peer
+   * must have requested them, because not every release understands bulk transfers. Does nothing after `goaway` or once
+   * closed.
    * @param label a few bytes by which the peer identifies the transfer
    */
   sendBulk(label: Uint8Array, parts: readonly Uint8Array[]): void {
@@ -320,15 +290,11 @@ export class SecureChannel {
     }
     this.#state = 'open';
     this.#options.listener.onReady(peer);
-    // Send a pong unasked, because the dialler waits for a first frame as the sign that it was accepted. If `onReady`
-    // refused the peer by closing the channel, this sends nothing.
+    // Tells the dialler that it was let in. If the listener just closed the channel, this sends nothing.
     this.#control({ type: 'pong' });
   }
 
-  /**
-   * Whether the dialled peer accepted this node, judging by its first frame: a leading goaway is a refusal. Opens the
-   * channel or fails it accordingly.
-   */
+  /** Opens the channel, unless the first frame starts with a goaway, which is a refusal. */
   #admitted(first: Inbound | undefined): boolean {
     if (first !== undefined && !isBytes(first) && first.type === 'goaway') {
       this.#fail({ reason: 'refused', detail: first.reason });
@@ -375,10 +341,7 @@ export class SecureChannel {
     this.#askIfRead();
   }
 
-  /**
-   * Sends a ping on a relayed connection that has many unacknowledged bytes. Those bytes may still be queued at the
-   * relay, and the pong proves that the peer has read them.
-   */
+  /** Pings for an acknowledgement on a relayed connection, where sent bytes may still be queued at the relay. */
   #askIfRead(): void {
     if (this.#options.isRelayed === true && this.#sentBytes - this.#readBytes > ASK_FROM_BYTES) this.ping();
   }

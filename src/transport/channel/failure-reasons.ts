@@ -8,23 +8,16 @@ export interface ChannelFault {
   /**
    * A stable reason code. Before authentication: `bad-certificate`, `clock-skew`, `not-hearsay`, `refused`, `self`,
    * `wrong-key` (the network's password), `wrong-network`, `wrong-peer`, `wrong-version`. After it: a `FrameFault`, or
-   * `bad-seal` (a frame failed to decrypt). At any time: the reason with which the transport or one side closed the
-   * channel.
+   * `bad-seal`. At any time: the reason with which the transport or one side closed the channel.
    */
   readonly reason: string;
   /** The peer's own reason, if `reason` is `refused`. */
   readonly detail?: string;
-  /**
-   * Both clocks in ms since 1970, if `reason` is `clock-skew`. The peer's time may be an estimate: the issue date of
-   * its certificate.
-   */
+  /** Both clocks in ms since 1970, if `reason` is `clock-skew`. The peer's may be as old as its certificate. */
   readonly clocks?: { readonly oursMs: number; readonly theirsMs: number };
 }
 
-/**
- * The error message for each reason why a handshake can fail. This is a Map and not a plain object because the reason
- * may be a string sent by the peer, and looking up `__proto__` in an object would find an inherited property.
- */
+/** Error messages by reason. A Map, because a peer may choose the reason, such as `__proto__`. */
 const MESSAGES: ReadonlyMap<string, (address: string) => string> = new Map([
   ['bad-certificate', (address) => `The peer at ${address} could not prove its identity.`],
   ['not-hearsay', (address) => `Something other than hearsay answers at ${address}. Check the address.`],
@@ -46,11 +39,7 @@ const MESSAGES: ReadonlyMap<string, (address: string) => string> = new Map([
   ],
 ]);
 
-/**
- * Builds the error for a failed handshake with a peer that this node dialled. Its code is `HEARSAY_CLOCK_SKEW` if the
- * two nodes' clocks are too far apart, and `HEARSAY_REFUSED` if the peer refused the connection. Any other failure
- * gives `HEARSAY_HANDSHAKE_FAILED`, with the reason in the error's `value` property.
- */
+/** `HEARSAY_CLOCK_SKEW`, `HEARSAY_REFUSED`, or `HEARSAY_HANDSHAKE_FAILED` with the reason as its value. */
 export function handshakeError(
   { reason, detail, clocks }: ChannelFault,
   address: string,

@@ -22,26 +22,18 @@ import { NONE, TAG_BYTES } from './noise-state.ts';
 /** Longest frame: 65,519 bytes, a Noise message without its tag. */
 export const MAX_FRAME_BYTES: number = MAX_SEALED_BYTES - TAG_BYTES;
 
-/**
- * Messages longer than this are cut into chunks, which the receiver must copy to reassemble. The threshold is high
- * enough that a message of 16 KiB stays whole, which makes that message half as costly to process.
- */
+/** Messages longer than this are cut into chunks. Messages of 16 KiB stay whole, which halves their cost. */
 export const CHUNK_BYTES: number = 32 * 1024;
 
 /** Longest message: the largest payload, 1 MiB, with 4 KiB for headers. */
 export const MAX_CHANNEL_MESSAGE_BYTES: number = 1024 * 1024 + 4 * 1024;
 
-/**
- * The maximum length, in characters, of the reason given in a `goaway`: the control record by which one end of a
- * connection announces that it will send nothing more.
- */
+/** Longest reason of a goaway, in characters. */
 export const MAX_REASON_LENGTH = 64;
 
 /**
- * A control record between the two ends of a channel. After `goaway` the sender sends nothing more, but keeps reading.
- * `resume` migrates a link from another connection: the next message here has that sequence number, counted from the
- * start of the link. `bulk` announces a bulk transfer (`SecureChannel.sendBulk`): the next `length` bytes of the
- * connection are raw data, not frames.
+ * After `goaway` the sender only reads. `resume` migrates a link: the next message here has that sequence number. After
+ * `bulk`, the next `length` bytes are raw data, not frames.
  */
 export type Control =
   | { readonly type: 'ping' }
@@ -74,16 +66,10 @@ const BULK = 4;
 const NUMBER_BYTES = 6;
 const LENGTH_BYTES = 4;
 
-/**
- * The longest header of a record in a frame: a varint of three bytes holds the record's type and any length that fits a
- * frame.
- */
+/** Longest record header: a varint of three bytes holds the kind and any length that fits a frame. */
 const MAX_HEADER_BYTES = 3;
 
-/**
- * When a long message is cut into chunks, a frame with less free room than this counts as full. A chunk of only a few
- * bytes would not be worth its overhead.
- */
+/** A frame with less room than this counts as full, because a chunk of a few bytes costs more than it carries. */
 const MIN_CHUNK_BYTES = 1024;
 
 /** Packs messages into as few frames as possible, without cutting messages of up to 32 KiB. */
@@ -91,10 +77,7 @@ export class ChannelFrameWriter {
   readonly #emit: (frame: Uint8Array) => void;
   readonly #maxFrameBytes: number;
   readonly #chunkBytes: number;
-  /**
-   * The buffer of the frame being filled. Once the frame is sent, a small buffer stays here for the next frame, and a
-   * large one goes back to the shared pool of buffers.
-   */
+  /** The buffer of the open frame. A small buffer is reused for the next frame; a large one returns to the pool. */
   #frame = NONE;
   #used = 0;
 
@@ -114,10 +97,7 @@ export class ChannelFrameWriter {
     return this.#used;
   }
 
-  /**
-   * Writes one message, the concatenation of `message` and `rest`, into the outgoing frames. It may have at most
-   * {@link MAX_CHANNEL_MESSAGE_BYTES}.
-   */
+  /** Adds a message of at most {@link MAX_CHANNEL_MESSAGE_BYTES}, in one part or two. */
   addMessage(message: Uint8Array, rest: Uint8Array = NONE): void {
     let [head, tail] = [message, rest];
     while (head.length + tail.length > this.#chunkBytes) {
@@ -173,10 +153,7 @@ export class ChannelFrameWriter {
   }
 }
 
-/**
- * Makes room for `more` bytes after the first `used` bytes of a pooled buffer.
- * @returns the same buffer, or a larger one with a copy of the `used` bytes
- */
+/** Grows a pooled buffer by `more` bytes if needed. @returns the same buffer, or a larger one with the `used` bytes */
 function withRoom(bytes: Uint8Array<ArrayBuffer>, used: number, more: number): Uint8Array<ArrayBuffer> {
   const needed = used + more;
   if (needed <= bytes.length) return bytes;
@@ -186,15 +163,9 @@ function withRoom(bytes: Uint8Array<ArrayBuffer>, used: number, more: number): U
   return grown;
 }
 
-/**
- * Parses the frames received on a connection, and reassembles messages that were split across several frames. Once it
- * has reported a malformed frame, the reader must not be used again.
- */
+/** Parses frames and reassembles chunked messages. After a fault the reader is unusable. */
 export class ChannelFrameReader {
-  /**
-   * The reassembly buffer for a message that arrives in several chunks. Each chunk is copied into it, because a view of
-   * even a one-byte chunk would keep the whole received frame in memory.
-   */
+  /** The chunks so far of an unfinished message. Copied, or a one-byte chunk would keep its whole frame in memory. */
   #assembly = NONE;
   #assembled = 0;
 
@@ -210,8 +181,7 @@ export class ChannelFrameReader {
       const start = at + (header < 0x80 ? 1 : header < 0x4000 ? 2 : MAX_HEADER_BYTES);
       const end = start + (header >>> KIND_BITS);
       if (header < 0 || end > frame.length) return { ok: false, reason: 'bad-length' };
-      // Build the view of the record with the `Uint8Array` constructor, because `subarray` of a Buffer takes 50 %
-      // longer.
+      // A plain view, because `subarray` of a Buffer takes 50 % longer.
       const next = this.#record(
         header & KIND_MASK,
         new Uint8Array(frame.buffer, frame.byteOffset + start, end - start),
@@ -257,10 +227,7 @@ export class ChannelFrameReader {
   }
 }
 
-/**
- * Reads the varint header of the record at offset `at`. Returns -1 if it is truncated, too long or not in shortest
- * form.
- */
+/** The varint of a record, or -1 if it is not a varint in its shortest form. */
 function headerAt(frame: Uint8Array, at: number): number {
   const first = frame[at] ?? 0;
   if (first < 0x80) return first;
@@ -281,10 +248,7 @@ function encodeControl(control: Control): Uint8Array {
   return Uint8Array.of(GOAWAY, ...[...reasonText(control.reason)].map((character) => character.charCodeAt(0)));
 }
 
-/**
- * Decodes a control record, such as a ping or a goaway.
- * @returns `undefined` for a type of control record that this release does not know
- */
+/** `undefined` for a type of control record that this release does not know. */
 function decodeControl(body: Uint8Array): Control | FrameFault | undefined {
   switch (body[0]) {
     case undefined:

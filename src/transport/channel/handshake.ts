@@ -50,10 +50,7 @@ export interface Party {
 /** What the secure channel must do after a handshake message from the peer. */
 export type HandshakeStep =
   | { readonly type: 'reply'; readonly message: Uint8Array }
-  /**
-   * The handshake has authenticated the peer. On the dialling side, `message` is the last handshake message, which the
-   * channel still has to send.
-   */
+  /** The peer is authenticated. The dialler still has to send `message`. */
   | {
       readonly type: 'done';
       readonly message: Uint8Array | undefined;
@@ -63,10 +60,7 @@ export type HandshakeStep =
       readonly send: CipherState;
       readonly receive: CipherState;
     }
-  /**
-   * The handshake failed. If `refusal` is set, it is a message that tells the peer why, such as a wrong pre-shared key
-   * or clock skew, and the channel sends it unencrypted.
-   */
+  /** The handshake failed. The channel sends the refusal, if there is one, in the clear. */
   | { readonly type: 'failed'; readonly fault: ChannelFault; readonly refusal: Uint8Array | undefined };
 
 /** One side of a handshake. */
@@ -82,9 +76,8 @@ export class DiallingSide implements HandshakeSide {
   readonly #handshake: Handshake;
 
   /**
-   * Prepares the dialler's side of the handshake.
-   * @param expected the peer that must answer. If another peer answers, this node does not reveal its identity to it
-   * @param versions the link protocol versions to offer. Tests set this to imitate other releases of hearsay
+   * @param expected the peer that must answer. Any other peer learns only that somebody dialled.
+   * @param versions the link protocol versions to offer. Tests use this to dial as other releases do
    */
   constructor(party: Party, expected: PeerId | undefined, versions: Uint8Array = VERSIONS) {
     this.#party = party;
@@ -164,8 +157,7 @@ function judge(self: PeerId, payload: Uint8Array, { remoteStatic = NONE }: Hands
   const verdict = verifyCertificate(payload.subarray(0, CERTIFICATE_BYTES), remoteStatic, nowMs);
   if (verdict.ok) return verdict.peer === self ? { ok: false, fault: { reason: 'self' } } : verdict;
   if (verdict.reason !== 'clock-skew') return { ok: false, fault: { reason: 'bad-certificate' } };
-  // The certificate is not valid at this node's current time. Report both clocks: the peer set the start of the
-  // certificate's validity by its own clock, so that is the best estimate of the peer's time.
+  // The peer dated its certificate by its own clock, so that date is the best estimate of the peer's time.
   return { ok: false, fault: { reason: 'clock-skew', clocks: { oursMs: nowMs, theirsMs: verdict.notBeforeMs } } };
 }
 

@@ -18,10 +18,7 @@ export const TAG_BYTES = 16;
 /** A shared empty array. */
 export const NONE: Uint8Array<ArrayBuffer> = new Uint8Array(0);
 
-/**
- * A cipher key and its nonce counter (Noise spec, section 5.1). For each direction, the sender and the receiver hold
- * one each, and both must see the same messages in the same order.
- */
+/** A key and its nonce counter (Noise spec, section 5.1). Both ends must see the same messages in the same order. */
 export class CipherState {
   #key: Uint8Array;
   #counter: number;
@@ -59,21 +56,14 @@ export class CipherState {
     return plaintext;
   }
 
-  /**
-   * Replaces the cipher key: `Rekey` of the Noise spec. The old key cannot be computed from the new one. The nonce
-   * counter continues.
-   */
+  /** Rekey. The old key cannot be computed from the new one. The counter continues. */
   rekey(): void {
-    // The Noise spec (section 4.2) defines the new cipher key as the first 32 bytes of "ENCRYPT(k, maxnonce, zerolen,
-    // zeros)": zeros, encrypted with the old key under the highest nonce.
+    // "ENCRYPT(k, maxnonce, zerolen, zeros)", of which the first 32 bytes are the new key (section 4.2).
     this.#nonce.fill(0xff, 4);
     this.#key = primitives().seal(this.#key, this.#nonce, new Uint8Array(KEY_BYTES), NONE).subarray(0, KEY_BYTES);
   }
 
-  /**
-   * Encodes the counter as a nonce: "32 bits of zeros followed by little-endian encoding of n" (Noise spec, section
-   * 12.3).
-   */
+  /** "32 bits of zeros followed by little-endian encoding of n" (section 12.3). */
   #nonceOf(counter: number): Uint8Array {
     const low = counter % 2 ** 32;
     const high = (counter - low) / 2 ** 32;

@@ -13,26 +13,16 @@ import type { CipherState } from './noise-state.ts';
 
 export { CipherState, MAX_NOISE_MESSAGE_BYTES } from './noise-state.ts';
 
-/**
- * One step in a message of a Noise handshake pattern. `e` and `s` send the ephemeral or the static public key, and
- * `psk` mixes in the pre-shared key. Two letters mean a Diffie-Hellman between the initiator's key (first letter) and
- * the responder's (second letter).
- */
+/** A step of a handshake message. With two letters, the first is the initiator's key and the second the responder's. */
 export type Token = 'e' | 's' | 'ee' | 'es' | 'se' | 'ss' | 'psk';
 
 /** A handshake pattern (spec, section 7). The initiator sends the first message, and then they alternate. */
 export interface NoisePattern {
   /** The pattern's part of the protocol name, which is hashed: "XX", "XXpsk3". */
   readonly name: string;
-  /**
-   * The initiator's pre-message in the Noise specification: the public keys of the initiator that the responder knows
-   * before the handshake starts. `s` stands for the static key.
-   */
+  /** The initiator's keys that the responder knows before the first message. */
   readonly initiatorPre?: readonly 's'[];
-  /**
-   * The responder's pre-message, in the terms of the Noise specification. It is `['s']` if the initiator knows the
-   * responder's static public key before the handshake starts.
-   */
+  /** The responder's keys that the initiator knows before the first message. */
   readonly responderPre?: readonly 's'[];
   readonly messages: readonly (readonly Token[])[];
 }
@@ -48,10 +38,7 @@ interface KeyPair {
   readonly publicKey: Uint8Array;
 }
 
-/**
- * The pattern, role and keys of one side of a Noise handshake. Keys are 32 bytes. Throws if the pattern needs a key
- * that is missing.
- */
+/** One side's part of a handshake. Keys are 32 bytes. Throws if the pattern needs a key that is missing. */
 export interface HandshakeOptions {
   readonly pattern: NoisePattern;
   readonly initiator: boolean;
@@ -66,10 +53,7 @@ export interface HandshakeOptions {
   readonly psk?: Uint8Array | readonly Uint8Array[];
 }
 
-/**
- * One side of a handshake (spec, section 5.3). Write and read in turn until `complete`, then call `split` and discard
- * the handshake.
- */
+/** One side of a handshake (spec, section 5.3). Write and read in turn until `complete`, then `split` and drop it. */
 export class Handshake {
   readonly #pattern: NoisePattern;
   readonly #initiator: boolean;
@@ -118,10 +102,7 @@ export class Handshake {
     return this.#rs;
   }
 
-  /**
-   * Writes the next handshake message. Throws if it is the other side's turn, if a received message was refused, or if
-   * the result exceeds {@link MAX_NOISE_MESSAGE_BYTES}.
-   */
+  /** Writes the next message. Throws out of turn, after a refusal, and past {@link MAX_NOISE_MESSAGE_BYTES}. */
   writeMessage(payload: Uint8Array): Uint8Array {
     assert(this.#isTurn('write'), 'a handshake is written in turn');
     const parts = this.#tokens().map((token) => this.#write(token));
@@ -193,8 +174,7 @@ export class Handshake {
 
   #readKey(token: 'e' | 's', field: Uint8Array): boolean {
     const key = token === 'e' ? new Uint8Array(field) : this.#symmetric.decryptAndHash(field);
-    // Refuse a public key of small order as soon as it arrives. The Noise spec leaves that check to the Diffie-Hellman
-    // function, but such a key could then make this side's next `writeMessage` fail.
+    // Refuse a key of small order now. Left to the Diffie-Hellman, as in the spec, it could fail `writeMessage`.
     if (key === undefined || !isUsable(key)) return false;
     if (token === 's') {
       this.#rs = key;
@@ -210,10 +190,7 @@ export class Handshake {
     if (this.#usesPsk) this.#symmetric.mixKey(publicKey); // Noise spec, section 9.2
   }
 
-  /**
-   * Mixes the pre-shared key or a Diffie-Hellman result into the chaining key.
-   * @returns `false` if the Diffie-Hellman result was all zeros
-   */
+  /** Mixes in a secret that only the two sides can compute. @returns `false` if it was all zeros */
   #mixSecret(token: 'ee' | 'es' | 'se' | 'ss' | 'psk'): boolean {
     if (token === 'psk') {
       const psk = this.#psks.shift();

@@ -31,10 +31,7 @@ const SIGNED_BYTES = 80;
 /** The contents of a certificate, or why we refuse it. */
 export type CertificateVerdict =
   | { readonly ok: true; readonly peer: PeerId; readonly notAfterMs: number }
-  /**
-   * The signature is valid, but this node's clock lies outside the certificate's validity period by more than
-   * `CLOCK_TOLERANCE_MS`.
-   */
+  /** The signature is valid, but the validity period misses the local clock by more than the tolerance. */
   | {
       readonly ok: false;
       readonly reason: 'clock-skew';

@@ -19,10 +19,7 @@ import { TAG_BYTES } from './noise-state.ts';
 /** The link protocol versions that this node speaks, ascending. */
 export const VERSIONS: Uint8Array = Uint8Array.of(1, 2);
 
-/**
- * Link protocol v1. A node that speaks only v1 does not state its version when it answers a dial, and refuses any data
- * that it does not know.
- */
+/** Link protocol v1. Its nodes do not state their version when they answer, and refuse anything unknown. */
 export const FIRST_VERSION = 1;
 
 /** The newest link protocol version that this node speaks. */
@@ -31,17 +28,11 @@ export const VERSION: number = Math.max(...VERSIONS);
 /** Identifies a network. Only nodes of the same network talk to each other. */
 export interface NetworkKey {
   readonly id: string;
-  /**
-   * The Noise pre-shared key: 32 bytes, derived by key stretching from the password that all nodes of a private network
-   * share. `undefined` if the network has no password.
-   */
+  /** The Noise pre-shared key: 32 bytes, stretched from the password. `undefined` in an open network. */
   readonly key: Uint8Array | undefined;
 }
 
-/**
- * The result of parsing a hello, the first message of a connection. If it is acceptable: the link protocol versions
- * that the dialler offers, and the first Noise message. If not: the reason, and the message to send back, if any.
- */
+/** An acceptable hello, or the fault to count and the refusal to answer with. */
 export type HelloRead =
   | { readonly ok: true; readonly offered: Uint8Array; readonly noise: Uint8Array }
   | { readonly ok: false; readonly fault: ChannelFault; readonly refusal: Uint8Array | undefined };
@@ -59,10 +50,7 @@ const WRONG_KEY = 3;
 const CLOCK_SKEW = 4;
 const CLOCK_BYTES = 8;
 
-/**
- * The Noise prologue, on which both sides must agree: a fixed tag that names hearsay, the link protocol versions that
- * the dialler offered, and the id of the network that both nodes belong to.
- */
+/** The Noise prologue, on which both sides must agree: the protocol, the offered versions, and the network. */
 export function prologue(network: NetworkKey, offered: Uint8Array): Uint8Array {
   return concat([PROLOGUE_TAG, Uint8Array.of(offered.length), offered, new TextEncoder().encode(network.id)]);
 }
@@ -73,11 +61,7 @@ export function encodeHello(network: NetworkKey, noise: Uint8Array, versions: Ui
   return concat([checked, check(network.id, network.key !== undefined, checked)]);
 }
 
-/**
- * Parses a hello, the first message of a connection, and checks that the dialler shares a link protocol version and the
- * network id with this node. Never throws. A mismatch yields a refusal to send back, but a malformed message gets no
- * reply.
- */
+/** Parses a hello and checks its version and network. Never throws. A message that is no hello gets no refusal. */
 export function readHello(network: NetworkKey, message: Uint8Array): HelloRead {
   const count = message[0] ?? 0;
   const offered = message.slice(1, 1 + count);
@@ -97,10 +81,7 @@ export function readHello(network: NetworkKey, message: Uint8Array): HelloRead {
 /** The refusal of a third handshake message that was encrypted with another network password. */
 export const WRONG_KEY_REFUSAL: Uint8Array = Uint8Array.of(WRONG_KEY);
 
-/**
- * Encodes the message that refuses a handshake because the peer's certificate is not valid by this node's clock. The
- * message includes this node's time, so that the peer can report the clock skew.
- */
+/** The refusal of a certificate that is not valid by this node's clock. */
 export function clockSkewRefusal(nowMs: number): Uint8Array {
   const refusal = new Uint8Array(1 + CLOCK_BYTES);
   refusal[0] = CLOCK_SKEW;
@@ -114,8 +95,7 @@ export function readRefusal(message: Uint8Array, nowMs: number): ChannelFault | 
   if (message.length === 1 && message[0] === WRONG_NETWORK) return { reason: 'wrong-network' };
   if (message.length === 1 && message[0] === WRONG_KEY) return { reason: 'wrong-key' };
   const [code = 0] = message;
-  // A message too short to be encrypted is a refusal. If its reason code is unknown, the peer must speak a newer
-  // version of the link protocol, so report a version mismatch.
+  // An unknown refusal code comes from a newer version of the protocol.
   if (code > CLOCK_SKEW && message.length < TAG_BYTES) return { reason: 'wrong-version' };
   if (message.length !== 1 + CLOCK_BYTES || code !== CLOCK_SKEW) return undefined;
   const theirsMs = Number(new DataView(message.buffer, message.byteOffset).getBigUint64(1));

@@ -6,17 +6,15 @@ import type { PeerId } from '../../base/ids.ts';
 import type { ConnectionId, LinkLimits } from './inputs-and-effects.ts';
 
 /**
- * How long a connection that is being given up stays open, so that messages in flight arrive. A `losing` connection was
- * replaced by a better one to the same peer: when a link migrates off a relay, up to 2 MiB may still be in flight
- * there, which takes 16 s at the relay's rate limit. A `leaving` connection is being closed, and gets less time,
- * because the whole node may be closing.
+ * How long a connection may stay `losing` or `leaving`, so that messages in flight arrive. A link that migrates off a
+ * relay leaves up to 2 MiB behind, which takes 16 s at the relay's rate limit. A `leaving` connection gets less time,
+ * because the node may be closing.
  */
 const DRAIN_MS = { losing: 30_000, leaving: 2_000 };
 
 /**
- * The life cycle of a connection. dialling: outbound, not authenticated yet. accepted: inbound, not authenticated yet.
- * linked: the peer's link uses it. losing: the peer has a better connection, but this one is read until both sides have
- * sent goaway. leaving: being closed.
+ * `dialling`, `accepted`: outbound or inbound, not authenticated yet. `linked`: the peer's link uses it. `losing`:
+ * replaced, but read until both sides have sent goaway. `leaving`: being closed.
  */
 export type Stage = 'dialling' | 'accepted' | 'linked' | 'losing' | 'leaving';
 
@@ -34,20 +32,14 @@ export interface ConnectionState {
   stage: Stage;
   /** When the connection entered the current stage of its life cycle, such as `dialling` or `linked`. */
   sinceMs: number;
-  /**
-   * The total number of frames that had arrived on this connection when the failure detector last checked it. If the
-   * total is higher at the next check, the peer is alive.
-   */
+  /** Frames received up to the last reading. */
   frames: number;
   heardAtMs: number;
   /** When we sent a ping that is still unanswered. */
   pingedAtMs: number | undefined;
   /** How long the peer may take to answer the pending ping. */
   patienceMs: number;
-  /**
-   * The time since which the connection's unsent bytes have exceeded the node's limit `maxStalledBytes`, or `undefined`
-   * if they are within it. The connection is closed if that lasts too long.
-   */
+  /** Since when the send buffer has held more than `maxStalledBytes`. */
   stalledSinceMs: number | undefined;
   /** Whether the send buffer exceeded `maxBufferedBytes`, and has not been reported as drained since. */
   congested: boolean;
@@ -58,17 +50,13 @@ export interface ConnectionState {
 const EXPIRING = ['dialling', 'accepted', 'losing', 'leaving'] as const;
 
 /**
- * All connections of a node, by id and by the stage of their life cycle. The table enforces no limits: callers check
- * the size of a stage before they add a connection. Connections that were replaced (`losing`) or are closing
- * (`leaving`) are added unchecked, and the method `surplus` afterwards picks one to drop if there are too many.
+ * All connections of a node, by id and by stage. Callers check the limit of a stage before they add to it. Only the
+ * limits of `losing` and `leaving` are checked here, by `surplus`.
  */
 export class ConnectionTable {
   readonly #limits: LinkLimits;
   readonly #byId = new Map<ConnectionId, ConnectionState>();
-  /**
-   * The connections in each stage of the life cycle, oldest first. All connections in a stage have the same timeout, so
-   * the first one expires first.
-   */
+  /** The connections of each stage, oldest first. A stage has one timeout, so its first connection expires first. */
   readonly #stages: Readonly<Record<Stage, Set<ConnectionState>>> = {
     dialling: new Set(),
     accepted: new Set(),
@@ -85,10 +73,7 @@ export class ConnectionTable {
     return this.#byId.get(id);
   }
 
-  /**
-   * The connections in one stage of the life cycle, oldest first. The result is a copy, so that callers can move
-   * connections to other stages while iterating.
-   */
+  /** The connections of a stage, oldest first. A copy, so that callers can move them. */
   in(stage: Stage): ConnectionState[] {
     return [...this.#stages[stage]];
   }
@@ -133,10 +118,7 @@ export class ConnectionTable {
     this.#stages[connection.stage].delete(connection);
   }
 
-  /**
-   * Returns the oldest connection that was replaced by a better one (`losing`) or is being closed (`leaving`), if there
-   * are more than `maxLinks` in either of those stages.
-   */
+  /** The oldest `losing` or `leaving` connection, if either stage holds more than `maxLinks`. */
   surplus(): ConnectionState | undefined {
     for (const stage of ['losing', 'leaving'] as const) {
       if (this.#stages[stage].size > this.#limits.maxLinks) return first(this.#stages[stage]);
@@ -148,10 +130,7 @@ export class ConnectionTable {
     return EXPIRING.flatMap((stage) => this.in(stage).filter((connection) => this.#expiresMs(connection) <= nowMs));
   }
 
-  /**
-   * The monotonic time at which the next connection times out, for example because its handshake takes too long. It is
-   * `Infinity` if no connection has a timeout.
-   */
+  /** When the next connection expires. */
   get earliestMs(): number {
     const firsts = EXPIRING.map((stage) => first(this.#stages[stage]));
     return Math.min(...firsts.map((connection) => (connection === undefined ? Infinity : this.#expiresMs(connection))));

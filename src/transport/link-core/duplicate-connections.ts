@@ -6,16 +6,10 @@ import type { PeerId } from '../../base/ids.ts';
 import type { ConnectionState } from './connection-table.ts';
 import type { LinkContext } from './shared-core-state.ts';
 
-/**
- * The age from which a link counts as successfully established. A second connection to the peer then counts as a
- * reconnect and not as a simultaneous dial.
- */
+/** From this age on a link counts as a success, and a second connection is a new attempt, not a simultaneous dial. */
 export const STABLE_MS = 5_000;
 
-/**
- * How long a direct link may take to answer a ping, once a relayed connection to the same peer suggests that the link
- * is dead (our choice). A new connection gets the same time for its handshake.
- */
+/** How long a link may stay silent after its peer dials through a relay (our choice: the handshake timeout). */
 const PROBE_TIMEOUT_MS = 5_000;
 
 /** The goaway reason on the connection that is dropped when two connections lead to the same peer. */
@@ -30,8 +24,7 @@ export class DuplicateConnections {
 
   resolve(peer: PeerId, current: ConnectionState, challenger: ConnectionState): void {
     if (!this.#beats(peer, challenger, current)) {
-      // If the peer connects through a relay although it already has a link, it may have lost that link's connection
-      // without this node noticing. So ping the peer on that connection.
+      // A relayed duplicate suggests that the peer has lost the direct connection without this node noticing.
       if (challenger.isRelayed) this.#context.probe(current, PROBE_TIMEOUT_MS);
       return this.#lose(peer, challenger);
     }
@@ -39,11 +32,7 @@ export class DuplicateConnections {
     this.#lose(peer, current);
   }
 
-  /**
-   * Moves a link from the connection `lost` to a duplicate connection to the same peer. The duplicate is usable only if
-   * this node has not yet sent `goaway` on it, the frame that announces that its sender will send nothing more.
-   * @returns whether there was such a connection
-   */
+  /** Moves the link to another connection to the same peer, if there is one that neither side has given up. */
   fallBack(lost: ConnectionState): boolean {
     const spare = this.#context.connections.in('losing').find((other) => other.peer === lost.peer && !other.saidGoaway);
     if (spare?.peer === undefined) return false;
@@ -70,15 +59,11 @@ export class DuplicateConnections {
     if (from.congested) this.#context.emit({ type: 'Drained', peer });
   }
 
-  /**
-   * Handles the peer's goaway on a duplicate connection that is being dropped. Both sides send goaway on it. The side
-   * that receives one after sending its own closes the connection, because nothing is in flight then.
-   */
+  /** Handles a goaway on a duplicate. The side that gets one after sending its own closes: nothing is in flight. */
   givenUp(peer: PeerId, connection: ConnectionState): void {
     connection.heardGoaway = true;
     if (connection.saidGoaway) this.#context.leave(connection, DUPLICATE);
-    // The peer has moved the link to another connection, whose handshake may not be complete at this end yet. Until it
-    // is, this node keeps sending on the old connection, which the peer still reads.
+    // The peer has migrated, but the new handshake may be incomplete here. Until then, the peer reads the old one.
     else if (connection.stage === 'losing' || this.fallBack(connection)) this.#lose(peer, connection);
   }
 

@@ -8,9 +8,7 @@ export type ConnectionId = number;
 /** The reason for closing that a transport reports when a connection's socket died. */
 export const LOST = 'lost';
 
-/**
- * The goaway reason with which a node evicts a link, because it has reached `maxLinks` or runs short of relay circuits.
- */
+/** The goaway reason of a node that is short of links and evicts one. */
 export const CROWDED = 'crowded';
 
 export type LinkLimits = Pick<
@@ -29,34 +27,22 @@ export type LinkLimits = Pick<
 /** A sample of the counters of a link's current connection, for the checks of liveness and congestion. */
 export interface Reading {
   readonly connection: ConnectionId;
-  /**
-   * The number of frames that this node has received on the connection since it opened. Each piece of a bulk transfer,
-   * whose bytes are sent unframed, also counts as one. A rising count shows that the peer is alive.
-   */
+  /** Frames received so far. */
   readonly frames: number;
   /** Bytes sent that the operating system has not taken yet. */
   readonly bufferedBytes: number;
 }
 
-/**
- * How much a link is needed. idle: nobody uses it. used: the peer or one of our agents uses it. needed: our user added
- * the peer, or named its address.
- */
+/** `idle`: unused. `used`: by the peer or a local agent. `needed`: the user added the peer, or named its address. */
 export type LinkNeed = 'idle' | 'used' | 'needed';
 
 /** An input of the link core. */
 export type LinkInput =
-  /**
-   * This machine woke from sleep or changed networks. `readings` has the count of received frames and the size of the
-   * send buffer for each link's connection.
-   */
+  /** This machine woke from sleep or changed networks. `readings` covers each linked connection. */
   | { readonly type: 'Woken'; readonly readings: readonly Reading[] }
   /** A request to dial an address, without retries. The connection id is a new one, from `LinkCore.nextId`. */
   | { readonly type: 'DialRequested'; readonly connection: ConnectionId }
-  /**
-   * An inbound connection, with a new id. `hostPrefix`: the address range that one attacker is assumed to hold, or ""
-   * if unknown. `relayHost`: the host of the relay, if the connection is relayed.
-   */
+  /** An inbound connection, with a new id. `hostPrefix` is "" if unknown. `relayHost` is set if it is relayed. */
   | {
       readonly type: 'Accepted';
       readonly connection: ConnectionId;
@@ -79,18 +65,12 @@ export type LinkInput =
   | { readonly type: 'DisconnectRequested'; readonly peer: PeerId; readonly reason: string }
   /** The node is closing: accept and dial nothing from now on. */
   | { readonly type: 'CloseRequested' }
-  /**
-   * The link core's timer fired. `readings` has the count of received frames and the size of the send buffer for each
-   * link's connection.
-   */
+  /** The core's timer fired. `readings` covers each linked connection. */
   | { readonly type: 'TimerFired'; readonly readings: readonly Reading[] };
 
 /** An effect that the link core asks its I/O adapter to perform. */
 export type LinkEffect =
-  /**
-   * Open the connection with this id and run the handshake. This effect approves the I/O adapter's earlier
-   * `DialRequested` input with the same id, so the adapter already knows where to connect.
-   */
+  /** Dial the address of the `DialRequested`, then run the handshake. */
   | { readonly type: 'Dial'; readonly connection: ConnectionId }
   /** Refuse a connection: with a goaway if it is authenticated, silently if not. */
   | { readonly type: 'Refuse'; readonly connection: ConnectionId; readonly reason: string }
@@ -102,15 +82,9 @@ export type LinkEffect =
   | { readonly type: 'Down'; readonly peer: PeerId; readonly reason: string; readonly isBroken: boolean }
   /** A congested link can take messages again. */
   | { readonly type: 'Drained'; readonly peer: PeerId }
-  /**
-   * Send the peer a `goaway` control message, which announces that this node will send nothing more on this connection.
-   * Keep the connection open, and go on reading from it.
-   */
+  /** Send goaway, and keep reading. */
   | { readonly type: 'Goaway'; readonly connection: ConnectionId; readonly reason: string }
-  /**
-   * Tells the peer that this node will send nothing more on the connection (a `goaway` message), flushes the send
-   * buffer, and closes the connection.
-   */
+  /** Send goaway, flush the buffer, and close. */
   | { readonly type: 'Close'; readonly connection: ConnectionId; readonly reason: string }
   /** Close at once, in any state. */
   | { readonly type: 'Terminate'; readonly connection: ConnectionId; readonly reason: string }

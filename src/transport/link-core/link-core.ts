@@ -27,9 +27,8 @@ import { checkBuffer, checkIntervalMs, checkSilence, DRAIN_POLL_MS, restartClock
 import type { Finding } from './liveness.ts';
 
 /**
- * How long a peer may take to answer a ping after this machine woke up or changed networks, before its link counts as
- * dead (our choice). That is five times a slow round trip of 300 ms, yet short enough that a dead link is replaced
- * within 5 s.
+ * How long a link may be silent after this machine woke up or changed networks (our choice: five slow round trips, so
+ * that a new link is there within 5 s).
  */
 const WAKE_TIMEOUT_MS = 1_500;
 
@@ -40,10 +39,7 @@ export class LinkCore {
   /** The monotonic time at which the link core's timer is set to fire. */
   #timerMs = Infinity;
 
-  /**
-   * @param needOf tells how much this node needs its link to a peer, so that the least needed link is evicted first. It
-   *   is called only when this node runs short of links or of relay circuits.
-   */
+  /** @param needOf how much the link to a peer is needed. Asked only when links run short. */
   constructor(self: PeerId, limits: LinkLimits, needOf: (peer: PeerId) => LinkNeed = () => 'needed') {
     this.#context = new LinkContext(self, limits, needOf);
     this.#duplicates = new DuplicateConnections(this.#context);
@@ -126,9 +122,7 @@ export class LinkCore {
     const { connections, limits, closing, nowMs } = this.#context;
     const ofPrefix =
       hostPrefix === '' ? 0 : connections.in('accepted').filter((other) => other.hostPrefix === hostPrefix).length;
-    // Limit the pending handshakes from one IP address range to `maxHalfOpenPerPrefix`. The same number also limits the
-    // total of pending handshakes that arrive through one relay. So an address range whose connections come through a
-    // relay is allowed only half as many, and cannot crowd out the other peers that use that relay.
+    // All callers through one relay share `maxHalfOpenPerPrefix` handshake slots, so one caller may take only half.
     const hasRoom = ofPrefix < limits.maxHalfOpenPerPrefix * (relayHost === undefined ? 1 : 1 / 2);
     if (closing || !hasRoom)
       return this.#context.emit({ type: 'Refuse', connection: id, reason: closing ? 'closing' : 'half-open' });
@@ -139,16 +133,11 @@ export class LinkCore {
     connections.add(id, 'accepted', nowMs, hostPrefix, relayHost);
   }
 
-  /**
-   * Returns the half-open connections (inbound, with an unfinished handshake) that may be closed to make room for a new
-   * one, oldest first. The list is empty unless the number of half-open connections has reached its limit, either in
-   * total or for the relay through which the new connection came (`relayHost`).
-   */
+  /** The half-open connections that a new one may evict, oldest first. Empty while there is room. */
   #halfOpenToEvict(relayHost: string | undefined): readonly ConnectionState[] {
     const { connections, limits } = this.#context;
     const halfOpen = connections.in('accepted');
-    // A relay may lie about its callers' addresses, so all connections through it count as one address range for the
-    // limit on pending handshakes.
+    // A relay may lie about its callers, so all its connections share the slots of one address range.
     const ofRelay = relayHost === undefined ? [] : halfOpen.filter((other) => other.relayHost === relayHost);
     if (ofRelay.length >= limits.maxHalfOpenPerPrefix) return ofLargestOwner(ofRelay, (other) => other.hostPrefix);
     return halfOpen.length >= limits.maxHalfOpen ? ofLargestOwner(halfOpen, rangeOf) : [];
@@ -175,9 +164,8 @@ export class LinkCore {
   }
 
   /**
-   * Closes one unused link that runs through the given relay, if the unused links there take up more than half of the
-   * circuits that a relay allows for one callee (`limits.maxCallsPerCallee`). This node has to free circuits itself,
-   * because the relay cannot tell which ones the node needs.
+   * Evicts an idle link through a relay if idle links hold more than half of this node's circuits there. The relay
+   * allows few circuits, and cannot tell which ones this node needs.
    */
   #freeRelayCircuits(relayHost: string): void {
     const { links, limits, needOf } = this.#context;
@@ -229,8 +217,7 @@ export class LinkCore {
     if (peer === undefined) return;
     this.#context.links.delete(peer);
     this.#context.emit({ type: 'Down', peer, reason, isBroken: reason === LOST && !heardGoaway });
-    // Also close the older connections from which this link had migrated. Messages still in flight on them belong to
-    // the link that just ended, and must not be delivered on the next link to this peer.
+    // Messages still in flight on losing connections belong to this link, and must not reach the next one.
     for (const other of this.#context.connections.in('losing'))
       if (other.peer === peer) this.#context.leave(other, reason);
   }
@@ -267,8 +254,7 @@ export class LinkCore {
     for (const { connection: id, frames } of readings) {
       const connection = this.#context.connections.get(id);
       if (connection?.stage !== 'linked') continue;
-      // Frames received before this machine slept or changed networks do not prove that the link is still alive, so
-      // count only those that arrive from now on.
+      // Frames from before the wake-up do not prove that the link is alive.
       connection.frames = frames;
       this.#context.probe(connection, WAKE_TIMEOUT_MS);
     }
@@ -311,10 +297,7 @@ export class LinkCore {
     else if (connection.peer !== undefined) this.#context.emit({ type: 'Drained', peer: connection.peer });
   }
 
-  /**
-   * Schedules the link core's single timer for the earliest time at which any connection times out or must be checked.
-   * If the timer fires before that time, the call of `step` that handles the firing schedules it again.
-   */
+  /** Sets the one timer that serves all deadlines. If it fires too early, the next step sets it again. */
   #setTimer(): void {
     const { nextCheckMs, connections, nowMs } = this.#context;
     const wakeMs = Math.min(nextCheckMs, connections.earliestMs);

@@ -5,12 +5,8 @@ import type { ConnectionState } from './connection-table.ts';
 import type { LinkNeed } from './inputs-and-effects.ts';
 
 /**
- * Chooses the link to evict for a new connection. A link is *needed* if the user added its peer or named its address,
- * and is never evicted. Any other link is *used* while the peer or a local agent uses it, and *idle* otherwise.
- *
- * The first choice is the oldest idle link of the IP address range that has the most idle links. If none is idle, a
- * used link is chosen in the same way. That one is evicted only if the new connection is needed, or comes from a range
- * with at least two fewer used links.
+ * The link to evict for a new connection: the oldest idle one of the address range with the most. If none is idle, a
+ * `used` one yields to a needed one, or to one from a range with at least two fewer.
  * @param links oldest first
  */
 export function linkToEvict(
@@ -30,9 +26,8 @@ export function linkToEvict(
 }
 
 /**
- * The IP address range under which a connection is counted. When a limit on connections is reached, the range that has
- * the most loses one. A relay may lie about its callers' addresses, so all connections through one relay count as one
- * range.
+ * The address range that a connection counts against. A relay may lie about its callers, so all its connections count
+ * as one range.
  */
 export function rangeOf({ id, hostPrefix, relayHost }: ConnectionState): string {
   return relayHost ?? (hostPrefix === '' ? `connection ${id}` : hostPrefix);

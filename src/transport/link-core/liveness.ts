@@ -2,38 +2,24 @@
 import type { ConnectionState } from './connection-table.ts';
 import type { LinkLimits, Reading } from './inputs-and-effects.ts';
 
-/**
- * How often to poll whether a congested link's send buffer has drained. The sender can refill the buffer (1 MiB by
- * default) once per poll, so this interval allows about 50 MiB/s.
- */
+/** How often to check a congested link. One that drains `maxBufferedBytes` (1 MiB) in this time transfers 50 MiB/s. */
 export const DRAIN_POLL_MS = 20;
 
-/**
- * A link is normally closed once its send buffer has exceeded a size limit (`maxStalledBytes`) for a grace period
- * (`stalledMs`). If the buffer exceeds this multiple of the size limit, the link is closed at once.
- */
+/** A link that holds this many times `maxStalledBytes` closes without waiting for `stalledMs`. */
 const HARD_STALL_FACTOR = 4;
 
-/**
- * The result of a liveness or send-buffer check. `ping`: a ping is due. `silent`: the ping went unanswered. `stalled`:
- * the peer does not read. `drained`: the congestion is over.
- */
+/** `ping`: one is due. `silent`: it went unanswered. `stalled`: the peer does not read. `drained`: congestion ended. */
 export type Finding = 'ping' | 'silent' | 'stalled' | 'drained';
 
-/**
- * The interval between liveness checks of links: a quarter of the shortest timeout. If the event loop blocks for long
- * enough to exceed a timeout, a check therefore runs noticeably late, and the delay is not blamed on the peer.
- */
+/** Time between two checks: a quarter of the shortest wait, so that a blocked event loop shows between them. */
 export function checkIntervalMs({ heartbeatMs, stalledMs }: LinkLimits): number {
   return Math.max(1, Math.min(heartbeatMs, stalledMs) / 4);
 }
 
 /**
- * Restarts a connection's timeouts when the periodic liveness check has run late. The event loop was blocked then, so
- * the peer's answers may still be unread in the sockets (js-libp2p #3504).
- *
- * It also makes a ping due at the next check, unless a frame arrives first. In a hidden browser tab every check is
- * late, so the tab would otherwise never ping, and a relay closes a circuit that stays silent.
+ * Restarts a connection's timeouts after a late check: the event loop was blocked, so the peer's answers may still be
+ * in the sockets (js-libp2p #3504). If no new frame has arrived, the next check pings at once: in a hidden tab every
+ * check is late, and a relay closes a circuit that stays silent.
  */
 export function restartClocks(connection: ConnectionState, nowMs: number): void {
   connection.heardAtMs = -Infinity;
@@ -42,9 +28,8 @@ export function restartClocks(connection: ConnectionState, nowMs: number): void 
 }
 
 /**
- * Shortens the failure detection of a connection that may have died, for example while this machine slept: the peer now
- * has `patienceMs` to send a frame, instead of two heartbeat intervals. If a pending ping has an earlier deadline,
- * nothing changes. The caller must send the peer a ping.
+ * Gives the peer of a suspect connection `patienceMs` to send a frame, instead of two heartbeat intervals. An earlier
+ * deadline stays. The caller sends the ping.
  */
 export function startProbe(connection: ConnectionState, patienceMs: number, nowMs: number): void {
   if (connection.pingedAtMs !== undefined && connection.pingedAtMs + connection.patienceMs <= nowMs + patienceMs)

@@ -6,18 +6,12 @@
  */
 import type { ConnectionId } from './inputs-and-effects.ts';
 
-/**
- * Overhead charged for each buffered message, so that a flood of empty messages also reaches the limit of the reorder
- * buffer.
- */
+/** Overhead charged for each buffered message, or empty messages would be free. */
 const HEAD_BYTES = 64;
 
 /**
- * How a received message's sequence number compares with the one that the link expects next.
- * - `next`: it is the expected one, so the message can be delivered.
- * - `early`: it is higher. The link is moving to a new connection, and earlier messages are still in flight on the old
- *   one.
- * - `again`: it is lower, and so was used before. The peer has begun a new link, and restarted its numbering.
+ * How a message relates to the expected sequence number. next: deliver it. early: its predecessors are still on a
+ * slower connection. again: the number was used before, so the peer has begun a new link.
  */
 export type MessageArrival = 'next' | 'early' | 'again';
 
@@ -29,26 +23,17 @@ export class ReorderBuffer {
   readonly #early = new Map<number, Uint8Array>();
   #earlyBytes = 0;
 
-  /**
-   * The size in bytes of the messages that arrived out of order and wait in this buffer. Each counts with a fixed
-   * overhead, so that a flood of empty messages also reaches the buffer's limit.
-   */
+  /** Bytes of buffered out-of-order messages, including their overhead. */
   get earlyBytes(): number {
     return this.#earlyBytes;
   }
 
-  /**
-   * Records that the peer has migrated the link to this connection, and that its next message on the connection has the
-   * sequence number `number`.
-   */
+  /** Records that the peer continues on this connection, starting with sequence number `number`. */
   resumed(connection: ConnectionId, number: number): void {
     this.#numbers.set(connection, number);
   }
 
-  /**
-   * Tells whether a received message is the next in the link's sequence, is early, or reuses a sequence number. An
-   * early message is buffered until its predecessors have arrived, and {@link take} then returns it.
-   */
+  /** Classifies a received message. An early one is buffered for {@link take}. */
   received(connection: ConnectionId, message: Uint8Array): MessageArrival {
     const number = this.#numbers.get(connection) ?? 0;
     this.#numbers.set(connection, number + 1);
@@ -73,20 +58,12 @@ export class ReorderBuffer {
     return message;
   }
 
-  /**
-   * Stops tracking the sequence numbers of a connection that has closed. Messages that it delivered out of order stay
-   * in the buffer, since the earlier ones may still arrive over another connection of the same link.
-   */
+  /** Forgets a closed connection. Early messages from it stay buffered. */
   ended(connection: ConnectionId): void {
     this.#numbers.delete(connection);
   }
 
-  /**
-   * Whether the link's next expected message can no longer arrive. While a link moves between connections, its messages
-   * are numbered across all of them, and each connection delivers in order. So the expected message is lost if the next
-   * message on every open connection will have a higher number.
-   * @param open the connections that the peer may still use
-   */
+  /** Whether the next message can no longer come. @param open the connections that the peer may still use */
   isBroken(open: readonly ConnectionId[]): boolean {
     return open.every((connection) => (this.#numbers.get(connection) ?? 0) > this.#next);
   }

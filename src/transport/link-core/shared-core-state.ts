@@ -16,10 +16,7 @@ export class LinkContext {
   closing = false;
   /** Monotonic time of the current step. */
   nowMs = 0;
-  /**
-   * The monotonic time of the next health check of all links, which looks for peers that have stopped sending and for
-   * full send buffers.
-   */
+  /** When to check the links next. */
   nextCheckMs: number = Infinity;
   effects: LinkEffect[] = [];
 
@@ -30,11 +27,7 @@ export class LinkContext {
     this.connections = new ConnectionTable(limits);
   }
 
-  /**
-   * Whether the limit `maxLinks` allows another dial while `underWay` dials are pending. The pending dials count
-   * towards the limit, and so do the links to peers that the user added as pals or whose addresses the user gave. Other
-   * links do not count, because this node can close them to make room.
-   */
+  /** Whether `maxLinks` allows another dial beside `underWay` pending ones. Unneeded links can be evicted. */
   mayDial(underWay: number): boolean {
     const { maxLinks } = this.limits;
     if (underWay + this.links.size < maxLinks) return true;
@@ -53,10 +46,7 @@ export class LinkContext {
     this.checkWithin(checkIntervalMs(this.limits));
   }
 
-  /**
-   * Sends goaway and starts to close a connection. The connection stays in the table, in the stage `leaving`, until its
-   * socket has closed.
-   */
+  /** Sends goaway and closes a connection, which stays `leaving` until it is closed. */
   leave(connection: ConnectionState, reason: string): void {
     this.emit({ type: 'Close', connection: connection.id, reason });
     this.connections.move(connection, 'leaving', this.nowMs);

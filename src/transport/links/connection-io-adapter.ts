@@ -34,10 +34,7 @@ export interface OpenConnection {
   readonly address: string | undefined;
   /** The peer that must answer our dial, if we know it. */
   readonly expected: PeerId | undefined;
-  /**
-   * Whether {@link LinksOptions.vet} must approve the address before it is dialled, because the address did not come
-   * from this node's user.
-   */
+  /** Whether to ask {@link LinksOptions.vet} before dialling. */
   readonly vet: boolean;
   readonly abort: AbortController;
   /** A hole-punched socket, which is already open and needs no dial. */
@@ -48,10 +45,7 @@ export interface OpenConnection {
   isRelayed: boolean;
   /** The relay through which an inbound connection came. */
   via: PeerId | undefined;
-  /**
-   * True once the connection has become a link, or its failure to become one has been reported. It ensures that only
-   * one outcome is reported for each connection.
-   */
+  /** Whether the connection became a link, or its failure has been reported. */
   reported: boolean;
 }
 
@@ -65,11 +59,7 @@ export interface Traffic {
 export interface ConnectionIoAdapterPort {
   /** The listener for all events of a connection's channel except its close, which goes to {@link onGone}. */
   listenerFor(connection: OpenConnection): Omit<ChannelListener, 'onClose'>;
-  /**
-   * Called when a connection's socket has closed, or its dial failed before there was a socket. `ConnectionIoAdapter`
-   * has already forgotten the connection, but has not reported a failure: the handler calls
-   * `ConnectionIoAdapter.report` for that.
-   */
+  /** Called when a socket closed or a dial failed. The connection is forgotten, and the handler calls `report`. */
   onGone(connection: OpenConnection, reason: string, error: HearsayError | undefined): void;
   isUp(peer: PeerId): boolean;
   isClosing(): boolean;
@@ -115,11 +105,7 @@ export class ConnectionIoAdapter {
     return [...this.#connections.values()].reduce((sum, { channel }) => plus(sum, channel), this.#past);
   }
 
-  /**
-   * Listens on an address.
-   * @param onVisitor handles dials of the URL paths under that address that belong to a circuit relay (`/wait`,
-   *   `/to/…`) or to discovery in the local network (`/near/…`)
-   */
+  /** Listens on an address. @param onVisitor handles dials of relay and LAN paths under that address */
   listen(
     address: string,
     onConnection: (socket: Connection) => void,
@@ -166,9 +152,7 @@ export class ConnectionIoAdapter {
 
   shakeHands(connection: OpenConnection, socket: Connection): void {
     const { now, needOf } = this.#options;
-    // When this node is busy, it reads the messages of peers that the user added before those of others. A peer that is
-    // not authenticated yet gets that priority too, because it may be one of them. It cannot send much before the
-    // handshake ends.
+    // An unauthenticated peer is scheduled as a pal, because it may be one. It cannot send much before the handshake.
     const isFriend = (): boolean =>
       connection.channel?.peer === undefined || needOf === undefined || needOf(connection.channel.peer) === 'needed';
     const { dialled, address, expected } = connection;
@@ -206,10 +190,7 @@ export class ConnectionIoAdapter {
     connection?.channel?.terminate(reason);
   }
 
-  /**
-   * Reports the failure of a connection, at most once: as a failed dial, or as a refused connection. A failed dial is
-   * not reported if another connection has meanwhile linked this node to the same peer, or if this node is closing.
-   */
+  /** Reports a failed connection once, unless another one to that peer succeeded. */
   report(connection: OpenConnection, reason: string, error: HearsayError | undefined): void {
     if (connection.reported) return;
     connection.reported = true;
@@ -247,8 +228,7 @@ function notDialled(address: string): HearsayError {
 
 function dialError(fault: ChannelFault, address: string): HearsayError {
   const error = handshakeError(fault, address);
-  // A relay may accept a dial before it knows that the peer behind it will not answer. So a relayed connection that
-  // ends during the handshake means that the peer is unreachable, and not that the handshake went wrong.
+  // A relay may accept a dial before it knows that the callee will not answer.
   const isNobody = isRelayAddress(parseAddress(address).url) && ['closed', 'lost'].includes(fault.reason);
   return isNobody ? unreachable(address, error) : error;
 }

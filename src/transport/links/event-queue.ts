@@ -6,11 +6,7 @@ import { cancelTurn, nextTurn } from '#platform';
 import type { Turn } from '#platform';
 
 export class LinkEventQueue {
-  /**
-   * The link events that wait to be delivered, such as a link going up or down, each as a callback. The queue is
-   * emptied in every turn of the event loop, so it holds at most a few for each connection. Messages from peers are
-   * delivered without being queued here.
-   */
+  /** The events of one event-loop turn: at most a few for each connection. Messages bypass this queue. */
   readonly events: (() => void)[] = [];
   #delivering = false;
   #turnEnd: Turn | undefined;
@@ -20,10 +16,7 @@ export class LinkEventQueue {
     this.events.push(event);
   }
 
-  /**
-   * Delivers all queued link events now. Call it only from a socket event or a timer, so that code which calls a method
-   * of `Links` never gets an event in the middle of that call.
-   */
+  /** Delivers all events now. For use in socket events and timers. */
   deliver(): void {
     if (this.#delivering) return;
     cancelTurn(this.#turnEnd);
@@ -36,10 +29,7 @@ export class LinkEventQueue {
     }
   }
 
-  /**
-   * Delivers all queued link events in the next event-loop turn. The methods of `Links` use this, so that their caller
-   * never gets an event in the middle of its own call.
-   */
+  /** Delivers all events in the next event-loop turn. For use within calls from the owner of `Links`. */
   deliverLater(): void {
     if (this.events.length === 0 || this.#delivering) return;
     this.#turnEnd ??= nextTurn(() => this.deliver());

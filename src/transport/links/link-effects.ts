@@ -8,10 +8,7 @@ import type { ConnectionIoAdapter } from './connection-io-adapter.ts';
 import type { LinksOptions } from './options.ts';
 import type { LinkEventQueue } from './event-queue.ts';
 
-/**
- * The longest delay that `setTimeout` accepts. A longer delay is cut to this, which is harmless: the link core sets its
- * timer again if it fires too early.
- */
+/** The longest delay of a Node timer. If the timer fires too early, the core sets it again. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /** A link and its current connection. */
@@ -20,19 +17,13 @@ export interface OpenLink {
   channel: SecureChannel;
   /** Whether the current connection is relayed. */
   isRelayed: boolean;
-  /**
-   * How many messages this node has sent on the link, counted across every connection that the link has used. This
-   * count is also the sequence number of the next message to send.
-   */
+  /** Messages sent over all connections of the link, which is the next sequence number. */
   sent: number;
   readonly order: ReorderBuffer;
 }
 
 export interface LinkEffectRunnerPort {
-  /**
-   * The link core's timer fired. `readings` has the count of received frames and the size of the send buffer for each
-   * link's connection.
-   */
+  /** The core's timer fired. `readings` covers each linked connection. */
   onTimer(readings: readonly Reading[]): void;
 }
 
@@ -61,10 +52,7 @@ export class LinkEffectRunner {
     return this.#openLinks;
   }
 
-  /**
-   * For each open link, the number of frames received on its current connection, and the bytes in that connection's
-   * send buffer. They are used to detect dead and congested connections.
-   */
+  /** The frame count and send-buffer size of each linked connection. */
   get readings(): readonly Reading[] {
     return Array.from(this.#openLinks.values(), ({ connection, channel: { frames, bufferedBytes } }) => ({
       connection,

@@ -34,10 +34,7 @@ const loadDnsaddr = /* @__PURE__ */ lazily(() => import('../address/dnsaddr.ts')
 /** Length of Noise's pre-shared key. */
 const NETWORK_KEY_BYTES = 32;
 
-/**
- * The result of `Links.search`, which dials several addresses until one answers. `peer` is the peer that answered, if
- * any did. `isForeign` is true if only services other than hearsay answered.
- */
+/** The result of `Links.search`. `peer` answered, if any. `isForeign`: only services other than hearsay answered. */
 export interface SearchResult {
   readonly peer: PeerId | undefined;
   readonly isForeign: boolean;
@@ -55,10 +52,7 @@ export class Links {
   readonly #effects: LinkEffectRunner;
   readonly #openLinks: ReadonlyMap<PeerId, OpenLink>;
   readonly #listenings = new Set<Listening>();
-  /**
-   * The pending dials. Concurrent dials share one promise if they agree in the address, the expected peer, and whether
-   * the address must be approved before it is dialled (`vet`).
-   */
+  /** Pending dials, by address, expected peer and `vet` flag. Equal dials share one promise. */
   readonly #dials = new Map<string, Promise<PeerId>>();
   readonly #inputs: LinkInput[] = [];
   #stepping = false;
@@ -67,10 +61,7 @@ export class Links {
   #closing: Promise<void> | undefined;
   #onEmpty: (() => void) | undefined;
 
-  /**
-   * @throws HearsayError `HEARSAY_BAD_CONFIG` if `networkKey`, the Noise pre-shared key, is given and does not have 32
-   *   bytes
-   */
+  /** @throws HearsayError `HEARSAY_BAD_CONFIG` unless the network key has 32 bytes */
   constructor(options: LinksOptions) {
     const { identity, limits, networkKey, needOf, events } = options;
     const keyBytes = networkKey?.length ?? NETWORK_KEY_BYTES;
@@ -175,8 +166,7 @@ export class Links {
   async #dial(address: string, peer: PeerId | undefined, vet: boolean): Promise<PeerId> {
     if (peer === this.#options.identity.id) throw handshakeError({ reason: 'self' }, address);
     if (peer !== undefined && this.isUp(peer)) return peer;
-    // Concurrent dials of the same address and peer are merged, because a topic's overlay may ask for a link to a pal
-    // while that pal is already being dialled.
+    // Equal dials are merged: an overlay may need a pal that is already being dialled.
     const aim = `${address.replace(/#.*/, '')} ${peer} ${vet}`;
     const known = this.#dials.get(aim);
     if (known !== undefined) return known;
@@ -225,8 +215,7 @@ export class Links {
   }
 
   /**
-   * Sends a bulk transfer: already encrypted bytes that bypass the secure channel's framing and are not copied
-   * ({@link SecureChannel.sendBulk}). If the link migrates to another connection, later messages may overtake them.
+   * Sends a bulk transfer; see {@link SecureChannel.sendBulk}. If the link migrates, messages may overtake it.
    * @returns `false` if there is no link
    */
   sendBulk(peer: PeerId, label: Uint8Array, parts: readonly Uint8Array[]): boolean {
@@ -322,9 +311,7 @@ export class Links {
     const isAddress = !isPeerId(target);
     const dial = (address: string): Promise<PeerId> =>
       this.#dial(address, isAddress ? parseAddress(address).peer : target, !isAddress);
-    // Try several of a peer's addresses in parallel only while few dials are pending. Pending dials count towards
-    // `maxLinks`, so the dials to many offline pals could otherwise reach that limit, and a dial that a user waits for
-    // would be refused.
+    // Limits parallel attempts: with many pals offline, they would leave no slot for a dial that a user waits for.
     const mayHurry = (): boolean => this.#dials.size < this.#options.limits.maxLinks / 4;
     try {
       const addresses = isAddress
@@ -351,8 +338,7 @@ export class Links {
     if (this.#closing !== undefined) throw closed();
   }
 
-  // The methods below pass inputs to the link core. They ensure that the core is never re-entered, and that the code
-  // which uses `Links` never gets an event from within its own call to `Links`.
+  // Inputs. The core is never re-entered, and the owner is never called back from within its own call.
 
   #call(input: LinkInput): void {
     this.#step(input);
@@ -403,9 +389,7 @@ export class Links {
     if (peer === undefined || link === undefined) return;
     const arrival = link.order.received(id, message);
     if (arrival === 'next') return this.#deliver(peer, link, message);
-    // The message is out of sequence. If it reuses a sequence number, end the link. Otherwise it has overtaken messages
-    // that are still on the link's previous connection, so it stays buffered, and its connection is paused. Browsers
-    // cannot pause some connections, so the link also ends if the reorder buffer grows too large.
+    // A reused number ends the link. An early message pauses its connection, or meets a bound where browsers cannot.
     if (arrival === 'again' || link.order.earlyBytes > this.#options.limits.maxStalledBytes)
       return this.#call({ type: 'DisconnectRequested', peer, reason: LOST });
     channel?.hold(true);
@@ -424,10 +408,7 @@ export class Links {
       for (const { channel } of this.#connections.of(peer)) channel?.hold(false);
   }
 
-  /**
-   * Updates the buffer that keeps a link's messages in order while the link moves between connections. If it turns out
-   * that messages were lost with a closed connection, this ends the link, so that both sides learn of the loss.
-   */
+  /** Changes the reorder buffer. If messages were lost with a connection, it ends the link, so that both sides know. */
   #reorder({ channel }: OpenConnection, change: (order: ReorderBuffer) => void): void {
     const peer = channel?.peer;
     const order = peer === undefined ? undefined : this.#openLinks.get(peer)?.order;

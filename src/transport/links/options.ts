@@ -17,20 +17,11 @@ export interface LinkEvents {
   ): void;
   /** The link migrated from a relayed connection to a direct one, or back. `isRelayed`: it is now relayed. */
   onMoved(peer: PeerId, isRelayed: boolean): void;
-  /**
-   * Called when the link to `peer` has ended. The messages most recently sent on it may not have arrived. `isBroken` is
-   * true if the connection was lost, and false if this node or the peer closed it on purpose.
-   */
+  /** The link is gone. The last messages may not have arrived. `isBroken`: neither side ended it. */
   onDown(peer: PeerId, reason: string, isBroken: boolean): void;
-  /**
-   * Delivers one message. The receiver may retain the bytes. They may be a view of a frame of up to 64 KiB, so copy a
-   * small part that you retain for long.
-   */
+  /** Delivers one message. The bytes may be a view of a frame of up to 64 KiB, so copy a small part to retain it. */
   onMessage(peer: PeerId, message: Uint8Array): void;
-  /**
-   * Delivers the next piece of a bulk transfer, a large run of bytes that the peer sent with `sendBulk` instead of as a
-   * message. `leftBytes` of the transfer are still to come. The receiver may retain the bytes.
-   */
+  /** Delivers a piece of a bulk transfer, of which `leftBytes` remain. The receiver may retain the bytes. */
   onBulkPiece(peer: PeerId, label: Uint8Array, piece: Uint8Array, leftBytes: number): void;
   /** We refused an inbound connection. */
   onRefused(reason: string, host: string): void;
@@ -42,10 +33,7 @@ export interface LinkEvents {
   onDrained(peer: PeerId): void;
 }
 
-/**
- * The verdict on whether this node may dial an address that did not come from its user, such as one that a peer sent.
- * If it may, `admits` checks each IP address that the host name resolves to.
- */
+/** The verdict of {@link LinksOptions.vet} on an address. */
 export type Vetted = { readonly ok: false } | { readonly ok: true; readonly admits?: (ip: string) => boolean };
 
 export interface LinksOptions {
@@ -61,20 +49,13 @@ export interface LinksOptions {
   /** The known addresses of a peer, the most promising first. */
   readonly addressesOf: (peer: PeerId) => readonly string[];
   /**
-   * Decides whether this node may dial `url` to reach `peer`. It is asked about addresses that did not come from the
-   * user, such as those that a peer sent. The result may include a function, `admits`, that checks each IP address to
-   * which the host name resolves. Allows all by default.
+   * Whether an address that the user did not name may be dialled to reach that peer. `admits` then checks each IP
+   * address that its name resolves to. Allows all by default.
    */
   readonly vet?: (peer: PeerId | undefined, url: string) => Vetted;
-  /**
-   * How much the link to a peer is needed. When `maxLinks` are open, links that are not needed can be evicted. By
-   * default all are needed.
-   */
+  /** How much a link is needed. At `maxLinks`, unneeded ones can be evicted. By default all are needed. */
   readonly needOf?: (peer: PeerId) => LinkNeed;
-  /**
-   * Handles dials of the URL paths at which this node acts as a circuit relay: `/wait` and `/to/<reservation id>` under
-   * its listening addresses.
-   */
+  /** Handles dials of relay paths under this node's listening addresses. */
   readonly onVisitor?: (visitor: Visitor) => void;
   readonly events: LinkEvents;
 }

@@ -7,30 +7,17 @@
 import { nextTurn } from '#platform';
 import type { Connection, ConnectionListener } from '../transport.ts';
 
-/**
- * The time budget for handling received messages in one event-loop turn (our choice). A user does not notice a pause
- * this short, and about a hundred typical messages fit into it.
- */
+/** The time budget of one turn (our choice: too short to notice, and a hundred times what most messages take). */
 const TURN_MS = 10;
-/**
- * The scheduler arranges to reset its time budget in the next event-loop turn only once message handlers have used this
- * much time. Less than that carries over to later turns, so that a quiet node does not schedule a callback for each
- * message.
- */
+/** Used time below this carries over into the next turn, so that a quiet node schedules nothing for each message. */
 const CARRY_OVER_MS = 1;
 
 interface Reader {
   readonly connection: Connection;
   readonly isFriend: () => boolean;
-  /**
-   * The deliveries of this connection's received messages that were put off to a later event-loop turn, oldest first.
-   * They stay few, because the connection is paused while any of them waits.
-   */
+  /** Deferred deliveries, oldest first. They are few, because the connection is paused. */
   readonly waiting: (() => void)[];
-  /**
-   * The time spent handling this connection's received messages within a single turn of the event loop, in ms. The next
-   * field, `turn`, identifies that turn by a running count.
-   */
+  /** Time that the connection's messages took in turn number `turn`. */
   usedMs: number;
   turn: number;
 }
@@ -42,10 +29,7 @@ export class ReadScheduler {
   #usedMs = 0;
   #isScheduled = false;
 
-  /**
-   * Wraps a connection's listener, so that its calls are put off to a later event-loop turn once handling messages has
-   * taken too long in the current one. A connection that cannot pause, as in a browser, gets the listener unchanged.
-   */
+  /** Wraps a listener, so that its calls wait once the turn's budget is used, unless the connection cannot pause. */
   share(connection: Connection, listener: ConnectionListener, isFriend: () => boolean): ConnectionListener {
     if (connection.pause === undefined) return listener;
     const reader: Reader = { connection, isFriend, waiting: [], usedMs: 0, turn: 0 };
@@ -82,19 +66,14 @@ export class ReadScheduler {
     nextTurn(() => this.#next());
   }
 
-  /**
-   * Runs in a new turn of the event loop. Handling incoming messages may take only a limited time in each turn, and the
-   * rest are queued. This method handles the queued messages round-robin, one from each connection at a time, as far as
-   * the time limits allow.
-   */
+  /** Starts a new turn, and serves the waiting connections round-robin, one message at a time. */
   #next(): void {
     this.#isScheduled = false;
     this.#turn += 1;
     this.#usedMs = 0;
     for (const reader of this.#waiting) {
       if (!this.#mayRun(reader)) continue;
-      // Remove the connection from the queue of connections with unprocessed messages. If it has more after the one
-      // that is processed here, it rejoins the queue at the back, so that the connections are served round-robin.
+      // A reader with more messages is added again, at the end of the set.
       this.#waiting.delete(reader);
       const call = reader.waiting.shift();
       if (call !== undefined) this.#run(reader, call);

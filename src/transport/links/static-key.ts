@@ -5,10 +5,7 @@ import type { Party } from '../channel/handshake.ts';
 import type { NetworkKey } from '../channel/version-negotiation.ts';
 import type { Identity } from '../identity.ts';
 
-/**
- * The age at which the Noise static key and its certificate are replaced: one day. A certificate is valid for seven
- * days, so even a peer whose clock is days ahead does not see it as expired.
- */
+/** The static key is replaced daily. Its certificate lasts seven days, for peers whose clocks are ahead. */
 const RENEW_AFTER_MS = 24 * 60 * 60 * 1000;
 
 const KEY_BYTES = 32;
@@ -34,10 +31,7 @@ export class StaticKey {
     this.#issuedMs = nowMs;
   }
 
-  /**
-   * Returns this node's Noise static key and certificate for a new handshake. It first replaces them if they are a day
-   * old, or if the clock now shows a day or more before their creation. Handshakes in progress keep their keys.
-   */
+  /** The key and certificate for a new handshake. They are renewed first if the clock is a day past or before them. */
   party(nowMs: number): Party {
     if (Math.abs(nowMs - this.#issuedMs) >= RENEW_AFTER_MS) {
       this.#party = this.#issue(nowMs);

@@ -30,10 +30,7 @@ export class TransportsByScheme {
     return this.#serving(scheme, address).listen(url, onConnection, onVisitor, secret, onRefused);
   }
 
-  /**
-   * Dials with the transport that serves the address's scheme.
-   * @throws HearsayError for every failure: any other error of the transport is wrapped in `HEARSAY_UNREACHABLE`
-   */
+  /** Dials with the scheme's transport. Any error but a `HearsayError` is wrapped in `HEARSAY_UNREACHABLE`. */
   async dial(
     address: string,
     expected: PeerId | undefined,

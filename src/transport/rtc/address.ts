@@ -13,10 +13,7 @@ export interface RtcAddress {
   readonly port: number;
   /** The SHA-256 hash of the listener's DTLS certificate, in base64url; "" if the address has no fingerprint. */
   readonly fingerprint: string;
-  /**
-   * The URL path if the address leads to a circuit relay: `/wait` for a standby connection, or `/to/<reservation id>`
-   * for a call to a peer behind the relay. It is "" for an ordinary address.
-   */
+  /** The relay path: `/wait`, `/to/<reservation id>` or "". */
   readonly relayPath: string;
 }
 

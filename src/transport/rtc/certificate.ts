@@ -40,8 +40,7 @@ export function certificateFrom(secret: Uint8Array): Certificate {
   });
   const publicKey = createPublicKey(key).export({ type: 'spki', format: 'der' });
   const facts = der(SEQUENCE, INTEGER_ONE, ECDSA_WITH_SHA256, NAME, VALIDITY, NAME, publicKey);
-  // Sign with the noble library, whose ECDSA signatures are deterministic. Those of `node:crypto` are randomised, so
-  // the certificate, and with it the fingerprint in this node's `rtc://` address, would change at each start.
+  // Noble signs deterministically. Node's ECDSA is randomised, which would change the fingerprint at each start.
   const signature = Buffer.from(p256.sign(facts, secretKey, { format: 'der' }));
   const certificate = der(SEQUENCE, facts, ECDSA_WITH_SHA256, der(0x03, Buffer.of(0), signature));
   return {

@@ -9,24 +9,16 @@ import { MAX_MESSAGE_BYTES } from '../transport.ts';
 import type { Connection, ConnectionListener } from '../transport.ts';
 
 export const WINDOW_BYTES: number = 1024 * 1024;
-/**
- * The bytes that each message counts against the flow-control window in addition to its payload, so that a peer cannot
- * send an unlimited number of empty messages.
- */
+/** Overhead charged to the window for each message, or empty messages would be free. */
 const HEAD_BYTES = 64;
 /** A window update is sent each time this many bytes have been read. */
 const REPORT_BYTES: number = WINDOW_BYTES / 4;
 /** The end-of-stream marker: the sender sends nothing more. */
 const BYE = 'bye';
-/**
- * How long to wait for the other end to complete a graceful close, after this end has sent its end-of-stream marker.
- */
+/** How long the other end may take to answer a {@link BYE}. */
 const CLOSE_TIMEOUT_MS = 10_000;
 
-/**
- * The WebRTC data channel under a {@link DataConnection}. It reports its events by calling that connection's methods
- * `opened`, `received` and `lost`.
- */
+/** The underlying data channel. It calls {@link DataConnection.opened}, `received` and `lost`. */
 export interface DataChannelPort {
   send(message: Uint8Array | string): void;
   /** Closes the channel and its peer connection. Safe to call twice. */
@@ -42,10 +34,7 @@ export class DataConnection implements Connection {
   /** The remaining send window. Zero until the channel is open. */
   #roomBytes = 0;
   #inbox: (Uint8Array | typeof BYE)[] = [];
-  /**
-   * For flow control: the bytes that have arrived from the peer, and that this end has not yet reported back to the
-   * peer as read. If they exceed the receive window by more than one message, the connection is closed.
-   */
+  /** Bytes received that no window update has covered yet. */
   #unreportedBytes = 0;
   #readBytes = 0;
   #paused = false;
@@ -103,8 +92,7 @@ export class DataConnection implements Connection {
     nextTurn(() => this.#read());
   }
 
-  // The event handlers of the underlying WebRTC data channel call `opened` when that channel opens, `received` when a
-  // message arrives on it, and `lost` when it closes.
+  // Events of the data channel.
 
   opened(): void {
     this.#roomBytes = WINDOW_BYTES;
@@ -117,8 +105,7 @@ export class DataConnection implements Connection {
     if (data.length > MAX_MESSAGE_BYTES) return this.#stop('too-large');
     this.#inbox.push(data as Uint8Array | typeof BYE);
     if (data !== BYE) this.#unreportedBytes += data.length + HEAD_BYTES;
-    // Close the connection if the peer exceeds the flow-control window. The peer's last message may start within the
-    // window and end past it, so the check allows for one more message.
+    // The last message may start within the window and end past it.
     if (this.#unreportedBytes > WINDOW_BYTES + MAX_MESSAGE_BYTES + HEAD_BYTES) return this.#stop('too-much');
     this.#read();
   }
@@ -153,10 +140,7 @@ export class DataConnection implements Connection {
     this.#roomBytes -= length + HEAD_BYTES;
   }
 
-  /**
-   * Delivers received messages to the listener. If the connection was closed without ever having a listener, it
-   * discards them instead, in order to reach the other end's end-of-stream marker and finish closing.
-   */
+  /** Delivers received messages. If it was closed without a listener, it discards them, to reach the end marker. */
   #read(): void {
     while (this.#endReason === undefined && !this.#paused && (this.#listener !== undefined || this.#closing)) {
       const next = this.#inbox.shift();
@@ -175,8 +159,7 @@ export class DataConnection implements Connection {
   }
 
   #onBye(): void {
-    // The other end's end-of-stream marker has arrived. If this end has already sent its own, close the data channel.
-    // Otherwise send it now and let the other end close, because closing right after sending could lose the marker.
+    // The end that receives the second BYE closes the channel, so that the first BYE is not lost with it.
     if (this.#saidBye) this.#channel.end();
     else this.#channel.send(BYE);
     unref(setTimeout(() => this.#channel.end(), CLOSE_TIMEOUT_MS));

@@ -8,10 +8,7 @@ import type { EndpointDescription, HolePunchOptions } from './ice-dtls-parameter
 
 /** The timeout of a dial, the same as over WebSockets. */
 const DIAL_TIMEOUT_MS = 5_000;
-/**
- * The timeout of a hole-punching attempt. The WebRTC offer and answer travel over a relayed link, where they may have
- * to wait behind 1 MiB of other data. Relaying that much takes 8 s.
- */
+/** The timeout of a hole-punching attempt. Signalling may queue behind 1 MiB on a relayed link, which takes 8 s. */
 const HOLE_PUNCH_TIMEOUT_MS = 30_000;
 
 /** The timeout of ICE candidate gathering. A STUN server that is online answers at once. */
@@ -19,10 +16,7 @@ const GATHER_TIMEOUT_MS = 1_000;
 
 export interface RtcEndpoint {
   readonly connection: DataConnection;
-  /**
-   * Starts WebRTC negotiation on this side of the connection. Without an argument, it creates an offer. Given the
-   * remote side's offer, it creates the answer.
-   */
+  /** Creates an offer, or the answer to the given offer. */
   begin(offer?: EndpointDescription): Promise<void> | void;
   /** Resolves when ICE candidate gathering is complete. */
   readonly gathered: Promise<void>;
@@ -51,11 +45,8 @@ export function dial(open: Open, to: RtcAddress, signal: AbortSignal): Promise<C
 }
 
 /**
- * Synthesises the WebRTC answer of a listening node from its address. There is no signalling, so the listener's ICE
- * username fragment is made to hold the dialler's ICE password and the URL path that the dialler asks for, if it dials
- * a circuit relay: the first STUN packet then tells the listener all it needs. The listener's ICE password is its
- * certificate's fingerprint.
- * @param password the dialler's ICE password
+ * Synthesises a listener's answer from its address, since there is no signalling. Its ICE username fragment holds the
+ * dialler's `password` and any relay path, so the first STUN packet says all. Its password is its fingerprint.
  */
 function listenerAt({ host, port, fingerprint, relayPath }: RtcAddress, password: string): EndpointDescription {
   const digits = Buffer.from(fingerprint, 'base64').toString('hex'); // also decodes base64url
@@ -100,9 +91,7 @@ function connect(
     const cancel = (): void => end.connection.terminate();
     const timeout = unref(setTimeout(cancel, timeoutMs));
     signal.addEventListener('abort', cancel, { once: true });
-    // If setting up the connection with the peer fails, close the connection in the next event-loop turn and not at
-    // once. Browsers handle it badly when a WebRTC connection is closed while one of their WebRTC calls is still
-    // running.
+    // Deferred, because browsers handle it badly when a connection is closed from within their own calls.
     agree(end).catch(() => nextTurn(cancel));
   });
 }

@@ -15,10 +15,7 @@ export interface EndpointDescription {
   readonly password: string;
   /** SHA-256 of the endpoint's DTLS certificate, in hex. */
   readonly fingerprint: string;
-  /**
-   * The endpoint's role in WebRTC's offer/answer exchange. The answerer starts the DTLS handshake, because it is the
-   * last of the two endpoints to become ready.
-   */
+  /** The endpoint's role in the offer/answer exchange. The answerer starts the DTLS handshake, being ready last. */
   readonly part: 'offer' | 'answer';
   readonly candidates: readonly Candidate[];
 }
@@ -27,25 +24,16 @@ export interface EndpointDescription {
 export interface HolePunchOptions {
   /** STUN servers, by name or IP address. */
   readonly stun: readonly Candidate[];
-  /**
-   * The host that the hole-punched connection will report as its remote end. Limits on the number of connections from
-   * one IP address range are counted by this host.
-   */
+  /** The other endpoint's apparent host, for limits per address range. */
   readonly remoteHost: string;
   /** The WebRTC offer (ICE and DTLS parameters) that the other peer sent. Without one, this node makes the offer. */
   readonly offer?: EndpointDescription;
-  /**
-   * Sends this endpoint's ICE and DTLS parameters to the other peer, over the existing link. If they are a WebRTC
-   * offer, the promise resolves with the other peer's answer.
-   */
+  /** Signals this endpoint's description. Resolves with the answer, if the description is an offer. */
   tell(own: EndpointDescription): Promise<EndpointDescription | undefined>;
   readonly signal: AbortSignal;
 }
 
-/**
- * The most ICE host candidates (local addresses) that an endpoint signals. Server-reflexive candidates, which come from
- * STUN, have a bound of their own.
- */
+/** The most host candidates in a description. Server-reflexive ones, from STUN, have a bound of their own. */
 export const MAX_HOST_CANDIDATES = 6;
 export const MAX_REFLEXIVE_CANDIDATES = 2;
 export const MAX_CANDIDATES: number = MAX_HOST_CANDIDATES + MAX_REFLEXIVE_CANDIDATES;
@@ -60,10 +48,7 @@ export function isMdnsName(host: string): boolean {
   return MDNS_NAME.test(host);
 }
 
-/**
- * Removes the ICE candidates that are mDNS names from an endpoint's parameters, for a receiver that cannot resolve such
- * names.
- */
+/** Removes mDNS candidates from a description, for endpoints that cannot resolve them. */
 export function withoutMdnsCandidates(end: EndpointDescription): EndpointDescription {
   return { ...end, candidates: end.candidates.filter(({ host }) => !isMdnsName(host)) };
 }

@@ -11,25 +11,16 @@ import type { DataConnection } from './data-channel-connection.ts';
 export const LOOPBACK = '127.0.0.1';
 /** How long a dialling peer may take to open its WebRTC data channel, once it has proved its source address. */
 const OPEN_TIMEOUT_MS = 5_000;
-/**
- * How long the UDP proxy keeps its socket open after the WebRTC connection that it carries has closed, so that it can
- * forward that connection's last packets.
- */
+/** How long the proxy outlives its connection, to forward the last packets. */
 const LINGER_MS = 500;
 /** The DTLS content type of handshake records, which is their first byte. */
 const DTLS_HANDSHAKE = 22;
-/**
- * The delay after which the proxy sends the local WebRTC endpoint's first DTLS handshake packet a second time. One
- * dialling peer in ten is not ready for the first copy, and the endpoint itself would retransmit only after a second.
- */
+/** When the first DTLS packet is resent. One dialler in ten misses it, and the endpoint would wait a second. */
 const DTLS_RESEND_MS = 50;
 
 export interface EndpointUdpProxyPort {
   toCaller(packet: Buffer): void;
-  /**
-   * Called once this UDP proxy has bound its socket. The listener can then open the local WebRTC peer connection to
-   * which the proxy will forward the dialling peer's packets.
-   */
+  /** The proxy's socket is bound, so the native endpoint can be opened. */
   ready(): void;
   over(): void;
 }
@@ -43,10 +34,7 @@ export class EndpointUdpProxy {
   readonly #port: EndpointUdpProxyPort;
   readonly #socket: Socket;
   readonly #timeout: NodeJS.Timeout;
-  /**
-   * The loopback UDP port of the local WebRTC peer connection, to which this proxy forwards the dialling peer's
-   * packets. It is `undefined` until that peer connection has sent the proxy a packet, whose source port reveals it.
-   */
+  /** The port of the native endpoint, learned from its first packet. */
   #nativePort: number | undefined;
   /** The dialling peer's latest packet, held until the proxy knows the port of the local WebRTC endpoint. */
   #packet: Buffer;
@@ -62,10 +50,7 @@ export class EndpointUdpProxy {
     this.#timeout = setTimeout(() => this.cancel(), OPEN_TIMEOUT_MS);
   }
 
-  /**
-   * The loopback UDP port from which this proxy forwards a dialling peer's packets to the local WebRTC library,
-   * `node-datachannel`. The library therefore takes it for the port of that peer.
-   */
+  /** The loopback port that the native endpoint takes for the caller's. */
   get innerPort(): number {
     return this.#socket.address().port;
   }
@@ -80,10 +65,7 @@ export class EndpointUdpProxy {
     clearTimeout(this.#timeout);
   }
 
-  /**
-   * Aborts the incoming WebRTC connection whose packets this UDP proxy forwards. If the local end of that connection
-   * has not been created yet, only closes the proxy.
-   */
+  /** Aborts the caller's connection, or just the proxy if there is none yet. */
   cancel(): void {
     if (this.connection === undefined) this.end();
     else this.connection.lost();
@@ -120,8 +102,7 @@ export function reply(socket: Socket, packet: Buffer, { host, port }: UdpSender)
   try {
     socket.send(packet, port, host, ignore);
   } catch {
-    // Ignore the error. A packet with a spoofed source may claim port 0, and Node throws when asked to send a reply
-    // there.
+    // A spoofed source may have port 0, which Node refuses.
   }
 }
 

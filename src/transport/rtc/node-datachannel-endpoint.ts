@@ -11,10 +11,7 @@ import type { EndpointOptions, RtcEndpoint } from './dial-and-hole-punch.ts';
 
 export type Library = typeof nodeDatachannel;
 
-/**
- * Loads the optional npm package `node-datachannel`, a native WebRTC library, on first use.
- * @throws HearsayError `HEARSAY_NOT_SUPPORTED` if that package is not installed, or fails to load
- */
+/** @throws HearsayError `HEARSAY_NOT_SUPPORTED` if the package is not there */
 export const loadNative: () => Promise<Library> = lazily(async () => {
   try {
     // Next.js would follow this import into native code when it renders a page on the server, and fail.
@@ -30,10 +27,7 @@ export const loadNative: () => Promise<Library> = lazily(async () => {
 
 const CONFIG = { disableAutoNegotiation: true, maxMessageSize: 65_536 };
 
-/**
- * Opens a WebRTC endpoint (a peer connection with one data channel) with the native library `node-datachannel`.
- * @param own the endpoint's ICE username fragment and password, random by default
- */
+/** Opens a native endpoint. @param own its ICE username fragment and password, random by default */
 export function openNative(
   { PeerConnection }: Library,
   { remoteHost, stun, onOpen, onLost }: EndpointOptions,

@@ -9,9 +9,8 @@ import { readSuccess, TRANSACTION_BYTES, writeBindingRequest } from './stun.ts';
 const TIMEOUT_MS = 500;
 
 /**
- * Returns the first of the STUN servers to answer a binding request, or all of them if none does. This check is needed
- * because the WebRTC library `node-datachannel` asks only one server of a list, picked at random, and that server may
- * be behind a NAT and unreachable.
+ * The first of the servers to answer a binding request, or all if none does. The native library asks only one server,
+ * picked at random, and a router may not forward the request to that one.
  */
 export async function firstStunServer(servers: readonly Candidate[]): Promise<readonly Candidate[]> {
   if (servers.length < 2) return servers;

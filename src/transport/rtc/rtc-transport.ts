@@ -26,10 +26,7 @@ export function rtcTransport(): Transport {
   };
 }
 
-/**
- * Runs a STUN server at this UDP port, so that peers behind NATs learn their public addresses for hole punching.
- * @returns a function that stops the server, or `undefined` if the port cannot be opened
- */
+/** Runs a STUN server at this UDP port. Returns a function that stops it, or `undefined` if it cannot bind. */
 export async function answerStun(host: string, port: number): Promise<(() => void) | undefined> {
   return (await loadRtc()).answerStun(host, port);
 }

@@ -17,8 +17,7 @@ import { UdpMultiplexer } from './udp-multiplexer.ts';
 import type { InboundHandlers } from './udp-multiplexer.ts';
 import { UdpSockets } from './udp-sockets.ts';
 
-// The module that creates WebRTC certificates is loaded on demand: few nodes listen for WebRTC, and the module imports
-// a large implementation of the elliptic curve P-256.
+// Loaded on demand: few nodes listen for WebRTC, and the code of P-256 is large.
 const loadCertificates = lazily(() => import('./certificate.ts'));
 
 export function rtc(): Transport {

@@ -10,16 +10,9 @@ import { hostPrefix } from '../address/address.ts';
 import { ICE_TEXT } from './ice-dtls-parameters.ts';
 import { readRequest, readSuccess, TRANSACTION_BYTES, writeRequest } from './stun.ts';
 
-/**
- * The most dialling peers whose source address is being verified at one time (our choice). This node sends a STUN
- * request to each such address, and remembers the request until it is answered or newer ones evict it. Even under a
- * flood of 10,000 spoofed packets a second, a genuine peer has 100 ms to answer.
- */
+/** Pending challenges (our choice: at 10,000 spoofed packets a second, a real caller still has 100 ms to answer). */
 export const MAX_CHALLENGES = 1_024;
-/**
- * The most callers that have proved their source address but whose connection is not open yet: in all, and from one
- * address range. The numbers are the same as the default limits on connections with an unfinished Noise handshake.
- */
+/** The most validated callers still opening, in all and from one range: as the limits on Noise handshakes. */
 const MAX_OPENING = 64;
 const MAX_OPENING_PER_RANGE = 8;
 
@@ -30,17 +23,9 @@ export interface UdpSender {
   readonly asked?: string | undefined;
 }
 
-/**
- * A remote peer that is dialling this node over WebRTC: its UDP address, and the ICE credentials that it stated in its
- * first packet.
- */
+/** The ICE credentials that a caller stated in its first packet. */
 export interface Caller extends UdpSender {
-  /**
-   * The ICE username fragment by which the dialling peer addresses this node. The peers have no signalling channel over
-   * which to exchange ICE credentials, so the dialler puts its own ICE password, in hex, into this fragment. If it uses
-   * this node as a circuit relay, it appends `/wait` to wait there for incoming connections, or `/to/<reservation id>`
-   * to be connected to the peer that holds that reservation.
-   */
+  /** The ICE username fragment that the caller uses for this node: its own password in hex, then any relay path. */
   readonly called: string;
   readonly name: string;
   readonly password: string;
@@ -60,10 +45,7 @@ const CALL =
 export class AddressValidator {
   readonly #password: string;
   readonly #send: (packet: Buffer, to: UdpSender) => void;
-  /**
-   * The callers that have yet to answer the STUN request which tests their source address, by that address, oldest
-   * first.
-   */
+  /** Callers with a pending challenge, by source address, oldest first. */
   readonly #challenged = new Map<string, Challenged>();
 
   /** @param password this node's ICE password, which is part of its address */
@@ -72,10 +54,7 @@ export class AddressValidator {
     this.#send = send;
   }
 
-  /**
-   * Handles a packet from a source address that has no connection yet.
-   * @returns the caller, once it has proved that address by answering the STUN request that this node sent there
-   */
+  /** Handles a packet from a source without a connection. @returns the caller, once it has answered its challenge */
   received(packet: Buffer, from: UdpSender): Caller | undefined {
     const key = keyOf(from);
     const known = this.#challenged.get(key);
@@ -94,9 +73,7 @@ export class AddressValidator {
       { transaction: asked.challenge, username: `${asked.name}:${asked.called}` },
       asked.password,
     );
-    // Send the STUN request that verifies the packet's source address only if it is no larger than the packet. That
-    // address may be spoofed, and a larger reply would let an attacker use this node to amplify traffic against a
-    // victim.
+    // No amplification: a spoofed source never gets more bytes than the attacker sent.
     if (challenge.length <= packet.length) this.#send(challenge, from);
     return undefined;
   }
@@ -107,9 +84,8 @@ export function keyOf({ host, port }: UdpSender): string {
 }
 
 /**
- * Whether one more dialling peer at `host` may start to open a connection. It may not if its IP address range already
- * has too many connections opening. If the limit for all ranges together is reached, this makes room by cancelling the
- * oldest attempt of the range that has the most.
+ * Whether another caller from this host may open a connection. If all slots are taken, evicts the oldest caller of the
+ * address range with the most.
  */
 export function makeRoom(opening: readonly { readonly caller: Caller; cancel(): void }[], host: string): boolean {
   const rangeOf = ({ caller }: { readonly caller: Caller }): string => hostPrefix(caller.host);

@@ -22,10 +22,7 @@ const FINGERPRINT = 0x8028;
 const FINGERPRINT_MASK = 0x5354554e;
 const CONTROLLED = 0x8029;
 
-/**
- * The most requests that the STUN server answers in a second (our choice). That is ample, since a peer asks only once
- * or twice for each connection attempt.
- */
+/** The STUN server's rate limit (our choice: a peer asks once or twice for each connection attempt). */
 const MAX_ANSWERS_PER_SECOND = 100;
 
 export interface BindingRequest {
@@ -43,10 +40,7 @@ export function readRequest(packet: Buffer, password: string): BindingRequest | 
     : undefined;
 }
 
-/**
- * Parses a STUN success response. Never throws.
- * @returns the transaction id of the request that it answers, or `undefined` for any other packet
- */
+/** @returns the transaction that a success response answers. Never throws. */
 export function readSuccess(packet: Buffer): Buffer | undefined {
   return attributesOf(packet, SUCCESS) === undefined ? undefined : transactionOf(packet);
 }
@@ -77,11 +71,7 @@ export class StunResponder {
   #second = 0;
   #count = 0;
 
-  /**
-   * The response to a packet.
-   * @returns `undefined` if the packet is no plain binding request, or above the rate limit: the source may be spoofed,
-   *   and a response is larger than its request
-   */
+  /** The response to a plain binding request. Rate-limited: the source may be spoofed, and the response is larger. */
   to(packet: Buffer, { host, port }: { readonly host: string; readonly port: number }): Buffer | undefined {
     const attributes = attributesOf(packet, REQUEST);
     const ip = parseIp(host);
@@ -144,10 +134,7 @@ function isGenuine(packet: Buffer, integrity: Buffer | undefined, password: stri
   return timingSafeEqual(integrityOf(before, password), integrity);
 }
 
-/**
- * Computes the value of STUN's MESSAGE-INTEGRITY attribute: an HMAC of the message's bytes before that attribute. For
- * the HMAC, the length field in the message's header is set as if the attribute were already appended (RFC 8489, 14.5).
- */
+/** MESSAGE-INTEGRITY: an HMAC of all preceding bytes, whose length field includes the attribute (RFC 8489, 14.5). */
 function integrityOf(before: Buffer, password: string): Buffer {
   return createHmac('sha1', password)
     .update(withLength(before, before.length + 4 + INTEGRITY_BYTES))

@@ -12,10 +12,7 @@ import { ignore, LOOPBACK, EndpointUdpProxy } from './loopback-udp-proxy.ts';
 import { StunResponder } from './stun.ts';
 import type { UdpSockets } from './udp-sockets.ts';
 
-/**
- * A listener's handlers: one for ordinary inbound connections, and one for callers that use this node as a circuit
- * relay.
- */
+/** Handlers of inbound connections, and of dials of relay paths. */
 export interface InboundHandlers {
   onConnection(connection: Connection): void;
   readonly onVisitor: ((visitor: Visitor) => void) | undefined;
@@ -29,10 +26,7 @@ export class UdpMultiplexer {
   readonly #stun = new StunResponder();
   /** For each caller's source address, the UDP proxy that forwards its packets to its native WebRTC endpoint. */
   readonly #proxies = new Map<string, EndpointUdpProxy>();
-  /**
-   * The callbacks for incoming connections, set by the listener that currently uses these UDP sockets. `undefined` once
-   * that listener has closed. The sockets stay open after that for as long as existing connections use them.
-   */
+  /** The current listener's handlers. Undefined after the listener has closed, while its connections stay open. */
   reception: InboundHandlers | undefined;
   readonly #onEmpty: () => void;
 
@@ -65,8 +59,7 @@ export class UdpMultiplexer {
     const caller = this.reception === undefined ? undefined : this.#validator.received(packet, from);
     if (caller === undefined) return;
     const proxies = [...this.#proxies.values()];
-    // A dialling peer with several network interfaces sends the same ICE connectivity check from each of its addresses.
-    // Open a connection only for the first of those addresses.
+    // A multihomed caller sends the same check from each of its addresses, and gets one proxy.
     if (
       proxies.some((other) => other.caller.called === caller.called) ||
       !makeRoom(
@@ -96,8 +89,7 @@ export class UdpMultiplexer {
     if (this.reception === undefined) return proxy.end();
     const { onConnection, onVisitor } = this.reception;
     if (relayPath === '' || onVisitor === undefined) return void this.#connect(proxy, onConnection);
-    // The peer has dialled this node as a circuit relay, so the relay decides whether to admit it. A refusal sends
-    // nothing: the peer gets no response, and its dial times out.
+    // A refused caller gets no response, and times out.
     onVisitor({
       path: relayPath,
       remoteHost: host,
@@ -107,8 +99,7 @@ export class UdpMultiplexer {
   }
 
   /**
-   * Opens a WebRTC endpoint on the loopback interface for one peer that is dialling this node.
-   * @param proxy forwards that peer's packets between the listener's single public UDP port and the new endpoint
+   * Opens a local WebRTC endpoint, bound to loopback, for the dialling peer whose packets `proxy` forwards.
    * @returns the connection, or `undefined` if the system lacks the resources
    */
   #connect(proxy: EndpointUdpProxy, onOpen: (connection: Connection) => void): Connection | undefined {
@@ -124,8 +115,7 @@ export class UdpMultiplexer {
       proxy.opened();
       if (proxy.connection !== undefined) onOpen(proxy.connection);
     };
-    // Make up the dialler's WebRTC offer, since there is no signalling. Its DTLS fingerprint is unknown, and zeros
-    // stand in for it. That is safe, because the Noise handshake authenticates the dialler afterwards.
+    // The Noise handshake authenticates the caller, so its DTLS fingerprint is a placeholder.
     const offer = {
       name,
       password,
@@ -151,10 +141,7 @@ export class UdpMultiplexer {
   }
 }
 
-/**
- * The ICE password of a listener: the fingerprint of its certificate, which is part of its address. So only callers
- * that know the whole address pass the connectivity check.
- */
+/** A listener's ICE password: its fingerprint. Only callers that know the whole address pass the connectivity check. */
 export function passwordOf({ fingerprint }: Pick<Certificate, 'fingerprint'>): string {
   return fingerprint.toString('hex');
 }

@@ -11,19 +11,13 @@ import { onWake } from '../../base/platform/wake-detector.ts';
 import type { UdpSender } from './source-address-validation.ts';
 import { ignore, reply } from './loopback-udp-proxy.ts';
 
-/**
- * The most IP addresses of this machine that each get a UDP socket (our choice). The addresses that peers are likeliest
- * to reach are bound first. Most further ones belong to the virtual networks of containers.
- */
+/** The most local addresses with a socket each, the likeliest first (our choice: most others are of containers). */
 const MAX_OWN = 16;
 
 export class UdpSockets {
   /** The packet handler. Set it in the event-loop turn in which `open` resolves, or packets are lost. */
   onPacket: (packet: Buffer, from: UdpSender) => void = ignore;
-  /**
-   * The socket bound to the requested host, which may be a wildcard such as `0.0.0.0`. It receives the packets for all
-   * local IP addresses that have no socket of their own.
-   */
+  /** The socket bound to the requested host. It receives all packets that no per-address socket takes. */
   readonly #main: Socket;
   /** A socket for each local IP address, so that a reply can leave from the address that received the request. */
   readonly #own = new Map<string, Socket>();
@@ -37,16 +31,11 @@ export class UdpSockets {
     follow();
   }
 
-  /**
-   * Opens a UDP port at `host`, or at all local addresses if `host` is a wildcard.
-   * @throws NodeJS.ErrnoException
-   */
+  /** @throws NodeJS.ErrnoException */
   static async open(host: string, port: number): Promise<UdpSockets> {
     const first = await bind(host, port);
     if (host !== '0.0.0.0' && host !== '::') return new UdpSockets(first, () => []);
-    // The first socket was bound exclusively, which proved that no other program has this UDP port. Now close it and
-    // bind the port again with `reuseAddr`, so that one socket for each local IP address can share it. Binding with
-    // `reuseAddr` from the start would not have noticed another program.
+    // The exclusive bind proved that no other program has the port. A bind with `reuseAddr` would not have noticed.
     const { port: free } = first.address();
     await new Promise<void>((resolve) => first.close(resolve));
     const hosts = (): readonly string[] => localHosts().filter((own) => host === '::' || isIPv4(own));
@@ -57,10 +46,7 @@ export class UdpSockets {
     return this.#main.address().port;
   }
 
-  /**
-   * Sends a packet from the local address at which the packets of `to` arrived, so that its NAT and ICE accept the
-   * reply.
-   */
+  /** Sends a packet from the local address to which the receiver wrote. */
   send(packet: Buffer, to: UdpSender): void {
     const own = this.#own.get(to.asked ?? '');
     if (own !== undefined) return reply(own, packet, to);
@@ -101,10 +87,7 @@ function typeOf(host: string): 'udp4' | 'udp6' {
   return isIPv6(host) ? 'udp6' : 'udp4';
 }
 
-/**
- * Creates a UDP socket, and resolves once it is bound.
- * @throws NodeJS.ErrnoException
- */
+/** @throws NodeJS.ErrnoException */
 function bind(host: string, port: number, reuseAddr = false): Promise<Socket> {
   return new Promise((resolve, reject) => {
     const socket = createSocket({ type: typeOf(host), reuseAddr });

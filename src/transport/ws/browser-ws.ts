@@ -10,16 +10,10 @@ import type { PlainWebSocket } from './plain-web-socket.ts';
 /** WebSocket close codes (RFC 6455, 7.4.1). */
 const NORMAL_CLOSURE = 1000;
 const ABNORMAL_CLOSURE = 1006;
-/**
- * The most bytes buffered before the connection has a listener, since a browser cannot pause a WebSocket. A peer's side
- * of the handshake is far smaller.
- */
+/** The most bytes buffered before there is a listener, since a browser cannot pause. A handshake is far smaller. */
 const MAX_EARLY_BYTES: number = 1024 * 1024;
 
-/**
- * The default transport, for `ws://` and `wss://` addresses. It accepts the options of the Node version, and ignores
- * them.
- */
+/** The default transport, for `ws://` and `wss://` addresses. A browser ignores Node's options. */
 export function wsTransport(_options: WsTransportOptions = {}): Transport {
   return {
     schemes: ['ws', 'wss'],
@@ -127,11 +121,7 @@ class BrowserConnection implements Connection {
     if (this.#earlyBytes > MAX_EARLY_BYTES) this.#end('too-early');
   }
 
-  /**
-   * Closes the WebSocket, and tells this connection's listener on the next turn of the event loop that it has closed.
-   * It does not wait for the `close` event: a browser cannot abort a WebSocket, so that event depends on the peer's
-   * reply.
-   */
+  /** Reports the close without waiting for the other end. A browser can only close a WebSocket gracefully. */
   #end(reason: string): void {
     if (this.#endReason !== undefined) return;
     this.#endReason = reason;

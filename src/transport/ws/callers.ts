@@ -27,10 +27,7 @@ export class Callers {
     return caller;
   }
 
-  /**
-   * Counts a socket of `host`. A proxy that names no caller stands for many, and has no limit.
-   * @returns the function to call when the socket has closed, or `undefined` if the range is at its limit
-   */
+  /** Counts a socket of `host`, and returns its release, or `undefined` at the limit. An anonymous proxy has none. */
   admit(host: string): (() => void) | undefined {
     const prefix = hostPrefix(host);
     const count = this.#sockets.get(prefix) ?? 0;

@@ -7,9 +7,8 @@ import type { Address } from '../address/address.ts';
 export const SUBPROTOCOL = 'hearsay.v1';
 
 /**
- * The longest WebSocket frame to send. Some HTTP proxies close a connection that carries long frames; those of large
- * cloud providers do so at 32 KiB. In Node, a longer message is split into several frames. Browsers and Bun cannot
- * split one, so they send no message longer than this.
+ * The longest WebSocket frame to send. Some proxies cut a connection at long frames, those of large clouds at 32 KiB.
+ * Node fragments longer messages. Browsers and Bun cannot fragment, so their messages stay this short.
  */
 export const MAX_WS_FRAME_BYTES: number = 16 * 1024;
 
@@ -82,10 +81,7 @@ export type WsRefusal =
   | 'plain-http'
   | 'too-many-sockets';
 
-/**
- * Parses an address, which must begin with `ws://` or `wss://`.
- * @throws HearsayError `HEARSAY_BAD_ADDRESS`
- */
+/** @throws HearsayError `HEARSAY_BAD_ADDRESS` */
 export function wsAddress(text: string): Address {
   const address = parseAddress(text);
   if (address.scheme === 'ws' || address.scheme === 'wss') return address;

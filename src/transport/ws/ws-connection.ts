@@ -31,9 +31,7 @@ export class WsConnection implements Connection {
   readonly #isClient: boolean;
   #isHeld = false;
   #listener: ConnectionListener | undefined;
-  /**
-   * Why the connection ended, as reported to `onClose`. Once set it never changes, and no more messages are delivered.
-   */
+  /** Why the connection ended. The first reason counts, and no more messages are delivered. */
   #endReason: string | undefined;
   #closed = false;
   #onSent: (() => void) | undefined;
@@ -44,13 +42,11 @@ export class WsConnection implements Connection {
     this.remoteHost = remoteHost;
     this.#socket = socket;
     this.#webSocket = webSocket;
-    // Pause the socket until the `listen` method attaches a listener. Meanwhile incoming data wait in TCP's buffers,
-    // and TCP's flow control slows the sender, so this class needs no buffer of its own.
+    // Until there is a listener, TCP holds the data and slows the sender, so no buffer is needed.
     webSocket.pause();
     webSocket.on('message', (data, isBinary) => (isBinary ? this.#onMessage(data as Buffer) : this.#end('text-frame')));
-    // On an error, such as a peer's violation of the WebSocket protocol, destroy the socket without a closing
-    // handshake. The error code of the `ws` package, such as WS_ERR_UNSUPPORTED_MESSAGE_LENGTH, becomes the reason for
-    // the close.
+    // A peer that breaks the protocol gets no closing handshake. The code comes from ws, such as
+    // WS_ERR_UNSUPPORTED_MESSAGE_LENGTH.
     webSocket.on('error', (error: NodeJS.ErrnoException) => this.#end(error.code ?? 'lost'));
     webSocket.once('close', (code) => this.#onClose(code));
   }
@@ -80,8 +76,7 @@ export class WsConnection implements Connection {
   /** Sends a message through the `ws` package, which buffers the bytes until the operating system has taken them. */
   #queue(message: Uint8Array): void {
     if (message.length > MAX_WS_FRAME_BYTES) this.#hold();
-    // Send a long message in fragments, because some HTTP proxies cut a connection at long WebSocket frames. The
-    // longest message makes four fragments, and every node accepts up to 16.
+    // A message makes at most four fragments, and every node accepts 16.
     let at = 0;
     for (; !SENDS_WHOLE && message.length - at > MAX_WS_FRAME_BYTES; at += MAX_WS_FRAME_BYTES)
       this.#webSocket.send(message.subarray(at, at + MAX_WS_FRAME_BYTES), { fin: false });
@@ -92,10 +87,7 @@ export class WsConnection implements Connection {
     });
   }
 
-  /**
-   * Corks the socket until the next tick, so that all fragments leave in one system call, which wakes the receiver
-   * once.
-   */
+  /** Corks the socket until the next tick, so that all frames leave in one system call: each wakes the receiver. */
   #hold(): void {
     if (this.#isHeld || this.#socket === null) return;
     this.#isHeld = true;

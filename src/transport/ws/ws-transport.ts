@@ -21,8 +21,7 @@ export function wsTransport(options: WsTransportOptions = {}): Transport {
   if (page) expectFunction('page', page);
   if (onRefused) expectFunction('onRefused', onRefused);
   const isText = (value: unknown): boolean => typeof value === 'string';
-  // Accept a single string in place of a list, and wrap it in one. Left as a string, it would make the later check
-  // `list.includes(value)` match any substring.
+  // `includes` of a single string would match every part of it, so that becomes a list.
   const listOf = (field: string, given: readonly string[]): readonly string[] => {
     const list = [given].flat();
     expect(list.every(isText), field, 'to be a list of strings', given);

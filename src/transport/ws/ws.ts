@@ -29,10 +29,7 @@ import type { PlainWebSocket } from './plain-web-socket.ts';
 import { WsConnection } from './ws-connection.ts';
 
 const DEFAULT_MAX_SOCKETS = 1024;
-/**
- * The share of `maxSockets` that sockets may take before they have upgraded from HTTP to WebSocket (our choice). With
- * the default limits, the other three quarters are still three times as many sockets as a node may have links.
- */
+/** The share of `maxSockets` for sockets that have not upgraded (our choice: the rest are three for each link). */
 const PENDING_UPGRADE_SHARE = 1 / 4;
 
 /** Options of `ws` for both clients and servers. */
@@ -41,19 +38,15 @@ const SOCKET_OPTIONS = {
   perMessageDeflate: false,
   /** The most WebSocket frames in one message. A hearsay node sends at most four. */
   maxFragments: 16,
-  /**
-   * The most socket reads over which one WebSocket frame may be spread. The largest frame takes 123 of TCP's smallest
-   * segments (536 bytes), and the limit is about twice that.
-   */
+  /** The most socket reads for one frame: twice the 123 smallest TCP segments (536 bytes) that the largest takes. */
   maxBufferedChunks: 256,
   /** How long a slow reader may take to answer our close, in ms. */
   closeTimeout: 10_000,
 };
 
 /**
- * Limits of the HTTP request that opens a connection, in ms and bytes. The three times are far below Node's defaults:
- * 60 s for the headers, 300 s for the whole request, and 30 s between checks of those timeouts. The header size stays
- * at Node's default, because a browser also sends the cookies of other servers on this host.
+ * Limits of the upgrade request, in ms and bytes. The times are far below Node's defaults. The header size is Node's,
+ * since a browser also sends the cookies of other servers on this host.
  */
 const HTTP_OPTIONS = {
   headersTimeout: 5_000,
@@ -64,10 +57,7 @@ const HTTP_OPTIONS = {
 
 /** The largest HTTP response header that a dial accepts. */
 const MAX_ANSWER_BYTES = 4_096;
-/**
- * The most IP addresses of one host name to dial (our choice). Attempts start 250 ms apart, so the last starts within
- * 2 s, well before the dial times out at 5 s.
- */
+/** The most IP addresses of one host name to dial (our choice: a dial lasts 5 s, and attempts start 250 ms apart). */
 const MAX_IPS = 8;
 /** A dial fails after this much silence. The abort signal limits the dial as a whole. */
 const DIAL_SILENCE_MS = 5_000;
@@ -104,17 +94,11 @@ export async function openWebSocket(url: string, subprotocol: string, maxPayload
   return new WebSocket(url, subprotocol, options) as PlainWebSocket;
 }
 
-/**
- * A listener's handlers: one for ordinary inbound connections, and one for callers that use this node as a circuit
- * relay.
- */
+/** Handlers of inbound connections, and of dials of relay paths. */
 interface InboundHandlers {
   onConnection(connection: Connection): void;
   readonly onVisitor: ((visitor: Visitor) => void) | undefined;
-  /**
-   * The host names in the node's option `announce`. If the web page that this node serves was loaded from one of them,
-   * that page may dial the node.
-   */
+  /** Announced hosts, from which the page that this node serves may be loaded. */
   readonly hosts: ReadonlySet<string>;
 }
 
@@ -236,10 +220,7 @@ function acceptUpgrades(
   });
 }
 
-/**
- * Matches the origin of a web page that is served from the browser's own computer, as by a development server. Such a
- * page may dial this node, since any program on that computer could do so directly anyway.
- */
+/** Origins on the browser's own computer, such as `npm run dev`. Local programs could dial this node anyway. */
 const OWN_COMPUTER = /^https?:\/\/(localhost|127\.0\.0\.1|\[::1\])(:\d+)?$/;
 
 /**
@@ -254,8 +235,7 @@ export function isForeignPage(
 ): boolean {
   if (origin === undefined || OWN_COMPUTER.test(origin)) return false;
   if (origins.includes(origin) || origins.includes('*')) return false;
-  // A web page that this node serves may dial it. If the page was loaded from one of the node's public host names
-  // (option `announce`), recognise it by the `Origin` header alone, because a reverse proxy may rewrite `Host`.
+  // The node's own page at an announced name is recognised by `Origin` alone, because a proxy may rewrite `Host`.
   if (page !== undefined && URL.canParse(origin) && hosts.has(new URL(origin).hostname)) return false;
   const name = host.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1');
   const isOurs = page !== undefined && [`http://${host}`, `https://${host}`].includes(origin) && isIP(name) > 0;
@@ -303,9 +283,8 @@ function bind(server: Server, at: Address): Promise<void> {
 }
 
 /**
- * Dials the IP addresses of a host name with Happy Eyeballs (RFC 8305). Node's built-in implementation will not do: it
- * abandons each address except the last after 250 ms, which is too short for a distant host, and the last may be an
- * IPv6 address on a network without IPv6.
+ * Dials the IP addresses of a host name with Happy Eyeballs. Node's own version gives up each address but the last
+ * after 250 ms, which no distant host can meet, and the last may be an IPv6 address on a network without IPv6.
  */
 async function dialName(
   ws: typeof Ws,
@@ -376,8 +355,7 @@ function dial(
     webSocket.once('unexpected-response', (_request, response) => {
       const { statusCode = 0 } = response;
       const answered = new Error(`Answered with HTTP status ${statusCode}`);
-      // A reverse proxy in front of an offline node answers with 5xx, or with 404 if it has a route only while the node
-      // runs. Any other HTTP status means that the server is not hearsay.
+      // A reverse proxy answers for an offline node with 5xx or 404. Any other status means that it is not hearsay.
       if (statusCode >= 500 || statusCode === 404) fail(answered);
       else notHearsay(answered);
       webSocket.terminate();
@@ -389,19 +367,17 @@ function dial(
 }
 
 /**
- * Sets the masking key of outgoing WebSocket frames (RFC 6455, 5.3) to zero, which saves the work of masking. Random
- * keys exist so that a web page cannot fool an HTTP proxy by choosing the bytes that a browser sends (RFC 6455, 10.3).
- * No attacker can choose the bytes that this node sends: the first handshake message consists of the protocol versions
- * and random-looking key material, and all data after the handshake are encrypted.
+ * Leaves the mask of outgoing frames (RFC 6455, 5.3) at zero, which saves the work of masking. Random masks keep a web
+ * page from choosing the bytes that a browser sends, to fool a proxy (10.3). Nobody can choose this node's bytes: they
+ * are encrypted, and the hello is random.
  */
 function noMask(mask: Buffer): void {
   mask.fill(0);
 }
 
 /**
- * Whether a dial error means that a server answered, but is not a hearsay node: it does not speak HTTP or TLS, or its
- * response to the WebSocket upgrade request is invalid. Errors from the `ws` package have no `code`, so they are
- * recognised by their message.
+ * Whether the other end answered, but not as hearsay does: without HTTP, without TLS, or with a wrong upgrade (errors
+ * of `ws` have no code).
  */
 function isForeignAnswer(cause: unknown): boolean {
   const { code, message } = cause as NodeJS.ErrnoException;

@@ -24,10 +24,7 @@ export class ContactBook {
     return this.#entries;
   }
 
-  /**
-   * The number of peers in this address book that have been neighbours of this node. They come first in
-   * {@link entries}, before the peers that this node has only heard of.
-   */
+  /** How many entries, counted from the first, are former neighbours. */
   get workedCount(): number {
     return this.#worked;
   }
@@ -46,19 +43,14 @@ export class ContactBook {
     if (at < 0 && this.#entries.length < this.#max) at = this.#entries.push(contact) - 1;
     else if (at < 0 && this.#worked < this.#max) at = this.#worked + random.below(this.#max - this.#worked);
     if (at < 0) return false;
-    // The list has former neighbours first, so the contact is placed right after them. The entry that was there moves
-    // to the index `at`: the contact's old position, a new one at the end, or that of an entry which is evicted.
+    // The contact becomes the last of the former neighbours. The entry in that position moves to the freed slot.
     this.#entries[at] = this.#entries[this.#worked] as OverlayContact;
     this.#entries[this.#worked] = contact;
     this.#worked += 1;
     return true;
   }
 
-  /**
-   * Adds a member that was read from disk. Members must be restored in the order in which they were saved, which has
-   * former neighbours first.
-   * @param worked whether the member is a former neighbour
-   */
+  /** Adds a saved entry. Call it in the order of {@link entries}. */
   restore(contact: OverlayContact, worked: boolean): void {
     const before = this.#entries.length;
     if (this.heardOf(contact) && worked && this.#worked === before) this.#worked += 1;

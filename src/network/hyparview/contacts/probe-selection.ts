@@ -12,15 +12,9 @@ import { ENOUGH_NEIGHBORS } from '../protocol/neighbor-search.ts';
 
 const PROBE_INTERVAL_MS = 60_000;
 const PROBE_SPREAD_PERCENT = 50;
-/**
- * A probe is a Neighbor request that heals a possible partition. One that is unlikely to help, as when this node has
- * enough neighbours, is sent one time in this many (our choice).
- */
+/** Probes that are rarely useful happen one time in this many (our choice). */
 export const RARE_PROBE_ODDS = 8;
-/**
- * To heal partitions, a timer periodically asks a member from the topic's address book to become a neighbour. If the
- * book has at most this many members, it does so every time. With more, it does so with probability 10 / members.
- */
+/** A book with more entries than this is probed with a probability of 10 / entries. */
 const ALWAYS_PROBE_ENTRIES = 10;
 
 /** The time until this node next asks a member from the topic's address book to become a neighbour: 30 to 90 s. */
@@ -28,10 +22,7 @@ export function probeDelayMs(random: Random): number {
   return jittered(PROBE_INTERVAL_MS, PROBE_SPREAD_PERCENT, random);
 }
 
-/**
- * Picks a random member from a topic's address book, which is no neighbour yet, to ask to become one. Returns
- * `undefined` to skip this round.
- */
+/** A random entry to probe that is no neighbour, or `undefined` to probe none this time. */
 export function pickProbe(
   book: readonly OverlayContact[],
   isNeighbor: (peer: PeerId) => boolean,
@@ -45,13 +36,8 @@ export function pickProbe(
 }
 
 /**
- * Whether to send a HyParView Neighbor request to a peer that another node has introduced by rendezvous, and that may
- * or may not be in the topic.
- *
- * While this node has too few neighbours, it asks every introduced peer. If it stopped at the first member of the
- * topic, the introducing node could infer that the last peer asked is a member. With enough neighbours, it asks only
- * occasionally, in case the topic's overlay is partitioned. Peers that are already known to be members are asked too,
- * since they can replace neighbours that forward nothing.
+ * Whether to probe an introduced peer, which need not be in the topic. With too few neighbours always, so that the
+ * introducer cannot tell which one was a member. Otherwise occasionally, against partitions and silent neighbours.
  */
 export function shouldProbeStranger(neighbors: number, random: Random): boolean {
   return neighbors < ENOUGH_NEIGHBORS || random.below(RARE_PROBE_ODDS) === 0;

@@ -9,28 +9,16 @@ import { MAX_CONTACTS } from '../config.ts';
 
 /** The interval between two introductions to one peer, each of up to 8 others (our choice). */
 export const INTRODUCE_MS = 2_000;
-/**
- * The interval between two attempts to join an overlay through peers that a bootstrap node or a pal has introduced in
- * answer to a `Seek`. It keeps pace with one introducer, which names up to 8 peers every 2 s.
- */
+/** The interval between two probes of introduced strangers, which matches the rate of one introducer. */
 export const PROBE_STRANGER_MS = 250;
 
 interface Seeker {
-  /**
-   * This node numbers the requests for introductions to other peers (`Seek` messages) in the order in which they
-   * arrive. This is the number of this peer's latest request.
-   */
+  /** The seeker's sequence number. Each new or repeated Seek gets the next one. */
   readonly number: number;
   readonly isDialable: boolean;
-  /**
-   * Whether the peer that asks for introductions is a pal of this node. This node introduces its pals only to each
-   * other, so that strangers do not learn who they are.
-   */
+  /** Pals are introduced only to pals, so that strangers do not learn this node's pals. */
   readonly isPal: boolean;
-  /**
-   * How far the introductions to this peer have got. Requests for introductions (Seek) are numbered in order of
-   * arrival, and the senders of all requests up to this number have been introduced to this peer, or skipped.
-   */
+  /** The highest sequence number that has been considered for introductions to this seeker. */
   toldTo: number;
 }
 
@@ -49,10 +37,7 @@ export class RendezvousIntroducer {
   readonly #seekers = new Map<PeerId, Seeker>();
   #last = 0;
 
-  /**
-   * Records a peer's request for introductions (Seek). A peer asks again when it has a new topic or address, and is
-   * then introduced anew.
-   */
+  /** Registers a seeker. A peer seeks again when it has a new topic or address, and is then introduced anew. */
   seeks(peer: PeerId, isDialable: boolean, isPal: boolean): void {
     this.#last += 1;
     this.#seekers.delete(peer);

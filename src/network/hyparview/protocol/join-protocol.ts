@@ -20,10 +20,7 @@ export class JoinProtocol {
   readonly #views: PartialViews;
   readonly #search: NeighborSearch;
   readonly #neighborProtocol: NeighborProtocol;
-  /**
-   * The times at which this node recently accepted a HyParView Join although its active view was full, and so had to
-   * evict a neighbour. They enforce the rate limit on such evictions, the option `joinsPerSecond`.
-   */
+  /** Times of the latest Joins that displaced a neighbour. At most `joinsPerSecond`. */
   #joinTimes: number[] = [];
 
   constructor(
@@ -41,18 +38,15 @@ export class JoinProtocol {
   }
 
   /**
-   * Handles a Join as in HyParView: the newcomer enters the active view, and one ForwardJoin random walk starts for
-   * each other neighbour. We add three things to the paper's protocol. The newcomer gets a reply that lists other
-   * members, and only a limited number of Joins per second may evict a neighbour from a full view (test/rules.md#h16).
-   * A Join from a current neighbour, as after its restart, is accepted (test/rules.md#h12).
+   * Handles a Join as in HyParView: the newcomer gets a slot, and one ForwardJoin starts for each other neighbour.
+   * hearsay adds the reply and the rate limit (test/rules.md#h16), and that a neighbour may join again
+   * (test/rules.md#h12).
    */
   onJoin(from: PeerId, { generation, leaf, record }: Join): void {
     const { active } = this.#views;
     const contact = { peer: from, record };
-    // If this node has itself asked the joining peer to become its neighbour, and has no answer yet, both requests
-    // count as accepted (test/rules.md#h17). Each request carries a number, `generation`, that tells this neighbour
-    // relationship from earlier ones between the same peers, and both sides take the larger. If this node's request is
-    // a Join, it still waits for the reply, which lists other members of the topic.
+    // Requests that cross count as accepted (test/rules.md#h17), and both sides take the larger generation. A pending
+    // Join still awaits its JoinReply, which brings contacts.
     const crossing = this.#search.requests.get(from);
     const accepted = this.#views.mayAdmit(from, leaf) && (leaf || crossing !== undefined || this.#hasRoom(from));
     if (accepted) {
@@ -65,13 +59,9 @@ export class JoinProtocol {
       accepted,
       contacts: accepted ? this.#views.replyFor(from, MAX_CONTACTS) : this.#views.hostsFor(from),
     });
-    // No ForwardJoin walks start for a leaf, which cannot be dialled. Nor do they in a small topic, where the JoinReply
-    // names enough members for the newcomer to find neighbours itself.
+    // No walks for a leaf, which cannot be dialled, nor in a small topic, where the JoinReply names enough members.
     if (!accepted || leaf || this.#views.isSmall) return;
-    // Announce the newcomer by random walks of ForwardJoin messages. As in the HyParView paper, there are as many walks
-    // as this node has neighbours besides the newcomer. Unlike in the paper, each walk prefers neighbours that have
-    // been linked for a long time, because an attacker who floods the overlay with Join requests holds most of the
-    // recent links (test/rules.md#anchors).
+    // As many walks as in the paper, but through old links: a Join flood holds the young ones (test/rules.md#anchors).
     for (const { contact: neighbor } of active.members) {
       if (neighbor.peer === from) continue;
       const next = active.nextHop(from, from, this.#step.nowMs) as NeighborLink;
@@ -83,11 +73,7 @@ export class JoinProtocol {
     }
   }
 
-  /**
-   * Handles a JoinReply, by which a peer accepts or refuses this node's request to join the overlay, and lists other
-   * members that this node can contact. This message is an addition to the protocol in the HyParView paper
-   * (test/rules.md#h3, test/rules.md#h16).
-   */
+  /** A JoinReply names other members. HyParView has no such reply (test/rules.md#h3, test/rules.md#h16). */
   onJoinReply(from: PeerId, { generation, accepted, contacts }: JoinReply): void {
     const request = this.#search.requests.get(from);
     if (request === undefined || request.generation !== generation)
@@ -98,18 +84,14 @@ export class JoinProtocol {
       this.#views.release(from);
       return this.#search.redirected(from, candidates);
     }
-    // The peer has accepted this node's Join, so add it to the active view. It may be there already, if it asked to
-    // become a neighbour while the Join was on its way.
+    // If the peer's own request crossed the Join, the peer is a neighbour already.
     if (!this.#views.isNeighbor(from)) this.#search.link(request.contact, false, generation);
     return this.#search.joined();
   }
 
   /**
-   * Handles a ForwardJoin, the HyParView message that announces a newcomer along a random walk. If the walk has exactly
-   * `passiveWalkHops` hops left (the HyParView paper's Passive Random Walk Length), this node adds the newcomer to its
-   * passive view. If the walk ends here, this node sends the newcomer a Neighbor request, whereas the paper adds it to
-   * the active view without asking (test/rules.md#h3). A walk ends when it has no hops left or no other neighbour to go
-   * to (test/rules.md#h1), and each node caps the remaining hops at its own maximum (test/rules.md#h2).
+   * Handles a ForwardJoin. With PRWL hops left, the newcomer enters the passive view. Where the walk ends
+   * (test/rules.md#h1, test/rules.md#h2), it is asked to be a neighbour; the paper adds it unasked (test/rules.md#h3).
    */
   onForwardJoin(from: PeerId, { joiner, ttlHops }: ForwardJoin): void {
     const { active } = this.#views;
@@ -128,9 +110,8 @@ export class JoinProtocol {
   }
 
   /**
-   * Whether a newcomer gets a slot in the active view. If the view is full, only `joinsPerSecond` newcomers a second
-   * may displace a neighbour. Without that limit, many joins through one contact would partition the topic
-   * (test/rules.md#h16).
+   * Whether a newcomer gets a slot, by the rate limit on displacing joins. Without the limit, many joins through one
+   * contact would split the topic into islands (test/rules.md#h16).
    */
   #hasRoom(peer: PeerId): boolean {
     if (!this.#views.active.isFull || this.#views.isNeighbor(peer)) return true;

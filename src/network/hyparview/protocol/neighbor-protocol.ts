@@ -15,9 +15,7 @@ export class NeighborProtocol {
   readonly #step: StepContext;
   readonly #views: PartialViews;
   readonly #search: NeighborSearch;
-  /**
-   * The latest peer whose Neighbor request was refused. The next refused peer is told of it, so that the two can link.
-   */
+  /** The most recently refused peer, which is offered to the next one that is refused. */
   #lastRefused: { readonly contact: OverlayContact; readonly atMs: number } | undefined;
 
   constructor(config: OverlayConfig, step: StepContext, views: PartialViews, search: NeighborSearch) {
@@ -37,10 +35,8 @@ export class NeighborProtocol {
     const contact = { peer: from, record };
     const crossing = this.#search.requests.get(from);
     if (crossing !== undefined) {
-      // This node and the peer have asked each other at the same time to become neighbours, so both requests count as
-      // accepted without a reply. Each request proposes a number (`generation`) that tells the new link from earlier
-      // ones between the two, and both sides take the larger. If this node's request is HyParView's Join message, it
-      // stays pending, because the peer still answers it with a list of other members.
+      // Requests that cross count as accepted without a reply, and both sides take the larger generation. A pending
+      // Join still awaits its JoinReply, which brings contacts.
       if (crossing.purpose !== 'join') this.#search.requests.take(from);
       return this.#onGranted(crossing, Math.max(crossing.generation, generation), null);
     }
@@ -54,8 +50,7 @@ export class NeighborProtocol {
         offer: leaf || this.#views.isDismissed(from) ? null : this.#pairUp(contact),
       });
     const displaced = this.#search.link(contact, leaf, generation, priority === 'probe');
-    // Accepting a request of the priority `probe`, which heals partitions, may displace a neighbour at each end. So the
-    // reply names the neighbour displaced here, and the two displaced peers can link to each other.
+    // A probe may displace a neighbour at each end, so the reply names this one, and the two can link.
     return this.#step.send(from, {
       type: 'NeighborReply',
       generation,
@@ -79,8 +74,7 @@ export class NeighborProtocol {
 
   /**
    * Handles an answer to a request that timed out or was never made (test/rules.md#h13). An acceptance from a neighbour
-   * updates the generation, the number that identifies the neighbour link. An acceptance from any other peer is
-   * answered with a Disconnect.
+   * updates the link's generation; from any other peer it is answered with a Disconnect.
    */
   onLateReply(from: PeerId, generation: Generation, accepted: boolean, type: OverlayMessage['type']): void {
     const link = this.#views.active.get(from);
@@ -95,10 +89,8 @@ export class NeighborProtocol {
   }
 
   /**
-   * Handles HyParView's Disconnect: the neighbour moves to the passive view, unless it left the topic
-   * (test/rules.md#h6), and this node asks another peer to take its place (test/rules.md#h5). Unlike in HyParView, two
-   * peers agree on a number, the generation, each time that they become neighbours. A Disconnect with any other
-   * generation than the current one is stale, and is ignored (test/rules.md#h13).
+   * Handles a Disconnect: the neighbour moves to the passive view, unless it left the topic (test/rules.md#h6), and
+   * another peer is asked (test/rules.md#h5). One of a stale generation is ignored (test/rules.md#h13).
    */
   onDisconnect(from: PeerId, { generation, alive, offer }: Disconnect): void {
     const link = this.#views.active.get(from);
@@ -118,8 +110,7 @@ export class NeighborProtocol {
     offer: OverlayContact | null,
   ): void {
     if (priority === 'low' && this.#views.active.isFull && !this.#views.isNeighbor(contact.peer)) {
-      // The free slot of the active view was filled while the request was pending, so the new link is declined.
-      // Displacing a neighbour would only move the vacancy to that neighbour.
+      // The slot was filled meanwhile. Displacing a neighbour would only move the gap to that neighbour.
       this.#views.denyLink(contact.peer, generation);
       this.#views.release(contact.peer);
       this.#views.integrate([contact]);
@@ -128,12 +119,7 @@ export class NeighborProtocol {
     this.#search.link(contact, false, generation, purpose === 'probe', offer);
   }
 
-  /**
-   * Finds another peer to suggest to `contact`, whose Neighbor request this node refuses. Two refused peers can become
-   * each other's neighbours, since both have room in their active views (test/rules.md#offers).
-   * @returns the peer that this node refused last, if that was recent. Otherwise `null`, and `contact` is remembered as
-   *   the suggestion for the next peer that is refused
-   */
+  /** Pairs up refused peers: returns the one refused before `contact`, if recent (test/rules.md#offers). */
   #pairUp(contact: OverlayContact): OverlayContact | null {
     const before = this.#lastRefused;
     if (

@@ -18,10 +18,7 @@ import type { PendingRequest } from './pending-requests.ts';
 
 const U32 = 2 ** 32;
 const REPAIR_JITTER_PERCENT = 50;
-/**
- * The number of neighbours at which a node counts as well connected (our choice). A random graph in which every node
- * has three neighbours is almost certainly connected.
- */
+/** Neighbours that suffice for connectivity (our choice: with three each, a random overlay is connected). */
 export const ENOUGH_NEIGHBORS = 3;
 
 export class NeighborSearch {
@@ -30,10 +27,7 @@ export class NeighborSearch {
   readonly #random: Random;
   readonly #step: StepContext;
   readonly #views: PartialViews;
-  /**
-   * Peers not to ask again for now, because they did not become neighbours when asked, or dropped this node. The set is
-   * cleared at each shuffle, and at each timed retry to fill the active view.
-   */
+  /** Peers that refused or dropped this node since the last `repair` or `shuffle` timer. */
   readonly #avoided = new Set<PeerId>();
   /** Peers to send a Join to, one after another. At most 8. */
   #joinQueue: OverlayContact[] = [];
@@ -49,8 +43,7 @@ export class NeighborSearch {
     this.#step = step;
     this.#views = members;
     this.requests = new PendingRequests(config.maxRequests);
-    // Generation numbers, which identify neighbour links, start at random: a Disconnect from before a restart must not
-    // match a link from after it.
+    // Generations start at random: a Disconnect from before a restart must not match a link from after it.
     this.#generation = random.below(U32);
     this.#repairDelayMs = config.repairFirstMs;
   }
@@ -65,10 +58,7 @@ export class NeighborSearch {
     );
   }
 
-  /**
-   * Sends a Join or a Neighbor request. The caller must first check with {@link mayAsk} that the peer is eligible, and
-   * that there is room for another pending request.
-   */
+  /** Sends a Join or a Neighbor request. The caller has checked {@link mayAsk}. */
   ask(contact: OverlayContact, purpose: PendingRequest['purpose'], priority: Priority): void {
     const { role, me } = this.#views;
     this.#generation = (this.#generation + 1) % U32;
@@ -83,10 +73,7 @@ export class NeighborSearch {
     this.#setRequestsTimer();
   }
 
-  /**
-   * Makes a peer a neighbour, and resets the back-off between attempts to fill the active view.
-   * @returns the neighbour that it displaced, if any
-   */
+  /** Adds a neighbour as {@link PartialViews.link} does, and resets the repair back-off. */
   link(
     contact: OverlayContact,
     leaf: boolean,
@@ -117,16 +104,13 @@ export class NeighborSearch {
   /** A peer accepted our Join. */
   joined(): void {
     this.#joinQueue = [];
-    // In HyParView, a Join is passed on in random walks (ForwardJoin), and the peers at which they end become further
-    // neighbours of the joining node. That works only in a large topic, and never for a leaf. So a leaf, or a node in a
-    // small topic, must send Neighbor requests itself to fill its active view.
+    // ForwardJoins find neighbours only in a large topic, and never for a leaf.
     if (this.#views.role === 'leaf' || this.#views.isSmall) this.fill();
     else this.setRepair();
   }
 
   /**
-   * Sends a Neighbor request to one peer of the passive view for each free slot of the active view.
-   * @param few with fewer neighbours than this, one request has high priority
+   * Asks one candidate for each free slot. @param few with fewer neighbours than this, one request has high priority
    */
   fill(few = 1): void {
     for (let open = this.#freeSlots(); open > 0; open -= 1) {
@@ -137,9 +121,8 @@ export class NeighborSearch {
   }
 
   /**
-   * Sends Neighbor requests to fill the free slots of the active view, first to `offer`: a peer that another peer has
-   * just suggested. `offer` is skipped if it has refused this node lately. Otherwise two peers with full views could
-   * send this node back and forth between them forever.
+   * Like {@link fill}, but asks the offered peer first, unless it has refused lately: two full nodes could name each
+   * other forever.
    */
   fillWith(offer: OverlayContact | null): void {
     if (offer !== null && this.#freeSlots() > 0 && !this.#avoided.has(offer.peer) && this.mayAsk(offer))
@@ -148,20 +131,15 @@ export class NeighborSearch {
   }
 
   /**
-   * Handles a peer's refusal of this node's request to become its neighbour, normally by asking another peer at once.
-   * But in a topic with few members nearly all active views are full, and most requests fail. There, a node with at
-   * least three neighbours waits before it asks again, unless the refusal suggests a peer.
-   * @param offer the peer that the refusal suggests asking instead, if any
+   * A peer refused a Neighbor request. In a small topic nearly all active views are full, so a node with enough
+   * neighbours waits before it asks the next peer.
    */
   refused(offer: OverlayContact | null): void {
     if (offer === null && this.#hasEnoughNeighbors) this.setRepair();
     else this.fillWith(offer);
   }
 
-  /**
-   * Excludes a peer from this node's Neighbor requests until the next shuffle, or the next timed retry to fill the
-   * active view.
-   */
+  /** Does not ask this peer until the next `repair` or `shuffle` timer. */
   avoid(peer: PeerId): void {
     keepNewest(this.#avoided, this.#config.passiveViewSize + MAX_CONTACTS - 1);
     this.#avoided.add(peer);
@@ -174,9 +152,7 @@ export class NeighborSearch {
   setRepair(): void {
     if (this.#repairSet) return;
     this.#repairSet = true;
-    // A topic counts as small if this node's passive view is not full. In such a topic, three neighbours are enough to
-    // keep this node connected. But those three might not forward any rumors, so the node goes on looking for more
-    // neighbours, with the maximum back-off between attempts.
+    // Three neighbours are enough, unless they forward nothing. So the search continues, but slowly.
     const delayMs = this.#hasEnoughNeighbors ? this.#config.repairMaxMs : this.#repairDelayMs;
     this.#setTimer('repair', jittered(delayMs, REPAIR_JITTER_PERCENT, this.#random));
     this.#repairDelayMs = backoff(this.#repairDelayMs, 1, this.#config.repairMaxMs);
@@ -190,11 +166,7 @@ export class NeighborSearch {
     if (!this.#views.active.isFull) this.setRepair();
   }
 
-  /**
-   * Whether the search for more neighbours can slow down, because this node has at least three and the topic is small,
-   * meaning that its known members do not fill the passive view. In such a topic nearly all members have a full active
-   * view, so they mostly decline requests to become a neighbour. A member that gets a free slot sends a request itself.
-   */
+  /** Whether the search can slow down. In a small topic nearly all views are full, and a peer with a free slot asks. */
   get #hasEnoughNeighbors(): boolean {
     const { isSmall, active } = this.#views;
     return isSmall && active.members.length >= ENOUGH_NEIGHBORS;
@@ -209,11 +181,7 @@ export class NeighborSearch {
     this.#setRequestsTimer();
   }
 
-  /**
-   * Handles a Join or Neighbor request that got no answer, by asking the next candidate peer.
-   * @param mayLive true if the peer that did not answer may still be alive. It then stays in the passive view, but is
-   *   not asked again for a while. If false, it is removed from the passive view
-   */
+  /** A request got no answer, so the next peer is asked. `mayLive`: the silent peer stays in the passive view. */
   failed({ contact, purpose }: PendingRequest, mayLive: boolean): void {
     if (mayLive) this.avoid(contact.peer);
     else this.#views.passive.remove(contact.peer);
@@ -241,10 +209,8 @@ export class NeighborSearch {
   }
 
   /**
-   * The priority of a HyParView Neighbor request for a free slot of the active view. It is `high` if this node has
-   * fewer than `few` neighbours, which generalises HyParView's rule of high priority when the view is empty. It is
-   * `low` while another high-priority request is pending: one is enough, since the receiver must accept it even if its
-   * own active view is full.
+   * The priority of a request that fills a slot: `high` with fewer than `few` neighbours, as HyParView has it for an
+   * empty view. One such request at a time is enough, since live members do not refuse it.
    */
   #fillPriority(few: number): Priority {
     return this.#views.active.members.length < few &&
@@ -255,9 +221,7 @@ export class NeighborSearch {
 
   #nextCandidate(): OverlayContact | undefined {
     if (this.requests.isFull) return undefined;
-    // This is a shortened form of `mayAsk`, the check whether a peer may be sent a request, which took 17 % of the time
-    // of a simulation of 100,000 nodes. It need not exclude this node and its neighbours, because the passive view
-    // contains neither.
+    // A full `mayAsk` took 17 % of a simulation of 100,000 nodes, and the passive view has no self or neighbours.
     const isOpen = ({ peer }: OverlayContact): boolean => !this.#avoided.has(peer) && !this.requests.has(peer);
     return pick(this.#views.passive.contacts.filter(isOpen), this.#random);
   }

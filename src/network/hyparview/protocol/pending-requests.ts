@@ -6,9 +6,8 @@ export interface PendingRequest {
   readonly contact: OverlayContact;
   readonly generation: Generation;
   /**
-   * Why the request was sent. `join` is HyParView's Join request. The others are Neighbor requests: `fill` seeks a peer
-   * for a free slot in the active view; `welcome` goes to a newcomer whose ForwardJoin random walk ended at this node;
-   * `probe` goes to a known member of the topic outside both views, to heal a possible partition.
+   * Why the request was sent. `join` is a Join. The others are Neighbor requests: `fill` for a free slot, `welcome` at
+   * the end of a ForwardJoin, `probe` for an entry of the address book.
    */
   readonly purpose: 'join' | 'fill' | 'welcome' | 'probe';
   readonly priority: Priority;
@@ -51,10 +50,7 @@ export class PendingRequests {
     return request;
   }
 
-  /**
-   * The unanswered HyParView requests that this node sent to gain a neighbour: its Join requests, and the Neighbor
-   * requests that it sent because its active view had room.
-   */
+  /** The pending requests that may fill a free slot of the active view. */
   filling(): PendingRequest[] {
     return [...this.#open.values()].filter(({ purpose }) => purpose === 'fill' || purpose === 'join');
   }

@@ -64,10 +64,8 @@ export class ShuffleProtocol {
   }
 
   /**
-   * Handles a HyParView Shuffle message: decrements its TTL, then forwards it or, at the end of its random walk,
-   * answers it. The TTL is capped at this node's maximum (test/rules.md#h2). Unlike in HyParView, Shuffles are
-   * rate-limited per neighbour. Also, two peers use a new `generation` number each time that they become neighbours,
-   * and a Shuffle with an outdated number is ignored (test/rules.md#h13).
+   * Forwards a Shuffle, or answers it at the end of its walk. The TTL is capped (test/rules.md#h2). Unlike HyParView,
+   * this checks the generation (test/rules.md#h13) and limits each neighbour's rate.
    */
   onShuffle(from: PeerId, shuffle: Shuffle): void {
     const link = this.#views.active.get(from);
@@ -116,10 +114,7 @@ export class ShuffleProtocol {
     this.#ours = undefined;
   }
 
-  /**
-   * Answers a Shuffle, at most one per neighbour in half a shuffle interval. With more, a neighbour could fill the
-   * passive view with peers of its choice.
-   */
+  /** Answers one Shuffle per neighbour in half an interval. With more, a neighbour could fill the passive view. */
   #answer(link: NeighborLink, { origin, nonce, contacts }: Shuffle): void {
     const { peer } = link.contact;
     if (this.#step.nowMs - link.shuffledMs < this.#config.shuffleIntervalMs / 2)
@@ -136,10 +131,7 @@ export class ShuffleProtocol {
     if (this.#views.isNeighbor(previous)) this.#step.send(previous, reply);
   }
 
-  /**
-   * Adds to the passive view the contacts that a neighbour suggests as its replacements, just before it sends a
-   * Disconnect (test/rules.md#h7).
-   */
+  /** Contacts from a neighbour that is about to send a Disconnect (test/rules.md#h7). */
   #onPartingContacts(from: PeerId, contacts: readonly OverlayContact[]): void {
     const link = this.#views.active.get(from);
     if (link === undefined || link.sentParting) return this.#step.ignore(from, 'ShuffleReply', 'unknown-reply');

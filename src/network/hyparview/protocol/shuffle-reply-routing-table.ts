@@ -16,10 +16,7 @@ interface Walk {
 export class ShuffleRoutes {
   readonly #max: number;
   readonly #memoryMs: number;
-  /**
-   * The previous and next hop of each Shuffle that this node has forwarded, oldest first. An array suffices, because
-   * the list is short and usually empty.
-   */
+  /** The routes, oldest first. An array, because it is short and usually empty. */
   readonly #walks: Walk[] = [];
 
   constructor(max: number, memoryMs: number) {
@@ -27,10 +24,7 @@ export class ShuffleRoutes {
     this.#memoryMs = memoryMs;
   }
 
-  /**
-   * Records the previous and next hop of a forwarded Shuffle, so that its reply can travel back. A Shuffle that passes
-   * this node twice keeps its first previous hop, which gives the shorter way back.
-   */
+  /** Records a route. A walk that passes this node twice keeps its first return route, which is shorter. */
   remember(origin: PeerId, nonce: number, previous: PeerId, next: PeerId, nowMs: number): void {
     this.#expire(nowMs);
     for (const walk of this.#walks) {
@@ -42,9 +36,7 @@ export class ShuffleRoutes {
     this.#walks.push({ origin, nonce, previous, next, sinceMs: nowMs });
   }
 
-  /**
-   * Looks up the previous hop of a Shuffle, to which the reply from `from` must be forwarded, and forgets the route.
-   */
+  /** Returns where the reply that `from` sent goes next, and forgets the walk. */
   take(origin: PeerId, nonce: number, from: PeerId, nowMs: number): PeerId | undefined {
     this.#expire(nowMs);
     const at = this.#walks.findIndex((walk) => walk.nonce === nonce && walk.origin === origin && walk.next === from);

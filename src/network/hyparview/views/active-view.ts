@@ -17,17 +17,10 @@ export interface NeighborLink {
   generation: Generation;
   /** When this node last answered a Shuffle from the neighbour; `-Infinity` if never. */
   shuffledMs: number;
-  /**
-   * A rate-limit counter: how many HyParView Shuffle messages this neighbour has sent for this node to forward, since
-   * the time in `walksSinceMs`. The count restarts after half a shuffle interval. Shuffles above the limit are counted,
-   * but not forwarded.
-   */
+  /** Shuffles that the neighbour sent to forward since `walksSinceMs`, including those over the rate limit. */
   walks: number;
   walksSinceMs: number;
-  /**
-   * Whether the neighbour has sent the unsolicited ShuffleReply with which a peer suggests other contacts just before
-   * it disconnects. Only one is accepted per link.
-   */
+  /** Whether the neighbour has sent the contacts that precede a Disconnect. */
   sentParting: boolean;
 }
 
@@ -36,10 +29,7 @@ export class ActiveView {
   readonly #random: Random;
   /** Neighbours that are not leaves, oldest first. At most `activeViewSize`. */
   readonly #members: NeighborLink[] = [];
-  /**
-   * The peer ids of the neighbours in the array `#members`, in the same order, so that a neighbour can be found quickly
-   * by its id.
-   */
+  /** The ids of `#members`, in the same order, for a quick search. */
   readonly #peers: PeerId[] = [];
   /** Neighbours that are leaves, oldest first. At most `maxLeaves`. */
   readonly #leaves: NeighborLink[] = [];
@@ -97,11 +87,10 @@ export class ActiveView {
   }
 
   /**
-   * The next hop of a random walk: a random neighbour other than the two given, through a long-lived link if possible.
-   * HyParView takes any link, which has two drawbacks. Walks end at newcomers, which have no other links yet, so peers
-   * that joined through the same contact form a cluster. And an attacker that floods Joins holds most young links, so
-   * it captures the walks that should find neighbours for honest newcomers. Measured under that attack: with any link,
-   * 91 to 98 % of the newcomers reached the overlay; with long-lived links, all did.
+   * The next hop of a random walk: a random neighbour other than the two given, through an old link if possible.
+   * HyParView takes any link. But walks would end at newcomers, which have no other links yet, and cluster those that
+   * joined through the same contact. In a flood of Joins the attacker holds the young links, and would catch honest
+   * newcomers (measured: 91 to 98 % of them got in; with old links, all).
    */
   nextHop(except: PeerId, orExcept: PeerId, nowMs: number): NeighborLink | undefined {
     const others = this.#members.filter(({ contact: { peer } }) => peer !== except && peer !== orExcept);
@@ -112,10 +101,7 @@ export class ActiveView {
     return pick(others, this.#random);
   }
 
-  /**
-   * The neighbour to drop when a full active view must make room: a random one, or the youngest if the new neighbour
-   * comes from a probe, which heals partitions. Unlike in HyParView, the oldest links (anchors) are exempt.
-   */
+  /** The neighbour to evict: a random one, or the youngest after a probe. Unlike in HyParView, anchors are exempt. */
   evictionCandidate(which: 'any' | 'youngest', nowMs: number): NeighborLink | undefined {
     const guests = this.#members.slice(this.#anchors(nowMs));
     return which === 'any' ? pick(guests, this.#random) : guests.at(-1);

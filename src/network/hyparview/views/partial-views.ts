@@ -25,10 +25,7 @@ export class PartialViews {
   readonly #config: OverlayConfig;
   readonly #random: Random;
   readonly #step: StepContext;
-  /**
-   * For each former neighbour that was dropped for sending mostly invalid or repeated rumors, the time until which it
-   * is refused. Holds at most as many peers as the passive view, and forgets the oldest.
-   */
+  /** Until when each dismissed peer is refused. Holds the latest `passiveViewSize` peers. */
   readonly #dismissed = new Map<PeerId, number>();
   #hasChurn = true;
 
@@ -42,27 +39,17 @@ export class PartialViews {
     this.passive = new PassiveView(config.passiveViewSize, random);
   }
 
-  /**
-   * Whether the topic has so few members that this node may know them all. This is assumed while the passive view,
-   * HyParView's list of known peers that are not neighbours, is not full.
-   */
+  /** Whether the passive view has room, in which case this node may know all members. */
   get isSmall(): boolean {
     return this.passive.contacts.length < this.#config.passiveViewSize;
   }
 
-  /**
-   * How many hops this node's HyParView Shuffle messages travel, which exchange samples of known peers. One hop
-   * suffices if the topic has too few members to fill the passive view, since each neighbour then knows nearly all of
-   * them.
-   */
+  /** The TTL of this node's Shuffles. One hop suffices in a small topic, where each neighbour knows nearly everyone. */
   get shuffleHops(): number {
     return this.isSmall ? 1 : this.#config.activeWalkHops;
   }
 
-  /**
-   * Whether, since the last call, this node has learned of a new member, or a neighbour has left the topic or lost its
-   * link. Moves between the active and the passive view do not count.
-   */
+  /** Whether members came or went since the last call. Moves between the views do not count. */
   takeChurn(): boolean {
     const hadNews = this.#hasChurn;
     this.#hasChurn = false;
@@ -73,22 +60,16 @@ export class PartialViews {
     return this.active.get(peer) !== undefined;
   }
 
-  /**
-   * Whether a peer that sends a Join or a Neighbor request may become a neighbour. The caller checks separately whether
-   * the active view has room. If this node is itself a leaf, it admits nobody.
-   */
+  /** Whether a peer that asks may become a neighbour, apart from the active view's size. A leaf admits no peers. */
   mayAdmit(peer: PeerId, leaf: boolean): boolean {
     if (this.isDismissed(peer)) return false;
     return this.role === 'member' && (!leaf || this.active.get(peer)?.leaf === true || this.active.hasRoomForLeaf());
   }
 
   /**
-   * Adds a peer to the active view, as a neighbour. If the view is full, another neighbour is evicted and returned.
-   * @param isProbed whether the link comes from a probe, which heals partitions. A full active view then evicts its
-   *   most recently added neighbour, and not a random one
-   * @param offer the peer that the new neighbour evicted from its own view to make room for this node. If this node
-   *   evicts a neighbour too, it tells that neighbour about `offer`, so that the two evicted peers can link to each
-   *   other
+   * Makes a peer a neighbour, and returns the one that it displaced.
+   * @param isProbed displaces the youngest neighbour, and not a random one
+   * @param offer the peer displaced at the other end, to introduce to the one displaced here
    */
   link(
     contact: OverlayContact,
@@ -99,9 +80,7 @@ export class PartialViews {
   ): OverlayContact | null {
     const known = this.active.get(contact.peer);
     if (known !== undefined && known.leaf === leaf) {
-      // The peer is already in the active view, but may have reconnected before this node noticed that the old link was
-      // dead (test/rules.md#h12). So store the new link's generation, the number by which late messages about an
-      // earlier link are recognised and ignored.
+      // The peer may have reconnected before this node noticed that the old link was dead (test/rules.md#h12).
       known.generation = generation;
       return null;
     }
@@ -117,10 +96,7 @@ export class PartialViews {
     return displaced?.contact ?? null;
   }
 
-  /**
-   * Drops a neighbour from the active view. Before the HyParView Disconnect message, it sends the neighbour a list of
-   * other members of the overlay, from which the neighbour can choose a replacement (test/rules.md#h7).
-   */
+  /** Drops a neighbour: sends it other members to turn to (test/rules.md#h7), then the Disconnect. */
   disconnect(link: NeighborLink, reason: DownReason, offer: OverlayContact | null): void {
     const { peer } = link.contact;
     this.#step.send(peer, {
@@ -140,10 +116,7 @@ export class PartialViews {
     this.demote(link);
   }
 
-  /**
-   * Drops a neighbour that sent mostly invalid or repeated rumors, and refuses it as a neighbour for the next
-   * `config.dismissedMs` milliseconds.
-   */
+  /** Drops a useless neighbour, and refuses it for `dismissedMs`. */
   dismiss(link: NeighborLink): void {
     const { peer } = link.contact;
     this.disconnect(link, 'dismissed', null);
@@ -157,10 +130,7 @@ export class PartialViews {
     return this.#dismissed.size > 0 && (this.#dismissed.get(peer) ?? 0) > this.#step.nowMs;
   }
 
-  /**
-   * Sends HyParView's Disconnect message to a peer that has this node in its active view, when this node has no
-   * matching entry in its own.
-   */
+  /** Sends a Disconnect for a link that this node does not have. */
   denyLink(peer: PeerId, generation: Generation): void {
     this.#step.send(peer, { type: 'Disconnect', generation, alive: true, offer: null });
   }
@@ -207,9 +177,8 @@ export class PartialViews {
   }
 
   /**
-   * The contacts to send to a peer whose Join this node refuses, so that it can join through another member. Half come
-   * from the passive view, which spreads Joins over the topic's members. The other half are this node's neighbours,
-   * which are known to be alive.
+   * Contacts for a newcomer that has to join elsewhere: half from the passive view, to spread joins over the topic, and
+   * half neighbours, which are surely alive.
    */
   hostsFor(peer: PeerId): OverlayContact[] {
     return [...this.#strangersFor(peer, MAX_CONTACTS / 2), ...this.#neighborsFor(peer, MAX_CONTACTS / 2)];

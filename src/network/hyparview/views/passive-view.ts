@@ -23,10 +23,7 @@ export class PassiveView {
     return this.#indexes.has(peer);
   }
 
-  /**
-   * Adds a contact. The caller has checked that it is neither this node nor a neighbour.
-   * @param dropFirst contacts to evict first when the view is full
-   */
+  /** Adds a contact that is neither this node nor a neighbour. A full view evicts from `dropFirst` first. */
   add(contact: OverlayContact, dropFirst: readonly OverlayContact[] = []): void {
     if (this.#indexes.has(contact.peer)) return;
     if (this.#contacts.length < this.#size) this.#put(this.#contacts.length, contact);

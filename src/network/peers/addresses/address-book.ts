@@ -19,10 +19,7 @@ import { AddressRecordCache } from './verified-record-cache.ts';
 
 /** The most addresses to remember for one peer at which a dial has succeeded (our choice). */
 export const MAX_WORKED = 8;
-/**
- * The most topics whose members the address book remembers (our choice). The least recently joined topic is dropped
- * first. The limit leaves room for the 200 topics that the benchmarks run on one node.
- */
+/** The most topics to remember; the least recently joined goes first (our choice: the benchmarks use 200). */
 const MAX_TOPICS = 256;
 
 /** The result of offering an address record to the address book. `changed`: it replaced the peer's stored record. */
@@ -32,36 +29,21 @@ export type LearnResult =
 
 export interface AddressBookOptions {
   readonly self: PeerId;
-  /**
-   * The most entries in the address book for peers that are not pals (`limits.maxAddressRecords`). Pals are bounded
-   * separately, by `limits.maxPals`.
-   */
+  /** The most peers that are not pals (`limits.maxAddressRecords`). Pals are bounded by `limits.maxPals`. */
   readonly maxRecords: number;
-  /**
-   * The maximum number of members of one topic whose addresses the address book remembers (`limits.maxTopicRecords`).
-   */
+  /** The most known members of one topic (`limits.maxTopicRecords`). */
   readonly maxTopicRecords: number;
   /** Whether the user added this peer. A peer that merely added the user does not count, since anybody can. */
   isPal(peer: PeerId): boolean;
-  /**
-   * Whether this node may dial the address when it comes from a peer that is no pal. The check keeps strangers from
-   * directing dials into private networks.
-   */
+  /** Whether a stranger's address may be dialled. It keeps strangers from directing dials into private networks. */
   allows(address: string): boolean;
 }
 
 interface KnownRecord {
   readonly bytes: Uint8Array;
-  /**
-   * The time, in ms, from which the address record is certain to have expired. For a record loaded from disk, it is an
-   * upper bound: the time at which the record was stored, plus the longest lifetime of any record. So expired records
-   * can be dropped without verifying their signatures first.
-   */
+  /** The time by which the record has expired. For a saved record this is an upper bound that needs no verification. */
   readonly untilMs: number;
-  /**
-   * The decoded address record, whose signature has been verified. A record from disk is verified on the first access
-   * to this field, which gives `undefined` if that record is invalid or has expired.
-   */
+  /** The verified record, or `undefined` if the saved bytes turn out to be invalid or expired. */
   readonly read: AddressRecord | undefined;
 }
 
@@ -73,10 +55,7 @@ interface KnownPeer {
   /** When the entry was last written, ms since 1970. */
   readonly writtenMs: number;
   readonly record: KnownRecord | undefined;
-  /**
-   * The peer from which this node received the signed address record in `record`. "" if the record was loaded from
-   * disk, or came in a message of a HyParView overlay.
-   */
+  /** The peer that sent the record. "" if the record was loaded from disk, or came through an overlay. */
   readonly from: PeerId | '';
 }
 
@@ -93,10 +72,7 @@ const saved = z.object({
       record: z.nullable(z.custom<Uint8Array>(isBytes)),
     }),
   ),
-  /**
-   * The known members of each topic, listed in `peers`. The list starts with the members that have been this node's
-   * neighbours before, and `worked` is the number of those.
-   */
+  /** In each topic, the first `worked` entries of `peers` are former neighbours. */
   topics: z
     .array(
       z.object({ topic: z.string(), peers: z.array(z.custom<PeerId>(isPeerId)), worked: z.int().check(z.minimum(0)) }),
@@ -108,10 +84,7 @@ export class AddressBook {
   readonly #options: AddressBookOptions;
   readonly #reader = new AddressRecordCache();
   readonly #entries = new Map<PeerId, KnownPeer>();
-  /**
-   * The peer ids of each topic's known members, least recently used topic first. Their addresses are stored once for
-   * all topics, in `#entries`.
-   */
+  /** Each topic's known members, least recently used topic first. They hold ids only; `#entries` has the addresses. */
   readonly #topics = new Map<string, ContactBook>();
 
   constructor(options: AddressBookOptions) {
@@ -123,8 +96,8 @@ export class AddressBook {
   }
 
   /**
-   * Where to dial a peer, best first: addresses that worked, then those in its record. A stranger's private addresses
-   * are left out unless they worked, because a record must not make us dial machines behind our own firewall.
+   * Where to dial a peer, best first: addresses that worked, then those in its record. A stranger's private ones are
+   * left out unless they worked, against request forgery.
    */
   addressesOf(peer: PeerId, nowMs: number): string[] {
     const entry = this.#entries.get(peer);
@@ -134,10 +107,7 @@ export class AddressBook {
     return [...new Set([...entry.worked, ...told.filter((address) => trusted || this.#options.allows(address))])];
   }
 
-  /**
-   * The signed bytes of a peer's newest address record, for forwarding to other peers. `undefined` if there is no
-   * record, or it has expired.
-   */
+  /** A peer's newest unexpired record, as signed, for forwarding to others. */
   recordOf(peer: PeerId, nowMs: number): Uint8Array | undefined {
     const entry = this.#entries.get(peer);
     return entry === undefined ? undefined : liveRecord(entry, nowMs)?.bytes;
@@ -170,9 +140,8 @@ export class AddressBook {
   }
 
   /**
-   * Stores an address record if it is newer than the stored one. Any peer may deliver it, because it is signed. If the
-   * signer itself delivers it, it is stored even if it seems older: the signer's clock may have been ahead when it made
-   * the stored one. Never throws.
+   * Stores a record if it is newer. It may come from any peer, because it is signed. A record from its own signer also
+   * replaces a newer one: the signer's clock may have been ahead when it made that one. Never throws.
    * @param from the peer that sent the record
    */
   learn(bytes: Uint8Array, nowMs: number, from: PeerId | '' = ''): LearnResult {
@@ -182,8 +151,7 @@ export class AddressBook {
     const { id } = record;
     if (id === this.#options.self) return { ok: false, reason: 'ourselves' };
     const before = this.#entries.get(id) ?? BLANK;
-    // Compare sequence numbers even if the stored address record has expired. Otherwise a third peer could replace it
-    // by forwarding an older record that has a later expiry time.
+    // The stored sequence number counts even after expiry: an older record that lasts longer must not replace it.
     const known = before.record?.read?.seq ?? -1;
     if (from === id ? known === record.seq : known >= record.seq) return { ok: true, id, changed: false };
     const kept = { bytes: bytes.slice(), untilMs: record.expiresMs, read: record };
@@ -192,10 +160,7 @@ export class AddressBook {
     return this.#entries.has(id) ? { ok: true, id, changed: true } : { ok: false, reason: 'full' };
   }
 
-  /**
-   * Returns the peers that this node knows to be members of a topic. The list is created empty for a new topic.
-   * @param topic the hash of the network id and the topic's name, in hex
-   */
+  /** The known members of a topic. @param topic its name on the wire */
   topic(topic: string): ContactBook {
     const book = this.#topics.get(topic) ?? new ContactBook(this.#options.maxTopicRecords);
     this.#topics.delete(topic);
@@ -221,8 +186,7 @@ export class AddressBook {
   }
 
   /**
-   * Decodes a saved address book. It does not enforce the book's size limit, because pals are exempt from it, and a
-   * starting node does not know its pals yet. The next change of the book does.
+   * Decodes a saved book. The size limit waits for the next change, since a starting node does not know its pals yet.
    * @throws HearsayError `HEARSAY_STORE_DAMAGED`
    */
   static fromBytes(bytes: Uint8Array, options: AddressBookOptions, nowMs: number): AddressBook {
@@ -252,10 +216,7 @@ export class AddressBook {
     return book;
   }
 
-  /**
-   * Wraps an address record from disk so that its signature is verified on first use: most records belong to peers that
-   * this run never dials.
-   */
+  /** A saved record is verified on first use: most belong to peers whom this run never dials. */
   #unread(bytes: Uint8Array, untilMs: number, nowMs: number): KnownRecord {
     let result: ReadRecord | undefined;
     const verified = (): ReadRecord => (result ??= this.read(bytes, nowMs));
@@ -270,9 +231,8 @@ export class AddressBook {
   }
 
   /**
-   * Evicts the entries of peers that are no pals, beyond `maxRecords`: first those with nothing left to dial, then
-   * those never reached, then those reached longest ago. Among those never reached, the oldest record from the sender
-   * of the most records goes first, so that one sender cannot push out the records of others.
+   * Evicts non-pals beyond `maxRecords`: those with nothing to dial, then those never reached, then those reached
+   * longest ago. Of the never reached, the busiest sender's oldest goes first, so that it cannot push out others'.
    */
   #trim(nowMs: number): void {
     const strangers = [...this.#entries].filter(([peer]) => !this.#options.isPal(peer));

@@ -18,19 +18,13 @@ import { peerIdOf, verify } from '../../../transport/identity.ts';
 import type { Identity } from '../../../transport/identity.ts';
 import { tupleOf } from '../../../base/util/zod-tuple.ts';
 
-/**
- * The largest encoded address record, in bytes (our choice). It has room for the maximum of eight addresses, at about
- * 40 characters each.
- */
+/** Largest encoded record (our choice: eight addresses of about 40 characters fit). */
 export const MAX_RECORD_BYTES = 512;
 /** The most addresses in one record (our choice). */
 export const MAX_RECORD_ADDRESSES = 8;
 /** The furthest in the future that a record may expire (our choice). */
 export const MAX_RECORD_LIFE_MS: number = 72 * 60 * 60 * 1000;
-/**
- * The lifetime of this node's address records (our choice). Peers refuse a record that expires more than 72 hours
- * ahead. This is a day less, so that a peer whose clock is a day behind still accepts the record.
- */
+/** The lifetime of own records (our choice: a day below the 72 hours that peers accept, for clocks that are behind). */
 export const RECORD_LIFE_MS: number = 48 * 60 * 60 * 1000;
 
 const DOMAIN: Uint8Array = new TextEncoder().encode('hearsay/1 address record');
@@ -60,10 +54,7 @@ const form = tupleOf(
   z.boolean(),
   z.array(z.string()).check(z.maxLength(MAX_RECORD_ADDRESSES)),
 );
-/**
- * The number of items of an address record's signed array that this release reads: `[seq, expiresMs, dialable,
- * addresses]`. Future versions may append more.
- */
+/** The payload items that this release reads. Future versions may append more. */
 const KNOWN_ITEMS = 4;
 
 /**
@@ -108,10 +99,7 @@ export function readAddressRecord(bytes: Uint8Array, nowMs: number | undefined):
   return { ok: true, record: { id, seq, expiresMs, dialable, addresses: addresses.filter(isAddress) } };
 }
 
-/**
- * Checks an address record's expiry time against `nowMs`.
- * @returns the reason to reject the record, if it has expired or expires too far in the future; otherwise `undefined`
- */
+/** Why a record is invalid at `nowMs`, or `undefined` if its expiry is acceptable. */
 export function untimelyReason(
   { expiresMs }: Pick<AddressRecord, 'expiresMs'>,
   nowMs: number,

@@ -28,20 +28,12 @@ export class DirectAddresses {
   readonly #listening: string[] = [];
   /** The router's port mappings. Undefined unless the node listens. */
   #portMappings: PortMappings | undefined;
-  /**
-   * Turns a listening address with a wildcard host, such as `0.0.0.0`, into this computer's actual addresses. The
-   * initial value is a placeholder: the real function is imported on demand, before the node starts to listen.
-   */
+  /** Expands a wildcard listening address. The function loads on demand, before the first listener opens. */
   #expand: (listening: string) => readonly string[] = (listening) => [listening];
   #direct: readonly string[] = [];
   #isSettled = false;
 
-  /**
-   * Creates the list of addresses at which peers can dial this node without a relay. It is empty until `listen` is
-   * called.
-   * @param changed called when those addresses change. Changes are reported only after the node has finished starting,
-   *   which it signals by calling {@link settle}
-   */
+  /** @param changed called when the direct addresses change, after {@link settle} */
   constructor(config: DirectAddressesConfig, changed: () => void) {
     this.#config = config;
     this.#changed = changed;
@@ -56,14 +48,10 @@ export class DirectAddresses {
     return this.#listening;
   }
 
-  /**
-   * Opens the node's listeners, and works out the addresses at which others can dial them.
-   * @throws HearsayError `HEARSAY_PORT_IN_USE`, `HEARSAY_LISTEN_FAILED`
-   */
+  /** @throws HearsayError `HEARSAY_PORT_IN_USE`, `HEARSAY_LISTEN_FAILED` */
   async listen(links: Pick<AnyLinks, 'listen'>, store: Pick<Store, 'readMeta' | 'writeMeta'>): Promise<void> {
     const { listen, listensByDefault } = this.#config;
-    // If the app configured no listening address, a node normally starts a WebSocket server by default. Skip that in a
-    // browser, which cannot accept WebSocket connections.
+    // A page skips the default listener, because it cannot listen for WebSockets.
     if ((isCodeLocal && listensByDefault) || listen.length > 0) await this.#listen(links, store);
     this.#direct = this.#directNow();
   }
@@ -81,28 +69,20 @@ export class DirectAddresses {
         listening[index] = now;
         this.refresh();
       };
-      // Record each listening address as soon as it opens, without waiting for the others: pals may dial it at once and
-      // ask for a relay reservation.
+      // Pals may dial this address at once and ask for a reservation, so it is recorded before the next one opens.
       listening.push(
         await (listen.length === 1 ? listenAt(links, store, address, moved) : links.listen(address, moved)),
       );
     }
   }
 
-  /**
-   * Starts port mapping and the reporting of address changes. Call it once the node has announced its first addresses.
-   */
+  /** Call this once the first addresses are announced. Starts port mapping and the reporting of changes. */
   settle(): void {
     this.#isSettled = true;
     if (this.#config.asksRouter) this.#portMappings?.open(this.#listening, (isNews) => this.refresh(isNews));
   }
 
-  /**
-   * Recomputes the addresses at which this node can be dialled without a relay, and notifies the network layer if they
-   * have changed.
-   * @param isNews notify it even if the addresses are the same, as when the status of the router's port mapping has
-   *   changed
-   */
+  /** Recomputes the addresses, and reports a change. @param isNews report even if the addresses are the same */
   refresh(isNews: boolean = false): void {
     const direct = this.#directNow();
     if (!this.#isSettled || (!isNews && direct.join() === this.#direct.join())) return;
@@ -121,10 +101,7 @@ export class DirectAddresses {
     return reachOf(sure, all, this.#listening.length > 0 ? this.#portMappings!.answer : 'not-listening');
   }
 
-  /**
-   * Whether every peer that can dial `address` can also dial this node directly. If so, using a relay at that address
-   * would not make this node reachable for anybody new.
-   */
+  /** Whether everybody who can dial `address` can also dial this node directly, so that a relay there adds nothing. */
   covers(address: string): boolean {
     const networkOf = (each: string): string | undefined => privateNetworkOf(parseAddress(each).host);
     const isSure = (own: string): boolean =>
@@ -143,8 +120,7 @@ export class DirectAddresses {
 
   #directNow(): readonly string[] {
     const { announce } = this.#config;
-    // If the user gave addresses in the option `announce`, such as a public name, wildcard listeners are not expanded,
-    // so that the node does not reveal its LAN addresses.
+    // A node with announced addresses, such as a public name, does not reveal its LAN addresses.
     const own = announce.length === 0 ? this.#listening.flatMap(this.#expand) : this.#listening;
     return [...announce, ...(this.#portMappings?.addresses ?? []), ...own];
   }

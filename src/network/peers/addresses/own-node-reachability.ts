@@ -2,15 +2,7 @@
 import { parseAddress, privateNetworkOf } from '../../../transport/address/address.ts';
 import { isBrokerAddress, isRelayAddress } from '../../../transport/address/relay-and-lan-url-paths.ts';
 
-/**
- * The result of asking the router to forward a port to this node.
- * - `not-listening`: the node does not listen, so it has no port to forward.
- * - `not-asked`: the router has not been asked.
- * - `open`: the router forwards a port.
- * - `closed`: the router refused, or did not answer.
- * - `shared`: the router's external address is itself private, as behind carrier-grade NAT, so forwarding does not
- *   help.
- */
+/** The result of requesting a port mapping. `closed`: refused or unanswered. `shared`: carrier-grade NAT. */
 export type PortMappingStatus = 'not-listening' | 'not-asked' | 'open' | 'closed' | 'shared';
 
 /** Whether and how other peers can connect to this node. */
@@ -64,10 +56,7 @@ export function reachOf(sure: readonly string[], all: readonly string[], router:
   return { who: 'nobody', text: `Nobody else can reach you. ${HELP[router]}` };
 }
 
-/**
- * Whether an address may be reachable only from the LAN: home routers silently block inbound IPv6.
- * @param named addresses that the user chose, which are assumed to work
- */
+/** Whether an address may work only in the LAN: home routers block inbound IPv6. Those in `named` are trusted. */
 export function mayBeFirewalled(address: string, named: readonly string[]): boolean {
   return parseAddress(address).host.includes(':') && !isRelayAddress(address) && !named.includes(address);
 }

@@ -20,10 +20,7 @@ export class PortMappings {
     return [...this.#forwarded.values()];
   }
 
-  /**
-   * Whether the address comes from a port mapping through which no public host has connected yet. That matters because
-   * some routers confirm a mapping that does not work.
-   */
+  /** Whether the address is a mapping that no public host has used yet. Routers report mappings that do not work. */
   isUnproven(address: string): boolean {
     return !this.#isProven && this.addresses.includes(address);
   }
@@ -61,10 +58,7 @@ export class PortMappings {
   }
 }
 
-/**
- * Replaces the host and port of a listening address with the external ones of a port mapping. The path stays, such as
- * the certificate fingerprint of an `rtc://` address.
- */
+/** A listening address with the mapping's external host and port. Any fingerprint in its path stays. */
 function addressAt(listening: string, { host, port }: { readonly host: string; readonly port: number }): string {
   return parseAddress(listening).url.replace(/^([^:]+:\/\/)[^/]+/, `$1${host}:${port}`);
 }

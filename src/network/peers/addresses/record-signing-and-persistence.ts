@@ -17,22 +17,15 @@ import type { AddressRecord, RecordReason } from './address-record.ts';
 export const BOOK_KEY = 'address-book';
 /** The key, in the node's database, of the sequence number of this node's latest address record. */
 const SEQ_KEY = 'address-seq';
-/**
- * How long changes to the address book are collected before they are written to disk (our choice). A crash may lose
- * them, but the node learns them again when it connects.
- */
+/** The delay that batches writes of the address book (our choice: lost changes are learned again on connect). */
 const WRITE_DELAY_MS = 1_000;
 /**
- * How long changes to the lists of topics' members are batched before they are written to disk (our choice). The lists
- * change often while an overlay forms. With 200 topics, a write each second would take a third of an idle node's CPU
- * time.
+ * The delay that batches writes of topics' members, which change often at first (our choice: with 200 topics, writing
+ * each second costs a third of the idle CPU).
  */
 const TOPICS_WRITE_DELAY_MS = 10_000;
 
-/**
- * The most bytes that the addresses may take in an address record. It is the record's size limit, minus 192 bytes for
- * the signature, the public key and the headers of the encoded fields.
- */
+/** The space for addresses in a record. The rest is for 64 bytes of signature, the key and field headers. */
 const MAX_ADDRESSES_BYTES = MAX_RECORD_BYTES - 192;
 
 export type CheckedContact =
@@ -46,10 +39,7 @@ export interface AddressManagerOptions {
   readonly maxRecords: number;
   readonly maxTopicRecords: number;
   isPal(peer: PeerId): boolean;
-  /**
-   * Whether this node may dial the address when it comes from a peer that is no pal. The check keeps strangers from
-   * directing dials into private networks.
-   */
+  /** Whether a stranger's address may be dialled. It keeps strangers from directing dials into private networks. */
   allows(address: string): boolean;
   /** Whether the address leads through a relay or broker that the app names. */
   isAtAppRelay(address: string): boolean;
@@ -81,8 +71,7 @@ export class AddressManager {
    */
   async load(damaged: (error: HearsayError) => void): Promise<void> {
     const { store, identity, clock } = this.#options;
-    // Peers keep the address record with the highest sequence number. Numbers come from the clock, which may have been
-    // ahead in an earlier run, so numbering continues from the saved one.
+    // The highest sequence number wins, and the clock may have been ahead when the last one was issued.
     this.#lastSeq = Math.max(this.#lastSeq, Number(new TextDecoder().decode(await store.readMeta(SEQ_KEY))) || 0);
     const bytes = await store.readMeta(BOOK_KEY);
     try {
@@ -105,9 +94,8 @@ export class AddressManager {
   }
 
   /**
-   * Sets this node's addresses and signs a new record. Leaves out addresses that cannot be dialled, and those at the
-   * end of the list if the record cannot hold them all. Relay addresses have priority, because they work from
-   * everywhere.
+   * Sets this node's addresses and signs a new record. Leaves out addresses that cannot be dialled, and the last ones
+   * if there are too many. Relay addresses have priority, because they work from everywhere.
    */
   announce(addresses: readonly string[]): void {
     const dialable = [...new Set(addresses)].filter((address) => isDialable(parseAddress(address)));
@@ -119,11 +107,7 @@ export class AddressManager {
     this.#renew();
   }
 
-  /**
-   * Call it after the machine has slept or its clock has changed. It signs a new address record for this node if the
-   * current one has less than half of its lifetime left, or more than a full lifetime, as when the clock was set back.
-   * Peers refuse a record that has expired, or whose expiry is too far in the future.
-   */
+  /** Renews the record after sleep or a clock change, if peers might take it for expired or too far ahead. */
   woke(): void {
     const leftMs = this.#expiresMs - this.#options.clock.now();
     if (leftMs < RECORD_LIFE_MS / 2 || leftMs > RECORD_LIFE_MS) this.#renew();
@@ -134,10 +118,7 @@ export class AddressManager {
     return this.#book.addressesOf(peer, this.#options.clock.now());
   }
 
-  /**
-   * Where to dial a member of an overlay, best first. Also uses the address record in the contact itself, because the
-   * address book may have had no room for it.
-   */
+  /** Where to dial a contact, best first, even if the book has no room for it. */
   ofContact({ peer, record }: OverlayContact): readonly string[] {
     const { clock, allows } = this.#options;
     const read = record === undefined ? undefined : this.#book.read(record, clock.now());
@@ -151,24 +132,17 @@ export class AddressManager {
     return { peer, record: this.#book.recordOf(peer, this.#options.clock.now()) };
   }
 
-  /**
-   * Verifies the address record of a topic's member, and refuses it if this node could not dial that member. Never
-   * throws.
-   */
+  /** Verifies the record of a topic's member, and refuses one that this node could not dial. Never throws. */
   checkContact(record: Uint8Array): CheckedContact {
     const { clock, identity, isPal, allows } = this.#options;
     const read = this.#book.read(record, clock.now());
     if (!read.ok) return read;
     const { id, dialable, addresses } = read.record;
-    // Accept a stranger's address record only if it has an address that this node may dial: one at which the stranger
-    // was reached before, or one that passes the filter that keeps strangers from directing dials into private
-    // networks. Pals are exempt from this check. So is this node's own record, which the HyParView core discards
-    // anyway.
+    // A stranger's record needs an address that may be dialled. Pals are exempt, and the core discards this node's own.
     const mayWork = (address: string): boolean => allows(address) || this.hasWorked(id, address);
     const isUseful = dialable && (id === identity.id || isPal(id) || addresses.some(mayWork));
     if (!isUseful) return { ok: false, reason: 'not-dialable' };
-    // The result pairs the peer's id with the bytes of its address record. Cache that pair for each address record, so
-    // that the overlays of all topics share one copy in memory.
+    // All topics share one contact object for each record.
     const contact = this.#contacts.get(read.record) ?? { peer: id, record: record.slice() };
     this.#contacts.set(read.record, contact);
     return { ok: true, contact };
@@ -184,10 +158,7 @@ export class AddressManager {
     this.#cancelTopicsWrite ??= this.#options.clock.after(TOPICS_WRITE_DELAY_MS, () => this.#write());
   }
 
-  /**
-   * Records that the peer was reached at the address. A new address is saved to disk at once: it may come from an
-   * invite, and be the only one known for the peer.
-   */
+  /** Records that the peer was reached here. A new address is saved at once: it may be the only one, from an invite. */
   worked(peer: PeerId, address: string): void {
     if (this.#book.worked(peer, address, this.#options.clock.now())) this.#write();
     else this.#writeSoon();
@@ -204,10 +175,7 @@ export class AddressManager {
     return atMs === 0 ? undefined : this.#options.clock.now() - atMs;
   }
 
-  /**
-   * Stores an address record, as `AddressBook.learn` does, and schedules a write of the address book.
-   * @param from the peer that sent the record
-   */
+  /** Stores a record, as `AddressBook.learn` does, and schedules a write. @param from the peer that sent it */
   learn(record: Uint8Array, from?: PeerId): LearnResult {
     const isFirst = from !== undefined && this.#options.isPal(from) && this.of(from).length === 0;
     const learnt = this.#book.learn(record, this.#options.clock.now(), from);
@@ -216,10 +184,7 @@ export class AddressManager {
     return learnt;
   }
 
-  /**
-   * Writes pending changes of the address book at once. Call it when the user has added a pal, because that pal may
-   * never send its address again.
-   */
+  /** Flushes pending changes after the user added a pal, which may never send its address again. */
   befriended(): void {
     if (this.#cancelWrite !== undefined) this.#write();
   }

@@ -7,10 +7,7 @@ import { keepNewest } from '../../../base/util/fifo-eviction.ts';
 import { MAX_RECORD_BYTES, readAddressRecord, untimelyReason } from './address-record.ts';
 import type { AddressRecord, ReadRecord } from './address-record.ts';
 
-/**
- * The most verified address records in the cache (our choice). That is twice the 500 records that a node stores by
- * default, and takes at most 1 MiB.
- */
+/** The most records in the cache (our choice: twice `limits.maxAddressRecords`, 1 MiB at most). */
 export const MAX_KNOWN_RECORDS = 1_000;
 
 export class AddressRecordCache {

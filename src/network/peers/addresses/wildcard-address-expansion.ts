@@ -2,10 +2,7 @@
 import { localHosts } from '#platform';
 import { hostPrefix, isDialable, parseAddress, privateNetworkOf } from '../../../transport/address/address.ts';
 
-/**
- * The most IPv4 addresses to announce (our choice). An address record holds only eight addresses, and must have room
- * for others, such as two at relays.
- */
+/** The most IPv4 addresses to announce (our choice: a record holds eight addresses, and two may be relay addresses). */
 const MAX_IPV4_HOSTS = 4;
 /** The most IPv6 addresses to announce: one global, and one for the LAN. */
 const MAX_IPV6_HOSTS = 2;
@@ -29,10 +26,7 @@ export function localAddresses(listening: string): readonly string[] {
   });
 }
 
-/**
- * Filters a list of listen addresses. It drops an address with the IPv4 wildcard host `0.0.0.0` if the list also has
- * the IPv6 wildcard `[::]` with the same scheme and non-zero port, since that listener accepts IPv4 connections too.
- */
+/** Drops each `0.0.0.0` whose port is also to be opened at `[::]`, which is dual-stack. */
 export function withoutRedundantIpv4(listen: readonly string[]): readonly string[] {
   const parsed = listen.map((address) => parseAddress(address));
   return listen.filter((_, i) => {

@@ -3,29 +3,17 @@ import type { PeerId } from '../../../base/ids.ts';
 import type { NodeLimits } from '../../../base/limits.ts';
 import type { PalsEvent } from '../../../pals/core/types.ts';
 
-/**
- * Why a link to a peer is needed, other than that it is a pal. `request`: an app watches or pokes the peer.
- * `bootstrap`: it is a bootstrap node. A symbol stands for one other caller that needs the link, such as a topic with
- * bootstrap addresses of its own.
- */
+/** Why a link is needed, apart from being pals: a watch or poke, a bootstrap node, or a symbol for any other caller. */
 export type LinkReason = 'request' | 'bootstrap' | symbol;
 
 /** The connection manager's next scheduled action for one peer or address, such as dialling it or closing its link. */
 export interface NextAction {
-  /**
-   * dial: open a link. door: request a relay reservation at the peer, because others cannot dial this node. direct:
-   * hole-punch, to replace a relayed link. end: close a link that nobody uses.
-   */
+  /** dial: open a link. door: request a relay reservation. direct: hole-punch. end: close an unused link. */
   readonly how: 'dial' | 'door' | 'direct' | 'end';
   readonly atMs: number;
   /**
-   * Why this action has to be tried again.
-   * - `no-answer`: none of the dialled addresses answered.
-   * - `lost`: the link to the peer ended.
-   * - `full`: this node has its maximum number of links, and may close none of them to make room.
-   * - `refused`: the peer refused to give this node a relay reservation.
-   * - `broken`: a relay reservation at the peer could not be opened, as when the peer was unreachable, or an open one
-   *   was lost.
+   * Why the last attempt failed. no-answer: no address answered. lost: the link ended. full: all links of this node are
+   * needed. refused: the peer refused a reservation. broken: the reservation failed.
    */
   readonly why?: 'no-answer' | 'lost' | 'full' | 'refused' | 'broken';
 }
@@ -34,16 +22,10 @@ export interface NextAction {
 export interface DialTarget {
   /** The peer id or the address to dial. */
   readonly target: string;
-  /**
-   * The id of the peer to be reached. If this node dials an address instead of a peer id, it is the peer id that the
-   * address contains. For an address without one, it is the id of the peer that last answered at that address, if any.
-   */
+  /** The target's peer. For an address: the peer that it names, or the last one found there. */
   peer: PeerId | undefined;
   readonly reasons: Set<LinkReason>;
-  /**
-   * The number of failures that determines the exponential back-off before this peer or address is dialled again. It
-   * rises with each failed attempt to connect, and with each link that the peer closes soon after it came up.
-   */
+  /** Failed searches and short-lived links since the back-off was last reset. */
   failures: number;
   next: NextAction | undefined;
 }
@@ -68,10 +50,7 @@ interface LinkState {
   /** The address at which this node dialled the peer. Undefined for inbound links and short-lived LAN addresses. */
   readonly address: string | undefined;
   readonly isRelayed: boolean;
-  /**
-   * On a direct link, the number of relay reservations that this node has lost at the peer. On a relayed link, the
-   * number of failed hole-punching attempts.
-   */
+  /** Lost reservations on a direct link, or failed hole-punching attempts on a relayed one. */
   failures: number;
 }
 
@@ -85,35 +64,23 @@ interface Reservation {
 /** An input of the connection manager. */
 export type ConnectionInput =
   | { readonly type: 'PalChanged'; readonly change: PalsEvent }
-  /**
-   * Keep a link to `target`, which is a peer id or an address. `peer`: the peer id that `target` is or contains, if
-   * any.
-   */
+  /** Keep a link to a peer, or to the node at an address. `peer`: the one that the target names, if any. */
   | { readonly type: 'Needed'; readonly target: string; readonly peer: PeerId | undefined; readonly why: LinkReason }
   | { readonly type: 'Released'; readonly target: string; readonly why: LinkReason }
   /** An agent or a topic of this node, or the peer itself, stopped using the link, which may now be idle. */
   | { readonly type: 'Unused'; readonly peer: PeerId }
-  /**
-   * A link came up, or moved to another connection. `address`: where this node dialled the peer; `undefined` for an
-   * inbound link, and for an address from LAN discovery, which soon changes.
-   */
+  /** A link came up or migrated. `address`: the dialled address, unless it is short-lived. */
   | {
       readonly type: 'Linked';
       readonly peer: PeerId;
       readonly address: string | undefined;
       readonly isRelayed: boolean;
     }
-  /**
-   * The pals agent has sent its hello on the new link, which tells the peer whether this node has added it. From now on
-   * the peer can be asked for other pals' addresses (Find), which it reveals only to mutual pals.
-   */
+  /** The pals agent has sent its hello on the new link, so the peer now answers Find requests. */
   | { readonly type: 'Greeted'; readonly peer: PeerId }
   /** The link went down. `isBroken`: it failed, and neither side closed it. */
   | { readonly type: 'LinkLost'; readonly peer: PeerId; readonly reason: string; readonly isBroken: boolean }
-  /**
-   * The dials of all addresses of `target`, which a `Search` effect requested, have ended. `peer`: the peer that
-   * answered, if any. `isForeign`: only services other than hearsay answered.
-   */
+  /** A `Search` is over. `peer`: the one that answered. `isForeign`: only something other than hearsay did. */
   | {
       readonly type: 'Searched';
       readonly target: string;
@@ -128,29 +95,20 @@ export type ConnectionInput =
   | { readonly type: 'Woken' }
   /** The reservation at `peer` is open, and others can dial this node at `address`. */
   | { readonly type: 'ReservationOpened'; readonly peer: PeerId; readonly address: string }
-  /**
-   * A request for a relay reservation at `peer` failed, or the open reservation with the relay address `address` was
-   * lost.
-   */
+  /** A `Reserve` failed, or the reservation with the relay address `address` was lost. */
   | {
       readonly type: 'ReservationClosed';
       readonly peer: PeerId;
       readonly address: string | undefined;
       readonly why: 'refused' | 'broken';
     }
-  /**
-   * A hole-punching attempt that the connection manager requested has ended. If it succeeded, the link to the peer has
-   * moved from a relayed connection to a direct one.
-   */
+  /** A `HolePunch` is over. If it succeeded, the link has migrated. */
   | { readonly type: 'HolePunchEnded'; readonly peer: PeerId }
   | { readonly type: 'TimerFired' };
 
 /** An effect that the connection manager asks its I/O adapter to perform. */
 export type ConnectionEffect =
-  /**
-   * Dial `target`, which is either an address or a peer id. For a peer id, try that peer's known addresses until one
-   * answers.
-   */
+  /** Dial the addresses of a peer, or those that an address stands for, until one answers. */
   | { readonly type: 'Search'; readonly target: string }
   /** This node was asked to keep a link to `address`, such as a bootstrap address, and now has one to `peer` there. */
   | { readonly type: 'Found'; readonly address: string; readonly peer: PeerId }
@@ -173,10 +131,7 @@ export interface ConnectionManagerOptions {
   readonly limits: Pick<NodeLimits, 'directAfterMs' | 'maxMissingPals' | 'maxLinks' | 'redialFirstMs' | 'redialMaxMs'>;
   /** Whether hole punching is possible and allowed. It reveals this node's IP addresses to pals. */
   readonly canMeet: boolean;
-  /**
-   * Whether the link to this peer is in use. It is if the peer is a neighbour in one of this node's overlays or has
-   * been asked to become one, if it subscribes to an agent on this node, or if it awaits this node's answer to a poke.
-   */
+  /** Whether an overlay uses the link, or the peer does, by a subscription or a pending poke. */
   isUsed(peer: PeerId): boolean;
   /** Whether a relay at this address would make this node reachable for more peers. */
   isUseful(address: string): boolean;

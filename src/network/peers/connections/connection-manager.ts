@@ -38,36 +38,17 @@ import type {
 
 /** The least time between two redials that a peer triggers by changing its addresses (our choice). */
 const ADDRESS_REDIAL_MS = 10_000;
-/**
- * How long an unused link stays open (our choice: another topic may soon need it, and this node's subscriptions over it
- * get time to end in an orderly way).
- */
+/** How long an unused link stays (our choice: another topic may need it, and this node's watches end first). */
 const LINGER_MS = 1_000;
-/**
- * The interval at which this node asks its mutual pals for the addresses of pals to which it has no link (our choice).
- * Each wait varies by ± 50 %. A topic's overlay tries to heal partitions equally often.
- */
+/** The interval between two rounds of Find requests for missing pals, ± 50 % (our choice: as for a topic's probes). */
 const FIND_INTERVAL_MS = 60_000;
-/**
- * This node asks other peers for the addresses of the pals to which it has no link. This is the most pals that it asks
- * one peer about at a time (our choice). If more pals have no link, it asks about a random sample of them.
- */
+/** The most missing pals to ask one peer about at once (our choice). Larger sets are sampled at random. */
 const MAX_SOUGHT = 16;
-/**
- * The number of relays at which this node holds a reservation (our choice). With two, it stays reachable while one is
- * offline.
- */
+/** Relays at which to hold a reservation (our choice: two, so that one may be offline). */
 const MAX_RESERVATIONS = 2;
-/**
- * The bounds of the exponential backoff before this node asks a relay for a reservation again, in ms. After a
- * reservation was lost or failed to open, the delay starts at `first` and grows up to `max`. If the relay explicitly
- * refused, the delay is the longest one right away.
- */
+/** The back-off after a reservation was lost or failed to open. A relay that refused is asked again after `max`. */
 const RESERVATION_RETRY_MS = { first: 1_000, max: 30 * 60_000 };
-/**
- * An invite link should contain a relay address, so its creation waits for a pending reservation. It does not wait for
- * a relay at which more than this many reservations have failed.
- */
+/** After this many lost reservations at one relay, an invite no longer waits for a relay address. */
 const MAX_AWAITED_LOSSES = 3;
 const MAX_HOLE_PUNCH_DELAY_MS = 24 * 60 * 60_000;
 
@@ -81,29 +62,17 @@ export class ConnectionManager {
   readonly #linked = new Set<PeerState>();
   /** Peers at which this node has a reservation, open or pending. */
   readonly #relays = new Set<PeerState>();
-  /**
-   * The dial targets (peer ids, or bare addresses) that the I/O adapter has been asked to connect to, and for which it
-   * has not yet reported a result. A target stays here until then, even if this node no longer wants a link to it.
-   */
+  /** Targets of pending searches, even if nothing needs them any more. */
   readonly #searches = new Set<string>();
   #effects: ConnectionEffect[] = [];
   #nowMs = 0;
   /** The time, in ms, at which the connection manager's only timer is due to fire. `Infinity` while no timer is set. */
   #timerMs = Infinity;
-  /**
-   * The earliest time at which a scheduled action, such as a redial, may be due. Cancelling an action does not update
-   * this value, so it can be earlier than necessary, but never later.
-   */
+  /** A lower bound on the next deadline. A cancelled action may leave it too early. */
   #earliestMs = Infinity;
-  /**
-   * How many pals, and how many other peers (strangers), this node was trying to reach when the timer last fired. The
-   * more there are, the longer the back-off between two dials of each.
-   */
+  /** How many pals and strangers were being dialled at the last timer, which scales the back-off. */
   #dialCounts = { pals: 0, strangers: 0 };
-  /**
-   * The time, in ms, at which this node next asks its connected mutual pals for the addresses of the pals to which it
-   * has no link. `Infinity` if no such request is scheduled.
-   */
+  /** When the next round of Find requests is due. */
   #roundMs = Infinity;
   /** The peer of the current hole-punching attempt. One at a time, since each sends packets to several addresses. */
   #holePunching: PeerId | undefined;
@@ -137,10 +106,7 @@ export class ConnectionManager {
     return [...this.#relays].flatMap(({ reservation }) => reservation?.address ?? []);
   }
 
-  /**
-   * Whether it is worth waiting for a relay address. True if a reservation is opening, or a lost one will be retried
-   * soon. False if the relays refused or keep failing. `undefined` if no reservation is opening or has failed.
-   */
+  /** Whether a reservation is opening or will be retried soon. `undefined` if none is opening or due for a retry. */
   get isReservationPending(): boolean | undefined {
     const failed = [...this.#linked].filter(({ next }) => next?.how === 'door');
     if ([...this.#relays].some(({ reservation }) => reservation?.address === undefined)) return true;
@@ -149,13 +115,8 @@ export class ConnectionManager {
   }
 
   /**
-   * Says how important the link to a peer is, which decides whether it may be closed to make room when the node has its
-   * maximum number of links.
-   * - `needed`: the peer is a pal, or is at an address that the user gave this node to dial. Only these links are safe
-   *   from being closed for room.
-   * - `used`: the link has another purpose, such as an app's watch or poke, a topic's overlay, or a subscription of the
-   *   peer. A watch or poke does not make a link `needed`, because a stranger can get an app to subscribe to it.
-   * - `idle`: nothing uses the link.
+   * `needed`: a pal, or an address that the user gave. Only these are safe from eviction. `used`: any other purpose,
+   * even a watch or poke, since a stranger can get an app to subscribe to it. `idle`: none.
    */
   needOf(peer: PeerId): LinkNeed {
     const known = this.#peers.get(peer);
@@ -163,10 +124,7 @@ export class ConnectionManager {
     return (known !== undefined && known.reasons.size > 0) || this.#options.isUsed(peer) ? 'used' : 'idle';
   }
 
-  /**
-   * Advances the connection manager's state machine by one input. The caller must perform every returned effect, in
-   * order, and `nowMs` must never be lower than in the previous call.
-   */
+  /** Advances by one input. The caller must perform every effect, in order, and `nowMs` must never fall. */
   step(input: ConnectionInput, nowMs: number): readonly ConnectionEffect[] {
     this.#effects = [];
     this.#nowMs = nowMs;
@@ -215,17 +173,12 @@ export class ConnectionManager {
     }
   }
 
-  // The methods below handle events that change which peers and addresses this node should stay connected to, as when
-  // the user adds or drops a pal.
-
   #onPalChanged({ type, peer }: PalsEvent): void {
     const known = this.#stateOf(peer);
     const wasWanted = isWanted(known);
     if (type === 'near' || type === 'away') known.hasAddedUs = type === 'near';
     else known.isPal = type === 'meet';
-    // The peer may have refused to act as a relay for this node, or to take part in hole punching, only because the two
-    // were not pals. Now that one has added or dropped the other, cancel any scheduled retry other than a plain dial,
-    // so that the next attempt does not wait for the back-off from that refusal.
+    // The change may make the peer accept what it refused, so a planned retry need not wait.
     if (known.next?.how !== 'dial') known.next = undefined;
     if (!wasWanted && known.isPal) this.#search(known);
     if (type === 'part') this.#releaseIfUnwanted(known);
@@ -243,8 +196,7 @@ export class ConnectionManager {
     entry.reasons.add(why);
     if (wasWanted) return;
     this.#search(entry);
-    // Ask mutual pals for the peer's address: two browser tabs in a group may know each other only through the pal that
-    // invited both.
+    // Ask pals for the address: two tabs in a group may know each other only through the pal that invited both.
     if (isPeerId(target) && !this.#isLinked(target)) for (const other of this.#linked) this.#ask(other.peer, [target]);
   }
 
@@ -254,10 +206,7 @@ export class ConnectionManager {
     if (entry !== undefined) this.#releaseIfUnwanted(entry);
   }
 
-  /**
-   * Stops dialling a peer or an address if this node no longer needs a link to it. A link is needed to a pal, to a
-   * bootstrap node, and while an app or another caller asks for one.
-   */
+  /** Stops dialling a target once no reason for a link is left. */
   #releaseIfUnwanted(entry: DialTarget): void {
     if (isWanted(entry)) return;
     this.#addressTargets.delete(entry.target);
@@ -286,11 +235,7 @@ export class ConnectionManager {
     this.#emit({ type: 'Search', target: entry.target });
   }
 
-  /**
-   * Whether the limit on links, `maxLinks`, allows another dial. A peer that is no pal is dialled only below half of
-   * that limit. Pending dials count against it, and so do links to pals and to addresses that the user named. Other
-   * links do not, because they can be evicted to make room.
-   */
+  /** Whether `maxLinks` allows another dial. Strangers get half of the slots, and unneeded links can be evicted. */
   #mayDial(entry: DialTarget): boolean {
     const room = this.#options.limits.maxLinks / (isStranger(entry) ? 2 : 1) - this.#searches.size;
     if (this.#linked.size < room) return true;
@@ -307,13 +252,11 @@ export class ConnectionManager {
     this.#searches.delete(target);
     const entry: DialTarget | undefined = this.#addressTargets.get(target) ?? this.#peers.get(target as PeerId);
     if (entry === undefined || !isWanted(entry)) return;
-    // Use the longest back-off if only a service other than hearsay has ever answered at the address: a DNS name may
-    // move and a captive portal goes away, but not soon. If a node answered there before, the other service is probably
-    // its reverse proxy during a restart.
+    // Use the longest back-off if only a foreign service ever answered: a name may move and a captive portal goes away,
+    // but neither happens soon. Where a node answered before, it is probably its proxy during a restart.
     if (isForeign && entry.peer === undefined) entry.failures = Infinity;
     entry.peer = peer ?? entry.peer;
-    // The dial has just finished. Even if it succeeded, the link may have closed again before its result was reported
-    // here, so check whether the peer has a link now.
+    // The link may be gone already.
     if (this.#isLinked(entry.peer)) this.#found(entry);
     else this.#backOff(entry, 'no-answer');
   }
@@ -325,10 +268,7 @@ export class ConnectionManager {
     this.#search(known);
   }
 
-  /**
-   * After the machine wakes up, redials every pal, other needed peer and address to which there is no link: earlier
-   * dials may have failed only because this node was offline.
-   */
+  /** Redials all missing targets after a wake-up: searches may have failed only because this node was offline. */
   #onWoken(): void {
     for (const entry of this.#dialled()) {
       entry.failures = 0;
@@ -350,8 +290,7 @@ export class ConnectionManager {
     known.link = Object.assign(known.link ?? {}, { address, isRelayed, failures: 0 });
     known.next = undefined;
     this.#linked.add(known);
-    // If this node has a reservation at the peer, which lets others reach this node with the peer as circuit relay,
-    // renew it. The peer may have restarted and forgotten it.
+    // Renew the reservation, because the relay may have restarted and forgotten it.
     if (reservation !== undefined && reservation.at === address) this.#emit({ type: 'Reserve', peer });
     else if (address !== undefined) this.#dropReservation(known);
     this.#planRelaysAndHolePunches();
@@ -363,10 +302,8 @@ export class ConnectionManager {
     known.link = known.next = undefined;
     this.#linked.delete(known);
     if (known.reservation?.address === undefined) this.#dropReservation(known);
-    // The redial back-off is reset if the link lasted long enough to count as stable (`STABLE_MS`). It is also reset if
-    // the link broke earlier without either side closing it, so that a flaky connection is redialled within seconds.
-    // The delay of that redial starts only `STABLE_MS` after the link opened, so a peer cannot cause faster redials by
-    // faking failures. A link that the peer closes early on purpose does not reset the back-off.
+    // Reset the back-off after a stable link, or one that broke without a close. That redial waits until `STABLE_MS`
+    // after the opening, so faked failures gain nothing.
     const mayRestart = restartMs === this.#nowMs || isBroken;
     for (const entry of this.#dialled()) {
       if (entry.peer !== known.peer || this.#searches.has(entry.target)) continue;
@@ -374,16 +311,14 @@ export class ConnectionManager {
         mayRestart &&
         restartMs + this.#capMs(entry, 'dial', 0) < this.#nowMs + this.#capMs(entry, 'dial', entry.failures);
       if (restarts) entry.failures = 0;
-      // A peer that closes the link with the reason `crowded` is at its link limit. If it was dialled as a bootstrap
-      // address, that address gets the longest back-off. Pals are redialled as usual.
+      // The node at this address is full, so it gets the longest back-off. Pals are redialled as usual.
       if (reason === CROWDED && entry !== known) entry.failures = Infinity;
       this.#backOff(entry, 'lost', restarts ? restartMs : this.#nowMs);
     }
     this.#changed(known);
   }
 
-  // The methods below look up the address records of pals to which this node has no link, by sending `Find` requests to
-  // linked peers. They ask only mutual pals, because other peers do not answer.
+  // Find requests for missing pals. Only mutual pals are asked, since others do not answer.
 
   #missing(): readonly PeerId[] {
     const all = [...this.#peers.values()].flatMap(({ isPal, link, peer }) => (isPal && link === undefined ? peer : []));
@@ -436,9 +371,7 @@ export class ConnectionManager {
 
   #onReservationOpened(known: PeerState, address: string): void {
     const { reservation } = known;
-    // A relay reservation has just opened, but it may answer an outdated request. Drop it if this node no longer wants
-    // a reservation at that relay, already has an open one there, or has since requested one at another address of the
-    // relay.
+    // Drop a reservation that opened so late that it was requested again meanwhile, or is no longer wanted.
     if (reservation === undefined || reservation.address !== undefined || !address.startsWith(`${reservation.at}/`))
       this.#emit({ type: 'DropReservation', address });
     else {
@@ -451,8 +384,7 @@ export class ConnectionManager {
   /** Plans the retry of a reservation: soon, or much later if the relay refused. */
   #onReservationClosed(known: PeerState, address: string | undefined, why: 'refused' | 'broken'): void {
     const { reservation, link } = known;
-    // Ignore the closing of any relay reservation but the current one. There can be two, because a request is repeated
-    // after a broken link, and the relay may answer both.
+    // The addresses must match: after a broken link, there may be answers to two requests.
     if (reservation !== undefined && reservation.address === address) {
       known.reservation = undefined;
       this.#relays.delete(known);
@@ -487,9 +419,6 @@ export class ConnectionManager {
     this.#planRelaysAndHolePunches();
   }
 
-  // The methods below handle the connection manager's timer, and schedule the delayed actions that it triggers, such as
-  // redials.
-
   #onTimerFired(): void {
     this.#timerMs = this.#earliestMs = Infinity;
     const dialled = this.#dialled();
@@ -507,16 +436,12 @@ export class ConnectionManager {
     entry.next = undefined;
     if (next.how === 'dial') this.#search(entry);
     else if (next.how === 'direct') this.#holePunch(entry as PeerState);
-    // The link was scheduled to close when it fell idle. Check that it is still idle, since it may have come back into
-    // use during the delay.
+    // Something may have needed the link again meanwhile.
     else if (next.how === 'end' && this.needOf(entry.peer!) === 'idle') this.#emit({ type: 'End', peer: entry.peer! });
     else this.#planRelaysAndHolePunches();
   }
 
-  /**
-   * Plans the next action for a peer or an address, such as a redial. The delay has jitter: it is random, between two
-   * thirds of the current back-off and all of it.
-   */
+  /** Plans a target's next action, with jitter: after a random time between two thirds of the cap and the cap. */
   #plan(
     entry: DialTarget,
     how: NextAction['how'],
@@ -537,8 +462,8 @@ export class ConnectionManager {
     if (how === 'dial') return backoff(redialFirstMs, failures, redialMaxMs * crowd);
     if (how === 'end') return LINGER_MS;
     if (how === 'door') return backoff(RESERVATION_RETRY_MS.first, failures, RESERVATION_RETRY_MS.max);
-    // Hole punching succeeds for seven of ten pairs of home networks, nearly always at the first attempt (arXiv
-    // 2510.27500). So the second attempt comes soon, in case of bad luck, and later ones are rare.
+    // Seven of ten pairs of home networks succeed, nearly always at once (arXiv 2510.27500). So one retry comes soon,
+    // and later ones are rare.
     return Math.min(MAX_HOLE_PUNCH_DELAY_MS, directAfterMs * Math.max(1, 4 ** failures / 2));
   }
 
@@ -563,10 +488,7 @@ export class ConnectionManager {
     return known;
   }
 
-  /**
-   * Handles a change of a peer's state: reconsiders relay reservations and hole punching, and forgets the peer if it
-   * has no link or reservation, nothing needs it, and neither side has added the other as a pal.
-   */
+  /** Updates reservations and plans after a change of a peer's state, and forgets a peer that has no state left. */
   #changed(known: PeerState): void {
     if (!this.#mayRelay(known)) this.#dropReservation(known);
     this.#planRelaysAndHolePunches();
@@ -574,10 +496,7 @@ export class ConnectionManager {
     if (!isWanted(known) && !hasAddedUs && link === undefined && reservation === undefined) this.#peers.delete(peer);
   }
 
-  /**
-   * Whether the peer is at one of the addresses that this node was asked to keep a link to, such as a bootstrap
-   * address.
-   */
+  /** Whether the peer is at an address that the user named. */
   #isNamed(peer: PeerId): boolean {
     return [...this.#addressTargets.values()].some((addressTarget) => addressTarget.peer === peer);
   }
@@ -586,10 +505,7 @@ export class ConnectionManager {
     return peer !== undefined && this.#peers.get(peer)?.link !== undefined;
   }
 
-  /**
-   * Everything that this node keeps dialling: all pals and other needed peers without a link, and all addresses that
-   * the user named.
-   */
+  /** All wanted peers without a link, and all address targets. */
   #dialled(): readonly DialTarget[] {
     const peers = [...this.#peers.values()].filter((known) => isWanted(known) && known.link === undefined);
     return [...peers, ...this.#addressTargets.values()];
@@ -608,10 +524,7 @@ function isWanted(entry: DialTarget | PeerState): boolean {
   return entry.reasons.size > 0 || ('isPal' in entry && entry.isPal);
 }
 
-/**
- * Whether the peer to be dialled is a stranger, that is, not a pal. The result is always false if this node was asked
- * to dial a network address rather than a peer id.
- */
+/** Whether a target is a peer that is no pal. An address that the user named is never a stranger. */
 function isStranger(entry: DialTarget | PeerState): boolean {
   return 'isPal' in entry && !entry.isPal;
 }

@@ -9,10 +9,7 @@ export interface PalLinkStatus {
   readonly forSeconds?: number;
   /** The next planned attempt to connect to the pal. Absent if none is planned, or while a dial is in progress. */
   readonly next?: {
-    /**
-     * dial: dial the pal. ask-friends: no address is known, so ask mutual pals for one. door: request a relay
-     * reservation at the pal. direct: hole-punch, to replace the relayed link.
-     */
+    /** ask-friends: ask mutual pals for an address. door: request a relay reservation. direct: hole-punch. */
     readonly how: 'dial' | 'ask-friends' | 'door' | 'direct';
     readonly inSeconds: number;
     /** How many attempts have failed so far. */

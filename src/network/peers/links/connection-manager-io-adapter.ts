@@ -24,11 +24,7 @@ export interface ConnectionDriverPort {
   found(peer: PeerId, address: string): void;
   /** Asks the peer `at` for the address record of `sought`. */
   find(at: PeerId, sought: PeerId): void;
-  /**
-   * Asks `peer` to act as a relay for this node, by granting it a reservation. The implementation must report the
-   * peer's answer to {@link ConnectionDriver.answered}.
-   * @param call the id of the requested reservation, which becomes part of this node's address at that relay
-   */
+  /** Requests a relay reservation with the id `call`. Pass the answer to {@link ConnectionDriver.answered}. */
   requestReservation(peer: PeerId, call: string): void;
   relayAddressesChanged(): void;
   /** Makes one hole-punching attempt. Resolves when it is over, whether it succeeded or not. */
@@ -41,10 +37,7 @@ export class ConnectionDriver {
   readonly #port: ConnectionDriverPort;
   /** The listeners of open relay reservations, by relay address. */
   readonly #relayListeners = new Map<string, Listening>();
-  /**
-   * One function for each pending call of {@link until}, which tests whether that call may stop waiting, for example
-   * because a relay has granted this node an address. All run after each input of the connection manager.
-   */
+  /** The conditions of pending {@link until} calls, checked after each input. */
   readonly #waiting = new Set<() => void>();
   readonly #inputs: ConnectionInput[] = [];
   #isStepping = false;
@@ -74,8 +67,7 @@ export class ConnectionDriver {
   /** A relay answered a reservation request. `refused`: the reason, if it refused. */
   answered(peer: PeerId, refused: string | undefined): void {
     if (refused === undefined) return void this.#listenAtRelay(peer);
-    // `unreachable` means that the relay did not answer the reservation request, perhaps because the link broke. It is
-    // no refusal, so retry soon.
+    // `unreachable` means that no answer came, perhaps because the link broke. It is no refusal, so retry soon.
     this.dispatch({
       type: 'ReservationClosed',
       peer,
@@ -84,10 +76,7 @@ export class ConnectionDriver {
     });
   }
 
-  /**
-   * Waits until the condition `holds` returns true, this `ConnectionDriver` is closed, or 10 s have passed. The node
-   * uses this to wait for a reservation at a relay, which gives it an address at which peers can dial it.
-   */
+  /** Resolves when the condition holds, when the driver closes, or after 10 s. */
   until(holds: () => boolean): Promise<void> {
     return new Promise((resolve) => {
       const end = (): void => {
@@ -102,10 +91,7 @@ export class ConnectionDriver {
     });
   }
 
-  /**
-   * Shuts down the connection manager's I/O adapter: cancels its timer, stops accepting connections through relays, and
-   * ends all waits for a relay reservation.
-   */
+  /** Stops the driver, and closes the listeners of all reservations. */
   close(): void {
     this.#isClosed = true;
     this.#cancelTimer();
@@ -119,9 +105,7 @@ export class ConnectionDriver {
       case 'Search':
         return void this.#search(effect.target);
       case 'Found':
-        // A peer has answered at an address that the app gave, such as a bootstrap address. Report that in the next
-        // turn: the app may still be inside the call that gave the address, and must get no event before that call
-        // returns.
+        // Deferred, because the user may have named the address just now, and gets no event before that call returns.
         return void nextTurn(() => port.links.isUp(effect.peer) && port.found(effect.peer, effect.address));
       case 'End':
         return port.links.isDialled(effect.peer) ? port.links.disconnect(effect.peer, 'unneeded') : undefined;
@@ -159,9 +143,7 @@ export class ConnectionDriver {
     const opening = links.listenAtRelay(relayListenAddress(reservation.at, secretFor(peer, identity)), peer);
     const listening = await opening.catch((error: HearsayError) => error);
     if (listening instanceof HearsayError) {
-      // `HEARSAY_PORT_IN_USE` here means that this node already listens through this relay, which is no failure. The
-      // request for a reservation is repeated after a broken link to the relay, and the relay may grant both requests.
-      // This method then runs twice, and the first call has already opened the listener.
+      // After a broken link, two requests may be answered. Then the first answer opens the listener.
       const isOpening = listening.code === 'HEARSAY_PORT_IN_USE';
       return isOpening
         ? undefined

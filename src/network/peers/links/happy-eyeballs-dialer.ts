@@ -29,8 +29,7 @@ export async function connectPeer(
     links.connect(formatAddress(parseAddress(address).url, peer), options);
   const page = pageHost();
   const [near, far] = splitByLikelihood(addresses, page === undefined ? [...ownHosts(), '127.0.0.1'] : [page]);
-  // A browser may prompt the user before it dials a private network other than the page's. So it first dials the
-  // addresses that are likely reachable from here (`near`), and the rest (`far`) only if those fail.
+  // A browser may prompt the user before it dials another private network, so it tries `far` only after `near`.
   const rounds = page === undefined ? [[...near, ...far]] : [near, far];
   const errors: unknown[] = [];
   for (const round of rounds) {
@@ -53,10 +52,7 @@ export async function connectPeer(
   );
 }
 
-/**
- * This computer's IP addresses, cached because many joining peers cause hundreds of dials a second. The cache also
- * expires if the clock goes back, as under fake timers.
- */
+/** Own addresses, cached since joins cause hundreds of dials a second. A clock that goes back expires it. */
 function ownHosts(): readonly string[] {
   const nowMs = performance.now();
   if (Math.abs(nowMs - askedMs) > HOSTS_MS) [hosts, askedMs] = [localHosts(), nowMs];

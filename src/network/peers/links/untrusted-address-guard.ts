@@ -23,21 +23,14 @@ import type { Vetted } from '../../../transport/links/options.ts';
 const WINDOW_MS = 60_000;
 /** Naming `localhost` also names the addresses that it resolves to (RFC 6761). */
 const LOCALHOST: readonly string[] = ['localhost', '127.0.0.1', '::1'];
-/**
- * The size of the cache that maps an address to its private network, if it is on one (our choice). That is about two
- * addresses for each of the 500 address records that a node stores by default.
- */
+/** The most addresses whose private network is cached (our choice: about as many as 500 records name). */
 const MAX_KNOWN = 1_000;
 /**
- * The size limit of two tables: the hosts whose recent dials are counted for the rate limit, and the hosts that are
- * trusted because the user named them or a pal was reached there (our choice). That is about ten times as many hosts as
- * one topic's overlay dials in a minute.
+ * The most hosts whose dials are counted, and the most trusted hosts (our choice: ten times as many as a topic dials in
+ * a minute).
  */
 const MAX_HOSTS = 1_000;
-/**
- * The most dials a minute to one host, at addresses that a pal announced but was never reached at (our choice). The
- * normal back-off between redials allows about as many in its first minute.
- */
+/** The most dials a minute to a host that a pal announced and was never reached at (our choice: as in a back-off). */
 const MAX_DIALS_FOR_PAL = 10;
 
 export interface DialGuardOptions {
@@ -56,15 +49,11 @@ export interface DialGuardOptions {
 export class UntrustedAddressGuard {
   readonly #options: DialGuardOptions;
   readonly #networks = new Set<PrivateNetwork>();
-  /**
-   * Hosts that the user named or at which a pal was reached, least recent first. Many peers may run on such a host, so
-   * the rate limit on dials counts each of its ports separately.
-   */
+  /** Trusted hosts, least recently named first. Many peers may run on one, so each port has its own rate limit. */
   readonly #hosts = new Set<string>();
   /**
-   * A cache of the private IP network, such as a home LAN, that each address is on; `undefined` for a public address.
-   * Members of a topic send each other's address records all the time, and classifying an address takes longer than the
-   * rest of the work on a record.
+   * A cache of each address's private network. Members of a topic send each other's records all the time, and
+   * classifying an address takes longer than the rest of the work on a record.
    */
   readonly #known = new Map<string, PrivateNetwork | undefined>();
   /** Times of the dials in the last minute, by host, least recently dialled first. */
@@ -74,10 +63,7 @@ export class UntrustedAddressGuard {
     this.#options = options;
   }
 
-  /**
-   * Marks the hosts of these addresses as trusted for dialling, along with any private IP network, such as a home LAN,
-   * that they are on. Call it with addresses that the user supplied, or at which this node has reached a pal.
-   */
+  /** Trusts the hosts and private networks of addresses that the user named, or at which a pal was reached. */
   named(addresses: readonly string[]): void {
     for (const address of addresses) {
       const { host } = parseAddress(address);
@@ -96,18 +82,12 @@ export class UntrustedAddressGuard {
     return isRelayAddress(address) && this.#options.appRelays.includes(address.slice(0, -pathSuffixIn(address).length));
   }
 
-  /**
-   * Whether a stranger's address is public, or on a private IP network that this node trusts, such as that of an
-   * address which the user gave. A host name is judged as written, without a DNS lookup.
-   */
+  /** Whether a stranger's address is on an allowed network, judged without resolving its name. */
   allows(address: string): boolean {
     return this.#allowsNetwork(this.#networkOf(address));
   }
 
-  /**
-   * Decides whether this node may dial `peer` at an address that was learned from other peers, and not given by the
-   * user. If `peer` is a pal, the address may be on any private IP network, such as a home LAN.
-   */
+  /** Whether to dial `peer` at an address that the user did not name. Pals may be dialled on private networks. */
   vet(peer: PeerId | undefined, address: string): Vetted {
     const { isPal, hasWorked, discover } = this.#options;
     const { host } = parseAddress(address);
@@ -119,8 +99,7 @@ export class UntrustedAddressGuard {
       return isHarmless(address, host) && this.#take(this.#keyOf(address), MAX_DIALS_FOR_PAL)
         ? { ok: true, admits: (ip) => isHarmless(address, ip) }
         : { ok: false };
-    // An address at which this peer was reached before stays allowed, even on a private network that is not trusted
-    // otherwise. Group members on the same LAN need this, since they are often no pals.
+    // An address that worked stays allowed: a group member on the LAN is often no pal, and the LAN may be untrusted.
     if (discover && peer !== undefined && hasWorked(peer, address))
       return isHarmless(address, host) && this.#take(this.#keyOf(address))
         ? { ok: true, admits: (ip) => isHarmless(address, ip) }
@@ -130,19 +109,13 @@ export class UntrustedAddressGuard {
       : { ok: false };
   }
 
-  /**
-   * Whether a stranger's address may be dialled now. If so, this call counts as one dial towards the limit on dials per
-   * minute to the hostname or IP address in it.
-   */
+  /** Whether a stranger's address may be dialled now. A yes counts against the host's rate limit. */
   take(address: string): boolean {
     const { host } = parseAddress(address);
     return isHarmless(address, host) && this.#allowsHost(host) && this.#take(this.#keyOf(address));
   }
 
-  /**
-   * Whether the IP address that a stranger's host name resolved to may be dialled now. A yes counts against the rate
-   * limit of that IP address, because a thousand names may lead to one host.
-   */
+  /** Like {@link take}, for an IP address that a name resolved to, because a thousand names may lead to one host. */
   takeResolved(ip: string): boolean {
     return this.#allowsHost(ip) && (this.#hosts.has(ip) || this.#take(ip));
   }
@@ -181,15 +154,12 @@ export class UntrustedAddressGuard {
 }
 
 /**
- * Whether an address is safe from request forgery: its host is public, or its URL has no path other than those that
- * hearsay defines for relays and LAN discovery, such as `/to/<reservation id>`.
+ * Whether an address is public, or has no path other than a relay or LAN suffix.
  * @param host the address's host, or the IP address that it resolved to
  */
 function isHarmless(address: string, host: string): boolean {
   const { url, scheme } = parseAddress(address);
-  // An attacker can use a URL's path to make this node send a chosen HTTP request to a private host (request forgery).
-  // That is impossible with an `rtc://` or `libp2p://` address, whose path is never sent to the host: it only holds the
-  // fingerprint of the listener's certificate, or a libp2p multiaddr.
+  // The path of these schemes is never sent: it is the expected fingerprint, or a multiaddr.
   if (scheme === 'rtc' || scheme === 'libp2p') return true;
   const path = /^[^:]+:\/\/[^/]*(.*)$/.exec(url)?.[1];
   return path === pathSuffixIn(url) || privateNetworkOf(host) === undefined;

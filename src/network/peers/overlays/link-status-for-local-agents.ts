@@ -7,10 +7,7 @@ import type { PeerId } from '../../../base/ids.ts';
 
 /** The name that an agent subscribes to in order to learn when this node's links to peers come up and go down. */
 export const LINKS = 'links';
-/**
- * The subscription path for link changes. A subscriber first gets an `up` for each peer that is already connected, and
- * then an `up` or `down` whenever a link opens or closes. Each is a fact with the mark `link`.
- */
+/** Watch this path to get all connected peers, then each change, as facts of the mark `link`. */
 const PEERS_PATH = '/peers';
 
 export interface LinkChange {
@@ -22,10 +19,7 @@ export class LinkChangeSource implements LocalSource {
   readonly #peers: () => readonly PeerId[];
   readonly #watchers = new Set<LocalWatcher>();
 
-  /**
-   * Creates the source that tells local agents of link changes.
-   * @param peers lists the peers that have a link now
-   */
+  /** @param peers lists the peers that have a link now */
   constructor(peers: () => readonly PeerId[]) {
     this.#peers = peers;
   }

@@ -57,10 +57,7 @@ export type WireOverlayMessage =
       readonly contacts: readonly Uint8Array[];
     };
 
-/**
- * Rendezvous messages, which belong to no topic. `Seek` asks a peer for introductions to others that are also looking
- * for topic members, and `Strangers` answers with some of their address records.
- */
+/** Rendezvous messages, which belong to no topic. `Seek` asks for other seekers, and `Strangers` names some. */
 export type StrangersMessage =
   { readonly type: 'Seek' } | { readonly type: 'Strangers'; readonly contacts: readonly Uint8Array[] };
 
@@ -75,10 +72,7 @@ export type DecodedOverlay =
 export type CheckRecord = (record: Uint8Array) => OverlayContact | undefined;
 
 const U32 = 2 ** 32 - 1;
-/**
- * The largest TTL, in hops, that the decoder accepts for a HyParView random walk. The HyParView core lowers it further,
- * to its configured walk length (`activeWalkHops`).
- */
+/** The largest TTL that decodes. The core caps it further, at `activeWalkHops`. */
 const MAX_TTL_HOPS = 255;
 const ID_BYTES = 32;
 
@@ -97,8 +91,7 @@ const message = z.discriminatedUnion('type', [
   z.object({
     type: z.literal('Neighbor'),
     generation,
-    // A Neighbor request with an unknown priority, from a newer version, counts as `low`: it is granted only if the
-    // active view has room.
+    // An unknown priority from a newer version counts as `low`, which is granted only if there is room.
     priority: z.pipe(
       z.string(),
       z.transform((priority) => PRIORITIES.find((known) => known === priority) ?? 'low'),
@@ -124,9 +117,8 @@ const typed = z.object({ type: z.string() });
 export type RecordOf = (contact: OverlayContact) => Uint8Array | undefined;
 
 /**
- * Encodes a HyParView message.
- * @returns `undefined` for a ForwardJoin, the message that announces a joining node, if that node has no signed address
- *   record, because no peer could dial it
+ * Encodes an overlay message.
+ * @returns `undefined` for a ForwardJoin whose joiner has no record, because no peer could dial it
  */
 export function encodeOverlay(given: OverlayMessage, recordOf: RecordOf): Uint8Array | undefined {
   const wire = onWire(given, recordOf);
@@ -147,19 +139,15 @@ export function encodeStrangers(given: StrangersMessage): Uint8Array {
   return encodePayload(given);
 }
 
-/**
- * Decodes a rendezvous message, but does not check its address records. Never throws.
- * @returns `undefined` if the bytes are no known rendezvous message; they may be from a newer version
- */
+/** Decodes a rendezvous message without checking its records. Never throws. `undefined` if unknown or malformed. */
 export function decodeStrangers(bytes: Uint8Array): StrangersMessage | undefined {
   const decoded = decodePayload(bytes);
   return strangersMessage.safeParse(decoded.ok ? decoded.value : undefined).data;
 }
 
 /**
- * Turns the address records of a received message into contacts for the HyParView core, and leaves out those that we
- * cannot use. A peer that joins without a usable record counts as a leaf, whatever it claims, because no peer could
- * dial it. Returns `undefined` for the ForwardJoin of such a peer.
+ * Turns a message's records into contacts, without unusable ones. A joiner without one counts as a leaf, since nobody
+ * could dial it, and its ForwardJoin gives `undefined`.
  */
 export function checkedOverlay(from: PeerId, wire: WireOverlayMessage, check: CheckRecord): OverlayMessage | undefined {
   switch (wire.type) {

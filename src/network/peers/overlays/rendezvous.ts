@@ -15,47 +15,25 @@ import type { OverlayContact } from '../../hyparview/messages.ts';
 
 export interface RendezvousPort {
   readonly clock: Clock;
-  /**
-   * Whether this node should ask bootstrap nodes and pals to introduce other peers to it. It should if the `discover`
-   * option is on, and it has joined the overlay of at least one topic that is open to anybody, unlike the topic of a
-   * group.
-   */
+  /** Whether this node has an open topic for which it wants introductions. */
   isSeeking(): boolean;
-  /**
-   * The peers that this node can ask to introduce it to other peers: the bootstrap nodes and pals to which it currently
-   * has a link.
-   */
+  /** Peers with a link that may know others: bootstrap nodes and pals. */
   hosts(): readonly PeerId[];
   /** Whether our user added that peer. */
   isTarget(peer: PeerId): boolean;
   /** The signed address record of a peer, if it has one with an address that others can dial. */
   recordOf(peer: PeerId): Uint8Array | undefined;
-  /**
-   * Sends the peer a Strangers message that introduces these address records, or, for `undefined`, a Seek that asks for
-   * introductions.
-   */
+  /** Sends a Strangers message with these records, or a Seek if `strangers` is `undefined`. */
   send(peer: PeerId, strangers: readonly Uint8Array[] | undefined): void;
-  /**
-   * Asks a peer, which another node has introduced through rendezvous, to become an overlay neighbour. It is asked for
-   * each public topic that this node has joined, and never for the topic of a group.
-   */
+  /** Probes an introduced peer in all open topics. */
   meet(stranger: OverlayContact): void;
 }
 
-/**
- * The delay before this node asks for introductions with a Seek (our choice). Several topics often open at once, and
- * one Seek covers all.
- */
+/** The delay before a Seek. Several topics often open at once, and one Seek covers all (our choice). */
 const SEEK_AFTER_MS = 1_000;
-/**
- * The most introduced peers that wait to be asked to become neighbours in this node's topics (our choice). One
- * introduction names up to eight peers, so this has room for eight introductions at once.
- */
+/** The most strangers that wait for a probe (our choice: eight nodes may introduce peers at once). */
 const MAX_WAITING = 64;
-/**
- * The most peers to remember as having answered a request for introductions (our choice). That is far more than the
- * bootstrap nodes that a user configures.
- */
+/** The most nodes to remember as introducers (our choice: more than anybody configures). */
 const MAX_INTRODUCERS = 256;
 
 export class Rendezvous {
@@ -63,10 +41,7 @@ export class Rendezvous {
   readonly #introductions = new RendezvousIntroducer();
   /** Peers that this node has asked for introductions, with a Seek, on their current link. */
   readonly #asked = new Set<PeerId>();
-  /**
-   * Whether the next request for introductions (Seek) also goes to the bootstrap nodes and pals that were already
-   * asked.
-   */
+  /** Whether the next Seek goes to all hosts, including those in `#asked`. */
   #isAnew = false;
   readonly #introducers = new Set<PeerId>();
   readonly #waiting: OverlayContact[] = [];
@@ -76,20 +51,12 @@ export class Rendezvous {
     this.#port = port;
   }
 
-  /**
-   * Whether the peer has ever answered this node's request for introductions to other peers (a Seek). If so, this node
-   * need not repeat a HyParView Join that the peer declined because it was not in the topic. A peer that supports Seek
-   * also remembers such Joins while the link lasts, and asks this node to become its neighbour if it joins the topic
-   * later.
-   */
+  /** Whether the peer has answered a Seek. Such a node also remembers declined Joins, so none is repeated. */
   introduces(peer: PeerId): boolean {
     return this.#introducers.has(peer);
   }
 
-  /**
-   * Schedules a new request for introductions (Seek) to all linked bootstrap nodes and pals, because a topic opened or
-   * this node's addresses changed.
-   */
+  /** Schedules a new Seek to all hosts, because a topic opened or this node's addresses changed. */
   seekAnew(): void {
     this.#isAnew = true;
     this.#once(this.#seek, SEEK_AFTER_MS);
@@ -104,10 +71,7 @@ export class Rendezvous {
     this.#introductions.left(peer);
   }
 
-  /**
-   * Handles a peer's request for introductions (Seek): adds it to the peers that this node introduces to each other,
-   * and acknowledges with an empty list of introductions.
-   */
+  /** Handles a peer's Seek. */
   sought(peer: PeerId): void {
     const { isTarget, recordOf, send } = this.#port;
     this.#introductions.seeks(peer, recordOf(peer) !== undefined, isTarget(peer));
@@ -115,11 +79,7 @@ export class Rendezvous {
     if (!this.#timers.has(this.#introduce)) this.#introduce();
   }
 
-  /**
-   * Handles the answer to a request for introductions (a Strangers message). The peers that it introduces are queued,
-   * to be asked to become neighbours in this node's topics.
-   * @returns the reason, if some of them are ignored
-   */
+  /** Handles a Strangers message. @returns the reason, if some of its contacts are ignored */
   told(from: PeerId, strangers: readonly OverlayContact[]): 'unasked-strangers' | 'too-many-strangers' | undefined {
     if (!this.#asked.has(from)) return 'unasked-strangers';
     this.#introducers.add(from);
@@ -136,10 +96,7 @@ export class Rendezvous {
 
   readonly #seek = (): void => {
     if (!this.#port.isSeeking()) return;
-    // If all bootstrap nodes and pals are to be asked again to introduce other peers, clear the set of those that were
-    // already asked, since a peer in that set gets no new request. Clear it only now, as the requests are sent, and not
-    // when they are scheduled: an answer is accepted only from a peer in the set, so clearing it sooner would reject
-    // late answers to the previous requests.
+    // `#asked` is cleared only now, because answers to the previous Seek may arrive until then.
     if (this.#isAnew) this.#asked.clear();
     this.#isAnew = false;
     for (const host of this.#port.hosts()) {

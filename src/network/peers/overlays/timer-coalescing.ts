@@ -7,9 +7,8 @@ import type { Clock } from '../../../base/clock.ts';
 import type { Random } from '../../../base/random.ts';
 
 /**
- * Timers that are due within the same time slot of this width fire together, so a timer is at most this late
- * (our choice). That is little against the minute between two Shuffles of a topic. Timers that are no longer than one
- * slot fire on time.
+ * The width of a bucket, and so the most that a timer is late. Timers up to this long are not coalesced (our choice:
+ * topics shuffle once a minute).
  */
 const BUCKET_MS = 10_000;
 
@@ -21,11 +20,7 @@ interface TimerBucket {
 export class SharedTimers implements Pick<Clock, 'after'> {
   readonly #clock: Clock;
   readonly #now: () => number;
-  /**
-   * Long timers are rounded up to the end of a fixed-length time slot, so that they fire in batches. This random offset
-   * shifts the boundaries of those slots, so that nodes that started at the same time do not all fire their timers at
-   * once.
-   */
+  /** A random offset of the buckets, so that nodes that started together do not wake together. */
   readonly #phaseMs: number;
   /** The pending timers, grouped by the number of the time slot in which they fire together. */
   readonly #buckets = new Map<number, TimerBucket>();

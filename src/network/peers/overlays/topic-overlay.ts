@@ -40,10 +40,7 @@ export interface TopicOverlayPort {
   readonly random: Random;
   /** The topic's address book: known members beyond HyParView's active and passive views. */
   readonly book: ContactBook;
-  /**
-   * Whether the topic's name is a secret that only admitted members are given, as in a group. It is `false` for an open
-   * topic, which anybody may join.
-   */
+  /** Whether only those who were given the topic's name know it, as in a group. */
   readonly isPrivate?: boolean;
   /** Monotonic time in ms. */
   now(): number;
@@ -53,16 +50,9 @@ export interface TopicOverlayPort {
   dial(contact: OverlayContact): Promise<void>;
   /** This overlay no longer needs the link to the peer. */
   released(peer: PeerId): void;
-  /**
-   * The bootstrap nodes and pals to which this node has a link now. They may be in the topic, so they are candidates
-   * for this node's HyParView Join.
-   */
+  /** Peers with a link that may be in the topic: bootstrap nodes and pals. */
   hosts(): readonly PeerId[];
-  /**
-   * Whether the peer is known to remember a HyParView Join that it declined because it had not opened the topic. If
-   * such a peer opens the topic while the link is still up, it asks this node to become its neighbour, so this node
-   * need not repeat the Join.
-   */
+  /** Whether the peer takes the initiative if it opens a topic that it declined on this link. */
   remembers(peer: PeerId): boolean;
   /** The peer as an overlay contact, with its newest address record. */
   contactOf(peer: PeerId): OverlayContact;
@@ -83,29 +73,17 @@ export class TopicOverlay {
   /** Peers whose links this overlay needs: neighbours, and peers with a pending request. HyParView bounds both. */
   readonly #used = new Set<PeerId>();
   readonly #timers = new Set<() => void>();
-  /**
-   * For each peer that is being dialled, the Join or Neighbor request to send once the dial succeeds. Each of these
-   * peers is also in `#used`, the set of peers whose links this overlay needs.
-   */
+  /** The message that waits for each pending dial. All dials are to peers in `#used`. */
   readonly #dials = new Map<PeerId, OverlayMessage>();
   /**
-   * The latest peers that declined a Join or Neighbor request because they do not know the topic. Normally this node
-   * sends a peer a Join if it has no neighbours, and a Neighbor request otherwise. For these non-members it keeps to
-   * the Neighbor request, so that they cannot tell whether it has neighbours. If they could, one of them could
-   * introduce some peer X, see that this node then stops sending Joins, and conclude that X is a member of the topic.
+   * The latest peers that did not know the topic. Requests to them must not depend on this node's neighbours, or they
+   * could introduce a peer and see whether the requests stop.
    */
   readonly #outside = new Set<PeerId>();
-  /**
-   * The latest members that were lost or unreachable, and have sent nothing since. They are asked first when this node
-   * tries to heal a partition.
-   */
+  /** The latest members that were lost or unreachable, and have sent nothing since. Probes prefer them. */
   readonly #lost = new Set<PeerId>();
   readonly #inputs: OverlayInput[] = [];
-  /**
-   * The peers that became this node's neighbours for the first time while HyParView handled the current input. Once
-   * that input is handled, each is sent the address records of some members that are not this node's neighbours, so
-   * that it can find them without this node. Used only for topics whose name is secret, such as a group's.
-   */
+  /** First-time neighbours of a private topic, collected during the current step for `#nameAbsent`. */
   readonly #newcomers: PeerId[] = [];
   #stepping = false;
 
@@ -118,10 +96,7 @@ export class TopicOverlay {
     return this.#core.activeView.length === 0;
   }
 
-  /**
-   * Whether this overlay needs the link to `peer`, because the peer is a neighbour in it, or a Join or Neighbor request
-   * to the peer is pending.
-   */
+  /** Whether the peer is a neighbour, or a request to it is pending. */
   uses(peer: PeerId): boolean {
     return this.#used.has(peer);
   }
@@ -144,63 +119,41 @@ export class TopicOverlay {
     keepNewest(this.#outside, DEFAULT_OVERLAY_CONFIG.passiveViewSize);
   }
 
-  /**
-   * Drops a neighbour from the overlay, so that another peer can take its place. It is called if most of the
-   * neighbour's recent rumors failed the app's schema, or were duplicates of rumors that the same neighbour had already
-   * sent.
-   */
+  /** Replaces a neighbour that sends mostly invalid or repeated rumors. */
   dismiss(peer: PeerId): void {
     this.#step({ type: 'Dismissed', peer });
   }
 
-  /**
-   * Replaces the oldest of `peers`, which are neighbours that forward no rumors. Does nothing unless the active view is
-   * full.
-   */
+  /** Replaces one of these neighbours, oldest first, which forward nothing. Only if the active view is full. */
   replaceOne(peers: readonly PeerId[]): void {
     this.#step({ type: 'SilenceNoticed', peers });
   }
 
-  /**
-   * Passes this node's new address record to HyParView.
-   * @param isDialable whether others can dial this node now, in which case it stops being a leaf and becomes a full
-   *   member
-   */
+  /** Passes on this node's new address record. `isDialable` makes a leaf a member. */
   recordChanged(record: Uint8Array, isDialable: boolean = false): void {
     this.#step({ type: 'RecordChanged', record, isDialable });
   }
 
-  /**
-   * Asks a linked peer to become a neighbour. The peer is a bootstrap node, or a peer that asked for the topic before
-   * it was open here. The peer may know members that this node does not, as after a partition.
-   */
+  /** Asks a bootstrap node, or a peer that asked too early, to become a neighbour. It may know other members. */
   hostUp(peer: PeerId): void {
     const contact = this.#port.contactOf(peer);
     const joins = this.#core.activeView.length === 0 && !this.#outside.has(peer);
     this.#step(joins ? { type: 'JoinRequested', contacts: [contact] } : { type: 'ProbeRequested', contact });
   }
 
-  /**
-   * Handles a new link. If the peer earlier declined to become a neighbour because it did not know the topic, it is
-   * asked again, since it may have opened the topic meanwhile.
-   */
+  /** Asks a newly linked peer again if it declined before, because it may have opened the topic since. */
   linkUp(peer: PeerId): void {
     if (this.#outside.has(peer)) this.hostUp(peer);
   }
 
-  /**
-   * Sends a HyParView Neighbor request to a peer that another node has introduced, and that may be a member of this
-   * topic. If this node already has enough neighbours in the topic, it sends the request only occasionally, in case the
-   * overlay is partitioned.
-   */
+  /** Perhaps probes a stranger from rendezvous, which may be a member of this topic. */
   meet(contact: OverlayContact): void {
     if (shouldProbeStranger(this.#core.activeView.length, this.#port.random))
       this.#step({ type: 'ProbeRequested', contact });
   }
 
   linkDown(peer: PeerId): void {
-    // When HyParView learns of the lost link, it cancels its pending Join or Neighbor request to the peer, so a dial in
-    // progress must not send that request later.
+    // The core stops waiting for an answer, so a dial under way must not ask either.
     this.#forget(peer);
     this.#step({ type: 'LinkLost', peer });
   }
@@ -249,8 +202,7 @@ export class TopicOverlay {
     const { peer } = contact;
     this.#used.add(peer);
     if (this.#port.send(peer, message)) return;
-    // HyParView may time out and send the peer a newer Join or Neighbor request before this dial ends. The result of
-    // this dial must then not be applied to that newer request.
+    // The core may give up and ask again before this dial has ended.
     const ended = (act: () => void): void => {
       if (this.#dials.get(peer) !== message) return this.#port.released(peer);
       this.#dials.delete(peer);
@@ -304,8 +256,8 @@ export class TopicOverlay {
   }
 
   /**
-   * Sends a new neighbour the contacts of known members that are not this node's neighbours. HyParView's views hold no
-   * offline members, so a newcomer that knew only this node could never find those members once this node is gone.
+   * Sends a new neighbour the known members that are no neighbours. Views hold no offline members, so the newcomer
+   * could never find those once this node is gone.
    */
   #nameAbsent(newcomer: PeerId): void {
     const { self, random } = this.#port;
@@ -321,10 +273,7 @@ export class TopicOverlay {
     if (fresh.length > 0) this.#port.bookChanged();
   }
 
-  /**
-   * Gives HyParView a list of peers through which to join the overlay. Linked bootstrap nodes and pals fill at most
-   * half of the list's maximum length, and the rest are members from the topic's address book.
-   */
+  /** Starts a Join through linked hosts and entries of the address book. Hosts fill at most half of the list. */
   #join(): void {
     const { random } = this.#port;
     const open = this.#port.hosts().filter((peer) => !this.#outside.has(peer) || !this.#port.remembers(peer));
@@ -355,9 +304,8 @@ export class TopicOverlay {
   }
 
   /**
-   * Returns the known members of the topic for which this node has an address. Members without an address are removed
-   * from the topic's list of known members, unless they are neighbours: a neighbour's address record may have expired
-   * while this machine was suspended, and a renewed one may be about to arrive.
+   * The members in the topic's address book that can be dialled. Removes the others from the book, except neighbours:
+   * after this node has slept, a neighbour's renewed address record may be about to arrive.
    */
   #known(): OverlayContact[] {
     const { book, isDialable, contactOf } = this.#port;

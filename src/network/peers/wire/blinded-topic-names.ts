@@ -9,26 +9,14 @@ import type { PeerId } from '../../../base/ids.ts';
 import { keepNewest } from '../../../base/util/fifo-eviction.ts';
 import { TOPIC_NAME_BYTES } from './messages.ts';
 
-/**
- * The most blinded topic names cached for one peer (our choice). A node is not expected to run more topics than this. A
- * full cache is cleared.
- */
+/** The most names cached for one peer (our choice: more than anybody runs topics). A full cache is cleared. */
 const MAX_KNOWN = 4_096;
-/**
- * The most peers whose blinded topic names are cached (our choice). That is far more than a node has links, because
- * peers that it only tried to reach have entries too.
- */
+/** The most peers whose names are cached (our choice: far more than links, since attempted peers count, too). */
 export const MAX_PEERS = 4_096;
 
-/**
- * The cached blinded names (keyed hashes that hide topic names on the wire) for the messages between this node and one
- * peer. A topic has a different blinded name in each direction.
- */
+/** The cached names between this node and one peer. */
 interface Names {
-  /**
-   * For each topic, its blinded name in the messages that this node sends to the peer. The field `theirs` holds the
-   * blinded names in the messages that the peer sends to this node.
-   */
+  /** This node's name for each topic. `theirs` holds the peer's. */
   readonly ours: Map<string, string>;
   readonly theirs: Map<string, string>;
   /** The topic for each blinded name that the peer uses in its messages to this node. */
@@ -40,10 +28,7 @@ export class TopicNames {
   readonly #running: () => Iterable<string>;
   readonly #names = new Map<PeerId, Names>();
 
-  /**
-   * Creates an empty cache of blinded topic names.
-   * @param running the topics that run here
-   */
+  /** @param running the topics that run here */
   constructor(self: PeerId, running: () => Iterable<string>) {
     this.#self = self;
     this.#running = running;
@@ -81,10 +66,7 @@ export class TopicNames {
     return [...this.#running()].reverse().find((topic) => !theirs.has(topic) && this.by(peer, topic) === name);
   }
 
-  /**
-   * Finds the topic for a blinded name (keyed hash) that this node sent to the peer. A peer that does not know a topic
-   * cannot compute a name of its own for it, so its refusal echoes this node's.
-   */
+  /** Resolves one of this node's own names, which a peer that does not know the topic echoes in its refusal. */
   returned(peer: PeerId, name: string): string | undefined {
     for (const [topic, ours] of this.#between(peer).ours) if (ours === name) return topic;
     return undefined;
@@ -105,10 +87,7 @@ export class TopicNames {
   }
 }
 
-/**
- * The blinded name of a topic in messages from one peer to another: the first half of an HMAC-SHA-256 of both peer ids,
- * keyed with the topic.
- */
+/** The first half of HMAC-SHA-256 of both ids, with the topic as its key. */
 export function nameOf(topic: string, from: PeerId, to: PeerId): string {
   const [key, ids] = [new Uint8Array(ID_BYTES), new Uint8Array(2 * ID_BYTES)];
   writeHex(topic, key, 0);

@@ -6,17 +6,10 @@
 import type { PeerId } from '../../../base/ids.ts';
 import type { AnyLinks } from '../../../transport/links/links.ts';
 
-/**
- * Receives the next piece of a large response from a peer, such as a file chunk.
- * @param leftBytes how many bytes of the response are still to come
- * @param form a number that identifies the cipher with which the sender encrypted the response
- */
+/** Receives a bulk transfer piece by piece. `form` is the sender's code for how the data is encrypted. */
 export type PieceReceiver = (piece: Uint8Array, leftBytes: number, form: number) => void;
 
-/**
- * Each piece of a bulk transfer has a small header, its label: a 4-byte transfer number, then one byte that says how
- * the data is encrypted (its form). This is the offset of that byte.
- */
+/** The offset of `form` in a transfer's label, after the 4 bytes of the transfer number. */
 const FORM_AT = 4;
 
 export class BulkTransfers {
@@ -28,10 +21,7 @@ export class BulkTransfers {
     this.#links = links;
   }
 
-  /**
-   * Registers `take` as the receiver of a bulk transfer from a peer, until {@link forget} is called.
-   * @returns the transfer's number, which the request to the peer must name
-   */
+  /** Awaits a transfer from a peer until {@link forget}. @returns the transfer number, to put into the request */
   expect(from: PeerId, take: PieceReceiver): number {
     this.#last = (this.#last + 1) >>> 0;
     this.#awaited.set(this.#last, { from, take });
@@ -47,11 +37,7 @@ export class BulkTransfers {
     return this.#links.congested(peer);
   }
 
-  /**
-   * Sends a large response, such as a file chunk, that the caller has already encrypted.
-   * @param number the id that the peer chose for this transfer in its request
-   * @param form a one-byte code that tells the peer which cipher was used
-   */
+  /** Sends encrypted data under the transfer number that the peer's request named. */
   send(to: PeerId, number: number, form: number, parts: readonly Uint8Array[]): void {
     const label = new Uint8Array(FORM_AT + 1);
     new DataView(label.buffer).setUint32(0, number);
@@ -64,10 +50,7 @@ export class BulkTransfers {
     return this.#links.isRelayed(peer);
   }
 
-  /**
-   * Passes a received piece of a bulk transfer to the callback that awaits it. Drops the piece if this node has not
-   * requested that transfer from this peer.
-   */
+  /** Passes a piece to its receiver. Drops it if no such transfer is awaited from this peer. */
   received(from: PeerId, label: Uint8Array, piece: Uint8Array, leftBytes: number): void {
     if (label.length <= FORM_AT) return;
     const awaited = this.#awaited.get(new DataView(label.buffer, label.byteOffset).getUint32(0));

@@ -18,23 +18,13 @@ export class FactWriter implements FactSink {
   readonly #sub: number;
   readonly #port: LinkSender;
   readonly #isClosed: () => boolean;
-  /**
-   * Each fact that is sent to this subscriber starts with an encoded header that includes the fact's mark (the name of
-   * its type). Consecutive facts nearly always have the same mark, so the last header is cached in `#head`, and this is
-   * the mark in that header.
-   */
+  /** The mark for which `#head`, the encoded header of facts, is cached. The mark hardly ever changes. */
   #mark: string | undefined;
   #head: Uint8Array = NONE;
-  /**
-   * The cached bytes that precede each frame of rumors sent to this subscriber: the message type and the subscription's
-   * number. They are encoded on first use, because most topics have little traffic.
-   */
+  /** The encoded header of Rumors messages. Built on first use, because most topics are quiet. */
   #rumorsHead: Uint8Array | undefined;
 
-  /**
-   * Creates the writer for the peer's subscription with the number `sub`.
-   * @param isClosed whether the node is closing, after which nothing more is sent
-   */
+  /** After `isClosed`, nothing more is sent. */
   constructor(peer: PeerId, sub: number, port: LinkSender, isClosed: () => boolean) {
     this.#peer = peer;
     this.#sub = sub;
@@ -44,8 +34,7 @@ export class FactWriter implements FactSink {
 
   fact({ mark, payload }: OutgoingFact): Unsent | undefined {
     if (this.#port.congested(this.#peer)) return 'slow-reader';
-    // A missing payload means that the fact is too large for any link. The agent host reports that to the sending
-    // agent.
+    // The fact is too large for any link. The host reports that to the agent.
     if (payload === undefined) return 'too-large';
     if (mark !== this.#mark) this.#head = factHead(this.#sub, mark);
     this.#mark = mark;

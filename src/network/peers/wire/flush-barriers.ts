@@ -52,20 +52,14 @@ export class FlushBarriers {
     this.#port.barrier(() => this.#port.send(peer, { type: 'Barrier', number }));
   }
 
-  /**
-   * Handles a peer's Barrier message, which asks this node to confirm that it has processed all earlier messages. If
-   * another arrives before the acknowledgement, one acknowledgement covers both.
-   */
+  /** Handles a peer's Barrier. If another arrives before the acknowledgement, one covers both. */
   asked(peer: PeerId, session: PeerOpenRequests, number: number): void {
     session.asked = number;
     session.isDrained = false;
     if (!session.isDraining) this.#drain(peer, session);
   }
 
-  /**
-   * Waits until this node has processed the events that were queued before a peer's Barrier message. Only one such wait
-   * runs at a time, however many Barriers the peer sends.
-   */
+  /** Waits for the events that were queued before a Barrier. Only one wait runs, however many Barriers come. */
   #drain(peer: PeerId, session: PeerOpenRequests): void {
     const number = session.asked;
     session.isDraining = true;
@@ -79,9 +73,8 @@ export class FlushBarriers {
   }
 
   /**
-   * Acknowledges the peer's pending flush barrier, if there is one and two conditions hold: this node has processed all
-   * events that were queued before the barrier arrived, and the peer has accepted or refused every subscription request
-   * that this node has sent it.
+   * Acknowledges the peer's Barrier message if it is time to: the events queued before it are processed, and this
+   * node's watches on the peer are answered.
    */
   check(peer: PeerId, session: PeerOpenRequests): void {
     const { asked } = session;
@@ -91,10 +84,7 @@ export class FlushBarriers {
     this.#port.send(peer, { type: 'BarrierAck', number: asked });
   }
 
-  /**
-   * Handles a BarrierAck, by which the peer confirms that it has processed everything before one of this node's Barrier
-   * messages. It covers all earlier Barriers too.
-   */
+  /** Handles a BarrierAck, which also covers all earlier Barriers. */
   answered(session: PeerOpenRequests, number: number): void {
     if (!session.barriers.has(number)) return;
     for (const [each, barrier] of [...session.barriers]) {

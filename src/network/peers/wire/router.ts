@@ -25,17 +25,13 @@ export interface MessageRouterPort {
   readonly clock: Clock;
   readonly limits: NodeLimits;
   readonly names: Pick<TopicNames, 'of' | 'read' | 'forget'>;
-  /**
-   * Asks the connection manager to keep a link to the peer or, if `wanted` is false, withdraws that request. While the
-   * peer has no link, the router repeats the request for each new watch or poke that is addressed to the peer.
-   */
+  /** Keep a link to the peer, or stop doing so. Repeated for each new watch and poke while there is no link. */
   want(peer: PeerId, wanted: boolean): void;
   /** The peer broke the protocol. */
   misbehaved(peer: PeerId, reason: string): void;
   /**
    * A peer watches a local agent.
-   * @param topic returns the topic that the peer named, or `undefined` if it is not open here. It is a function because
-   *   the topic may open while the watch is queued
+   * @param topic resolves the topic, or gives `undefined` if it is not open here. It may open while the watch is queued
    */
   watched(topic: () => string | undefined, subscriber: Subscriber, answer: (refused?: string) => void): void;
   poked(
@@ -56,10 +52,7 @@ export interface MessageRouterPort {
   barrier(done: () => void): void;
 }
 
-/**
- * The most unsolicited address records from a peer on one link (our choice). Each costs a signature check. A correct
- * peer sends far fewer: one when it connects, then one a day and one whenever its addresses change.
- */
+/** The most unsolicited records on one link, each a signature check (our choice: a peer sends about one a day). */
 const MAX_RECORDS_PER_LINK = 1_000;
 
 export class MessageRouter {
@@ -104,10 +97,7 @@ export class MessageRouter {
     this.#port.misbehaved(peer, reason);
   }
 
-  /**
-   * Sends a poke. `answer` is called once: with `undefined` if accepted, else with the reason, which is `unreachable`
-   * if there was no link or no answer in time.
-   */
+  /** Sends a poke. `answer` is called once: with `undefined` if accepted, else the reason, or `unreachable`. */
   poke(
     peer: PeerId,
     topic: string,
@@ -153,19 +143,15 @@ export class MessageRouter {
   }
 
   /**
-   * Calls back once the peer has processed everything that we sent so far, and the watches of both sides on each other
-   * are answered. Fails with `HEARSAY_TIMEOUT` after `limits.pokeTimeoutMs`, and with `HEARSAY_CLOSED` when the node
-   * closes.
+   * Calls back once the peer has processed all that was sent so far, and the watches of both sides are answered. Fails
+   * with `HEARSAY_TIMEOUT` after `pokeTimeoutMs`, and with `HEARSAY_CLOSED` when the node closes.
    */
   barrier(peer: PeerId, done: (error?: HearsayError) => void): void {
     if (this.#closed) done(closed());
     else this.#barriers.ask(peer, this.#session(peer), done);
   }
 
-  /**
-   * Sends everything that waited for the link. Pokes go first, because one of them may tell the peer that it was added
-   * as a pal, which authorises the watches.
-   */
+  /** Sends all that waited for the link. Pokes go first, since a `hey` among them may authorise the watches. */
   linkUp(peer: PeerId): void {
     if (this.#closed) return;
     const session = this.#session(peer);
@@ -205,10 +191,8 @@ export class MessageRouter {
   }
 
   /**
-   * Re-evaluates the subscription requests for a topic that this node has refused earlier: those of the peer `only`, or
-   * by default those of all peers. A peer is told if its request is now accepted, and hears nothing if it is refused
-   * again. A request that still awaits its agent's answer is re-evaluated if that answer is a refusal, since the agent
-   * may have decided before this call.
+   * Re-evaluates a topic's refused watches, of all peers or of `only`. A peer hears only of an acceptance. An
+   * unanswered watch is re-evaluated if it is refused, since the agent may have decided before this call.
    */
   reconsider(topic: string, paths?: readonly string[], only?: PeerId): void {
     for (const peer of only === undefined ? [...this.#sessions.keys()] : [only]) {
@@ -230,15 +214,11 @@ export class MessageRouter {
     if (!decoded.ok) return this.#port.misbehaved(peer, decoded.reason);
     const session = this.#session(peer);
     this.#received(peer, session, decoded.message);
-    // A long message was reassembled in a pooled buffer. Consumers of rumors copy what they retain, so the buffer can
-    // return to the pool.
+    // A long message was reassembled in a pooled buffer. Readers of rumors copy what they retain, so it can go back.
     if (decoded.message.type === 'Rumors') giveBack(bytes.buffer);
   }
 
-  /**
-   * Ends all subscriptions, unanswered pokes and pending flush barriers. The peers are not notified, because the links
-   * to them are closing.
-   */
+  /** Ends all watches, pokes and barriers without notifying the peers, because the links are closing. */
   close(): void {
     this.#closed = true;
     for (const [peer, session] of [...this.#sessions]) {
@@ -284,10 +264,7 @@ export class MessageRouter {
     }
   }
 
-  /**
-   * Calls `read`, which decodes a peer's frame of rumors or receipts, and disconnects the peer if the frame is
-   * malformed.
-   */
+  /** Runs a reader of an exchange frame, and disconnects the peer if the frame is malformed. */
   #guard(peer: PeerId, read: () => void): void {
     try {
       read();
@@ -344,10 +321,7 @@ export class MessageRouter {
     });
   }
 
-  /**
-   * Handles a peer's poke. If too many of that peer's pokes are still unanswered, it is refused before it reaches an
-   * agent's queue.
-   */
+  /** Refuses a poke before it reaches an agent's queue, if the peer waits for too many answers. */
   #onPoke(
     peer: PeerId,
     session: PeerOpenRequests,
@@ -372,8 +346,7 @@ export class MessageRouter {
   #onWatchAck(peer: PeerId, session: PeerOpenRequests, sub: number, refused: string): void {
     const watch = session.watches.get(sub);
     if (watch === undefined) return;
-    // Once the peer has refused a watch, the local watcher is not told of further refusals, even on a new link. It is
-    // told only if the peer accepts.
+    // After a refusal, only an acceptance is reported to the watcher, on this link and on the next.
     const isNews = !watch.refused || refused === '';
     if (watch.answered && !(watch.refused && isNews)) return;
     watch.answered = true;
@@ -426,20 +399,14 @@ export class MessageRouter {
     return session;
   }
 
-  /**
-   * Asks the connection manager for a link to the peer. Until the link is up, each new watch or poke for that peer
-   * repeats the request.
-   */
+  /** Requests a link to the peer. Repeated for each new watch and poke until the link is up. */
   #wants(peer: PeerId, session: PeerOpenRequests): void {
     if (session.wanted && session.up) return;
     session.wanted = true;
     this.#port.want(peer, true);
   }
 
-  /**
-   * Tells the connection manager that the link to the peer is no longer needed, if this node has no open poke or watch
-   * there. Also drops the peer's state once there is neither a link nor a watch, poke or barrier in either direction.
-   */
+  /** Releases the link if this node has no open poke or watch there, and forgets a peer with no link or request. */
   #tidy(peer: PeerId, session: PeerOpenRequests): void {
     const wanted = session.pokes.size > 0 || [...session.watches.values()].some((watch) => !watch.refused);
     if (!wanted && session.wanted) {

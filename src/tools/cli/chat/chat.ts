@@ -37,34 +37,19 @@ export interface ChatOptions extends CommonOptions {
   readonly groupProtocol?: 2 | 3;
 }
 
-/**
- * Matches the chat command `/invite [people] [guests] [direct]`. With `guests`, those who join the group do not become
- * the inviter's pals. With `direct`, only this node can admit them, not any member.
- */
+/** `/invite [people] [guests] [direct]`. Guests do not become pals. With `direct`, only this node can admit them. */
 const INVITE = /^\/invite(?: +(\d+))?( +guests?)?( +direct)?$/;
-/**
- * Matches a slash command. On a terminal, a line that looks like a command is never sent to the group, even if it is
- * mistyped.
- */
+/** On a terminal, a line that looks like a command is never sent to the group, even if it is mistyped. */
 const COMMAND = /^\/(\w+)\b *(.*)$/;
-/**
- * Characters that a shell interprets even inside double quotes. The chat suggests a shell command for reopening a group
- * only if the group's name contains none of them, because that name comes from a peer and is untrusted.
- */
+/** Characters that a shell interprets even in double quotes. A group's name comes from a peer, so it is untrusted. */
 const SHELL_SPECIAL = /["$`\\]/;
 /** The chat prints a message's time if it differs from the previous message's by more than this (our choice). */
 const GAP_MS: number = 60 * 60 * 1_000;
-/**
- * If standard input is piped, the chat waits for another member to come online before it sends the first line. This is
- * the longest that it waits. The command `hearsay up --stdin` waits in the same way.
- */
+/** How long the first line of a pipe waits for a friend to come online. The same as in `hearsay up --stdin`. */
 const FIRST_FRIEND_MS = 10_000;
 /** How long the chat waits, after piped input has ended, for receipts from online members (our choice). */
 const RECEIPTS_MS = 10_000;
-/**
- * How long the chat waits for its node to report the member list, or to echo a sent line as a message of the group (our
- * choice).
- */
+/** How long the command waits for its own node (our choice). */
 const NODE_TIMEOUT_MS = 5_000;
 
 /**
@@ -144,10 +129,7 @@ class ChatSession {
   #isOk = true;
   #hasSent = false;
 
-  /**
-   * @param waitMs the longest time, in ms, that the chat waits for another member to come online before it sends the
-   *   first line of input. It waits only if standard input is piped, because the command exits when that input ends
-   */
+  /** @param waitMs how long the first line of a pipe waits for a friend to come online */
   constructor(
     group: ChatGroup,
     addresses: readonly string[],
@@ -196,10 +178,7 @@ class ChatSession {
     return this.#isOk;
   }
 
-  /**
-   * Waits, after piped input has ended, until the online members have confirmed the sent messages. The node is about to
-   * stop, and would send undelivered messages only at its next start.
-   */
+  /** Waits for receipts, because the node ends with the pipe and would deliver the rest only at its next start. */
   async #awaitReceipts(): Promise<void> {
     await this.#until(this.#unconfirmed$, (names) => names.length === 0, RECEIPTS_MS);
     const names = this.#unconfirmed$.value;
@@ -228,8 +207,7 @@ class ChatSession {
   async #sendInput(screen: LineEditor): Promise<void> {
     let firstFriend: Promise<void> | undefined;
     for await (const text of screen.lines) {
-      // The node stops when piped input ends, which may be before any member has connected. So delay the first line
-      // until another member is online.
+      // A pipe may end at once, and the node with it. So the first line waits for a member to come online.
       if (!screen.isTerminal)
         await (firstFriend ??= this.#until(
           this.#people$,
@@ -267,8 +245,7 @@ class ChatSession {
   async #runCommand(text: string): Promise<void> {
     const [, command = '', about = ''] = COMMAND.exec(text)!;
     try {
-      // Some commands, such as `/remove`, are confirmed by typing them again. Any other command must cancel that
-      // pending confirmation, so the handlers for members and for roles both get every command.
+      // Both handlers get every command, because any other command cancels a pending confirmation.
       const answers = [this.#members.run(command, about, this.#people$.value), this.#roles.run(command, about)];
       const answer = (await Promise.all(answers)).find((one) => one !== undefined);
       if (answer === '') return;
@@ -313,8 +290,7 @@ class ChatSession {
       this.#note(`${where}, they can open this in a browser instead:`);
       this.#note(page);
     } catch (error) {
-      // If `/invite` came from piped input, a failure sets the exit code, so that the script which asked for the invite
-      // notices it.
+      // A script that asked for an invite must see the failure in the exit code.
       this.#isOk &&= !isAsked;
       this.#note((error as Error).message, 'yellow');
     }
@@ -337,8 +313,7 @@ class ChatSession {
   }
 
   #warn(event: GroupEvent): void {
-    // `eventText`, which words a group's events for the user, has no sentence for `not-saved` and `stopped`. These
-    // events mean that data is missing on this device, so the chat prints their raw reason instead.
+    // These two events have no everyday text, but mean that data is missing on this device.
     const isLoss = event.name === 'not-saved' || event.name === 'stopped';
     const text = eventText(event, this.#people$.value) ?? (isLoss ? event.reason : undefined);
     // A proposal for a new owner is not printed here, because `RoleCommands` prints a more detailed notice of it.
@@ -348,17 +323,13 @@ class ChatSession {
   /** Prints an edit or a take-back as a new line, since printed lines cannot be changed. */
   #printCorrection(news: Extract<ChatUpdate, Message>): void {
     const { id, name } = news.from;
-    // When the user mutes a person, all of that person's messages are reported as removed. Do not print a "took a
-    // message back" line for each of them.
+    // Muting removes all of a person's messages at once, which is not worth a line for each.
     if (this.#people$.value.some((person) => person.id === id && person.muted)) return;
     const change = news.type === 'changed' ? `: ${printable(textOf(news.data))} [changed]` : ' took a message back';
     this.#print(news, `${styled(this.#terminal.output, 'bold', printable(name))}${change}`);
   }
 
-  /**
-   * Prints a message's time if it is far from the previous message's, or from the present for the first message, so
-   * that the user does not take an old message for a current one.
-   */
+  /** Prints a timestamp after a gap, so that an old message is not taken for a current one. */
   #printTime(at: number): void {
     const lastMs = Math.min(this.#lastMs, Date.now());
     this.#lastMs = at;
@@ -400,11 +371,7 @@ class ChatSession {
   }
 }
 
-/**
- * Builds the text of the chat command `/invite … direct` for these options. `direct` makes an invite that only this
- * node can honour, not any member of the group. The chat suggests it for a friend whose release is too old for the
- * usual invite.
- */
+/** Builds the slash command for the same invite, honoured by this node only. */
 function directInvite({ people, befriend }: ChatInvite): string {
   return `/invite${people === undefined ? '' : ` ${people}`}${befriend === false ? ' guests' : ''} direct`;
 }
@@ -417,19 +384,15 @@ function isOtherOnline({ me, online }: Person): boolean {
   return online && !me;
 }
 
-/**
- * Builds a `hearsay chat` command line for any shell, including Windows'. `--offline` makes `npx` fail if hearsay is
- * not installed: the name is unclaimed on npm, so plain `npx` would run the code of anybody who claims it.
- */
+/** A `hearsay chat` command line for any shell. Without `--offline`, `npx` would run whoever claims the name on npm. */
 function commandFor(nameOrLink: string, dir: string = HOME): string {
   const word = (text: string): string => (/^[\w./-]+$/.test(text) ? text : `"${printable(text)}"`);
   return `npx --offline hearsay chat ${word(nameOrLink)}${dir === HOME ? '' : ` --dir ${word(dir)}`}`;
 }
 
 /**
- * Makes an invite with which any member, not only this node, can admit the invited person.
- * @returns `undefined` if the group is at its limit of such invites, or if the group or the running node does not
- *   support them
+ * Makes an invite that any member can honour.
+ * @returns `undefined` if the group has no capacity for one, or if the group or the running node does not support it
  */
 export async function linkForAnyMember(
   group: Pick<ChatGroup, 'invite'>,

@@ -4,11 +4,7 @@ import type { Person } from '../../../groups/group-types.ts';
 /** The length of the id prefix, in hex digits, that tells apart members with the same name. */
 export const ID_DIGITS = 8;
 
-/**
- * @param typed a name, or the start of an id
- * @param orMe whether the local user can be the match
- * @returns the person, or a message for the user if there is no unique match
- */
+/** Finds a person by name or the start of an id, or returns a message for the user. `orMe` includes the user. */
 export function findPerson(people: readonly Person[], typed: string, orMe = false): Person | string {
   const plain = (name: string): string => name.normalize('NFKC').trim().toLowerCase();
   const others = people.filter(({ me }) => orMe || !me);

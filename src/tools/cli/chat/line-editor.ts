@@ -48,8 +48,7 @@ export class LineEditor {
     cursorTo(this.#output, 0);
     clearScreenDown(this.#output);
     write();
-    // When readline redraws the prompt, it first moves the cursor up by as many rows as the unfinished line had. Move
-    // down by that many, so that it does not overwrite the lines that were just printed.
+    // `prompt` moves the cursor up by as many rows as the unfinished line had.
     this.#output.write('\n'.repeat(rows));
     this.prompt();
   }

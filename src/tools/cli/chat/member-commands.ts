@@ -17,18 +17,12 @@ export class MemberCommands {
     this.#group = group;
   }
 
-  /**
-   * Cancels a command such as `/remove` or `/leave` that is waiting for the user to confirm it by typing it again. Call
-   * this when the user types a different line instead.
-   */
+  /** Drops the pending confirmation, because the user typed something else. */
   cancelConfirmation(): void {
     this.#asked = undefined;
   }
 
-  /**
-   * Runs one of the chat commands `/mute`, `/unmute`, `/remove`, `/unfriend` and `/leave`.
-   * @returns the reply to show the user; `undefined` for any other command
-   */
+  /** @returns the reply to the user; `undefined` if the command is not one of this class's */
   async run(command: string, about: string, people: readonly Person[]): Promise<string | undefined> {
     const asked = this.#asked;
     this.#asked = undefined;
@@ -43,11 +37,7 @@ export class MemberCommands {
     return command === 'mute' ? `What ${name} says is hidden on all your devices.` : `You see again what ${name} says.`;
   }
 
-  /**
-   * Runs `/remove` or `/unfriend`, which the user confirms by typing it again. If members are offline, the user is
-   * warned and must confirm once more.
-   * @param isWarned whether that warning was shown; `undefined` if the command was typed for the first time
-   */
+  /** @param isWarned whether the user was warned of offline members; `undefined` before the first confirmation */
   async #remove({ id, name }: Person, isWarned: boolean | undefined, command: 'remove' | 'unfriend'): Promise<string> {
     const unfriend = command === 'unfriend';
     if (isWarned === undefined) {
@@ -65,10 +55,7 @@ export class MemberCommands {
     return `${unheardText(name, away)} To do it anyway, type the same again.`;
   }
 
-  /**
-   * Runs `/leave`, which the user confirms by typing it again.
-   * @param typed the name of the next owner, which matters only if the leaving user owns the group
-   */
+  /** @param typed the successor's name, if the user is the owner */
   async #leave(asked: string | undefined, typed: string, people: readonly Person[]): Promise<string> {
     const isOwner = people.length > 1 && people.some(({ me, role }) => me && role === 'owner');
     const heir = !isOwner || typed === '' || typed === 'nobody' ? undefined : findPerson(people, typed);

@@ -7,11 +7,7 @@ import type { Attachment } from '../../../groups/files/attachment.ts';
 import type { ChatGroup } from '../../../node/control/cli-chat-backend.ts';
 import { payloadText } from '../../../base/util/format-payload-for-display.ts';
 
-/**
- * Limits of the chat command `/save`, which writes received attachments to disk (both our choice). `MAX_FILES` is the
- * most unsaved attachments that the chat remembers. `MAX_NAMES` is the most file names that `/save` tries for one
- * attachment: if a file of that name exists, it adds a number to the name and tries again.
- */
+/** Unsaved attachments retained for `/save`. `MAX_NAMES` bounds the file names tried for each (our choices). */
 const MAX_FILES = 100;
 const MAX_NAMES = 1_000;
 /** The most concurrent downloads of `/save`. Each takes one of the control socket's 16 connections. */
@@ -49,8 +45,7 @@ export class ReceivedFiles {
   }
 
   /**
-   * Copies the unsaved attachments into a folder without overwriting: first those stored locally, then the others as
-   * they arrive. The next call retries those that failed.
+   * Copies the unsaved attachments into a folder without overwriting, local ones first. The next call retries failures.
    * @param tell gets a line for the user about each file
    */
   async save(folder: string, tell: (text: string, isTrouble?: boolean) => void): Promise<void> {
@@ -71,8 +66,7 @@ export class ReceivedFiles {
     };
     const missing: Attachment[] = [];
     await forEachLimited(files, async (file) => {
-      // Ask the running node, over its control socket, whether it has the whole file. A node of an earlier release may
-      // not support that request, so an error is treated as "not downloaded yet".
+      // A running node of an earlier release may not know the `has-file` request.
       if (await this.#group.has(file).catch(() => false)) await save(file);
       else missing.push(file);
     });

@@ -24,24 +24,18 @@ export class RoleCommands {
     return this.#last?.roles !== undefined;
   }
 
-  /**
-   * Some chat commands about roles run only once the user confirms them by typing them a second time. This cancels the
-   * command that awaits confirmation, if any. Call it when the user sends a chat message instead.
-   */
+  /** Drops the pending confirmation, because the user typed something else. */
   cancelConfirmation(): void {
     this.#asked = undefined;
   }
 
-  /**
-   * Takes the latest members and roles. @returns notices for the user about how the roles changed since the last call
-   */
+  /** @returns notices for the user about the changes since the last update */
   update(now: ChatPeople): readonly string[] {
     const [before, { people, roles }] = [this.#last, now];
     this.#last = now;
     if (roles === undefined) return [];
     const isNews = ({ id, me, role }: Person): boolean => {
-      // The first member list shows no change of roles, since there is no earlier one to compare with. The only notice
-      // then is for a user who is a reader, and so cannot write.
+      // At the start, the only notice is that the user is a reader.
       if (before === undefined) return me && role === 'reader';
       return role !== (before.people.find((one) => one.id === id)?.role ?? role);
     };
@@ -55,11 +49,7 @@ export class RoleCommands {
     ];
   }
 
-  /**
-   * Runs a slash command about roles.
-   * @returns the reply to the user: empty if the resulting change will be announced anyway, `undefined` if the command
-   *   is not about roles
-   */
+  /** @returns the reply to the user: empty if a notice will follow, `undefined` if the command is not this class's */
   async run(command: string, about: string): Promise<string | undefined> {
     const [asked, people] = [this.#asked, this.#last?.people ?? []];
     this.#asked = undefined;
@@ -85,10 +75,9 @@ export class RoleCommands {
   }
 
   /**
-   * Makes `person` the group's owner. Without `person`, proposes to the members that the user become the owner. The
-   * user must first confirm by repeating the chat command. A second confirmation is needed if some members are offline,
-   * since role changes that only they have seen would be lost.
-   * @param asked identifies the chat command that the user was just asked to confirm, if any
+   * Hands the group over to `person`, or takes it over if there is none. It asks first, and once more if members are
+   * offline who may know of other roles.
+   * @param asked the command that awaited confirmation
    */
   async #changeOwner(asked: string | undefined, warning: string, person?: string): Promise<string> {
     const about = person === undefined ? 'takeover' : `owner${person}`;

@@ -102,10 +102,7 @@ export function addMe(program: Command, terminal: Terminal, failed: () => void):
     });
 }
 
-/**
- * Summarises the groups and friends of a newly linked or restored device, and tells the user the command that starts
- * its node.
- */
+/** Summarises the groups and friends of a newly linked or restored device, and names the next command. */
 export function newDeviceText({ name, groups, pals }: HearsayNode, dir: string): string {
   return `You are ${name} here, too, with ${count(groups.length, 'group')} and ${count(pals.people().length, 'friend')}. Run \`${startCommandFor(dir)}\` to go on.`;
 }
@@ -140,11 +137,7 @@ async function reportEnd(
   return still.length === 0;
 }
 
-/**
- * Performs an operation on `node.me`, the API for the user's devices and backups. If a node is running in `dir`, it is
- * sent `request` over its control socket. Otherwise this starts a temporary node in `dir`, and calls `own` with that
- * node's `me`.
- */
+/** Sends a request to the node running in `dir`, or else runs `own` on a temporary node. */
 async function askMe<T>(
   dir: string,
   terminal: Terminal,

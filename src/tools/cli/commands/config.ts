@@ -18,10 +18,7 @@ import type { Terminal } from '../terminal-output.ts';
 
 const FIELDS = Object.keys(DEFAULT_GOSSIP_CONFIG) as readonly (keyof GossipConfig)[];
 
-/**
- * The settings of the CLI command `hearsay up` that are not part of the gossip config. `hearsay config get` omits them
- * when it prints all settings, and prints one only on request, as in `hearsay config get period`.
- */
+/** Parameters of `hearsay up` itself. `config get` shows them when asked by name. */
 const UP_FIELDS: readonly string[] = ['period', 'update', 'connect'];
 
 const LABEL = 'label:';

@@ -65,10 +65,7 @@ async function* withNewlines(entries: AsyncIterable<string>): AsyncGenerator<str
   for await (const entry of entries) yield `${entry}\n`;
 }
 
-/**
- * Yields the lines of standard input. The readline interface is created only when iteration starts, because readline
- * drops the lines that it reads before then.
- */
+/** Creates the readline interface only on iteration, because it drops lines that it reads before then. */
 async function* linesOf({ input }: Terminal): AsyncGenerator<string> {
   let number = 0;
   for await (const text of createInterface({ input: textStream(input), crlfDelay: Infinity })) {

@@ -28,10 +28,7 @@ interface LinkOptions extends CommonOptions {
   readonly hostAlias?: string;
 }
 
-/**
- * A node, in this process or in another, as `hearsay link` uses it to add a device to the user's own. `open` emits an
- * invite link, and then each device that asks to join with it. `answer` passes on whether the user accepts that device.
- */
+/** The {@link DeviceLinkPrompts} of a node in this process or in another one. */
 interface Linkable {
   readonly addresses: readonly string[];
   open(): Observable<unknown>;
@@ -98,10 +95,7 @@ async function admitDevice({ dir, port, hostAlias, json }: LinkOptions, terminal
   }
 }
 
-/**
- * Shows the invite link for a new device, or asks the user whether that device shows the same confirmation code as this
- * one. Yields `true` once a device is admitted.
- */
+/** Shows the link, or asks the user to confirm a device's code. Yields `true` once a device is admitted. */
 async function* onLinkUpdate(
   update: DeviceLinkUpdate,
   linking: Linkable,

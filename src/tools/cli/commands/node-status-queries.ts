@@ -32,8 +32,7 @@ export function addNode(program: Command, terminal: Terminal): void {
 }
 
 /**
- * Reads a node's peer id from its directory. This function never creates an identity: only a running node may, because
- * that node holds the directory's lock.
+ * Reads a node's peer id. It creates no identity: only the holder of the directory's lock may.
  * @throws HearsayError `HEARSAY_BAD_IDENTITY` if there is no node
  */
 export async function idOf(dir: string): Promise<string> {

@@ -66,9 +66,7 @@ function palLine({ id, relation, connected, lists, name, devices }: PalRow): str
   ].join('  ');
 }
 
-/**
- * Describes a peer's friendship state in plain words: `leeche` becomes "added you". JSON output keeps the API's names.
- */
+/** Names a peer's relation for people. JSON output has the API's names instead. */
 export function relationText(relation: PalRelation): string {
   return relation === 'leeche' ? 'added you' : relation;
 }

@@ -83,8 +83,7 @@ export function addService(program: Command, terminal: Terminal): void {
   service.action(async (options: ServiceOptions & RelayOptions) => {
     await check(options);
     const runs = await serviceOf(options, relayFlags(service));
-    // Resolve the path: `hearsay` on the PATH is a symlink, which may be in a folder that the sandboxed service
-    // cannot read.
+    // `hearsay` on the PATH is a symlink, which may lie where the service cannot read.
     const command = await realpath(process.argv[1]!);
     for (const text of unitOf(options, runs, [process.execPath, command])) line(terminal, text);
     for (const path of [process.execPath, command].filter((each) => HIDDEN.test(each)))

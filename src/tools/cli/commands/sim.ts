@@ -95,10 +95,7 @@ function addPeople(sim: Command, terminal: Terminal): void {
     .option('--dialable <share>', 'doors: share of the nodes that others can dial', parseNumber, dialable);
 }
 
-/**
- * The largest edge list file that `--graph` reads (our choice). A graph may have 2,000,000 edges, and this allows about
- * 64 bytes for each.
- */
+/** The largest edge list file (our choice: 64 bytes for each edge that a graph may have). */
 const MAX_GRAPH_BYTES: number = 128 * 2 ** 20;
 
 function parseGraph(given: string, terminal: Terminal): SimulateOptions['graph'] {

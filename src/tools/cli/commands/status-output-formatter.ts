@@ -5,19 +5,11 @@ import type { NodeStatus } from '../../../node/control/request-handler.ts';
 import { printable } from '../terminal-output.ts';
 import { settingText } from './config.ts';
 
-/**
- * The most pals that `hearsay status` lists, so that they fit on one screen (our choice). Those with the earliest next
- * dial come first.
- */
+/** The most pals that are listed, sorted by the time of their next connection attempt (our choice: one screen). */
 const MAX_PALS = 20;
-/**
- * Once a pal has been offline for at least this many seconds, `hearsay status` shows how long the pal has been away.
- */
+/** A pal's absence is printed once it has lasted this long. */
 const LONG_SECONDS = 60 * 60;
-/**
- * The status suggests removing a pal who has been offline this long (our choice). After these 30 days, a node also
- * stops retransmitting a `hey` that the pal has not acknowledged.
- */
+/** After this absence, the output suggests removing the pal (our choice: as long as a `hey` is retried). */
 const GONE_SECONDS = 30 * 24 * 60 * 60;
 
 /** Labels a peer as `name (id)`, or by the id alone if it has no name. */

@@ -6,22 +6,14 @@
 import type { PeerId } from '../../../base/ids.ts';
 import type { NetworkLayer } from '../../../network/peers/network-stack-assembly.ts';
 
-/**
- * With the option `--update-all`, a node keeps links open to the peers that it learns of from other peers. This is the
- * maximum number of such links (our choice). By default a node may have 256 links in all, so most remain for other
- * uses.
- */
+/** The most members to keep links to (our choice: it leaves most of the default 256 links for other uses). */
 export const MAX_MEMBERS = 64;
 
 type Network = Pick<NetworkLayer, 'learnRecord' | 'need'>;
 
 export class MemberLinks {
   readonly #network: Network;
-  /**
-   * For each peer to which the option `--update-all` keeps a link open, the function that lets that link close. The
-   * entries are ordered by when this node last received the peer's address record, oldest first, so that the oldest can
-   * be evicted when there are too many.
-   */
+  /** The function that releases each member's link, ordered by when the node last heard of the member, oldest first. */
   readonly #releases = new Map<PeerId, () => void>();
   #isEnabled = false;
 
@@ -29,11 +21,7 @@ export class MemberLinks {
     this.#network = network;
   }
 
-  /**
-   * Turns on or off the behaviour of the option `--update-all`, which keeps links open to the peers that this node
-   * learns of from other peers. Turning it off lets all of those links close, unless the node needs them for something
-   * else.
-   */
+  /** Turns the links to members on or off. Turning them off releases them all. */
   enable(isEnabled: boolean): void {
     this.#isEnabled = isEnabled;
     if (isEnabled) return;
@@ -41,10 +29,7 @@ export class MemberLinks {
     this.#releases.clear();
   }
 
-  /**
-   * Keeps a link open to the peer whose address record another peer has shared. Does nothing if the option
-   * `--update-all` is off, or if the record is invalid.
-   */
+  /** Keeps a link to the peer with this address record, if enabled. An invalid record is ignored. */
   linkTo(record: Uint8Array): void {
     const peer = this.#isEnabled ? this.#network.learnRecord(record) : undefined;
     if (peer === undefined) return;

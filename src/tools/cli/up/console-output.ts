@@ -24,10 +24,7 @@ export class ConsoleOutput {
     this.#connectTo = new Set(connectTo);
   }
 
-  /**
-   * Prints that the node has started, and where it saves its data.
-   * @param isBrief omits the node's id and addresses, which a user of the web page does not need
-   */
+  /** @param isBrief omits the id and addresses, which a user of the web page does not need */
   started(
     { id, addresses }: Pick<HearsayNode, 'id' | 'addresses'>,
     dir: string,

@@ -14,30 +14,18 @@ import { CONFIG_PATH } from '../../../node/topics/legacy-config-endpoint.ts';
 export interface UpSettings {
   /** Seconds between the random test messages that `hearsay up` publishes; 0 for none. */
   readonly period: number;
-  /**
-   * Whether the node connects to the peers that it learns of from other peers: to about five with `true` (`--update`),
-   * and to all of them with `all` (`--update-all`).
-   */
+  /** `true` acts as `--update`, and `all` as `--update-all`. */
   readonly update: boolean | 'all';
   /** Addresses to keep links to, besides those of `--connect`. */
   readonly connect: readonly string[];
 }
 
-/**
- * The longest allowed interval, in seconds, between the random test messages that `hearsay up` can publish: one day. A
- * limit is needed because Node's timers overflow if the delay is more than about 24 days.
- */
+/** The longest period: one day. Node's timers overflow after 24 days. */
 export const MAX_PERIOD_S = 86_400;
-/**
- * The most addresses in the setting `connect`, which lists peers to stay linked to (our choice). A user is unlikely to
- * enter more by hand.
- */
+/** The most addresses in `connect` (our choice: more than anybody types). */
 const MAX_ADDRESSES = 32;
 
-/**
- * The node's side of peer exchange. With `--update-all`, a node asks its peers for the addresses of their peers, and
- * connects to all of them.
- */
+/** Peer exchange for `--update-all`. */
 export interface PeerLists {
   linked(): readonly PeerId[];
   /** The address records that any peer may learn from this node. */
@@ -46,15 +34,11 @@ export interface PeerLists {
 }
 
 const PEERS_PATH = '/peers';
-/**
- * How often `--update-all` asks each linked peer for its peers: the default period of p2pgossip, the command that
- * `hearsay up` replaces.
- */
+/** The interval of peer exchange: p2pgossip's default period. */
 const POLL_MS = 5_000;
 
 /**
- * Builds the agent that holds the settings. It accepts the same config poke and watch as an agent under `withGossip`,
- * so `hearsay config` works on both.
+ * The agent accepts the same config poke and watch as a topic's agent.
  * @param apply applies new settings, or throws and changes nothing
  */
 export function settingsAgent(first: UpSettings, apply: (next: UpSettings) => Promise<void>, peers: PeerLists): Agent {

@@ -53,10 +53,7 @@ export interface UpOptions {
 
 /** The default hop limit of messages. Topics of `node.join` have the same default. */
 const FIRST_HOPS = 15;
-/**
- * A network password with fewer characters draws a warning, since brute force can guess it (our choice). Three short
- * words reach this length.
- */
+/** Shorter passwords can be guessed by brute force (our choice: three words). */
 const SAFE_PASSWORD_LENGTH = 12;
 
 /**
@@ -168,10 +165,7 @@ export async function passwordWarnings(
   ];
 }
 
-/**
- * Builds two gossip configs. `chosen` has only the values of the given flags, and overrides a saved config. `first` is
- * the config of a first run: `chosen` on top of the defaults.
- */
+/** `chosen` has the given flags, and overrides the saved config; `first` adds the defaults. */
 export function configs(given: UpOptions): {
   readonly first: Partial<GossipConfig>;
   readonly chosen: Partial<GossipConfig>;

@@ -35,10 +35,7 @@ import { rm } from '../../../base/util/retry-while-held.ts';
 
 /** The default seconds between random messages, as in p2pgossip, the command that `hearsay up` replaces. */
 const DEFAULT_PERIOD_S = 5;
-/**
- * How long `hearsay up` waits for a peer to subscribe before it publishes the first line of standard input
- * (our choice). That is enough time for a failed dial, a second dial and a handshake.
- */
+/** How long the first line of input waits for a subscriber (our choice: a failed dial, another, and a handshake). */
 const FIRST_LISTENER_MS = 10_000;
 
 /**
@@ -113,8 +110,7 @@ class UpSession {
     this.#report.nameOf = (peer) => friendName(node.pals, peer);
     node.events$.subscribe((event) => {
       this.#report.event(event);
-      // Add the peers at the addresses of `--connect` as pals, so that they get messages whichever neighbours the
-      // overlay picks.
+      // Make bootstrap peers pals, so that they get messages whichever neighbours the overlay picks.
       if (event.type === 'bootstrapped')
         node.pals.meet(event.peer, [CONNECT_LIST]).catch((error: Error) => this.#report.warn(error.message));
     });
@@ -135,8 +131,7 @@ class UpSession {
     } finally {
       await (await page)?.close();
     }
-    // Close the node before returning whether every message was sent. Closing waits for the acknowledgements of
-    // connected peers, and any undelivered message that it reports sets `#sentAll` to false.
+    // Close first: that waits for acknowledgements, and an undelivered message clears `#sentAll`.
     await node.close();
     return this.#sentAll;
   }
@@ -176,8 +171,7 @@ class UpSession {
     const apply = async (next: UpSettings): Promise<void> => {
       const scheme = this.#given.tlsCert === undefined ? 'ws' : 'wss';
       const addresses = await Promise.all(next.connect.map((address) => addressOf(address, scheme)));
-      // The settings list the addresses that this node stays connected to. Apply the new list before cancelling the
-      // previous one, so that the link to an address in both lists is not closed in between.
+      // Add the new addresses before dropping the previous ones, so that a link in both lists stays up.
       const before = disconnect;
       disconnect = this.#dialling.contact(addresses);
       before();
@@ -198,10 +192,8 @@ class UpSession {
   }
 
   /**
-   * Builds the callbacks for peer exchange: a node started with the command-line option `--update-all` asks its peers
-   * for the addresses of their peers, and connects to those too. This node reveals addresses only if its `tell` policy
-   * is `anybody`, and only those of linked peers that share the topic. It does not reveal the peers that it has added
-   * as pals, except those that were added automatically because the option `--connect` named their address.
+   * Peer exchange for `--update-all`. This node reveals addresses only with `tell: 'anybody'`, and only of linked peers
+   * in the topic. Pals are left out, except those that `--connect` added.
    */
   #peerLists(app: GossipApp<TopicMarks>, members: MemberLinks): PeerLists {
     const [node, dialling] = [this.#node, this.#dialling];
@@ -247,10 +239,7 @@ class UpSession {
     }
   }
 
-  /**
-   * Delays the first line of standard input until a peer subscribes. Otherwise a short input could end, and stop the
-   * node, before any peer got the line.
-   */
+  /** Delays the first line until a peer subscribes, because the node may end with its input before one does. */
   async #waitForListener(): Promise<void> {
     const late$ = timer(FIRST_LISTENER_MS).pipe(
       tap(() => this.#report.warn('Nobody is listening yet. Your first messages may be lost.')),
@@ -259,10 +248,7 @@ class UpSession {
   }
 }
 
-/**
- * Formats an error for the terminal. If one `HearsayError` wraps another, as when an agent's handler has thrown, this
- * formats the inner error, which is more specific.
- */
+/** Formats an error. For a failed handler, it uses the cause, which is more specific. */
 function reasonOf(error: unknown): string {
   const inner = error instanceof HearsayError && error.cause instanceof HearsayError ? error.cause : error;
   if (inner instanceof HearsayError) return `${inner.message} (${inner.code})`;

@@ -123,8 +123,7 @@ export class AppSimulation<App extends MessageSource> implements Simulation<App>
     if (!('received$' in app)) return;
     const { id } = this.#people[person]!.node;
     app.events$.subscribe(({ name, peer, error }) => {
-      // Record the first failure of one of the app's handlers, unless this node itself caused the event. If a poke from
-      // this node fails, its caller already gets the error.
+      // A local poke reports its failure to the caller, so only failures caused by peers are recorded.
       if (name === 'failed' && peer !== id) this.#failure ??= error;
     });
   }

@@ -62,10 +62,7 @@ export class DeliveryLog {
     }
   }
 
-  /**
-   * Lists the deliveries of a message, by increasing delay.
-   * @param message the message's data, or a predicate on the data, which may select several messages
-   */
+  /** Lists the deliveries of the matching messages, by increasing delay. */
   of(message: unknown): readonly MessageDelivery[] {
     const isMeant =
       typeof message === 'function'
@@ -76,10 +73,8 @@ export class DeliveryLog {
   }
 
   /**
-   * Records the current time as a message's send time, from which its delivery delays are measured, unless it has one
-   * already. The send time is thus when any node first publishes or receives the message. Receiving counts because a
-   * message that an app sends only to one new subscriber is never published. Only the first time counts because, with
-   * proxy passing, another node publishes the message again.
+   * Tracks a message from its first sighting. A proxy publishes it a second time, and an answer to a new subscriber is
+   * never published.
    */
   #sent(id: string, data: unknown, hops?: number): TrackedMessage {
     const tracked = this.#messages.get(id) ?? { data, atMs: this.#now(), hops, deliveries: [] };

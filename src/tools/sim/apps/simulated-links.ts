@@ -42,10 +42,7 @@ export class LinkNetwork {
   }
 }
 
-/**
- * One end of a simulated link. Both ends hold the same object in the field `wire`. Each new link gets a new object, so
- * comparing it tells this link from an earlier one between the same two nodes.
- */
+/** One end of a link. Both ends share one `wire` token, which tells this link from earlier ones between the pair. */
 interface LinkEnd {
   readonly other: SimulatedLinks;
   readonly wire: object;
@@ -101,10 +98,7 @@ export class SimulatedLinks implements AnyLinks {
     return other.id;
   }
 
-  /**
-   * Dials the node that `target`, a peer id or an address, names. Unlike a real node, this needs no address lookup
-   * first, because the simulation knows every node.
-   */
+  /** Dials the target at once: the simulation knows every address. */
   async search(target: string): Promise<SearchResult> {
     const other = this.#network.find(target);
     const isUp = other !== undefined && other !== this && (await this.#dial(other));
@@ -195,8 +189,7 @@ export class SimulatedLinks implements AnyLinks {
   }
 
   /**
-   * Breaks one link. Inbound frames in flight are lost, and so are those that the peer sends until it notices.
-   * @param silenceMs the time until the peer notices
+   * Breaks a link, and loses the frames in flight. The peer notices after `silenceMs`, and sends in vain until then.
    */
   breakLink(peer: PeerId, silenceMs: number = SILENCE_MS): void {
     const end = this.#up.get(peer);
@@ -232,8 +225,7 @@ export class SimulatedLinks implements AnyLinks {
   #establish(other: SimulatedLinks): boolean {
     if (this.isUp(other.id)) return true;
     if (!this.#isOnline || !other.#isOnline || this.#network.isCut(this.#person, other.#person)) return false;
-    // First close the peer's end of any previous link to this node, since the peer may not have noticed yet that it
-    // broke.
+    // The peer may not have noticed yet that the previous link broke.
     other.#loseWire(this.id, other.#up.get(this.id)?.wire, LOST);
     const wire = {};
     this.#linkUp({ other, wire, isDialled: true, traffic: { sentBytes: 0, receivedBytes: 0 } });

@@ -8,10 +8,7 @@ import { MinHeap } from '../min-heap.ts';
 
 /** The virtual start time: 2026-01-01T00:00Z. */
 const START_MS = 1_767_225_600_000;
-/**
- * The most virtual time that {@link VirtualTime.until} waits (our choice). It equals the longest back-off before a node
- * redials a pal, so a wait can outlast that back-off.
- */
+/** How long {@link VirtualTime.until} waits (our choice: the longest back-off before a node redials a pal). */
 const UNTIL_TIMEOUT_MS = 600_000;
 
 interface ScheduledEvent {
@@ -23,11 +20,7 @@ interface ScheduledEvent {
 
 export class VirtualTime {
   readonly #queue = new MinHeap<ScheduledEvent>();
-  /**
-   * The events that were scheduled since virtual time last advanced, and are not in the event queue yet. Before time
-   * advances again, they are sorted by the node that scheduled them and then queued, which makes the order of
-   * simultaneous events deterministic.
-   */
+  /** Events scheduled at the current instant, which `#advance` sorts into the queue. */
   #new: ScheduledEvent[] = [];
   #nowMs = 0;
   readonly #idle: () => Promise<void>;
@@ -87,8 +80,7 @@ export class VirtualTime {
     for (const event of this.#new.sort((a, b) => a.owner - b.owner)) this.#queue.push(event.atMs, event);
     this.#new = [];
     let hasRun = false;
-    // If all events that were scheduled for a simulated time have been cancelled, go straight on to the next such time.
-    // No node has been given work, so there is no need to return and wait for the nodes to become idle.
+    // Skip instants whose events were all cancelled, without waiting for the nodes.
     while (!hasRun && this.#queue.nextMs <= untilMs) {
       const { nextMs } = this.#queue;
       this.#nowMs = Math.max(this.#nowMs, nextMs);
@@ -102,17 +94,10 @@ export class VirtualTime {
   }
 }
 
-/**
- * The number of simulations in this process that are waiting for their nodes to become idle. A simulation detects that
- * by counting the process's pending `setImmediate` callbacks. Each waiting simulation polls with one such callback of
- * its own, which must not be counted as a node's work.
- */
+/** The number of simulations that are waiting in {@link idle}. */
 let waiting = 0;
 
-/**
- * Resolves when all nodes are idle. Nodes work in immediates and microtasks, so they are idle once the only pending
- * immediates are those of this function.
- */
+/** Resolves when the only pending immediates are this function's, since nodes work in immediates and microtasks. */
 async function idle(): Promise<void> {
   waiting += 1;
   do await new Promise<void>((resolve) => void setImmediate(resolve));

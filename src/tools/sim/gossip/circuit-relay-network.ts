@@ -11,10 +11,7 @@ import { DiscreteEventQueue } from '../event-queue.ts';
 import type { NodeIndex } from '../overlay-node-types.ts';
 import type { FriendGraph } from './friend-graph-models.ts';
 
-/**
- * The simulated network latency, in ms. Making a reservation at a relay takes three times as long: for the request, for
- * the relay's reply, and for opening a connection to the relay.
- */
+/** The duration of each of a reservation's three steps: request, reply and connection. */
 const LATENCY_MS = 50;
 
 interface RelayNode {
@@ -79,10 +76,7 @@ export class CircuitRelayNetwork {
     }
   }
 
-  /**
-   * The nodes that act as a circuit relay for at least one friend (the friend has a reservation there), excluding nodes
-   * that have left the simulated network.
-   */
+  /** The remaining nodes at which a friend holds a reservation. */
   get relays(): readonly NodeIndex[] {
     return [...this.#nodes.keys()].filter((node) => this.reservationsAt(node) > 0 && !this.#nodes[node]!.hasLeft);
   }
@@ -117,10 +111,7 @@ export class CircuitRelayNetwork {
     for (const effect of this.#nodes[index]!.people.step(input, this.#queue.nowMs)) this.#perform(index, effect);
   }
 
-  /**
-   * Performs the connection manager's effects for timers and relay reservations. Its other effects are ignored, since a
-   * simulated link lasts until a node leaves for good.
-   */
+  /** Performs only timers and reservations: simulated links last until a node leaves for good. */
   #perform(index: NodeIndex, effect: ConnectionEffect): void {
     const simulated = this.#nodes[index]!;
     const later = (delayMs: number, run: () => void): void => this.#queue.add(this.#queue.nowMs + delayMs, run);
@@ -138,10 +129,7 @@ export class CircuitRelayNetwork {
     });
   }
 
-  /**
-   * Gives `friend` a reservation at the relay `node`.
-   * @returns the reason if that fails
-   */
+  /** Reserves a slot for a friend at a relay. @returns the reason if that fails */
   #reserve(node: NodeIndex, friend: NodeIndex): 'refused' | 'broken' | undefined {
     const { reservations, hasLeft } = this.#nodes[node]!;
     if (hasLeft) return 'broken';

@@ -12,31 +12,21 @@ export interface Adversary {
   readonly spies: ReadonlySet<NodeIndex>;
   /** All links of the network. The colluding nodes that try to identify authors know them. */
   readonly links: FriendGraph;
-  /**
-   * True if the simulated nodes use the option `pass: 'stem'`, with which an author never floods its own rumor, but
-   * always passes it to a neighbour first. Attackers that try to identify the author then suspect the neighbours of the
-   * node that began the flood, instead of that node.
-   */
+  /** Whether authors never publish their own rumors first. The publisher's friends are then the suspects. */
   readonly stems: boolean;
 }
 
 export interface Quality {
   /** Share of the rumors whose author the colluding nodes (spies) guessed correctly. */
   readonly recall: number;
-  /**
-   * Precision as in Dandelion++: the mean of a score over all rumors. Rumors are judged in rounds, within which each
-   * rumor has a different author. A rumor scores 0 if its author was guessed wrongly. Otherwise it scores 1/n, where n
-   * is the number of rumors in its round that were attributed to the same node.
-   */
+  /** The mean over all rumors of 0 for a wrong guess, and 1/n for a right guess of a node that was guessed n times. */
   readonly precision: number;
 }
 
 /**
- * Lists the nodes, all equally likely, that colluding nodes (spies) who know the topology suspect of having written a
- * rumor. If a spy was on the stem (the random walk before the flood), the suspect is the node that passed the rumor to
- * the first spy. Otherwise it is the node that began the flood, which hop counts and the topology reveal. If authors
- * always hand their rumors to a proxy (`stems`), that node's neighbours are the suspects instead. A rumor that reached
- * no spy and was never flooded has no suspects.
+ * The strongest estimator. If a spy was on the stem, it suspects the first spy's predecessor. Otherwise it suspects the
+ * publisher or its friends, because hop counts and the topology reveal the publisher. All suspects are equally likely.
+ * A rumor that was never published has none.
  */
 export function suspects(rumor: SimulatedRumor, { spies, links, stems }: Adversary): readonly NodeIndex[] {
   const spied = rumor.stem.find(({ to }) => spies.has(to));
@@ -46,27 +36,19 @@ export function suspects(rumor: SimulatedRumor, { spies, links, stems }: Adversa
   return stems ? (links[publisher] ?? []) : [publisher];
 }
 
-/**
- * Lists the nodes that the colluding nodes (spies) suspect of having written a rumor. Unlike {@link suspects}, it
- * leaves out the spies themselves, who know that they wrote none.
- */
+/** Like {@link suspects}, but excludes the spies themselves. */
 export function honestSuspects(rumor: SimulatedRumor, adversary: Adversary): readonly NodeIndex[] {
   return suspects(rumor, adversary).filter((node) => !adversary.spies.has(node));
 }
 
-/**
- * The timing estimator: guesses that a rumor's author is the node from which any of the colluding nodes (spies) first
- * received the rumor.
- */
+/** The timing estimator: suspects the node from which a spy first received the rumor. */
 export function firstSuspect({ firstSpied }: SimulatedRumor): readonly NodeIndex[] {
   return firstSpied === undefined ? [] : [firstSpied.from];
 }
 
 /**
- * Measures the recall and precision of a method of guessing the authors of rumors. Each author is guessed at random
- * among the candidates that `suspectsOf` lists.
- * @param round the rumors come in rounds of this many, each by another author. A correct guess adds less to the
- *   precision if other rumors of its round were attributed to the same node.
+ * Makes one guess for each rumor, at random among its suspects.
+ * @param round rumors per round, each with another origin. Precision counts the guesses within a round.
  */
 export function qualityOf(
   rumors: readonly SimulatedRumor[],
@@ -90,10 +72,7 @@ export function qualityOf(
   return { recall: right / rumors.length, precision: precise / rumors.length };
 }
 
-/**
- * Among the rumors that passed a colluding node (a spy) on their random walk before the flood (the stem), the share
- * that the first spy received directly from the author.
- */
+/** Among the rumors with a spy on their stem, the share that the first spy received from the origin itself. */
 export function predecessorIsOrigin(rumors: readonly SimulatedRumor[], spies: ReadonlySet<NodeIndex>): number {
   const steps = rumors.flatMap(({ origin, stem }) =>
     stem
@@ -104,10 +83,7 @@ export function predecessorIsOrigin(rumors: readonly SimulatedRumor[], spies: Re
   return steps.length === 0 ? 0 : steps.filter(Boolean).length / steps.length;
 }
 
-/**
- * Guesses the common author of several rumors by vote. Each rumor has one vote, split evenly among its possible
- * authors. The colluding nodes (spies) that make the guess are never among those. Ties are broken at random.
- */
+/** Guesses the common author of several rumors: each splits one vote among its honest suspects. Ties are random. */
 export function mostSuspected(
   rumors: readonly SimulatedRumor[],
   adversary: Adversary,
@@ -119,8 +95,7 @@ export function mostSuspected(
     for (const node of all) votes.set(node, (votes.get(node) ?? 0) + 1 / all.length);
   }
   const most = Math.max(...votes.values());
-  // Pick at random among the nodes with the most votes for being the author. Vote totals are sums of fractions, so the
-  // comparison allows for floating-point error.
+  // Compare with a tolerance, because the votes are floating-point sums.
   return oneOf(
     [...votes].filter(([, sum]) => sum > most - 1e-9).map(([node]) => node),
     random,

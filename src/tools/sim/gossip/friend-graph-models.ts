@@ -16,15 +16,11 @@ export type GraphName = (typeof GRAPH_NAMES)[number];
 /** Share of the edges of a Watts-Strogatz graph that are rewired to a random node (our choice). */
 const REWIRED_SHARE = 0.1;
 /**
- * The probability that a new edge closes a triangle in the Holme-Kim graph model (our choice). The clustering
- * coefficient is then 0.16. That is near the 0.15 of a real social graph, the New Orleans Facebook graph in the KONECT
- * collection of networks.
+ * The probability of triad formation in the Holme-Kim model (our choice: the clustering is then 0.16, near the 0.15 of
+ * Facebook in New Orleans, KONECT).
  */
 const TRIAD_SHARE = 0.5;
-/**
- * Random edge switches per edge when a ring lattice is shuffled into a random regular graph. After about ten, nothing
- * of the ring is left.
- */
+/** Random switches per edge of a regular graph. After about ten, nothing of the ring is left. */
 const SWITCHES_PER_EDGE = 10;
 
 /**
@@ -104,31 +100,19 @@ export function randomRegular(nodes: number, degree: number, random: Random): Fr
   return lists(friends);
 }
 
-/**
- * Matches two numeric node ids at the start of a line, as in most published edge lists. Some lists separate the ids by
- * a space, and further columns by a tab.
- */
+/** Matches two numeric ids, as in most published lists. Some separate them by a space, and further columns by a tab. */
 const TWO_NUMBERS = /^\s*(\d+)[\s,;]+(\d+)(?![^\s,;])/;
 const QUOTED = /"[^"]*"/g;
-/**
- * The separators (tab, semicolon, comma) that may divide a line of an edge-list file into columns, so that node names
- * can contain spaces. Each is paired with a regex that matches one column of such a line.
- */
+/** Column separators for names with spaces, each with the pattern of a cell. */
 const CELLS: readonly (readonly [string, RegExp])[] = [
   ['\t', /(?:"[^"]*"|[^\t])+/g],
   [';', /(?:"[^"]*"|[^;])+/g],
   [',', /(?:"[^"]*"|[^,])+/g],
 ];
 const WORDS = /(?:"[^"]*"|\S)+/g;
-/**
- * A line of an edge list with this many words and no column separator is ambiguous: it is probably two names with
- * spaces in them, not two one-word names and a remark.
- */
+/** A line with this many words and no separator is ambiguous: probably two full names, not two names and a remark. */
 const TOO_MANY_WORDS = 4;
-/**
- * The most edges, and the longest line, that an edge-list file may have (our choices). Twice as many edges would
- * exhaust the heap, and much longer lines would overflow the stack of the regex engine.
- */
+/** Limits of an edge list (our choices). Twice as many edges exhaust the heap, and longer lines the regex stack. */
 const MAX_EDGES = 2_000_000;
 const MAX_LINE_LENGTH = 100_000;
 
@@ -203,10 +187,7 @@ function* edgesIn(text: string): Generator<readonly [one: string, other: string,
   }
 }
 
-/**
- * Splits one line of an edge-list file into node names.
- * @returns no names if it is ambiguous where one ends and the next begins
- */
+/** @returns the names in a line; none if their boundaries are ambiguous */
 function namesIn(line: string): readonly string[] {
   const numbers = TWO_NUMBERS.exec(line);
   if (numbers !== null) return numbers.slice(1);

@@ -17,34 +17,22 @@ import { SimulatedRumor } from './simulated-rumor.ts';
 
 export interface GossipNetworkOptions {
   readonly targets: FriendGraph;
-  /**
-   * The neighbours of each node in the topic's overlay, which `hear` and `tell` include when set to `anybody`.
-   * @defaultValue none
-   */
+  /** The neighbours of each node in the topic's overlay, which count for `anybody`. @defaultValue none */
   readonly neighbors?: FriendGraph;
   readonly latency: Latency;
   readonly random: Random;
   readonly config: (node: NodeIndex) => GossipConfig;
-  /**
-   * Nodes that follow the protocol, but record from which peer they first got each rumor, in order to guess its author.
-   * @defaultValue none
-   */
+  /** Nodes that follow the protocol, but record where a rumor first came from. @defaultValue none */
   readonly spies?: ReadonlySet<NodeIndex>;
   /** Nodes that acknowledge a rumor in proxy passing, and then drop the rumor. @defaultValue none */
   readonly blackHoles?: ReadonlySet<NodeIndex>;
   /** Called for each frame between two nodes. @defaultValue nothing happens */
   readonly onFrame?: (from: NodeIndex, to: NodeIndex, bytes: number) => void;
-  /**
-   * Whether all nodes gossip by the rules of Urbit's `/lib/gossip` instead of hearsay's, as a baseline for comparison.
-   * @defaultValue false
-   */
+  /** Whether all nodes follow Urbit's rules (urbit-reference.ts). @defaultValue false */
   readonly isReference?: boolean;
 }
 
-/**
- * The warm-up time, after which all nodes have subscribed to their peers. The longest of a million link latencies is
- * near 700 ms, and subscribing takes one round trip.
- */
+/** The warm-up for subscriptions, which take one round trip. The longest of a million latencies is near 700 ms. */
 const SETTLED_MS = 10_000;
 
 export class GossipNetwork implements GossipEnvironment {

@@ -44,25 +44,16 @@ interface ParsedRumor extends RelayTerms {
 }
 
 const VALID = { type: 'valid' } as const;
-/**
- * The dummy body of every simulated rumor. When a peer catches up, the exchange sends tiny rumors outright, but first
- * announces larger ones by their id. This body is just large enough to be announced.
- */
+/** The body of every rumor: just large enough to be offered by id when a peer catches up. */
 const BODY = new Uint8Array(40);
-/**
- * The limits of the exchange's rumor log. It holds, all in RAM, more rumors than are in flight at once or are published
- * while a node is offline.
- */
+/** The rumor log's limits. It holds, in RAM, more than are in flight or published during an absence. */
 const LOG = {
   maxRumors: 256,
   maxBytes: Infinity,
   offerFromBytes: DEFAULT_NODE_LIMITS.offerFromBytes,
   maxAnswerBytes: Infinity,
 };
-/**
- * The key of the hash function for the exchange's hash table of rumor ids. A real node uses a secret key, so that
- * attackers cannot craft ids that collide. No simulated node tries that, so a constant will do.
- */
+/** The key with which the exchange hashes rumor ids. It can be fixed, since no simulated node crafts colliding ids. */
 const HASH_KEY = [0x9e3779b1, 1] as const;
 
 const reader = new RumorFrameReader();
@@ -71,10 +62,7 @@ export class GossipNode implements ExchangeIo<ParsedRumor> {
   readonly index: NodeIndex;
   readonly peer: PeerId;
   readonly config: GossipConfig;
-  /**
-   * The nodes that subscribe to this node's rumors; `sources` has the nodes to which this node subscribes. A node stays
-   * in these sets while the link to it is down.
-   */
+  /** The nodes that subscribe to this one. `sources` is the reverse. Both outlast a link's failure. */
   readonly subscribers: Set<GossipNode> = new Set();
   readonly sources: Set<GossipNode> = new Set();
   isAway = false;
@@ -116,10 +104,7 @@ export class GossipNode implements ExchangeIo<ParsedRumor> {
     this.step({ type: 'Published', id: rumor.id, body: rumor, bytes: BODY.length });
   }
 
-  /**
-   * Passes an input to this node's gossip core, and performs the resulting effects.
-   * @returns false if the core refused the input, such as a peer's request to subscribe
-   */
+  /** @returns whether the core accepted the input */
   step(input: Input<SimulatedRumor>): boolean {
     this.#network.note(this, input.type);
     let isTaken = true;

@@ -6,10 +6,7 @@ import type { NodeIndex } from '../overlay-node-types.ts';
 /** The one-way latency between two nodes, in ms. It is symmetric. */
 export type Latency = (a: NodeIndex, b: NodeIndex) => number;
 
-/**
- * The median and the sigma of the log-normal distribution of link latencies, which resemble those between home
- * connections (our choice).
- */
+/** The parameters of the log-normal distribution, as between home connections (our choice). */
 const MEDIAN_MS = 40;
 const SIGMA = 0.6;
 

@@ -18,18 +18,11 @@ export class SimulatedRumor {
   readonly publishedMs: number;
   /** The stem phase: the hops from proxy to proxy before publication. */
   readonly stem: RumorHop[] = [];
-  /**
-   * The nodes that began a flood of the rumor, in order. They send it with the full hop count, forwarders with less.
-   */
+  /** The nodes that published the rumor with its full hop count, in order. Forwarders use a lower count. */
   readonly publishers: NodeIndex[] = [];
-  /**
-   * The first transmission of the rumor that reached a spy, one of the colluding nodes that try to identify its author.
-   */
+  /** The hop on which a spy first received the rumor. */
   firstSpied: RumorHop | undefined;
-  /**
-   * How many full copies of the rumor were received, summed over all nodes. `headers` counts the copies that came
-   * without the payload.
-   */
+  /** Received copies with the payload. `headers` counts those without. */
   payloads = 0;
   headers = 0;
   /** The number of agents that received the rumor, excluding the origin's. */
@@ -47,18 +40,12 @@ export class SimulatedRumor {
     this.#handed = new Uint8Array(nodes);
   }
 
-  /**
-   * Call this when a node sends this rumor. If `hops` is the rumor's full hop count, the node began a flood, and is
-   * added to the rumor's publishers. A node that only forwards the rumor sends it with fewer hops.
-   */
+  /** Records a node as a publisher if it sends the rumor with the full hop count. */
   recordPublisher(node: NodeIndex, hops: number): void {
     if (hops === this.hops && !this.publishers.includes(node)) this.publishers.push(node);
   }
 
-  /**
-   * Records that a node's exchange, its flooding layer, has handed this rumor to the agent on that node.
-   * @returns false if this is a duplicate delivery on that node
-   */
+  /** Records a delivery by a node's exchange. @returns false if it is a duplicate */
   hand(node: NodeIndex): boolean {
     this.#handed[node]! += 1;
     return this.#handed[node] === 1;

@@ -31,10 +31,7 @@ export interface NodeSetup {
 export class UrbitReference {
   readonly #self: NodeSetup;
   readonly #circle: HearTellPeerPolicy;
-  /**
-   * The ids of the rumors that this node's app has published or received, for deduplication. The next field, `#shared`,
-   * has the ids of the rumors that this node has sent to its subscribers. Neither set is ever pruned.
-   */
+  /** The rumors delivered to the agent. `#shared` has those published or forwarded. Neither set is ever pruned. */
   readonly #memory: Set<RumorId> = new Set();
   readonly #shared: Set<RumorId> = new Set();
   readonly #passed: Map<RumorId, PassedRumor> = new Map();
@@ -89,20 +86,14 @@ export class UrbitReference {
     this.#effects.push({ type: 'Watch', peer });
   }
 
-  /**
-   * Forwards only the first copy of a rumor, even if a later one has more hops left. hearsay differs: see
-   * test/rules.md#longer-reach.
-   */
+  /** The first copy wins, even if a later one has more hops left. hearsay differs: see test/rules.md#longer-reach. */
   #onRumor(rumor: SimulatedRumor, hops: number, from: PeerId): void {
     this.#misses.delete(from);
     this.#deliver(rumor, from);
     if (hops > 0 && !this.#shared.has(rumor.id)) this.#emit(rumor, hops - 1, from);
   }
 
-  /**
-   * Handles a rumor passed to this node as a proxy. A known rumor is dropped, but the sender believes that it was
-   * passed on. hearsay differs: see test/rules.md#loops.
-   */
+  /** A known rumor is dropped, but the sender believes that it was passed on. hearsay differs: test/rules.md#loops. */
   #poked(rumor: SimulatedRumor, hops: number, from: PeerId): void {
     if (!this.#circle.mayHear(this.#self.config.hear, from))
       return void this.#effects.push({ type: 'Refuse', reason: 'gossip-rejected' });
@@ -151,11 +142,7 @@ export class UrbitReference {
     );
   }
 
-  /**
-   * Handles a proxy's answer to a rumor that this node passed to it. As in Urbit, an acknowledgement is taken as proof
-   * that the proxy has published the rumor. hearsay's own gossip does not rely on the acknowledgement: see
-   * test/rules.md#silent-proxies.
-   */
+  /** Takes an acknowledgement as proof of publication. hearsay differs: see test/rules.md#silent-proxies. */
   #answered(id: RumorId, proxy: PeerId, refused: boolean): void {
     if (refused) return this.#failed(id, proxy);
     this.#misses.delete(proxy);

@@ -29,10 +29,7 @@ export interface KeeperEndpoint {
   /** @returns the reason if the keeper refuses the item */
   put(src: PeerId, put: Put): string | undefined;
   close(storeId: string): void;
-  /**
-   * Lets a test simulate a keeper that lies. It takes the true state of one of the keeper's stores, and returns the
-   * states that the store's subscribers are sent instead, one after another.
-   */
+  /** Lets a Byzantine keeper replace a state notification with any list of states. */
   twisted?(state: KeeperStoreState): readonly KeeperStoreState[];
 }
 
@@ -97,8 +94,7 @@ export class KeeperNetwork {
       for (const member of this.members) {
         if (!member.isOnline) continue;
         member.keeperSync.tick(this.nowMs);
-        // Run all events caused by one member's tick before the next member ticks, since real members do not tick
-        // simultaneously.
+        // Each member's tick settles before the next one's, since real members do not tick simultaneously.
         this.settle();
       }
     }
@@ -109,10 +105,7 @@ export class KeeperNetwork {
     this.#queue.push(run);
   }
 
-  /**
-   * Queues a keeper's reply to a request ahead of the notifications that the request causes, as a real node does.
-   * @param run handles the request, and returns the function that delivers the reply
-   */
+  /** Queues a reply before the notifications that its request causes, as a node does. @param run returns the reply */
   answerFirst(run: () => () => void): void {
     const { length } = this.#queue;
     const answer = run();
@@ -139,25 +132,16 @@ export class SimulatedClient {
   readonly id: PeerId;
   readonly #network: KeeperNetwork;
   readonly #replicas: ReadonlyMap<string, Replica>;
-  /**
-   * How far this simulated member has read each chain of items at its keepers. A real member saves these positions on
-   * disk, so they are retained when the simulation restarts this member.
-   */
+  /** The member's cursor in each chain. It stands for the disk, so it survives `restart`. */
   readonly #progress = new Map<string, ChainCursor | undefined>();
   /** The keeper of each store that this member subscribes to. */
   readonly #followed = new Map<string, PeerId>();
-  /**
-   * For each connected keeper, a unique object that identifies the current link to it. A keeper's reply is dropped if
-   * the link on which it was requested has since closed or been replaced.
-   */
+  /** A token for the current link to each keeper. Replies from an earlier link are dropped. */
   readonly #links = new Map<PeerId, object>();
   keeperSync!: KeeperSync;
   isOnline = false;
   readonly traffic = { sentBytes: 0, receivedBytes: 0 };
-  /**
-   * The faults that this simulated member has detected at keepers, one element for each report: `lost` if a keeper no
-   * longer had items that it once stored, and `changed` if the items that it sent seemed altered.
-   */
+  /** The misbehaviour of keepers that this member has reported. */
   readonly accused: string[] = [];
 
   constructor(network: KeeperNetwork, id: PeerId, replicas: Readonly<Record<string, Replica>>) {
@@ -168,10 +152,7 @@ export class SimulatedClient {
     this.restart();
   }
 
-  /**
-   * Restarts the member's keeper client, which retains only how far it has read each of the keepers' chains. Call it
-   * while the member is offline.
-   */
+  /** Restarts the client from its persisted cursors. Call it while the member is offline. */
   restart(): void {
     this.#links.clear();
     this.#followed.clear();

@@ -43,10 +43,7 @@ export interface RemovalFigures {
 interface Count {
   read: number;
   expected: number;
-  /**
-   * How many deliveries (one message to one member) are missing while the members have synced only through the keeper.
-   * At the end of the simulation they all sync directly, and `lost` counts the deliveries still missing after that.
-   */
+  /** Deliveries missing before all members finally meet. `lost` counts those still missing afterwards. */
   missing: number;
   lost: number;
   warned: number;
@@ -95,10 +92,7 @@ function runGroup(random: Random, isHelping: boolean): Count {
   for (const { id } of all.slice(1)) first.act((core) => core.letIn(id, false, 'friend'));
   syncAll(all);
   const sent: string[] = [];
-  /**
-   * In this simulation, one member is removed from the group and then attacks it. These are the texts of the messages
-   * whose authors still took that member to be in the group when they wrote them.
-   */
+  /** The messages whose authors did not yet know of the removal. */
   const early = new Set<string>();
   for (let day = 0; day < DAYS; day += 1) {
     const isOver = day >= REMOVAL_DAY;
@@ -133,10 +127,7 @@ function missingAt(members: readonly SimulatedMember[], sent: readonly string[])
   return members.reduce((sum, { texts }) => sum + sent.filter((text) => !texts.has(text)).length, 0);
 }
 
-/**
- * Runs the removed member's attack: it reads all it can, tries to remove the other members, overwrites the keeper's
- * stores that it knows with garbage, and floods the others' mailboxes.
- */
+/** The removed member reads all it can, removes the others, overwrites its stores with junk, and floods mailboxes. */
 function attack(
   removed: SimulatedMember,
   { stores, mailboxes, network: circle }: SimulatedKeeper,

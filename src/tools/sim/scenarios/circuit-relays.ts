@@ -32,10 +32,7 @@ const DEFAULT_HOPS = 2;
 /** The time after which all nodes have asked their friends for relay reservations. */
 const SETTLED_MS = 60_000;
 const HOUR_MS = 3_600_000;
-/**
- * The simulated time between the publication of one gossip message and the next, in ms. It is long enough for each
- * message to finish spreading through the network before the next is published.
- */
+/** The interval between two messages, long enough that they do not overlap. */
 const APART_MS = 10_000;
 const LINES_A_DAY = 100;
 /** The overhead of encryption and WebSocket framing on each frame. */

@@ -26,20 +26,11 @@ export interface CrashFigures {
   readonly crashes: readonly Crash[];
 }
 
-/**
- * How long the simulated overlay runs to stabilise before nodes are crashed, as in the HyParView paper. The unit is the
- * interval at which nodes exchange samples of their views (a shuffle).
- */
+/** The cycles before the crash, as in the HyParView paper. */
 const SETTLE_CYCLES = 50;
-/**
- * The time from the crash to the first message. Nodes notice the crash within 0.1 s, and may then have to try a whole
- * passive view of dead peers.
- */
+/** The wait after the crash. Nodes notice it within 0.1 s, and may then try a whole passive view of dead peers. */
 const FIRST_MESSAGE_MS = 5_000;
-/**
- * The period over which the test messages after a simulated crash are sent, in ms. As in the HyParView paper, it is far
- * shorter than the interval at which nodes exchange samples of their views (a shuffle).
- */
+/** All messages are sent within this time: far less than a cycle, as in the HyParView paper. */
 const MESSAGES_MS = 10_000;
 const MAX_HEAL_CYCLES = 50;
 const HEALED_SHARE = 0.9999;

@@ -12,22 +12,13 @@ import type { GossipNetworkOptions } from '../gossip/gossip-network.ts';
 import { grownNetwork } from './scenario-setup.ts';
 import type { ScenarioOptions } from './scenario-setup.ts';
 
-/**
- * How long a simulated HyParView overlay runs after all nodes have joined, so that its topology has stabilised before a
- * scenario uses it. The unit is the interval between two of HyParView's periodic exchanges of known peers (shuffles).
- */
+/** The cycles after which the overlay's metrics hardly change. */
 const SETTLE_CYCLES = 10;
 
 export interface Topology extends Required<Pick<GossipNetworkOptions, 'targets' | 'neighbors'>> {
-  /**
-   * The graph of all links in the simulated network: each node is adjacent to its pals, and to its neighbours in the
-   * HyParView overlay.
-   */
+  /** The union of pals and overlay neighbours. */
   readonly links: FriendGraph;
-  /**
-   * The value of `hear` and `tell` under which a node gossips with all its peers in this topology: `anybody` if there
-   * is an overlay, and otherwise `mutuals`.
-   */
+  /** The `hear` and `tell` policy that includes all of `links`. */
   readonly whos: Whos;
 }
 

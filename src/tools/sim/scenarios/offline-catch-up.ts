@@ -29,10 +29,7 @@ export interface AbsenceFigures {
 const DEFAULT_HOPS = 5;
 /** The time allowed for a message to reach every online node. A later arrival counts as catching up. */
 const SPREAD_MS = 30_000;
-/**
- * The interval between two steps of simulated churn. In each step, one offline node comes back and one online node goes
- * offline.
- */
+/** The interval between two swaps, in which one node returns and another leaves. */
 const CHANGE_MS = 2_000;
 /** How long a node stays offline, measured in messages published meanwhile. */
 const ABSENCE = 10;

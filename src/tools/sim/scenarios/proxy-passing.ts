@@ -78,32 +78,18 @@ export interface PassFigures {
 }
 
 /**
- * The default hop limit, which is enough for 10,000 nodes. A rumor floods from the end of its random walk. The flood
- * has to reach the author, who otherwise takes the rumor for lost and publishes it itself (see
+ * Enough hops for 10,000 nodes. A rumor published at the end of its stem has to reach its origin (see
  * docs/concepts/proxy-passing.md).
  */
 const DEFAULT_HOPS = 10;
-/**
- * The time, in ms, that the simulation waits after it publishes a rumor, before it publishes the next. It waits the
- * shorter `LINKED_APART_MS` when it tests whether spying nodes can identify an author from a series of that author's
- * rumors.
- */
+/** The interval between two rumors. `LINKED_APART_MS` applies to linked ones. */
 const APART_MS = 10_000;
 const LINKED_APART_MS = 1_000;
-/**
- * The time for a batch of rumors to finish spreading: about twice the longest embargo, the time after which a node that
- * passed a rumor to a proxy floods the rumor itself.
- */
+/** The time for a batch to finish spreading: twice the longest embargo. */
 const SETTLE_MS = 240_000;
-/**
- * The most rumors that the simulation publishes in one batch. After each batch it waits for the rumors to spread, and
- * the simulated network then stops tracking them, which bounds its memory use.
- */
+/** Rumors per batch. The network frees them after each batch. */
 const BATCH = 1_000;
-/**
- * The most authors sampled to measure how often a series of rumors reveals its author. With this sample size, a
- * measured share of 0.14 has a margin of error of 0.05.
- */
+/** The number of origins of linked rumors. With this many, a figure of 0.14 is accurate to 0.05. */
 const LINKED_ORIGINS = 200;
 
 export function runPass(options: ScenarioOptions): ScenarioOutcome<PassFigures> {
@@ -230,10 +216,7 @@ const PASS: Readonly<Record<ScenarioOptions['pass'], GossipConfig['pass']>> = {
   reference: true,
 };
 
-/**
- * Lists the author of each rumor to publish: the whole list `people`, repeated until there are at least `messages`
- * rumors.
- */
+/** Lists each origin once per round, for as many rounds as `messages` rumors need. */
 function roundsOf(people: readonly NodeIndex[], messages: number): NodeIndex[] {
   return Array<readonly NodeIndex[]>(Math.ceil(messages / people.length))
     .fill(people)

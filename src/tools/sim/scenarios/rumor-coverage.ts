@@ -31,10 +31,7 @@ export interface ReachFigures {
   readonly controlPerNode: number;
 }
 
-/**
- * The interval between two published messages. It is longer than a message takes to travel the maximum of 15 hops, so
- * each one has finished spreading before the next is published.
- */
+/** The interval between two messages, longer than 15 hops take, so that they do not overlap. */
 const APART_MS = 30_000;
 const DEFAULT_HOPS = 5;
 

@@ -94,10 +94,7 @@ export interface ScenarioOutcome<Figures> {
   readonly figures: Figures;
 }
 
-/**
- * Time between two joins, in ms. Short enough that ten thousand nodes join before any link is old enough to be an
- * anchor, which new peers cannot displace (test/rules.md#anchors).
- */
+/** Time between two joins, in ms: ten thousand nodes join before any link is an anchor (test/rules.md#anchors). */
 const JOIN_GAP_MS = 10;
 
 export function newNetwork({ seed, latencyMs, jitter, loss }: ScenarioOptions): SimulatedNetwork {

@@ -125,8 +125,7 @@ class Floods {
       for (const other of around.get(node)!) {
         const stats = this.#stats.get(other);
         const latencyMs = this.#latencies.ofLink(node, other);
-        // Skip a neighbour that has already sent this message to `node`: a node does not send a message back to a peer
-        // from which it has received a copy.
+        // A node does not forward a message to a neighbour whose own copy has already arrived.
         if (stats === undefined || (heardMs.get(other) ?? Infinity) + latencyMs <= nowMs) continue;
         if (other !== author) stats.brought.set(node, (stats.brought.get(node) ?? 0) + 1);
         heap.push(nowMs + latencyMs, other);

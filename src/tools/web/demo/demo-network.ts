@@ -25,10 +25,7 @@ const HOPS = 3;
 const TALK_MS = 7_000;
 /** The interval between the demo's prewritten messages once all of them have been posted, and they repeat. */
 const SLOW_TALK_MS = 25_000;
-/**
- * After the user writes, the demo posts none of its prewritten messages for this long, so that they do not distract
- * from the reply that a pretend friend sends to the user.
- */
+/** The script pauses this long after a message of the user, so that no scripted message distracts from the answer. */
 const QUIET_MS = 15_000;
 /** The demo posts its first prewritten message after this delay, so that the user can write first. */
 const FIRST_TALK_MS = 25_000;
@@ -37,10 +34,7 @@ const FIRST_TALK_MS = 25_000;
  * like an answer.
  */
 const ANSWER_MS = 3_500;
-/**
- * Some of the demo's scripted peers reply to the user's messages, and may name the peer that forwarded the message to
- * them. This is the most such forwarders that the demo remembers, counting one for each scripted peer and message.
- */
+/** The most entries in the map that records, for each demo peer that may answer, who first sent it each message. */
 const MAX_SENDERS = 500;
 
 interface DemoPeer {
@@ -161,8 +155,7 @@ class DemoNetwork {
     // The demo peer Gus shows a one-sided friendship: he has added the user, but not the reverse, so the user's node
     // refuses his subscription.
     await this.#at(YOU).node.pals.part(this.#at('gus').node.id);
-    // Shut down the node of Hal, one of the demo's scripted friends, so that the page has an example of a friend who is
-    // offline.
+    // The demo peer Hal shows a friend who is offline.
     await this.#at('hal').node.close();
   }
 

@@ -38,10 +38,7 @@ export const SCRIPT: readonly (readonly [DemoName, string])[] = [
   ['eve', 'Soup at mine tonight. Bring a bowl'],
 ];
 
-/**
- * The demo's scripted peers that may reply to a message of the user, ordered by their distance from the user in the
- * friend graph, farthest first. The first in this list that has received the message replies.
- */
+/** The peers that may answer the user, the farthest first. */
 export const RESPONDERS: readonly DemoName[] = ['lou', 'ned', 'kim', 'ida', 'jon', 'fay', 'eve', 'cat', 'bob', 'dan'];
 
 const TO_QUESTIONS = [
@@ -57,11 +54,7 @@ const TO_GREETINGS = [
 ];
 const TO_THE_REST = ['Ha! I’ll pass that on', 'Count me in', 'Can I bring my sister?', 'That made my day'];
 
-/**
- * Composes a demo peer's answer to the user's message `text`.
- * @param sender the peer that forwarded `text` to the answering peer
- * @param before the number of answers so far
- */
+/** @param sender the peer that forwarded `text` to the responder @param before the number of answers so far */
 export function answerTo(text: string, sender: string, before: number): string {
   if (before === 0)
     return sender === YOU

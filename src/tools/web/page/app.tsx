@@ -17,8 +17,7 @@ import { isProfileOpen, Profile } from './panels/profile.tsx';
 export function App(): VNode {
   if (status.value === 'locked') return <Locked />;
   const isPractice = demoGraph.value !== undefined;
-  // Render the message composer only once the node has sent its state, which says whether the demo is running. The
-  // composer has a different place on the page during the demo, and moving it later would lose the typed text.
+  // Wait for the snapshot, which decides the composer's position: moving it later would lose the typed text.
   const say = all.value !== undefined && <Composer />;
   return (
     <>
@@ -105,10 +104,7 @@ function Locked(): VNode {
   );
 }
 
-/**
- * Installs the keyboard shortcuts. `/` focuses the message input. Escape closes the panel with a person's details. If
- * none is open, Escape unpins the message whose path the friend graph shows, so that new messages can replace it.
- */
+/** `/` focuses the composer. Escape closes a person's details, or else follows new messages again. */
 export function listenToKeys(): void {
   addEventListener('keydown', (event) => {
     if (

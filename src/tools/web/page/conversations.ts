@@ -22,10 +22,7 @@ const SEEN = 'seen';
 /** The most characters of a message in the browser tab's title. */
 const MAX_TITLE = 60;
 
-/**
- * The groups that the page lists as conversations. A group that the page created automatically for an invite is hidden
- * while the user is its only member. In the demo, the list is always empty.
- */
+/** The groups that the page lists: all but auto-named ones without another member. The demo has none. */
 export const conversations: ReadonlySignal<readonly GroupView[]> = computed(() =>
   demoGraph.value === undefined
     ? groups.value.filter(({ name, people }) => people.length > 1 || autoGroupCreatedMs(name) === undefined)
@@ -47,10 +44,7 @@ export function messagesIn(name: string): readonly MessageView[] {
   return messagesByConversation.value.get(name) ?? [];
 }
 
-/**
- * Returns a conversation's title. When the user invites somebody without choosing a group, the page creates one under a
- * generated name. Such a group is titled with its other members' names instead.
- */
+/** Returns a conversation's title. An auto-named group is called by its members' names. */
 export function titleOf(name: string): string {
   if (name === '') return 'Friends and theirs';
   return autoGroupCreatedMs(name) === undefined ? name : list(othersIn(name)) || 'Just you';
@@ -83,10 +77,7 @@ export function unreadIn(name: string): readonly MessageView[] {
     : all.slice(all.findLastIndex(({ id }) => id === last) + 1).filter(({ mine }) => !mine);
 }
 
-/**
- * The names of the conversations that existed at the previous update, for detecting new ones. It is `undefined` until
- * the node has sent its initial state.
- */
+/** The conversations at the last run of the effect below; `undefined` before the first snapshot. */
 let known: ReadonlySet<string> | undefined;
 
 /** Opens a conversation that has just appeared, or the latest one if none is open yet or the open one has gone. */

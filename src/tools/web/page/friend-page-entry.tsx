@@ -24,10 +24,7 @@ const link = signal(decoded(location.hash.slice(1)));
 history.replaceState(null, '', location.pathname);
 const name = signal(localStorage.getItem('name') ?? '');
 const problem = signal('');
-/**
- * The step of joining that an invited friend is at. `naming`: the page asks for their name. `opening`: their node is
- * starting. `linking`: the invite failed, and they may retry it or enter another. `ready`: the chat is displayed.
- */
+/** The onboarding stage. `linking` means that the invite failed, and the user may retry it or enter another. */
 const stage = signal<'naming' | 'linking' | 'opening' | 'ready'>('naming');
 const MAX_NAME = 40;
 let backup: NodeOptions['backup'];
@@ -67,10 +64,7 @@ function Friend(): VNode {
   );
 }
 
-/**
- * A form that asks for the user's name or an invite, when that is missing or was rejected, and then retries opening the
- * page.
- */
+/** A form that asks for a missing or rejected value, and then tries to start again. */
 function Question({
   of,
   label,
@@ -145,10 +139,7 @@ function title(inviter: string | undefined): string {
   return inviter === undefined ? 'Talk among friends' : `${inviter} wants to talk to you`;
 }
 
-/**
- * Shows the confirmation code while this browser is being linked as a new device. The user compares it with the code on
- * their existing device.
- */
+/** Shows the confirmation code that the other device asks about. */
 function Code(): VNode {
   return (
     <>
@@ -175,9 +166,7 @@ function inviterIn(text: string): string | undefined {
   }
 }
 
-/**
- * Starts the node. Only one tab can run the node, so a second tab shows a notice, and takes over when the first closes.
- */
+/** Starts the node. Only one tab can run it, so another tab shows a notice, and takes over when the first closes. */
 async function startNode(): Promise<HearsayNode> {
   const own = isOwn ? { link: link.value, showCode: (digits: string) => void (code.value = digits) } : undefined;
   const options = { dir: 'hearsay', ...(backup === undefined ? (own ?? { name: name.value }) : { backup }) };
@@ -235,8 +224,7 @@ async function start(): Promise<NodeBackend> {
   return shown;
 }
 
-// Save the user's name only once the node has accepted it. A saved name skips the form that asks for one, so an invalid
-// name would fail at every visit.
+// Save the name only once the node has accepted it, or a bad name would skip the form at every visit.
 effect(() => void (me.value !== undefined && localStorage.setItem('name', me.value.name)));
 render(<Friend />, document.body);
 listenToKeys();

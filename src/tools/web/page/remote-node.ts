@@ -7,10 +7,7 @@ import type { PageBackend } from './ui-state.ts';
 
 const RETRY_MS = 500;
 const MAX_RETRY_MS = 5_000;
-/**
- * The name of the `sessionStorage` entry that holds the secret with which the page authenticates to the node, so that
- * the page still has access after a reload.
- */
+/** The `sessionStorage` entry with the access key, so that the tab survives a reload. */
 const STORAGE_KEY = 'key';
 const REFUSED: Readonly<Record<number, typeof status.value>> = { 401: 'locked', 503: 'crowded' };
 
@@ -18,20 +15,14 @@ let key = '';
 /** The secret URL prefix under which the node serves attachments. */
 let filesPath = '';
 
-/**
- * Moves the secret with which the page authenticates to the node (its access key) from the URL to `sessionStorage`,
- * which keeps it off the screen and out of the browser's history.
- */
+/** Moves the access key from the URL to `sessionStorage`, which keeps it off the screen and out of the history. */
 function takeKey(): void {
   key = location.hash.slice(1) || sessionStorage.getItem(STORAGE_KEY) || '';
   sessionStorage.setItem(STORAGE_KEY, key);
   history.replaceState(null, '', location.pathname);
 }
 
-/**
- * Stays connected to the node for ever. It reconnects with exponential back-off, and the node then sends the page's
- * whole state again.
- */
+/** Stays connected to the node for ever. It reconnects with exponential back-off, and then gets a new snapshot. */
 export async function connect(): Promise<never> {
   takeKey();
   setBackend({
@@ -43,8 +34,7 @@ export async function connect(): Promise<never> {
       Promise.resolve(filesPath + query({ group, file, name, type, key: sealing })),
   } satisfies PageBackend);
   let goOn: () => void = () => undefined;
-  // The secret with which the page authenticates to the node is in the URL's fragment. If the user pastes a URL that
-  // differs only in that fragment, the browser does not reload the page, so read the new secret and reconnect here.
+  // Pasting the link with the key into this tab changes only the fragment, so the page does not reload.
   addEventListener('hashchange', () => {
     takeKey();
     goOn();

@@ -17,10 +17,7 @@ import type {
 } from '../page-protocol.ts';
 import { hopped, isHeld, reset, show, shown } from './graph/propagation-playback.ts';
 
-/**
- * The state of the page's connection to the node. `locked`: the secret from the page's URL, which authenticates the
- * page to the node, is missing or wrong. `crowded`: the node serves too many pages.
- */
+/** The connection's state. `locked`: the access key is missing or wrong. `crowded`: the node serves too many pages. */
 export const status: Signal<'connecting' | 'live' | 'lost' | 'locked' | 'crowded'> = signal('connecting');
 export const all: Signal<PageSnapshot | undefined> = signal(undefined);
 export const config: Signal<PageSnapshot['config']> = signal({
@@ -69,18 +66,14 @@ export const message: ReadonlySignal<MessageView | undefined> = computed(() => m
 
 const names = computed(() => {
   const members = groups.value.flatMap((group) => group.people);
-  // A friend who has announced no name has the start of their id as their name. Skip such friends, so that the name
-  // that they use in a shared group is shown instead.
+  // A friend who has announced no name is shown by id prefix. Skip those, so that a name from a group wins.
   const known = people.value.filter(({ id, name }) => !id.startsWith(name));
   const friends = known.flatMap(({ devices, name }) => devices.map((id) => ({ id, name })));
   return new Map([...members, ...(demoGraph.value?.people ?? []), ...friends].map(({ id, name }) => [id, name]));
 });
 const MAX_ACTIVITY = 200;
 const MAX_ROUND_TRIPS = 30;
-/**
- * The page's friend graph animates the path of one message at a time. A message that the user sent less than this many
- * ms ago replaces the current animation at once.
- */
+/** A message of the user that is younger than this counts as just sent. */
 const NOW_MS = 2_000;
 
 /** Finds the person who owns a device. */
@@ -154,26 +147,20 @@ function applyMessage(incoming: MessageView): void {
   const latest = new Map(messages.value);
   upsertRecent(latest, incoming);
   messages.value = latest;
-  // The friend graph animates one message at a time. Record this group message's new transmissions, but switch the
-  // graph to it only if it is new and from somebody else. The user's own message was already animated when it was sent,
-  // and a late receipt must not bring it back.
+  // The user's own message is shown already, so a late receipt must not bring it back to the graph.
   for (const hop of hopsOf(incoming).slice(before === undefined ? 0 : hopsOf(before).length))
     hopped(hop, isNew && !incoming.mine && isInOpenConversation(incoming));
   if (!isNew) return;
   announcement.value = `${incoming.mine ? 'You' : nameOf(incoming.from ?? '')}: ${incoming.text}`;
   if (!isInOpenConversation(incoming)) return;
-  // The friend graph animates one message at a time. A message that the user has just sent replaces the current one at
-  // once, whereas others wait until the current one has been on screen for a minimum time.
+  // The user's own message is shown at once. Others wait for the playback.
   const isOurs = incoming.mine && Date.now() - incoming.at < NOW_MS;
   if (isOurs) person.value = '';
   const isFirst = shown.value === '' && (incoming.mine || incoming.group === undefined);
   if (isOurs || isFirst) show(incoming.id, false, isOurs);
 }
 
-/**
- * Makes up the transmissions that the drawing of the friend graph animates for a group message: from the user to each
- * member who sent a receipt, or from its author to the user.
- */
+/** Makes up a group message's hops: from the user to each member with a receipt, or from its author to the user. */
 function hopsOf({ id: message, mine, from = '', group, fates }: MessageView): readonly HopView[] {
   if (group === undefined) return [];
   const ways = mine
@@ -200,10 +187,7 @@ function recordRoundTrips(now: readonly PersonView[]): void {
   roundTrips.value = new Map(next);
 }
 
-/**
- * Opens the panel with a person's details, and pins the message whose path the friend graph shows, so that new messages
- * do not replace it. An `id` of "" closes the panel, and unpins the message.
- */
+/** Opens a person's details, and pins the shown message. "" closes them, and follows new messages again. */
 export function selectPerson(id: string): void {
   [person.value, isHeld.value] = [id, id !== ''];
 }

@@ -14,10 +14,7 @@ export const FILES_HEADER = 'hearsay-files';
 export const UPLOADS = '/files?';
 
 export class AttachmentEndpoint {
-  /**
-   * The unguessable URL prefix for downloads. The page's other requests authenticate with a secret in a header, which
-   * the request of an `<img>` cannot carry. Only a page that has authenticated in that way learns this prefix.
-   */
+  /** A capability URL for downloads, since `<img>` cannot carry the key. Only a page with the key learns it. */
   readonly path: string = `/files/${randomBytes(16).toString('base64url')}?`;
   readonly #source: PageSource;
 
@@ -29,17 +26,13 @@ export class AttachmentEndpoint {
     return url.startsWith(this.path);
   }
 
-  /**
-   * Answers the page's HTTP request for an attachment's content.
-   * @param url the request's URL, whose query string names the group and the attachment
-   */
+  /** @param url its query names the group and the attachment; see `addressOf` in page/remote-node.ts */
   async download(url: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { group = '', ...given } = fieldsOf(url);
     const attachment = attachmentOf(given);
     if (attachment === undefined) return void response.writeHead(404, HEADERS).end();
     const { name, type } = attachment;
-    // Only images, audio and video are served inline. Any other type, such as HTML, is sent as a download, so that the
-    // browser never opens it in the origin of hearsay's page.
+    // Only media are served inline. Any other type is a download, and never opens in this origin.
     const isShown = /^(image|audio|video)\//.test(type);
     // Escape more than `encodeURIComponent` does, because RFC 8187 allows fewer characters in a header's file name.
     const encoded = encodeURIComponent(name).replace(/['()*]/g, (sign) => `%${sign.charCodeAt(0).toString(16)}`);

@@ -40,10 +40,7 @@ export function friendPage(request: WebRequest, response: WebResponse): void {
   );
 }
 
-/**
- * Returns the friend page's URL at the first of the node's addresses that serves it. It probes each address, because an
- * app may serve its own page there.
- */
+/** The friend page's URL at the first address that serves it. Each is probed, since an app may serve its own page. */
 export async function friendPageOf({ addresses }: Pick<HearsayNode, 'addresses'>): Promise<string | undefined> {
   for (const address of addresses) {
     const page = /^ws(s?:\/\/[^/#]+)/.exec(address)?.[1];

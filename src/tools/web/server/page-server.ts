@@ -38,9 +38,8 @@ interface UpdateSink {
 export interface PageServer {
   readonly port: number;
   /**
-   * Returns a ticket: a single-use path that redirects to the page with its access key. A browser is started with a
-   * ticket instead of the key, because other users of this machine can see its command line. Only the newest ticket
-   * works.
+   * A single-use path that redirects to the page with its access key, which other users of this machine must not see on
+   * the browser's command line. Only the newest ticket works.
    */
   newTicket(): string;
   close(): Promise<void>;
@@ -65,8 +64,7 @@ export async function serve(
 
   /** Refuses a request whose `Host` header does not name this server, or whose `Origin` is another site. */
   function refusal({ headers: { host = '', origin } }: IncomingMessage): Refusal | undefined {
-    // Accept only this server's own host names, because another site can make its name resolve to this machine (DNS
-    // rebinding).
+    // A foreign host name can resolve to this machine (DNS rebinding).
     if (!hosts.has(host)) return [421, 'This page answers at 127.0.0.1 and localhost only.'];
     if (origin !== undefined && origin !== `http://${host}`) return [403, 'Only its own page may ask this node.'];
     return undefined;
@@ -157,10 +155,7 @@ class UpdateStreamer {
     return this.#pages < MAX_PAGES ? undefined : [503, `${MAX_PAGES} pages are open already. Close one.`];
   }
 
-  /**
-   * Answers a page's HTTP request for the stream of updates.
-   * @param isAsking true for a HEAD request, which only checks whether the server would accept the request
-   */
+  /** @param isAsking true for a HEAD request, which only checks whether the page would be accepted */
   answer(response: ServerResponse, isAsking: boolean): void {
     const refused = this.refusal();
     if (refused !== undefined) return end(response, ...refused);
@@ -187,8 +182,8 @@ class UpdateStreamer {
 }
 
 /**
- * Serves updates over WebSockets, because browsers allow only six HTTP connections per host. A page cannot set headers
- * on a WebSocket, so it sends the secret that authenticates it (its access key) as the name of the subprotocol.
+ * Serves updates over WebSockets, since browsers allow only six HTTP connections per host. A page cannot set headers
+ * there, so its access key comes as the subprotocol.
  */
 async function acceptSockets(
   server: Server,
@@ -218,20 +213,14 @@ async function acceptSockets(
   return sockets;
 }
 
-/**
- * Checks, in constant time, the secret with which a page authenticates.
- * @returns the HTTP status and text to answer with if the secret is wrong
- */
+/** Checks the access key in constant time. @returns the refusal if it is wrong */
 function keyRefusal(given: string | undefined, expected: string): Refusal | undefined {
   const [bytes, wanted] = [Buffer.from(given ?? ''), Buffer.from(expected)];
   const isKey = bytes.length === wanted.length && timingSafeEqual(bytes, wanted);
   return isKey ? undefined : [401, 'Open the link that hearsay printed. The key is in it.'];
 }
 
-/**
- * Issues a single-use URL path, and invalidates the previous one. It redirects to the page's full URL, which contains
- * the secret that authenticates the page, so a browser can be started without that secret on its command line.
- */
+/** Issues a single-use path that redirects to the page with its access key, and invalidates the previous such path. */
 function rotateTicket(tickets: Set<string>): string {
   const ticket = `/${randomBytes(16).toString('base64url')}`;
   tickets.clear();
@@ -259,10 +248,7 @@ function parsed(text: string): unknown {
   }
 }
 
-/**
- * Returns the error to report to the page. If an agent's handler threw, that is the error which it threw, rather than
- * the generic `HEARSAY_AGENT_FAILED` around it.
- */
+/** Unwraps the error of a failed agent handler, whose cause is more specific. */
 function reasonOf(error: unknown): { readonly code?: string; readonly message: string } {
   return error instanceof HearsayError && error.code === 'HEARSAY_AGENT_FAILED' && error.cause instanceof Error
     ? error.cause

@@ -10,10 +10,7 @@ import type { PageAddress } from '../../../node/control/control-socket-node-inte
 const KEY_BYTES = 16;
 export const KEY = '/key';
 
-/**
- * Builds the agent that stores the secret with which the web page authenticates to the node. The secret is generated
- * once and saved in the node's directory, so an open page can reconnect after the node restarts.
- */
+/** The key lasts as long as the node's directory, so an open page reconnects after a restart. */
 export function pageAgent(address: () => PageAddress | undefined): Agent {
   return {
     onInit: () => save('key', randomBytes(KEY_BYTES).toString('base64url')),

@@ -42,11 +42,7 @@ export interface ShownPage extends AsyncDisposable {
    * The URL to open. It contains the access key: anybody who has it can read everything, write as you and add friends.
    */
   readonly url: string;
-  /**
-   * Returns the page's URL, which contains the secret that authenticates the page, and a new single-use URL that
-   * redirects there and does not contain the secret.
-   * @internal
-   */
+  /** Returns the page's URL, and a new single-use URL without the key. @internal */
   newAddress(): PageAddress;
   /** Stops serving the page. The node keeps running. */
   close(): Promise<void>;
@@ -63,8 +59,7 @@ export interface ShownPage extends AsyncDisposable {
 export async function showPage(node: HearsayNode, options: PageOptions = {}): Promise<ShownPage> {
   check(node, options);
   const { port, practise = false } = options;
-  // If `options.app` is set, that app is already running, and its first messages may be in flight. So nothing may be
-  // awaited in that case before the page's backend (`NodeBackend`) subscribes to the app.
+  // A given app is running already, so nothing may be awaited before `NodeBackend` subscribes to it.
   const own =
     options.app === undefined
       ? await node.run(
@@ -74,8 +69,7 @@ export async function showPage(node: HearsayNode, options: PageOptions = {}): Pr
       : undefined;
   const app = options.app ?? own!;
   const names = new DisplayNames(node);
-  // The page that runs a node in an invited friend's browser has only hearsay's built-in chat app. So do not offer it
-  // if this page displays another app.
+  // The friend page runs only the default chat, so it is not offered for another app.
   const friendPage = async (): Promise<string | undefined> =>
     app.name === DEFAULT_CHAT.app ? friendPageOf(node) : undefined;
   const source = new NodeBackend({ node, app, names, frame: { canPractise: true }, friendPage });
@@ -107,8 +101,7 @@ export async function showPage(node: HearsayNode, options: PageOptions = {}): Pr
       await end();
     };
     const origin = `http://127.0.0.1:${served.port}`;
-    // The secret that authenticates the page goes into the URL's fragment, which a browser leaves out of requests and
-    // referrers, so that it reaches no log.
+    // In the fragment, the key reaches no request, log or referrer.
     const url = `${origin}/#${key}`;
     newAddress = () => ({ url, urlOnce: origin + served.newTicket() });
     return { url, newAddress, close, [Symbol.asyncDispose]: close };

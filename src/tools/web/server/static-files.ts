@@ -19,10 +19,7 @@ export const HEADERS: Readonly<Record<string, string>> = {
   'Cross-Origin-Opener-Policy': 'same-origin',
 };
 
-/**
- * The HTTP headers of the page that runs a node in an invited friend's browser. They let that node dial peers anywhere,
- * and let the page show attachments from `blob:` URLs.
- */
+/** The friend page's headers. Its node dials peers anywhere, and shows attachments from `blob:` URLs. */
 export const FRIEND_HEADERS: Readonly<Record<string, string>> = {
   ...SAFE,
   'Content-Security-Policy': `${POLICY}; img-src 'self' data: blob:; media-src 'self' blob:; connect-src 'self' ws: wss:`,

@@ -97,8 +97,7 @@ export function Composer(): VNode {
       startEditing(last);
     }
     if (event.key === 'Escape' && changes !== undefined) clear(conversation.value);
-    // Safari ends an IME composition before the Enter that confirms it, and marks that key press only with `keyCode`
-    // 229.
+    // Safari ends an IME composition before the Enter that confirms it, and marks that key only with code 229.
     const isComposing = event.isComposing || (event as { readonly keyCode: number }).keyCode === 229;
     if (event.key !== 'Enter' || event.shiftKey || isComposing) return;
     event.preventDefault();

@@ -132,10 +132,7 @@ function isDeliveredToAll({ mine, group, fates }: MessageView): boolean {
   return mine && group !== undefined && fates.length > 0 && fates.every(({ state }) => state === 'has');
 }
 
-/**
- * Returns the label that shows whom a message is from. That is its author for a group message, and for any message in
- * the demo. A real gossip message has no known author, so its label names the friend who forwarded it.
- */
+/** Labels a message with its author. Gossip has no known author outside the demo, so it names the forwarding friend. */
 function speaker({ id, from, group }: MessageView): string {
   if (from === undefined) return '';
   if (group !== undefined) return nameOf(from);

@@ -8,10 +8,7 @@ import { heat, times } from '../text-formatting.ts';
 /** An avatar's radius in px, by distance from the user: the user, friends, friends of friends, and so on. */
 const RADII = [34, 21, 15, 11, 9];
 const INITIAL_PX = 14;
-/**
- * When the friend graph is laid out vertically, a status such as "is away" follows a person's name only if more than
- * this many px of width are available for each person.
- */
+/** In the vertical layout, a status note beside the name needs more room than this. */
 const NOTE_PX = 100;
 const LETTER_PX = 8;
 const MIN_LETTERS = 5;
@@ -20,10 +17,7 @@ export function radiusOf(ring: number, room: number): number {
   return Math.min(RADII[ring] ?? 8, ring === 0 ? Infinity : Math.max(6, room / 2.2));
 }
 
-/**
- * Returns the CSS class of a person's avatar, which shows for example whether they are online, and the text to append
- * to their name, such as " is away".
- */
+/** Returns a person's state as a CSS class, and as a note for the label. */
 function stateOf(id: string): readonly [state: string, note: string] {
   if (id === myId.value) return ['me', ''];
   const member = groups.value.find(({ name }) => name === conversation.value)?.people.find((one) => one.id === id);
@@ -45,10 +39,7 @@ interface AvatarProps {
   readonly id: string;
   readonly spot: Spot;
   readonly where: GraphLayout;
-  /**
-   * For the message whose spread the friend graph is showing: how many more hops it may travel from this person.
-   * `undefined` if it has not reached this person.
-   */
+  /** The hops that the shown message has left at this person; `undefined` if it has not arrived. */
   readonly left: number | undefined;
 }
 

@@ -11,10 +11,7 @@ export interface Spot {
 
 export interface GraphLayout {
   readonly spots: ReadonlyMap<string, Spot>;
-  /**
-   * For each ring in the drawn friend graph (the people at one distance from the user): the SVG path of its
-   * outline, and the position of its label.
-   */
+  /** The SVG path of each ring's outline, and the position of its label. */
   readonly waves: readonly { readonly path: string; readonly x: number; readonly y: number }[];
   /** The space for one person along a ring (the arc of people at one distance from the user), in px. */
   readonly room: number;
@@ -33,14 +30,9 @@ export interface GraphInput {
 export const NARROW = 620;
 /** The least space between neighbouring avatars, in px, that leaves room for a label below each of them. */
 const NAME_PX = 44;
-/**
- * The least space that the layout gives a direct friend of the user, as a multiple of that for a more distant person.
- */
+/** The minimum share of space for a friend, relative to a more distant person. */
 const FRIEND_WEIGHT = 1.2;
-/**
- * The people at one distance from the user form a ring. Its outline is drawn this far beyond their avatars, as a
- * fraction of the distance between two rings.
- */
+/** The offset of a ring's outline beyond its people, in hops. */
 const BETWEEN = 0.42;
 
 export interface HopTree {
@@ -49,18 +41,12 @@ export interface HopTree {
 }
 
 type Point = Omit<Spot, 'ring'>;
-/**
- * Maps a position in the radial layout to a point on the screen.
- * @param ring the distance from the user, in hops
- * @param across the position among the people at that distance, from -1 to 1
- */
+/** Maps a ring and a position along it to a point. @param across from -1 to 1 */
 type Projection = (ring: number, across: number) => Point;
 
 /**
- * Positions the people of the friend graph on rings around the user, one ring for each hop of distance.
  * @param minRings the rings to reserve space for, even if they are empty
- * @param columns the number of side-by-side columns in which to draw the user's direct friends, who may be too many to
- *   stand below each other in one
+ * @param columns the columns over which to spread the friends, if one is too short
  */
 export function layOut(
   crowd: GraphInput,
@@ -112,9 +98,7 @@ function spotsOf(
   const spots = new Map<string, Spot>();
   const put = (one: string, from: number, to: number): void => {
     const ring = ringOf.get(one)!;
-    // People at the same distance from the user are drawn on one arc, whose positions run from -1 to 1. Each person
-    // stands in the middle of their own interval of that arc, `from` to `to`, which would leave both ends of the arc
-    // empty. Scale the positions up to use the whole arc.
+    // Stretch the positions, so that the outermost people are at the edges.
     const across = Math.max(-1, Math.min(1, ((from + to) / 2) * (1 + 1 / leaves)));
     spots.set(one, { ...place(ring, ring === 0 ? 0 : across), ring });
     let next = from;
@@ -155,8 +139,7 @@ function wavesOf(
     const points = Array.from({ length: 33 }, (_each, point) => place(index + 1 + BETWEEN, (point / 16 - 1) * 2));
     const line = points.map(({ x, y }) => `${x.toFixed(1)} ${y.toFixed(1)}`).join('L');
     const middle = place(index + 1 + BETWEEN, 0);
-    // The friend graph is drawn as concentric rings around the user, one for each hop of distance, and each ring gets
-    // an outline. Omit an outline that lies outside the drawing area, which can happen to the outermost one.
+    // The last ring's outline may lie outside the frame.
     const path = (isDown ? middle.y > height : middle.x > width)
       ? ''
       : isDown
@@ -166,10 +149,7 @@ function wavesOf(
   });
 }
 
-/**
- * Searches the friend graph breadth-first from the user. Returns each person's distance in hops, and the people who
- * were first reached through that person (their children in the search tree).
- */
+/** Builds the breadth-first tree from the user: each person's distance and children. */
 export function treeOf({ me, friends, ties }: GraphInput): HopTree {
   const near = new Map<string, string[]>([[me, [...friends]]]);
   for (const [a, b] of [...ties, ...ties.map(([a, b]) => [b, a] as const)]) near.set(a, [...(near.get(a) ?? []), b]);

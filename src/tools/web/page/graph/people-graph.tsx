@@ -37,19 +37,13 @@ const GHOSTS = {
   ],
 } as const;
 const RINGS = ['your friends', 'their friends', 'and theirs'];
-/**
- * The space in px for one avatar with its label, on a wide and on a narrow screen. A wide screen needs less, since
- * labels can go beside the avatars there.
- */
+/** The space in px for one avatar with its label. The wide layout needs less, since labels go beside avatars. */
 const PERSON_PX = { wide: 26, narrow: 54 };
 const MIN_PEOPLE = 5;
 /** The distance between the columns in which the user's friends are drawn, if they are too many for one column. */
 const COLUMN_PX = 150;
 const NO_TIES: readonly (readonly [string, string])[] = [];
-/**
- * The assumed width and height in px of the element in which the friend graph is drawn, until it has been
- * measured.
- */
+/** The assumed width and height in px of the element in which the friend graph is drawn, until it has been measured. */
 const FIRST_SIZE = [860, 440] as const;
 
 type GraphPerson = Pick<PersonView, 'id' | 'relation'> & {
@@ -131,10 +125,7 @@ function useSize(frame: { readonly current: HTMLElement | null }): readonly [num
   return size;
 }
 
-/**
- * Lists the people to draw. If the open conversation is a group, they are its other members. Otherwise they are all
- * known peers, with the online ones first.
- */
+/** Lists the open group's other members, or else all known peers with the online ones first. */
 function peopleShown(): readonly GraphPerson[] {
   const members = groups.value.find(({ name }) => name === conversation.value)?.people;
   if (members !== undefined)
@@ -145,10 +136,7 @@ function peopleShown(): readonly GraphPerson[] {
     .map((one) => ({ id: one.id, relation: one.relation, isHere: isUp(one), via: one.link?.via }));
 }
 
-/**
- * Picks at most `most` people to draw in the friend graph, online ones first. The sender of the message that the graph
- * is animating is always among them.
- */
+/** Picks the `most` people to draw: online ones first, and always the sender of the shown message. */
 function chosenFrom(crowd: readonly GraphPerson[], most: number): readonly GraphPerson[] {
   const sorted = [...crowd].sort((a, b) => Number(b.isHere) - Number(a.isHere));
   const sender = sorted.findIndex(({ id }) => id === message.value?.from);
@@ -183,10 +171,7 @@ function Waves({ where: { waves, isDown } }: { readonly where: GraphLayout }): V
   );
 }
 
-/**
- * Animates the selected message's travel along the edges of the friend graph. It draws only those transmissions from
- * peer to peer that the slow-motion replay has reached so far.
- */
+/** Draws those transmissions of the shown message whose animation propagation-playback.ts has started. */
 function HopAnimations({
   where,
   friends,
@@ -244,10 +229,7 @@ function Avatars({ where }: { readonly where: GraphLayout }): VNode {
   );
 }
 
-/**
- * Draws three short lines outward from a friend's avatar, to suggest that a message spreads beyond that friend. The
- * real recipients cannot be drawn, because a node does not know its friends' friends.
- */
+/** Draws rays from a friend to hint that the message travels on, since a node does not know its friends' friends. */
 function Onward({
   spot,
   where,

@@ -9,28 +9,16 @@ import type { HopView } from '../../page-protocol.ts';
 export const shown: Signal<string> = signal('');
 /** Whether the message whose path the friend graph animates is pinned, so that a new message does not replace it. */
 export const isHeld: Signal<boolean> = signal(false);
-/**
- * The friend graph replays how one message spread. These are the transmissions from peer to peer that it has begun to
- * animate so far.
- */
+/** The shown message's hops whose animation has started. */
 export const drawn: Signal<readonly HopView[]> = signal([]);
 
 const FLIGHT_MS = 520;
-/**
- * The least time for which the friend graph shows one message before the next may replace it. It is just long enough
- * for the animation, since real chats move fast.
- */
+/** The minimum display time of a message: just long enough for its animation, since real chats move fast. */
 const SHOWN_MS = 800;
-/**
- * In the demo, the least time for which the friend graph shows one message before the next may replace it: long enough
- * to read it. The user's own message gets `PRACTICE_OURS_MS`, which also leaves time to read who received it.
- */
+/** The display time in the demo: long enough to read the message and, for the user's own, its delivery states. */
 const PRACTICE_MS = 3_500;
 const PRACTICE_OURS_MS = 5_000;
-/**
- * The most messages for which the page remembers the transmissions from peer to peer, in order to animate them. It is
- * somewhat more than the number of messages that the page lists.
- */
+/** The most messages whose hops are retained: somewhat more than the page lists. */
 const MAX_TRACKED_MESSAGES = 300;
 
 const hopsByMessage = new Map<string, HopView[]>();
@@ -61,11 +49,7 @@ function displayMs(): number {
   return isOurs ? PRACTICE_OURS_MS : PRACTICE_MS;
 }
 
-/**
- * The page animates how each message spread, from a record of its transmissions from peer to peer. This replaces those
- * records for all messages. Call it when the node has sent the page a complete snapshot of the data to display.
- * @param practises whether the demo is running, in which each message stays on screen longer
- */
+/** Replaces all hops with those of a snapshot. @param practises whether the demo is running */
 export function reset(hops: readonly HopView[], practises: boolean): void {
   isPractice = practises;
   hopsByMessage.clear();
@@ -73,8 +57,7 @@ export function reset(hops: readonly HopView[], practises: boolean): void {
 }
 
 /**
- * Records that a message went from one peer to another. If the message is new, the friend graph switches to it, but
- * only after the message that it is animating now has been on screen for a minimum time.
+ * Records a hop. The first hop of a new message shows that message, after the current one's display time.
  * @param isOpen whether the message's conversation is open
  */
 export function hopped(hop: HopView, isOpen: boolean): void {
@@ -82,9 +65,7 @@ export function hopped(hop: HopView, isOpen: boolean): void {
   if (hop.message === shown.value) return animate(hop);
   if (!isNew || !isOpen || isHeld.value) return;
   clearTimeout(next);
-  // In the demo, if the drawing of the friend graph is showing a message that the user has just sent, the next new
-  // message is a scripted friend's reply to it. Pin that reply, so that later messages do not replace it in the drawing
-  // of the friend graph.
+  // In the demo, the message after the user's own is a reply to it, so pin that.
   const isAnswer = isPractice && isOurs;
   next = setTimeout(() => !isHeld.value && show(hop.message, isAnswer), Math.max(0, shownUntil - Date.now()));
 }
@@ -100,10 +81,7 @@ export function pathTo(id: string, peer: string): readonly string[] {
   return way.length > 1 ? way : [];
 }
 
-/**
- * Guesses a message's author: the sender of the transmission with the most hops left. The guess is right if all
- * transmissions are known, as in the demo.
- */
+/** Returns the sender of the hop with the most hops left, which is the author if all hops are known. */
 export function authorOf(id: string): string {
   const way = hopsByMessage.get(id) ?? [];
   return (

@@ -21,10 +21,7 @@ interface Placement {
   readonly side: Side;
   /** The offset of the bubble's tail from its corner, in px. */
   readonly tail: number;
-  /**
-   * The penalty of this position for the speech bubble; the position with the lowest is chosen. It grows if the bubble
-   * covers avatars, leaves the drawing area, or is on a less preferred side of its speaker.
-   */
+  /** The penalty for covering avatars, leaving the frame, or using a less preferred position. */
   readonly cost: number;
 }
 
@@ -35,10 +32,7 @@ const NAME_PX = 90;
 /** Half the width of a label below an avatar. */
 const NAME_HALF_PX = 18;
 const SIDES: readonly Side[] = ['above', 'below', 'before', 'after'];
-/**
- * Each possible position of a speech bubble gets a penalty score, and the lowest wins. If even that score is above this
- * value, the bubble covers an avatar or leaves the drawing area, so it fades early.
- */
+/** A bubble with a higher cost covers a friend, so it fades early. */
 const BRIEF_COST = 3;
 
 /** Renders the bubble at the position that covers the fewest people. */
@@ -70,10 +64,7 @@ export function Bubble({ text, origin, where, width, height }: BubbleProps): VNo
   );
 }
 
-/**
- * Measures a speech bubble's width and height. The width is taken from the text itself, because lines wrapped by CSS
- * `text-wrap: balance` are narrower than their box.
- */
+/** Measures the text itself, because balanced lines are narrower than their box. */
 function sizeOf(bubble: HTMLElement): readonly [number, number] {
   const { width } = bubble.style;
   bubble.style.width = '';
@@ -82,17 +73,12 @@ function sizeOf(bubble: HTMLElement): readonly [number, number] {
   // Correct for the bubble's scale animation, which runs during the measurement.
   const grown = bubble.getBoundingClientRect().width / bubble.offsetWidth;
   const size = [Math.ceil(range.getBoundingClientRect().width / grown) + PADDING, bubble.offsetHeight] as const;
-  // Put back the inline width that was cleared for the measurement. Preact would not, because it reapplies a style only
-  // when the value that it renders changes.
+  // Restore the width, because Preact does not reapply a style whose value is unchanged.
   bubble.style.width = width;
   return size;
 }
 
-/**
- * Computes the speech bubble's position on one side of its speaker's avatar, and a penalty score, which grows if the
- * bubble covers avatars or leaves the drawing area. The caller picks the position with the lowest score.
- * @param shift the bubble's offset from its speaker, as a share of its own size
- */
+/** @param shift the bubble's offset from its speaker, as a share of its own size */
 function placeAt(
   side: Side,
   shift: number,

@@ -97,10 +97,7 @@ export function AboutPerson({ of }: { readonly of: PersonView }): VNode {
   );
 }
 
-/**
- * The panel for a member of the open group who is not the user's friend: somebody invited without friendship, or
- * somebody whom another member admitted.
- */
+/** The panel for a member of the open group who is no friend: a guest, or somebody whom another member admitted. */
 export function AboutMember({ id }: { readonly id: string }): VNode {
   const of = { devices: [id], name: nameOf(id) };
   return (
@@ -141,11 +138,7 @@ function Mute({ of: { devices, name } }: { readonly of: Member }): VNode | null 
   );
 }
 
-/**
- * The control that removes a member from the group whose conversation is open. A friendship with that member continues,
- * unless the user also chooses to end it. The control asks for confirmation, since the member needs an invite to
- * return.
- */
+/** Removes a member from the open group, but not as a friend. It asks first, since returning needs an invite. */
 function Membership({ of: { devices, name, relation } }: { readonly of: Member }): VNode | null {
   const [isSure, beSure] = useState(false);
   const [unheard, warn] = useState<readonly string[]>([]);
@@ -234,10 +227,7 @@ function connectionText(of: PersonView): string {
   return `connected through ${link.via === '' ? 'a friend' : nameOf(link.via)}, who cannot read it`;
 }
 
-/**
- * The web page draws the path of one gossip message at a time on its picture of the friend graph. This component shows
- * whether the given peer has received that message and, if not, why.
- */
+/** Shows whether a peer received the shown gossip message, and if not, why. */
 function DeliveryStatus({ peer }: { readonly peer: string }): VNode | null {
   const fate = message.value?.group === undefined ? message.value?.fates.find((one) => one.peer === peer) : undefined;
   if (fate === undefined || all.value === undefined) return null;

@@ -7,10 +7,7 @@ import type { Whos } from '../../../../wrapper/config.ts';
 import { attempt, config } from '../ui-state.ts';
 
 const MAX_HOPS = 15;
-/**
- * The text that tells the user whom a message reaches, indexed by the hop limit (the setting `hops`). For a limit
- * beyond this list, the page shows the number of hops.
- */
+/** The wording for each value of `hops`. Higher values are shown as a number. */
 const REACHES = ['nobody', 'your friends', 'your friends and theirs', 'your friends, theirs, and theirs'];
 const AUDIENCES = [
   ['mutuals', 'friends'],
@@ -22,10 +19,7 @@ const AUDIENCES = [
 const fitting = (text: string): { readonly '--letters': number } => ({ '--letters': text.length });
 const reachOf = (hops: number): string => REACHES[hops] ?? `people ${hops} steps away`;
 
-/**
- * Lists the choices in the drop-down for `hear` or `tell`. The page normally offers only `mutuals`, `targets` and
- * `anybody`. If the app has set another policy, that one is added, so that the drop-down can display it.
- */
+/** Lists the options for `hear` or `tell`, including an app's current policy that the page does not offer. */
 function choicesFor(audience: Whos): {
   readonly value: string;
   readonly text: string;

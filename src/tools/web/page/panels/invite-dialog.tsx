@@ -16,33 +16,21 @@ const invitation = signal<Invitation | undefined>(undefined);
 const problem = signal('');
 const isCopied = signal(false);
 const isBusy = signal(false);
-/**
- * Stands in for a group's name when an invite is only for friendship, and leads into no group. No real group can have
- * this name.
- */
+/** The value of `targetGroup` for a friendship without a group. It is no valid group name. */
 const FRIENDSHIP = '\n';
 const NOT_FOR_ANY_MEMBER = 'That did not work. Untick the last box for a link that works while you are here.';
 /** The group that the user chose for the invite; "" for a new group. */
 const chosen = signal<string | undefined>(undefined);
-/**
- * The group that the invite leads into. Unless the user chooses one, it is a new group (""). If the page displays a
- * developer's own app instead of hearsay's built-in chat, the default is `FRIENDSHIP`: an invite into no group.
- */
+/** The default target is a new group, or only a friendship if the page shows the user's own app. */
 const targetGroup = computed(() => chosen.value ?? (all.value?.app === DEFAULT_CHAT.app ? '' : FRIENDSHIP));
-/**
- * The options with which the shown invite link was made, as one string; "" once the link has been copied or used. If
- * the dialog is reopened with the same options, it shows that link again instead of making a new one.
- */
+/** The options of the shown link while it has not been copied or used. Reopening the dialog then reuses the link. */
 let unused = '';
 /** How many people the invite is for. */
 const people = signal(1);
 /** Whether those who join the group through the invite also become the user's friends. */
 const befriends = signal(true);
 const isForGuests = computed(() => !befriends.value && targetGroup.value !== FRIENDSHIP);
-/**
- * The members of all the user's groups, other than the user. The dialog watches this list to notice that an invite was
- * used by somebody who joined a group without becoming the user's friend.
- */
+/** The other members of all groups. A guest who joins appears only here, not among the friends. */
 const members = computed(() =>
   groups.value.flatMap(({ name, people: inside }) =>
     inside.flatMap(({ id, me }) => (me ? [] : { group: name, key: `${id} ${name}` })),
@@ -58,9 +46,8 @@ let requests = 0;
 const isOnRequest = signal(false);
 
 /**
- * Makes the invite link for the dialog's current options.
- * @param isAsked whether the user pressed "Make the link". Most links are made without that, but not a link that any
- *   member can honour: it adds statements to the group's membership log, whose room is limited
+ * Makes the link for the current options.
+ * @param isAsked whether the user pressed the button. A link for any member uses up grants, so it is made only then
  */
 async function prepare(isAsked = false): Promise<void> {
   const [group, count, guests, anyMember] = [targetGroup.value, people.value, isForGuests.value, isForAnyMember.value];
@@ -84,10 +71,7 @@ async function prepare(isAsked = false): Promise<void> {
 }
 
 export function Invite(): VNode {
-  /**
-   * The user's friends and fellow group members as of the previous render. If somebody new appears among them, the
-   * dialog concludes that its invite was used.
-   */
+  /** The friends and group members at the last check. A new entry means that the invite was used. */
   const before = useRef<readonly string[] | undefined>(undefined);
   useEffect(() => {
     before.current = undefined;
@@ -106,8 +90,7 @@ export function Invite(): VNode {
     unused = '';
     // The dialog stays open if the invite is for several people.
     inviting.value = people.value > 1;
-    // Tell screen readers of the new friend. An invite to a group needs no announcement here, because conversations.ts
-    // makes one.
+    // For a group, conversations.ts announces the new member.
     if (targetGroup.value === FRIENDSHIP) announcement.value = 'You have a new friend';
   }, [inviting.value, added.value, members.value]);
   return (

@@ -89,9 +89,8 @@ function Origin({ message: { mine, from, group, at, hops } }: { readonly message
 }
 
 /**
- * Guesses whether the friend from whom a message came only forwarded it, rather than wrote it. Gossip names no author,
- * so this checks whether the message has fewer hops left than a fresh one would. It assumes that the friend's hop limit
- * equals the user's.
+ * Guesses whether a friend forwarded a message or wrote it. Gossip has no author, so this assumes that the friend's
+ * `hops` equals the user's.
  */
 function isPassedOn(hops: number): boolean {
   return hops < config.value.hops - 1;
@@ -146,10 +145,7 @@ function reasonsIn(fates: readonly DeliveryView[]): readonly (readonly [Delivery
   return [...found];
 }
 
-/**
- * Lists which members have received a group message. Large groups send no delivery receipts, so in such a group the
- * list only says which members are online, and therefore have the message or will get it shortly.
- */
+/** Lists a group message's delivery states. A large group has no receipts, so its online members are only `here`. */
 function Members({ message: { fates } }: { readonly message: MessageView }): VNode {
   const [has, here, away] = [withState(fates, 'has'), withState(fates, 'here'), withState(fates, 'away')];
   return (

@@ -70,8 +70,7 @@ function Backup(): VNode {
     // Use a Blob, because a backup with files would make a `data:` URL of 90 MB.
     const text = atob(made.data);
     const bytes = new Uint8Array(text.length).map((_, i) => text.charCodeAt(i));
-    // Free the previous backup's object URL. The new URL is not revoked until the next backup, because the browser may
-    // still be downloading from it after the click.
+    // The browser may still be reading the newest URL, so only the previous one is revoked.
     URL.revokeObjectURL(href);
     href = URL.createObjectURL(new Blob([bytes], { type: 'application/octet-stream' }));
     Object.assign(document.createElement('a'), { href, download: 'backup.hearsay' }).click();
@@ -99,10 +98,7 @@ function Backup(): VNode {
   );
 }
 
-/**
- * Lists the user's backups, each with a button to revoke it. Until a backup is revoked, anybody who has its file and
- * passphrase can act as the user.
- */
+/** Lists the backups for revoking. Until then, anybody with a backup's file and words can act as the user. */
 function Backups(): VNode {
   const { backups = [] } = me.value ?? {};
   const revoke = (id: string) => async (): Promise<void> => {

@@ -5,10 +5,7 @@ import type { VNode } from 'preact';
 /** The width of the blank border that scanners need around a QR code, in modules (the code's squares). */
 const MARGIN = 3;
 
-/**
- * Draws a QR code as one SVG path, which stays sharp at any size. The code is dark on white even in dark mode, as
- * scanners expect.
- */
+/** One SVG path stays sharp at any size. The code is dark on white even in dark mode, as scanners expect. */
 export function QrCode({ text, name }: { readonly text: string; readonly name: string }): VNode {
   const code = generate(text);
   let path = '';

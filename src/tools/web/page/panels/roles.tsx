@@ -10,9 +10,7 @@ import { followText, handOverText, invitersText, NO_OWNER, proposalText, roleTex
 import { TAKE_OVER, unheardOwnerText, unheardReaderText, UPGRADE } from '../../role-wording.ts';
 import { ask, groups, nameOf, conversation } from '../ui-state.ts';
 
-/**
- * The group whose chat the page is showing, if its members have roles, such as owner and admin. Otherwise `undefined`.
- */
+/** The open conversation, if it has roles. */
 export const groupWithRoles: ReadonlySignal<GroupView | undefined> = computed(() =>
   groups.value.find(({ name, roles }) => name === conversation.value && roles !== undefined),
 );
@@ -92,10 +90,7 @@ export function Roles(): VNode | null {
   );
 }
 
-/**
- * Lists the proposals to give the group a new owner. A proposal that the user does not accept stays in this list for
- * good, so each is shown collapsed to keep it out of the way.
- */
+/** Lists proposals for a new owner. They are collapsed, because one that the user does not accept stays for good. */
 export function Proposals(): VNode {
   const { proposals = [] } = (myRole.value && groupWithRoles.value?.roles) ?? {};
   return (
@@ -126,9 +121,8 @@ interface ChangeProps {
 }
 
 /**
- * A button for one change of a group's roles. It asks for confirmation if `warning` is given. It also asks before
- * making somebody a reader or changing the owner while members are offline, since messages or changes of roles that
- * only the offline members have would be lost.
+ * A button for a change of roles. It asks first if there is a `warning`, or if offline members may have messages or
+ * changes that would be lost.
  */
 function Change({ label, change, warning }: ChangeProps): VNode {
   const [isConfirming, beConfirming] = useState(false);

@@ -2,16 +2,10 @@
 import type { DeliveryView } from '../../page-protocol.ts';
 
 export interface DeliveryReason {
-  /**
-   * Explains why one peer has not received a message. The text is shown after the peer's name, to form a sentence such
-   * as "Ann reads slowly, and gets it in a moment". The field `several` has the plural form, for a list of names.
-   */
+  /** The text after a single name. `several` is its plural. */
   readonly one: string;
   readonly several: string;
-  /**
-   * The remedy that the page offers. `add`: add the peer as a pal. `speak`: raise the hop limit from 0, at which this
-   * node sends nothing.
-   */
+  /** The action that the page offers: add the peer, or raise `hops` from 0. */
   readonly remedy?: 'add' | 'speak';
   /** Set if the message may still be delivered. */
   readonly isWaiting?: true;
@@ -69,10 +63,7 @@ const AWAY: DeliveryReason = {
 };
 const SOON: DeliveryReason = { one: 'gets it in a moment', several: 'get it in a moment', isWaiting: true };
 
-/**
- * Explains why a peer lacks a message. Returns `undefined` if there is nothing to explain, as when the peer has the
- * message or it is on its way.
- */
+/** Returns `undefined` unless the message is waiting, refused, or held for an offline peer. */
 export function reasonOf({ state, reason }: DeliveryView): DeliveryReason | undefined {
   if (state === 'away') return AWAY;
   if (state !== 'waiting' && state !== 'refused') return undefined;
