@@ -1,12 +1,11 @@
-/** examples/board, as two people use it through a relay. `PICTURE=1` rewrites docs/pictures/board.webp. */
+/** examples/board, as two people use it through a relay. `PICTURE=1` rewrites docs/pictures/board.png. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from '@jest/globals';
 import { build } from 'esbuild';
-import { MemoryLevel } from 'memory-level';
-import { createNode } from '../../src/index.ts';
-import { createIdentity } from '../../src/transport/identity.ts';
+import { end, newDir } from '../tools/cli/processes.ts';
+import { startRelay } from '../tools/cli/relay-process.ts';
 import { findChromium, openBrowser } from './chromium.ts';
 import type { Browser, Tab } from './chromium.ts';
 import { serve } from './web-server.ts';
@@ -22,7 +21,11 @@ interface Element {
   click(): void;
   focus(): void;
 }
-declare const document: { querySelectorAll(selector: string): Iterable<Element>; body: { innerHTML: string } };
+declare const document: { querySelectorAll(selector: string): Iterable<Element> };
+declare const MutationObserver: new (listener: () => void) => {
+  observe(target: object, options: object): void;
+  disconnect(): void;
+};
 
 async function page(relay: string): Promise<string> {
   const { outputFiles } = await build({
@@ -52,13 +55,20 @@ async function page(relay: string): Promise<string> {
 /** Waits until an element matches, acts on it, and returns its value or text. */
 function find(tab: Tab, selector: string, text = '', action?: 'click' | 'focus'): Promise<string> {
   return tab.run(
-    async (query, start, act) => {
-      for (; ; await new Promise((next) => setTimeout(next, 20)))
-        for (const element of document.querySelectorAll(query)) {
-          const shown = element.value || element.textContent;
-          if (shown.startsWith(start)) return (act && element[act](), shown);
-        }
-    },
+    (query, start, act) =>
+      new Promise<string>((resolve) => {
+        const textOf = (element: Element): string => element.value || element.textContent;
+        const look = (): void => {
+          const found = [...document.querySelectorAll(query)].find((one) => textOf(one).startsWith(start));
+          if (found === undefined) return;
+          observer.disconnect();
+          resolve(textOf(found));
+          if (act) found[act]();
+        };
+        const observer = new MutationObserver(look);
+        observer.observe(document, { subtree: true, childList: true, attributes: true, characterData: true });
+        look();
+      }),
     selector,
     text,
     action,
@@ -78,25 +88,19 @@ async function draw(browser: Browser, tabs: readonly Tab[]): Promise<void> {
   let html = '<body style="margin: 0; padding: 16px; display: flex; gap: 16px; background: #cfd2e0">';
   for (const [at, tab] of tabs.entries()) {
     await tab.emulate({ width: 720, height: 400, scale: 2, isDark: at === 1 });
-    const data = Buffer.from(await tab.picture()).toString('base64');
-    html += `<img width="720" style="border-radius: 12px" src="data:image/webp;base64,${data}">`;
+    const data = Buffer.from(await tab.picture('png')).toString('base64');
+    html += `<img width="720" style="border-radius: 12px" src="data:image/png;base64,${data}">`;
   }
   const sheet = await browser.open(`data:text/html,${encodeURIComponent(html)}`);
   await sheet.emulate({ width: 1488, height: 432 });
-  writeFileSync(`${ROOT}docs/pictures/board.webp`, await sheet.picture());
+  writeFileSync(`${ROOT}docs/pictures/board.png`, await sheet.picture('png'));
 }
 
 const chromium = await findChromium();
 
 (chromium === undefined ? test.skip : test)('two people share a board, first together and then in turns', async () => {
-  const relay = await createNode({
-    store: new MemoryLevel(),
-    identity: createIdentity(),
-    listen: 'ws://127.0.0.1:0',
-    relay: 'anybody',
-    storeForAnybody: { maxBytes: 2 ** 28 },
-  });
-  const server = await serve({ '/page.js': await page(relay.addresses[0]!.split('#')[0]!) });
+  const relay = await startRelay(['--store', '256MB', '-d', newDir()]);
+  const server = await serve({ '/page.js': await page(relay.url) });
   const [url, browser] = [`http://127.0.0.1:${server.port}/`, await openBrowser(chromium!)];
   try {
     // Ann has the default profile, which outlives her tabs.
@@ -106,6 +110,7 @@ const chromium = await findChromium();
     );
     await ann.reload();
     await add(ann, 'To do', 'Book the ferry', 'Pack the tent', 'Buy a map');
+    await find(ann, '.status:not(.unsent)', 'Only you');
     await find(ann, '.invite', '', 'click');
     const bob = await browser.open(await find(ann, '.link input, [role=alert]'), 'Bob');
     await find(bob, '[aria-label="To do"] article input', 'Buy a map');
@@ -124,11 +129,11 @@ const chromium = await findChromium();
     await bob.close();
     const back = await browser.open(url);
     await find(back, '[aria-label="To do"] article input', 'Fix the bike');
-    await relay.close();
+    await end(relay);
     await add(back, 'To do', 'Alone');
     expect(await find(back, '.status.unsent')).toBe('1 unsent');
   } finally {
-    await Promise.all([browser.close(), relay.close()]);
+    await browser.close();
     server.close();
   }
 });

@@ -43,8 +43,8 @@ export interface Tab {
   press(key: string): Promise<void>;
   /** Types a text where the cursor is. */
   write(text: string): Promise<void>;
-  /** What the page looks like, as WebP. */
-  picture(): Promise<Uint8Array>;
+  /** What the page looks like, by default as WebP. */
+  picture(format?: 'png' | 'webp'): Promise<Uint8Array>;
   /** Starts V8's sampling profiler. The returned function stops it, and resolves with the text of a `.cpuprofile`. */
   startProfiler(): Promise<() => Promise<string>>;
   /** Cuts the browser off from the network, or connects it again. */
@@ -290,8 +290,8 @@ export async function openBrowser(
         await tell('Input.dispatchKeyEvent', { type: 'keyUp', key, windowsVirtualKeyCode });
       },
       write: async (text) => void (await tell('Input.insertText', { text })),
-      picture: async () =>
-        Buffer.from(String((await tell('Page.captureScreenshot', { format: 'webp', quality: 80 }))['data']), 'base64'),
+      picture: async (format = 'webp') =>
+        Buffer.from(String((await tell('Page.captureScreenshot', { format, quality: 80 }))['data']), 'base64'),
       startProfiler: async () => {
         for (const method of ['enable', 'start']) await tell(`Profiler.${method}`);
         return async () => JSON.stringify((await tell('Profiler.stop'))['profile']);

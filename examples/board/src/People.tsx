@@ -1,26 +1,39 @@
 import { useStatus } from 'hearsay/react';
 import { useEffect, useState } from 'react';
 import type { ReactNode } from 'react';
-import { app, invite, join } from './share.ts';
+import { app, hasOthers, invite, join } from './share.ts';
 
 export function People(): ReactNode {
   const { online, unconfirmed } = useStatus(app);
   const [link, setLink] = useState('');
   const [problem, setProblem] = useState('');
-  const [isReady, setReady] = useState(false);
+  const [isShared, setShared] = useState<boolean>();
+  const [isJoining, setJoining] = useState(false);
+  if (online.length > 0 && isShared !== true) setShared(true);
   const fail = (error: Error): void => setProblem(error.message);
   useEffect(() => {
-    const follow = (): void => void join().catch(fail);
+    const follow = (): void => {
+      if (!location.hash.startsWith('#hearsay:')) return;
+      setJoining(true);
+      void join(location.href)
+        .catch(fail)
+        .finally(() => setJoining(false));
+    };
     follow();
-    app.ready.then(() => setReady(true), fail);
+    app.ready.then(hasOthers).then((has) => setShared((was) => was === true || has), fail);
     addEventListener('hashchange', follow);
     return () => removeEventListener('hashchange', follow);
   }, []);
+  const [text, className] = isJoining
+    ? ['Waiting for your friend to open the board', 'status']
+    : isShared !== true
+      ? [isShared === undefined ? 'Loading' : 'Only you', 'status']
+      : unconfirmed > 0
+        ? [`${unconfirmed} unsent`, 'status unsent']
+        : ['All sent', 'status'];
   return (
     <>
-      <span className={unconfirmed > 0 ? 'status unsent' : 'status'}>
-        {!isReady ? 'Loading' : unconfirmed > 0 ? `${unconfirmed} unsent` : 'All sent'}
-      </span>
+      <span className={className}>{text}</span>
       <ul className="online" aria-label="Online">
         {online.map(({ id, name }) => (
           <li key={id}>{name}</li>
@@ -31,7 +44,7 @@ export function People(): ReactNode {
       </button>
       {link && (
         <label className="link">
-          Send this link to one person, and keep the page open until they join.
+          Send this link to one person. They join when you both have the board open.
           <input
             readOnly
             autoFocus

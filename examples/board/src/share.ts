@@ -20,10 +20,10 @@ export async function invite(): Promise<string> {
   return `${location.origin}${location.pathname}#${link}`;
 }
 
-/** Joins the board of the invite in the page's address, if there is one. */
-export async function join(): Promise<void> {
-  const link = location.hash.slice(1);
-  if (!link.startsWith('hearsay:')) return;
-  await tab.use((node) => node.accept(link, { as: 'board' }));
+export const hasOthers = (): Promise<boolean> => tab.use(async (node) => (await node.group('board')).people.length > 1);
+
+/** Joins a friend's board, as soon as that friend is online. */
+export async function join(link: string): Promise<void> {
+  await tab.use((node) => node.accept(link, { as: 'board', wait: true }));
   history.replaceState(null, '', location.pathname);
 }
