@@ -26,7 +26,7 @@ export default {
     {
       name: 'outside-the-layers',
       severity: 'error',
-      from: { path: '^src/', pathNot: [within(layers), '^src/index\\.ts$'] },
+      from: { path: '^src/', pathNot: [within(layers), '^src/(index|gossip|common)\\.ts$'] },
       to: {},
     },
     ...layers.map((layer, at) => importsOnly(`upward-from-${layer}`, layer, layers.slice(at))),

@@ -30,6 +30,7 @@ const common = {
     '^#platform$': '<rootDir>/src/base/platform/node.ts',
     '^#primitives$': '<rootDir>/src/base/crypto/node.ts',
     '^#tabs$': '<rootDir>/src/node/tabs/no-tabs.ts',
+    '^#requests$': '<rootDir>/src/node/control/requests.ts',
     '^#rtc$': '<rootDir>/src/transport/rtc/rtc.ts',
     '^#file-store$': '<rootDir>/src/groups/files/storage/folder-store.ts',
     '^#ws$': '<rootDir>/src/transport/ws/ws.ts',

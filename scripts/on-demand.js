@@ -1,18 +1,18 @@
 // Tells bundlers that the node is loaded before any of its on-demand parts. esbuild does not work that out. It makes a
 // chunk for each combination of parts that share a file, so a page would request 40 small chunks, and 10 KB more with
 // gzip. Once every part imports the node, the node's files belong to the same combination and form one chunk.
-// In the same way, a part that uses some of the code of groups imports all of it.
+// In the same way, a part that uses some of the code of groups imports all of it. A part that `hearsay/gossip` can load
+// imports only the node's core.
 // The sources cannot hold these imports, because the folders below `src/node` must not depend on it.
 import { posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
+const CORE = 'src/node/node-core.ts';
 const NODE = 'src/node/node.ts';
 const GROUPS = 'src/groups/group-chunk.ts';
-/** Only groups use it, so it shares their chunk. */
-const TOPICS = 'src/runtime/broadcast/broadcast-chunk.ts';
-/** Small files that `withGossip` and groups both need. In the node's chunk they cost less than in one each. */
+/** Small files that `withGossip` and groups both need. In the core's chunk they cost less than in one each. */
 export const WITH_NODE = [
   'src/base/util/earliest-deadline-timer.ts',
   'src/runtime/exchange/rumor-frame-format.ts',
@@ -27,7 +27,8 @@ export const WITH_NODE = [
  */
 export async function importsOfNode(extension) {
   const { metafile } = await build({
-    entryPoints: ['src/index.ts'],
+    entryPoints: ['src/index.ts', 'src/gossip.ts'],
+    outdir: 'dist',
     tsconfig: `${root}config/tsconfig.browser.json`,
     absWorkingDir: root,
     bundle: true,
@@ -36,25 +37,27 @@ export async function importsOfNode(extension) {
     write: false,
     metafile: true,
   });
-  const parts = Object.values(metafile.inputs)
-    .flatMap(({ imports }) => imports)
-    .filter(({ kind, external, path }) => kind === 'dynamic-import' && !external && path !== NODE);
-  const reachedFrom = (...tops) => {
+  const reachedFrom = (tops, kinds = ['import-statement']) => {
     const reached = new Set(tops);
     for (const file of reached)
       for (const { kind, external, path } of metafile.inputs[file].imports)
-        if (kind === 'import-statement' && !external) reached.add(path);
+        if (kinds.includes(kind) && !external) reached.add(path);
     return reached;
   };
-  const [ofNode, ofGroups] = [reachedFrom(NODE, ...WITH_NODE), reachedFrom(GROUPS)];
-  const usesGroups = (part) => [...reachedFrom(part)].some((file) => ofGroups.has(file) && !ofNode.has(file));
-  const importsOf = (part) => (part === GROUPS ? [NODE, TOPICS] : usesGroups(part) ? [NODE, GROUPS] : [NODE]);
+  const parts = Object.values(metafile.inputs)
+    .flatMap(({ imports }) => imports)
+    .filter(({ kind, external, path }) => kind === 'dynamic-import' && !external && path !== NODE);
+  const ofGossip = reachedFrom(['src/gossip.ts'], ['import-statement', 'dynamic-import']);
+  const [ofNode, ofGroups] = [reachedFrom([NODE, ...WITH_NODE]), reachedFrom([GROUPS])];
+  const usesGroups = (part) => [...reachedFrom([part])].some((file) => ofGroups.has(file) && !ofNode.has(file));
+  const importsOf = (part) =>
+    ofGossip.has(part) ? [CORE] : part !== GROUPS && usesGroups(part) ? [NODE, GROUPS] : [NODE];
   const linesOf = (part, files) =>
     files
       .map((file) => `import {} from './${posix.relative(posix.dirname(part), file.replace('.ts', extension))}';\n`)
       .join('');
   return new Map([
-    [NODE, linesOf(NODE, WITH_NODE)],
+    [CORE, linesOf(CORE, WITH_NODE)],
     ...parts.map(({ path }) => [path, linesOf(path, importsOf(path))]),
   ]);
 }

@@ -9,24 +9,31 @@ import { gzipSync } from 'node:zlib';
 import { build } from 'esbuild';
 import { importsOfNode } from './on-demand.js';
 
+const notesFrom = (entry) => `
+  import { createNode, defineMarks, withGossip } from '${entry}';
+  const marks = defineMarks({ note: String });
+  const notes = withGossip({ onPoke: ({ data }) => marks.invent('note', data) }, { marks, hops: 2 });
+  const node = await createNode({ dir: 'notes' });
+  const app = await node.run('notes', notes);
+  app.received$.subscribe(console.log);
+  await node.pals.redeem(location.hash.slice(1));
+  await app.poke('say', 'hello');`;
+
 /**
  * Each page takes an invite link from its fragment, and sends one message. `awaits` lists the dynamic imports on that
  * way; the page prefetches the others later. `maxKb` is the limit with gzip, in KB of 1,024 bytes. It catches
  * accidents, such as a stray import: when a feature reaches it, set it a tenth above the new size.
  */
 const PAGES = {
+  'a page with hearsay/gossip': {
+    source: notesFrom('hearsay/gossip'),
+    awaits: ['src/node/gossip-only-node.ts', 'src/runtime/host/rumors/agent-rumors.ts'],
+    maxKb: 215,
+  },
   'a page with withGossip': {
-    source: `
-      import { createNode, defineMarks, withGossip } from 'hearsay';
-      const marks = defineMarks({ note: String });
-      const notes = withGossip({ onPoke: ({ data }) => marks.invent('note', data) }, { marks, hops: 2 });
-      const node = await createNode({ dir: 'notes' });
-      const app = await node.run('notes', notes);
-      app.received$.subscribe(console.log);
-      await node.pals.redeem(location.hash.slice(1));
-      await app.poke('say', 'hello');`,
+    source: notesFrom('hearsay'),
     awaits: ['src/node/node.ts', 'src/runtime/host/rumors/agent-rumors.ts'],
-    maxKb: 216,
+    maxKb: 234,
   },
   'a page with a group': {
     source: `
@@ -35,13 +42,8 @@ const PAGES = {
       const group = await node.accept(location.hash.slice(1));
       group.messages$.subscribe(console.log);
       await group.send('hello');`,
-    awaits: [
-      'src/node/node.ts',
-      'src/groups/group-chunk.ts',
-      'src/runtime/broadcast/broadcast-chunk.ts',
-      'src/network/peers/overlays/topic-overlay.ts',
-    ],
-    maxKb: 268,
+    awaits: ['src/node/node.ts', 'src/groups/group-chunk.ts', 'src/network/peers/overlays/topic-overlay.ts'],
+    maxKb: 283,
   },
 };
 
@@ -57,15 +59,15 @@ const asBuilt = {
   },
 };
 
-/** Bundles a page as an app would. @returns all its chunks, each with whether the first message waits for it */
-async function chunksOf({ source, awaits }) {
-  const { outputFiles, metafile } = await build({
+/** Bundles a page as an app would. */
+function bundle(source, splitting) {
+  return build({
     stdin: { contents: source, resolveDir: root },
-    alias: { hearsay: `${root}src/index.ts` },
+    alias: { hearsay: `${root}src/index.ts`, 'hearsay/gossip': `${root}src/gossip.ts` },
     tsconfig: `${root}config/tsconfig.browser.json`,
     absWorkingDir: root,
     bundle: true,
-    splitting: true,
+    splitting,
     minify: true,
     format: 'esm',
     write: false,
@@ -75,6 +77,11 @@ async function chunksOf({ source, awaits }) {
     metafile: true,
     legalComments: 'none',
   });
+}
+
+/** @returns all chunks of a page, each with whether the first message waits for it */
+async function chunksOf({ source, awaits }) {
+  const { outputFiles, metafile } = await bundle(source, true);
   const { outputs } = metafile;
   const awaited = new Set(['dist/page.js']);
   for (const entry of awaits) {
@@ -103,10 +110,11 @@ function partsOf(chunks) {
 const gzipped = (chunks) => chunks.reduce((sum, { text }) => sum + gzipSync(text).length, 0);
 const print = (bytes, label) => console.log(`${`${(bytes / 1024).toFixed(1)} KB`.padStart(10)}  ${label}`);
 
-function report(name, all, maxKb) {
+async function report(name, all, { source, maxKb }) {
   const awaited = all.filter(({ isAwaited }) => isAwaited);
   print(gzipped(awaited), `${name}: ${awaited.length} chunks with gzip, at most ${maxKb} KB`);
   print(gzipped(all), `  all its ${all.length} chunks, with gzip`);
+  print(gzipped((await bundle(source, false)).outputFiles), '  as one file, with gzip');
   for (const [part, bytes] of partsOf(awaited)) if (bytes >= 10 * 1024) print(bytes, `  ${part}, minified`);
   if (gzipped(awaited) > maxKb * 1024) process.exitCode = 1;
 }
@@ -114,4 +122,4 @@ function report(name, all, maxKb) {
 const bundles = {};
 for (const [name, page] of Object.entries(PAGES)) bundles[name] = await chunksOf(page);
 if (process.argv.includes('--json')) console.log(JSON.stringify(bundles));
-else for (const [name, { maxKb }] of Object.entries(PAGES)) report(name, bundles[name], maxKb);
+else for (const [name, page] of Object.entries(PAGES)) await report(name, bundles[name], page);

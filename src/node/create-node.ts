@@ -1,9 +1,9 @@
 /** `createNode` loads the node's code on demand, so that importing the package stays cheap. */
-import { absoluteDir } from '#platform';
 import { isBytes } from '../base/util/is-bytes.ts';
 import { lazily } from '../base/util/lazy-import.ts';
 import type { HearsayNode } from './hearsay-node.ts';
 import type { NodeOptions } from './options.ts';
+import { withAbsoluteDir } from './with-absolute-dir.ts';
 
 const load = /* @__PURE__ */ lazily(() => import('./node.ts'));
 
@@ -18,16 +18,6 @@ export async function createNode(given: NodeOptions): Promise<HearsayNode> {
   const options = withAbsoluteDir(withOwnBackup(given));
   const { startNode } = await load();
   return startNode(options);
-}
-
-/** Resolves `dir` at the call, so that a later `chdir` does not move it. */
-function withAbsoluteDir(given: NodeOptions): NodeOptions {
-  const dir: unknown = (given as NodeOptions | undefined)?.dir;
-  if (typeof dir !== 'string' || dir === '') return given;
-  const path = absoluteDir(dir);
-  if (path === dir) return given;
-  // Options may be inherited.
-  return Object.setPrototypeOf({ ...given, dir: path }, given) as NodeOptions;
 }
 
 /**

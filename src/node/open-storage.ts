@@ -1,9 +1,8 @@
-/** Opens a node's database and identity, and restores a backup into them. */
+/** Opens a node's database and identity. */
 import type { Clock } from '../base/clock.ts';
 import type { HearsayError } from '../base/errors.ts';
 import type { NodeLimits } from '../base/limits.ts';
-import { lazily } from '../base/util/lazy-import.ts';
-import { readName } from '../groups/devices/saved-user-name.ts';
+import { readName } from '../pals/user-name.ts';
 import type { AnyLevel } from '../store/database/abstract-level-operations.ts';
 import { openStore } from '../store/open-store.ts';
 import type { Store } from '../store/store.ts';
@@ -11,9 +10,7 @@ import { openIdentity } from '../transport/identity.ts';
 import type { Identity } from '../transport/identity.ts';
 import type { NodeOptions } from './options.ts';
 
-const loadBackups = /* @__PURE__ */ lazily(() => import('../groups/devices/backup/backup.ts'));
-
-interface Storage {
+export interface Storage {
   readonly store: Store;
   readonly identity: Identity;
   readonly name: string | undefined;
@@ -23,8 +20,18 @@ interface Storage {
   reportDamage(report: (error: HearsayError) => void): void;
 }
 
+/** Reads or changes the storage before the node uses it. */
+export type Prepare = (
+  device: Pick<Storage, 'store' | 'identity' | 'dir'> & { readonly limits: NodeLimits; readonly nowMs: number },
+) => Promise<void>;
+
 /** @param given has passed `checkOptions`, so `dir` is set wherever it is needed */
-export async function openStorage(given: NodeOptions, limits: NodeLimits, clock: Clock): Promise<Storage> {
+export async function openStorage(
+  given: NodeOptions,
+  limits: NodeLimits,
+  clock: Clock,
+  prepare: Prepare,
+): Promise<Storage> {
   const damages: HearsayError[] = [];
   let damaged = (error: HearsayError): void => void damages.push(error);
   const { durability = 'process', wait = false } = given;
@@ -42,10 +49,7 @@ export async function openStorage(given: NodeOptions, limits: NodeLimits, clock:
   );
   try {
     const identity = given.identity ?? (await openIdentity(given.dir!, given));
-    if (given.backup !== undefined) {
-      const device = { store, identity, dir, limits, nowMs: clock.now() };
-      await (await loadBackups()).restoreBackup(device, given.backup, given.name);
-    }
+    await prepare({ store, identity, dir, limits, nowMs: clock.now() });
     const name = await readName(store, given.name);
     return { store, identity, name, dir, reportDamage: (report) => damages.forEach((damaged = report)) };
   } catch (error) {

@@ -172,6 +172,13 @@ export interface NodeOptions {
   readonly logger?: Logger;
 }
 
+/** The options that only a node with groups has. */
+export type GroupsOption =
+  'link' | 'showCode' | 'backup' | 'storeForFriends' | 'keep' | 'storeForAnybody' | 'keepers' | 'groupProtocol';
+
+/** The options of `createNode` from `hearsay/gossip`: none for groups, keepers, linked devices or backups. */
+export type GossipNodeOptions = Omit<NodeOptions, GroupsOption>;
+
 /** The HyParView settings of a node's topics and groups, for {@link NodeOptions.overlay}. */
 export interface OverlayOptions {
   /**

@@ -1,18 +1,16 @@
 /** `node.run`: starts a user's app in any of its forms, among friends or in a group. */
 import type { Observable } from 'rxjs';
 import type { Agent, AgentEvent } from '../base/agent.ts';
-import { lazily } from '../base/util/lazy-import.ts';
 import type { Host } from '../runtime/host/host.ts';
 import type { LayeredWrappedObject } from '../wrapper/layer/layered-object.ts';
 import type { App, GossipApp, RunningApp } from './app-handle.ts';
+import type { GroupsPart } from './groups-part.ts';
 import type { InGroupPort } from './in-group/run-in-group.ts';
 import { LayeredApp } from './layered-app.ts';
 import type { LayeredPort } from './layered-app.ts';
 import { checkRun } from './run-agent-options.ts';
 import type { RunOptions } from './run-agent-options.ts';
 import { FriendsStatus } from './status/friends-status.ts';
-
-const loadInGroup = /* @__PURE__ */ lazily(() => import('./in-group/run-in-group.ts'));
 
 type StatusPort = ConstructorParameters<typeof FriendsStatus>[3];
 
@@ -22,6 +20,7 @@ export type UserAppsPort = InGroupPort &
     readonly host: Host;
     /** For ids, which must not give their author away. */
     readonly secureRandom: LayeredPort['random'];
+    readonly groups: Pick<GroupsPart, 'runInGroup'>;
     runTrusted(name: string, agent: Agent): Promise<RunningApp>;
     /** Lists an app among friends for backups. */
     mark(name: string): void;
@@ -52,8 +51,7 @@ export class UserApps {
 
   async #start(name: string, agent: Agent, options?: RunOptions): Promise<App> {
     const port = this.#port;
-    if (options !== undefined && 'in' in options)
-      return (await loadInGroup()).runInGroup(port, name, agent, options.in);
+    if (options !== undefined && 'in' in options) return port.groups.runInGroup(port, name, agent, options.in);
     const app = Object.assign(await port.runTrusted(name, agent), { isOfUser: true });
     const exchange = port.host.rumors(name)?.progress;
     app.friendsStatus = exchange && new FriendsStatus(name, agent.wrapped, exchange, port);

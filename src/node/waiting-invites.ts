@@ -54,8 +54,7 @@ export class WaitingInvites {
   }
 
   async resume(): Promise<void> {
-    const saved = dataIn(await this.#store.readMeta(KEY));
-    for (const invite of Array.isArray(saved) ? (saved as WaitingInvite[]) : [])
+    for (const invite of await savedInvites(this.#store))
       try {
         this.#start(invite);
       } catch {
@@ -142,6 +141,11 @@ export class WaitingInvites {
     const invites = Array.from(this.#waits.values(), ({ invite }) => invite);
     this.#store.writeMeta(KEY, invites.length === 0 ? new Uint8Array() : encodePayload(invites, Infinity));
   }
+}
+
+export async function savedInvites(store: Store): Promise<readonly WaitingInvite[]> {
+  const saved = dataIn(await store.readMeta(KEY));
+  return Array.isArray(saved) ? (saved as WaitingInvite[]) : [];
 }
 
 function keyOf({ link, group }: { readonly link: string; readonly group?: unknown }): string {

@@ -9,6 +9,7 @@ import type { ReactTestRenderer } from 'react-test-renderer';
 import { EMPTY } from 'rxjs';
 import * as z from 'zod';
 import * as Y from 'yjs';
+import * as gossip from '../../src/gossip.ts';
 import * as hearsay from '../../src/index.ts';
 import type { Effect, Group, HearsayNode } from '../../src/index.ts';
 import * as libp2p from '../../src/integrations/libp2p/index.ts';
@@ -182,6 +183,10 @@ const sharingApp = { ...app, configure: [required({ hops: 1 }, 'promise')], expl
 /** By the path of the import, as in `exports` of package.json. */
 export const ENTRY_POINTS: Readonly<Record<string, Subject>> = {
   '.': main,
+  './gossip': async (world) => {
+    const [, { tabNode: _tabNode, ...methods }] = await main(world);
+    return [gossip, methods];
+  },
   './yjs': async ({ group }) => [
     yjs,
     {

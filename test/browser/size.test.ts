@@ -25,11 +25,14 @@ const SCRIPT = fileURLToPath(new URL('../../scripts/size.js', import.meta.url));
 /** Drops a page's first timer, which is the prefetch. On a slow machine it would fire before the message has left. */
 const NO_PREFETCH = '{ const real = setTimeout; globalThis.setTimeout = () => void (globalThis.setTimeout = real); }';
 
+async function withNotes(node: HearsayNode): Promise<Friend> {
+  const app = await node.run('notes', withGossip({}, { marks: defineMarks({ note: String }), hops: 2 }));
+  return { link: await node.pals.invite(), received: next(app.received$) };
+}
+
 const FRIENDS: Readonly<Record<string, (node: HearsayNode) => Promise<Friend>>> = {
-  'a page with withGossip': async (node) => {
-    const app = await node.run('notes', withGossip({}, { marks: defineMarks({ note: String }), hops: 2 }));
-    return { link: await node.pals.invite(), received: next(app.received$) };
-  },
+  'a page with hearsay/gossip': withNotes,
+  'a page with withGossip': withNotes,
   'a page with a group': async (node) => {
     const group = await node.group('trip');
     return { link: await group.invite(), received: next(group.messages$) };

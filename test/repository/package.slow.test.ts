@@ -79,7 +79,7 @@ export {};
   }
 });
 
-test('the smallest pages with withGossip and with a group stay within their size limits', () => {
+test('the smallest pages stay within their size limits', () => {
   // Ends with an error when it is more.
   expect(execFileSync(process.execPath, ['scripts/size.js'], { cwd: ROOT, encoding: 'utf8' })).toContain('with gzip');
 });

@@ -36,6 +36,7 @@ const sections = pages.flatMap(sectionsOf);
 
 const columnOf = (table: Table): string => table.rows[0]?.[0] ?? '';
 const sectionOf = (name: string): Section => sections.find((section) => section.name === name)!;
+const PAGES: Readonly<Record<string, string>> = { sim: 'simulation', gossip: 'gossip-only' };
 const exportOf = (name: string): PublicExport => api.find((one) => one.name === name)!;
 
 /** The first identifier of a span such as `invite({ people })` or `files.quota`, or a literal without its quotes. */
@@ -137,9 +138,9 @@ function faultsOf(section: Section): string[] {
 }
 
 describe('the exports', () => {
-  test('the compiler finds all nine entry points, and the members of their types', () => {
-    expect(new Set(api.map(({ entry }) => entry)).size).toBe(9);
-    expect(entryPoints().size).toBe(9);
+  test('the compiler finds all ten entry points, and the members of their types', () => {
+    expect(new Set(api.map(({ entry }) => entry)).size).toBe(10);
+    expect(entryPoints().size).toBe(10);
     expect(exportOf('Group').members.get('invite')?.words).toContain('anyMember');
     expect(exportOf('PalsHandle').members.get('invite')?.words).toContain('ttlMs');
     expect(exportOf('HearsayProvider').members.get('once')?.isInherited).toBe(false);
@@ -153,8 +154,10 @@ describe('the exports', () => {
   });
 
   test('the exports of each further entry point stand on its own page', () => {
-    const pageOf = (entry: string): string => `docs/reference/${entry.slice(8).replace('sim', 'simulation')}.md`;
-    const misplaced = api.filter(({ name, entry }) => entry !== 'hearsay' && sectionOf(name).path !== pageOf(entry));
+    const pageOf = (entry: string): string => `docs/reference/${PAGES[entry.slice(8)] ?? entry.slice(8)}.md`;
+    const isPlaced = ({ name, entry }: PublicExport): boolean =>
+      entry === 'hearsay' || sections.some((one) => one.name === name && one.path === pageOf(entry));
+    const misplaced = api.filter((one) => !isPlaced(one));
     expect(misplaced.map(({ name }) => name)).toEqual([]);
   });
 

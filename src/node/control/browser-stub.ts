@@ -1,10 +1,16 @@
-/**
- * The browser's stub of the control socket. `#control` in package.json picks this file there, and server.ts on Node.
- */
-import type { ControlServer, NodeParts } from './control-socket-node-interface.ts';
+/** A browser has no control socket. `#control` and `#requests` in package.json pick this file there. */
+import type { Answer, ControlServer, NodeParts } from './control-socket-node-interface.ts';
 
-export function openControl(_dir: string, _parts: NodeParts): Promise<ControlServer | undefined> {
+export function openControl(
+  _dir: string,
+  _name: string | undefined,
+  _answer: Answer,
+): Promise<ControlServer | undefined> {
   return Promise.resolve(undefined);
+}
+
+export function answerRequests(_dir: string, _parts: NodeParts): Answer {
+  return () => Promise.resolve('');
 }
 
 /** On Node, this id tells a node's directory from a copy of it. A browser has no such directory, and so no id. */

@@ -1,4 +1,5 @@
 /** The interface through which the control socket uses its node. */
+import type { Observable } from 'rxjs';
 import type { App, RunningApp } from '../app-handle.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { GroupManager } from '../../groups/open-and-join-groups.ts';
@@ -42,25 +43,17 @@ export interface PalOutlook extends PalLinkStatus {
  */
 export interface NodeParts {
   readonly node: HearsayNode;
-  /** The option `name` of `createNode`. After a rename it differs from `node.name`. */
-  readonly name: string | undefined;
   /** A live view of the running apps, topics and groups, by name. */
   readonly apps: ReadonlyMap<string, RunningApp>;
   readonly host: Pick<Host, 'peek'>;
   readonly peers: Pick<NetworkLayer, 'outlook' | 'router'>;
-  /**
-   * Returns the object that manages the node's groups, or `undefined` if the node is still starting and has not created
-   * it.
-   */
-  readonly groups: () => Pick<GroupManager, 'directory' | 'nameOf'> | undefined;
+  readonly groups: () => Pick<GroupManager, 'directory' | 'nameOf'>;
   readonly clock: Clock;
   /**
    * The name of the network that the node belongs to, from the `network` option of `createNode`. Nodes with different
    * network names refuse each other.
    */
   readonly network: string;
-  /** Resolves once the node has started. Requests on the control socket are not executed before that. */
-  readonly started: Promise<void>;
 }
 
 export interface ControlPort {
@@ -84,6 +77,9 @@ export interface ControlPort {
   /** Access to the config of agents on other nodes. */
   readonly remote: RemotePort;
 }
+
+/** Takes a request as JSON, and gives the reply as JSON, or a stream of replies to be serialised when they are sent. */
+export type Answer = (line: string) => Promise<string | Observable<() => string>>;
 
 export interface ControlServer {
   /** Ends all connections and refuses new ones. The socket stays, and keeps other nodes out of the directory. */

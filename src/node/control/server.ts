@@ -8,21 +8,10 @@ import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import type { Observable } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
-import { lazily } from '../../base/util/lazy-import.ts';
 import { controlChannel, MAX_REQUEST_BYTES } from './control-channel.ts';
 import { recordNameOption } from './last-name-option.ts';
-import { controlPortOf } from './node-interface-factory.ts';
-import type { ControlServer, NodeParts } from './control-socket-node-interface.ts';
+import type { Answer, ControlServer } from './control-socket-node-interface.ts';
 import type { ControlReply } from './protocol.ts';
-import type { RequestHandler } from './request-handler.ts';
-
-/**
- * Imports the code that handles requests on the control socket when it is first needed, since most nodes never get a
- * request. Keep this at module level: the lazy-import helper `lazily` holds on to its callback for the life of the
- * process, so a callback created inside a function could capture a hearsay node and keep it from being
- * garbage-collected.
- */
-const loadHandler = /* @__PURE__ */ lazily(() => import('./request-handler.ts'));
 
 /** The most concurrent clients (our choice: enough for a person with a few terminals). */
 const MAX_CONNECTIONS = 16;
@@ -42,20 +31,18 @@ const MAX_WAITING = 1_000;
 /**
  * Opens the control channel, and records the node's name for the command. The caller must hold the directory's lock.
  * The listener does not keep the process running.
+ * @param name the option `name` of `createNode`
  * @throws HearsayError `HEARSAY_LISTEN_FAILED`
  */
-export async function openControl(dir: string, parts: NodeParts): Promise<ControlServer | undefined> {
-  await recordNameOption(dir, parts.name);
+export async function openControl(
+  dir: string,
+  name: string | undefined,
+  answer: Answer,
+): Promise<ControlServer | undefined> {
+  await recordNameOption(dir, name);
   const channel = controlChannel(dir);
   let isRefusing = false;
   const sockets = new Set<Socket>();
-  const startedMs = performance.now();
-  let handler: RequestHandler | undefined;
-  const answer = async (line: string): Promise<string | Observable<() => string>> => {
-    await parts.started;
-    const code = await loadHandler();
-    return (handler ??= new code.RequestHandler(controlPortOf(dir, parts), startedMs)).answer(line);
-  };
   const server = createServer((socket) => {
     sockets.add(socket);
     socket.on('error', () => undefined).on('close', () => sockets.delete(socket));
@@ -96,7 +83,7 @@ export async function folderId(dir: string): Promise<string | undefined> {
   return found && `${found.ino}/${found.birthtimeMs}`;
 }
 
-function serve(socket: Socket, answer: (line: string) => Promise<string | Observable<() => string>>): void {
+function serve(socket: Socket, answer: Answer): void {
   let received = Buffer.alloc(0);
   const onData = (chunk: Buffer): void => {
     received = Buffer.concat([received, chunk]);

@@ -5,7 +5,6 @@
 import { Buffer } from '#platform';
 import { primitives } from '../../base/crypto/index.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { lazily } from '../../base/util/lazy-import.ts';
 import type { RemoteAgents } from '../broadcast/remote-agent-interfaces.ts';
 import type { Broadcast, BroadcastEvents } from '../broadcast/broadcast.ts';
 import type { DurableValues, DurableValuesEvents } from '../broadcast/durable-values.ts';
@@ -13,7 +12,11 @@ import { notRunning } from './agent/errors.ts';
 import type { HostPort } from './host-port.ts';
 import type { TurnScheduler } from './turn-scheduler.ts';
 
-const load = /* @__PURE__ */ lazily(() => import('../broadcast/broadcast-chunk.ts'));
+/** The caller supplies the classes, so that a node without groups leaves them out. */
+export interface BroadcastCode {
+  readonly Broadcast: typeof Broadcast;
+  readonly DurableValues: typeof DurableValues;
+}
 
 /** The host's interface to the HyParView overlays, which choose each topic's neighbours. */
 export interface OverlayMembership {
@@ -65,13 +68,14 @@ export class BroadcastRegistry {
    */
   async open(
     name: string,
+    { Broadcast, DurableValues }: BroadcastCode,
     begin: (values: DurableValues) => BroadcastEvents & DurableValuesEvents,
     isWanted: () => boolean,
   ): Promise<Broadcast> {
     const host = this.#port;
     const { our, clock, store, limits, networkId } = host;
     const scheduleTurn = (): void => this.#turns.schedule(broadcast);
-    const [{ Broadcast, DurableValues }] = await Promise.all([load(), this.#overlays.load?.()]);
+    await this.#overlays.load?.();
     const values = await DurableValues.read(name, { store, clock, limits, scheduleTurn });
     if (!isWanted()) throw notRunning(name);
     const events = begin(values);

@@ -18,7 +18,7 @@ import type { HostPort, LocalSource, LocalWatcher } from './host-port.ts';
 import { HostedAgent } from './hosted-agent.ts';
 import type { AgentHost } from './hosted-agent.ts';
 import { BroadcastRegistry, topicOf } from './broadcast-registry.ts';
-import type { OverlayMembership } from './broadcast-registry.ts';
+import type { BroadcastCode, OverlayMembership } from './broadcast-registry.ts';
 import type { AgentRumors } from './rumors/agent-rumors.ts';
 import type { OutgoingEffect } from './state/transaction.ts';
 import { visibleState } from './state/visible-state.ts';
@@ -149,11 +149,17 @@ export class Host {
    */
   async openBroadcast(
     name: string,
+    code: BroadcastCode,
     begin: (values: DurableValues) => BroadcastEvents & DurableValuesEvents,
   ): Promise<Broadcast> {
     const start = {};
     this.#starting.set(name, start);
-    return this.#broadcasts.open(name, begin, () => this.#starting.get(name) === start && this.#starting.delete(name));
+    return this.#broadcasts.open(
+      name,
+      code,
+      begin,
+      () => this.#starting.get(name) === start && this.#starting.delete(name),
+    );
   }
 
   /**

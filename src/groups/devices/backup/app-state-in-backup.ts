@@ -14,7 +14,7 @@ import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';
 import { packSeen, unpackSeen } from '../../../store/seen/id-record.ts';
 import type { EventChanges, Remembered, ValueChange, SavedAgent, Store } from '../../../store/store.ts';
 import { mayBeApp } from '../internal-agent-name-check.ts';
-import { isMarked } from '../saved-list-of-user-apps.ts';
+import { isMarked } from '../../../store/app-markers.ts';
 
 export interface BackedUpApp {
   readonly name: string;

@@ -23,6 +23,7 @@ const MACHINE: Readonly<Record<string, string>> = {
   '#file-store': 'file-store',
   '#platform': 'platform',
   '#primitives': 'primitives',
+  '#requests': 'database',
 };
 const UNUSED = ['ws', 'level', 'multicast-dns', 'node-datachannel', 'node-datachannel/*', '@multiformats/multiaddr'];
 /** In these files, a MiB has 16 KiB. So a keeper is full after a dozen small photos. */

@@ -1,11 +1,11 @@
-/** Takes the place of `#database` and `#control`: the part of `abstract-level` that the store uses, on a `Disk`. */
+/** Replaces `#database`, `#control` and `#requests`: the part of `abstract-level` that the store uses, on a `Disk`. */
 import type { Database, Operation } from '../../../../../src/store/database/abstract-level-operations.ts';
 import type { DatabaseHandle } from '../../../../../src/store/database/database-handle.ts';
 import { JournalInDatabase } from '../../../../../src/store/journal/journal-in-database.ts';
 import type { Disk } from './disk.ts';
 import { machine } from './machine.ts';
 
-export { openControl } from '../../../../../src/node/control/browser-stub.ts';
+export { answerRequests, openControl } from '../../../../../src/node/control/browser-stub.ts';
 
 type Range = Partial<Record<'gt' | 'gte' | 'lt' | 'lte', Uint8Array>> & { reverse?: boolean; limit?: number };
 

@@ -1,0 +1,110 @@
+/** The exports that `hearsay` and `hearsay/gossip` share. */
+/// <reference lib="esnext.disposable" preserve="true" />
+
+// Entry points export values only with `export *`. A single `export { name } from` defeats esbuild's code splitting:
+// every export that some lazily loaded chunk uses then moves into a page's initial download.
+export * from './marks/index.ts';
+export * from './node/index.ts';
+export * from './wrapper/index.ts';
+
+export type {
+  Agent,
+  AgentEvent,
+  FailedCall,
+  AgentLimits,
+  Bowl,
+  MarkedData,
+  Deferred,
+  Effect,
+  Effects,
+  Emission,
+  FactEffect,
+  Mark,
+  Path,
+  Publication,
+  PublishEffect,
+  RawRumor,
+  ReadRumor,
+  RefusalReason,
+  Report,
+  CountReport,
+  Rumor,
+  Seen,
+  Sign,
+  Trust,
+  Wire,
+  WrappedObject,
+  WrapperEffect,
+} from './base/agent.ts';
+export type { Carry } from './network/relay/relay-server.ts';
+export type { ErrorCode, ErrorDetails } from './base/errors.ts';
+export type { Explanation, PeerExplanation, Trace, WhyNot } from './base/delivery-trace-types.ts';
+export type { PeerId, RumorId } from './base/ids.ts';
+export type { Limits } from './base/limits.ts';
+export type { AgentDefinition, DeclaredAgent, DeclaredApp, Poked } from './marks/define-agent.ts';
+export type {
+  Author,
+  Heard,
+  HeardData,
+  MarkCodec,
+  MarkInput,
+  MarkOf,
+  MarkOutput,
+  Marks,
+  MarkSchemas,
+  MarkVerdict,
+  Proven,
+  Revoked,
+  RuledMark,
+  UnknownData,
+} from './marks/define-marks.ts';
+export type { InputOf, OutputOf, Schema } from './marks/schema-validation.ts';
+export type { AppMetrics, Link, NodeMetrics, PeerMetrics } from './base/metrics-types.ts';
+export type {
+  App,
+  AppOf,
+  GossipApp,
+  HeardRumor,
+  InPlaceApp,
+  ObjectApp,
+  PublishedRumor,
+  StateApp,
+} from './node/app-handle.ts';
+export type { Clock } from './base/clock.ts';
+export type { Greeted, NearbyPerson } from './network/nearby/nearby-types.ts';
+export type { LogFields, Logger } from './node/logger.ts';
+export type { Reach } from './network/peers/addresses/own-node-reachability.ts';
+export type { NodeEvent } from './network/peers/diagnostic-events-for-apps.ts';
+export type { LevelDatabase, OverlayOptions } from './node/options.ts';
+export type { NodeReach } from './node/offline-delivery-status.ts';
+export type { AppStatus, OnlineStatus, StatusSource } from './node/status/status-stream.ts';
+export type { SeenHandle } from './node/seen-set-migration-api.ts';
+export type { DownReason } from './network/hyparview/messages.ts';
+export type { PalsEvent } from './pals/core/types.ts';
+export type { Friend, PalsHandle } from './pals/pals-handle.ts';
+export type { Rescue } from './store/database/corruption-report.ts';
+export type { Random } from './base/random.ts';
+export type { SeenEntry } from './store/store.ts';
+export type { Bridge, BridgeEvent, BridgeMaker, BridgeOptions } from './node/topics/bridge.ts';
+export type { TopicSubscription } from './node/topics/buffered-topic-subscription.ts';
+export type { JoinOptions, Published, Topic, TopicEvent } from './node/topics/topic-types.ts';
+export type { Identity } from './transport/identity.ts';
+export type { Connection, ConnectionListener, Listening, Transport, Visitor } from './transport/transport.ts';
+export type { WebRequest, WebResponse, WsRefusal, WsTransportOptions } from './transport/ws/options.ts';
+export type { GossipConfig, Whos } from './wrapper/config.ts';
+export type { Calls, Methods, ObjectRules, SnapshotOptions } from './wrapper/object/options.ts';
+export type { Args, InPlaceCalls, InPlaceMethods } from './wrapper/in-place/args.ts';
+export type { InPlaceRules } from './wrapper/in-place/in-place-replica.ts';
+export type { StatePart } from './wrapper/state/changes.ts';
+export type { StateAccess, StateRules } from './wrapper/state/shared-store.ts';
+export type {
+  GossipAgent,
+  GossipInPlace,
+  GossipObject,
+  GossipOptions,
+  GossipStore,
+  InPlaceOptions,
+  ObjectOptions,
+  SharingOptions,
+  StateOptions,
+} from './wrapper/with-gossip.ts';

@@ -1,0 +1,65 @@
+/** The seam between a node's core and its groups, keepers and linked devices, which `hearsay/gossip` leaves out. */
+import type { Agent, Trust } from '../base/agent.ts';
+import type { Clock } from '../base/clock.ts';
+import type { PeerId } from '../base/ids.ts';
+import type { NodeEvents } from '../network/peers/diagnostic-events-for-apps.ts';
+import type { NetworkLayer } from '../network/peers/network-stack-assembly.ts';
+import type { PalsEvent } from '../pals/core/types.ts';
+import type { Invites } from '../pals/invites.ts';
+import type { PalsAgentOptions } from '../pals/pals-agent.ts';
+import type { BlockChange, PalsHandle, PeopleLookup } from '../pals/pals-handle.ts';
+import type { Host } from '../runtime/host/host.ts';
+import type { App, RunningApp } from './app-handle.ts';
+import type { InGroupPort } from './in-group/run-in-group.ts';
+import type { InjectedDependencies } from './injected-dependencies.ts';
+import type { Storage } from './open-storage.ts';
+import type { CheckedOptions, NodeOptions } from './options.ts';
+import type { WaitingInvite } from './waiting-invites.ts';
+
+/** All that exists before a node does. */
+export interface NodeSetup extends Pick<Storage, 'store' | 'identity' | 'dir'> {
+  readonly given: NodeOptions;
+  readonly options: CheckedOptions;
+  readonly clock: Clock;
+  readonly events: NodeEvents;
+  readonly surroundings: InjectedDependencies | undefined;
+}
+
+export interface CorePort extends NodeSetup {
+  readonly host: Host;
+  readonly peers: NetworkLayer;
+  readonly apps: ReadonlyMap<string, RunningApp>;
+  /** `undefined` if the user has no name. */
+  givenName(): string | undefined;
+  name(): string;
+  takeName(name: string): Promise<void>;
+  waitFor(invite: WaitingInvite): Promise<PeerId>;
+  run(name: string, agent: Agent): Promise<RunningApp>;
+  /** Registers the handle of a group's broadcast under `name`, and calls `open`. */
+  open<T>(name: string, open: () => Promise<T>): Promise<{ readonly app: RunningApp; readonly started: T }>;
+}
+
+/** The look-ups must answer before `start`, too. */
+export interface GroupsPart
+  extends
+    Required<Pick<PeopleLookup, 'devicesOf' | 'heirsOf' | 'isOurs' | 'nameOf'>>,
+    Required<Pick<Trust, 'isRemoved' | 'personOf' | 'choicesOf' | 'warnings'>>,
+    Required<Pick<PalsAgentOptions, 'verdict'>> {
+  /** Pending while the blocks and configs of the user's other devices load. Never rejects. */
+  readonly learnsTrust?: Promise<void> | undefined;
+  /** For `node.reach`. */
+  readonly offlineText?: string | undefined;
+  /** Runs before the pals agent, whose links the keepers must be ready for. */
+  startKeepers?(): Promise<void>;
+  start(pals: PalsHandle, invites: Invites): Promise<void>;
+  runInGroup(port: InGroupPort, name: string, agent: Agent, group: unknown): Promise<App>;
+  /** One attempt of a waiting invite. */
+  accept(link: string, join: NonNullable<WaitingInvite['group']>): Promise<unknown>;
+  renamed?(): Promise<void>;
+  palChanged?(change: PalsEvent): void;
+  /** @param what the blocked or unblocked peers, or the app whose config the user has changed */
+  trustChanged?(what: BlockChange | string): void;
+  /** Saves the last changes of documents and apps. `undefined` if there is nothing to wait for. */
+  finish?(): Promise<unknown> | undefined;
+  close?(): Promise<unknown>;
+}

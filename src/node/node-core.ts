@@ -1,0 +1,513 @@
+/**
+ * The composition root: wires one identity, one store, the network and the agent runtime into a running node, and shuts
+ * them down in order. Groups are a part that a subclass supplies. ARCHITECTURE.md describes the layers.
+ */
+import { openControl } from '#control';
+import { Buffer, nextTurn } from '#platform';
+import { Subject } from 'rxjs';
+import type { Observable } from 'rxjs';
+import type { Agent, Trust } from '../base/agent.ts';
+import { RESERVATION_AGENT, reservationAgent } from '../network/relay/reservation-agent.ts';
+import { systemClock } from '../base/clock.ts';
+import type { Clock } from '../base/clock.ts';
+import { primitives } from '../base/crypto/index.ts';
+import { secureRandom } from '../base/crypto/secure-random.ts';
+import { SIGNALLING_AGENT, signallingAgent } from '../network/hole-punch/signalling-agent.ts';
+import { HearsayError } from '../base/errors.ts';
+import { Host } from '../runtime/host/host.ts';
+import type { PeerId } from '../base/ids.ts';
+import { lazily } from '../base/util/lazy-import.ts';
+import type { NodeLimits } from '../base/limits.ts';
+import type { Link, NodeMetrics } from '../base/metrics-types.ts';
+import type { Nearby, NearbyPerson } from '../network/nearby/nearby-types.ts';
+import type { PalsEvent } from '../pals/core/types.ts';
+import { COMMAND, PALS } from '../pals/messages.ts';
+import { trustOf } from '../pals/block-and-label-lookup.ts';
+import { writeName } from '../pals/user-name.ts';
+import { PalsAgent } from '../pals/pals-agent.ts';
+import { PalsHandle } from '../pals/pals-handle.ts';
+import type { PeopleLookup } from '../pals/pals-handle.ts';
+import { NodeEvents } from '../network/peers/diagnostic-events-for-apps.ts';
+import type { NodeEvent } from '../network/peers/diagnostic-events-for-apps.ts';
+import { NetworkLayer } from '../network/peers/network-stack-assembly.ts';
+import { seededRandom } from '../base/random.ts';
+import type { Random } from '../base/random.ts';
+import { markApp } from '../store/app-markers.ts';
+import type { Store } from '../store/store.ts';
+import type { JoinOptions, Topic } from './topics/topic-types.ts';
+import { TopicRegistry } from './topics/topic-registry.ts';
+import { formatAddress } from '../transport/address/address.ts';
+import { signAs } from '../base/agent-ed25519-signatures.ts';
+import type { Identity } from '../transport/identity.ts';
+import { postponeTurnEnd } from '../base/util/end-of-turn-callbacks.ts';
+import type { GossipConfig } from '../wrapper/config.ts';
+import { HearTellPeerPolicy } from '../wrapper/core/hear-tell-peer-policy.ts';
+import { RunningApp } from './app-handle.ts';
+import type { AppOf } from './app-handle.ts';
+import type { Answer, ControlServer } from './control/control-socket-node-interface.ts';
+import { copyPlain } from '../marks/deep-copy.ts';
+import type { CorePort, GroupsPart, NodeSetup } from './groups-part.ts';
+import { createInvites } from './invites-wiring.ts';
+import type * as logging from './logger.ts';
+import { metricsOf } from './metrics.ts';
+import { createNearby } from './nearby-wiring.ts';
+import { checkOptions, expectPersonName } from './options.ts';
+import type { CheckedOptions, NodeOptions } from './options.ts';
+import { withOffline } from './offline-delivery-status.ts';
+import type { NodeReach } from './offline-delivery-status.ts';
+import type { InGroup, RunOptions } from './run-agent-options.ts';
+import { seenHandle } from './seen-set-migration-api.ts';
+import type { SeenHandle } from './seen-set-migration-api.ts';
+import type { InjectedDependencies } from './injected-dependencies.ts';
+import { ShutdownDrain } from './shutdown-drain.ts';
+import { openStorage } from './open-storage.ts';
+import type { Prepare } from './open-storage.ts';
+import { UserApps } from './user-apps.ts';
+import { WaitingInvites } from './waiting-invites.ts';
+
+/** The logging module, which is loaded before the first node with a `logger` starts. */
+let logCode: typeof logging;
+const loadLogCode = /* @__PURE__ */ lazily(async () => (logCode = await import('./logger.ts')));
+
+export abstract class NodeCore<Part extends GroupsPart> {
+  readonly id: PeerId;
+  pals!: PalsHandle;
+  readonly waitingInvites: WaitingInvites;
+  protected readonly part: Part;
+  readonly #subscribed = new Subject<NodeEvent>();
+  readonly events$: Observable<NodeEvent> = this.#subscribed.asObservable();
+  readonly #logger: logging.Logger | undefined;
+  readonly #given: NodeOptions;
+  /** The user's display name, if one was given. */
+  #name: string | undefined;
+  readonly #dir: string | undefined;
+  readonly #options: CheckedOptions;
+  readonly #clock: Clock;
+  readonly #identity: Identity;
+  readonly #store: Store;
+  /** A non-cryptographic RNG, only for decisions that peers may predict. */
+  readonly #random: Random;
+  readonly #surroundings: InjectedDependencies | undefined;
+  readonly #events: NodeEvents;
+  readonly #apps = new Map<string, RunningApp>();
+  readonly #userApps: UserApps;
+  readonly #host: Host;
+  readonly #peers: NetworkLayer;
+  readonly #waits: ShutdownDrain;
+  readonly #topics: TopicRegistry;
+  readonly #nearby: Nearby;
+  readonly #known: PeopleLookup = {
+    devicesOf: (peer) => this.part.devicesOf(peer),
+    heirsOf: (person) => this.part.heirsOf(person),
+    isOurs: (peer) => this.part.isOurs(peer),
+    nameOf: (peer) => this.part.nameOf(peer) ?? (this.#host.peek(PALS, `/name/${peer}`) as string | undefined),
+    trustChanged: (block) => {
+      this.#host.trustChanged();
+      if (block !== undefined) this.part.trustChanged?.(block);
+    },
+    readmit: () => this.#host.readmit(),
+  };
+  /**
+   * The peer and the reason of the last link that ended. If that peer stops being a topic's neighbour right afterwards,
+   * the event `NeighborDown` gives this reason.
+   */
+  #linkEnd: { readonly peer: PeerId; readonly reason: string } | undefined;
+  #closing: Promise<void> | undefined;
+  #control: Promise<ControlServer | undefined> | undefined;
+
+  constructor(setup: NodeSetup, makePart: (core: CorePort) => Part) {
+    const { given, options, clock, identity, store, events, surroundings } = setup;
+    this.id = identity.id;
+    this.#name = options.name;
+    this.#given = given;
+    this.#dir = setup.dir;
+    this.#logger = given.logger;
+    this.#options = options;
+    this.#clock = clock;
+    this.#identity = identity;
+    this.#store = store;
+    this.#events = events;
+    this.#surroundings = surroundings;
+    this.#random = surroundings?.random ?? seededRandom(Buffer.from(primitives().randomBytes(16)).toString('hex'));
+    this.#host = this.#makeHost();
+    const { transports } = given;
+    this.#peers = new NetworkLayer({
+      identity,
+      config: options,
+      transports,
+      clock,
+      store,
+      random: this.#random,
+      host: this.#host,
+      events: this.#events,
+      makeLinks: surroundings?.makeLinks,
+      opened: () => this.#nearby.topicOpened(),
+    });
+    this.#host.connect(this.#peers.router, this.#peers.sources, this.#peers.overlays);
+    const { router } = this.#peers;
+    this.#waits = new ShutdownDrain(this.#host, clock, options.limits.closeTimeoutMs, (peer) =>
+      router.barrier(peer, () => undefined),
+    );
+    this.part = makePart({
+      ...setup,
+      host: this.#host,
+      peers: this.#peers,
+      apps: this.#apps,
+      givenName: () => this.#name,
+      name: () => this.name,
+      takeName: (name) => this.#takeName(name),
+      run: (name, agent) => this.#run(name, agent),
+      waitFor: (invite) => this.waitingInvites.wait(invite),
+      open: (name, open) => this.#start(name, undefined, open),
+    });
+    this.#topics = this.#makeTopics();
+    this.#userApps = this.#makeUserApps();
+    this.#nearby = createNearby(this, options, clock, this.#peers, events, (name, agent) => this.#run(name, agent));
+    this.waitingInvites = new WaitingInvites(store, clock, events, ({ link, group }) =>
+      group ? this.part.accept(link, group) : this.pals.redeem(link),
+    );
+    events.stream.subscribe((event) => {
+      if (event.type === 'link-down') this.#linkEnd = event;
+      if (event.type === 'link-down' && this.#peers.isPal(event.peer)) this.#nearby.missed();
+      if (event.type === 'neighbor-down') this.#nearby.missed();
+      if (event.type === 'neighbor-down') this.#topics.neighborDown(event.topic, event.peer, event.reason);
+      this.#subscribed.next(event);
+    });
+  }
+
+  get name(): string {
+    return this.#name ?? this.id.slice(0, 8);
+  }
+
+  async rename(name: string): Promise<void> {
+    expectPersonName(name);
+    await this.#takeName(name);
+  }
+
+  async #takeName(name: string): Promise<void> {
+    this.#name = name;
+    writeName(this.#store, name, this.#given.name);
+    await this.part.renamed?.();
+    if (this.#closing === undefined) await this.#host.poke(PALS, COMMAND, { type: 'announce' });
+  }
+
+  get addresses(): readonly string[] {
+    return this.#peers.addresses.map((url) => formatAddress(url, this.id));
+  }
+
+  get reach(): NodeReach {
+    const apps = [...this.#apps.values()].filter((app) => app.isOfUser && app.gossips);
+    return withOffline(
+      this.#peers.reach,
+      this.part.offlineText,
+      apps.map(({ name }) => name),
+    );
+  }
+
+  get peers(): readonly PeerId[] {
+    return this.#peers.peers;
+  }
+
+  links(): readonly Link[] {
+    return this.#peers.links.list();
+  }
+
+  metrics(): NodeMetrics {
+    return metricsOf(this.#peers, this.#events, this.seenCount, this.#apps.values());
+  }
+
+  get nearby$(): Observable<readonly NearbyPerson[]> {
+    return this.#nearby.people$;
+  }
+
+  seen(name: string): SeenHandle {
+    return seenHandle(this.#store, name);
+  }
+
+  get seenCount(): number {
+    return this.#store.seenCount;
+  }
+
+  async start(): Promise<void> {
+    const started = this.#startAgents();
+    // Open the control socket meanwhile, since both wait for the operating system.
+    await Promise.all([started, this.#dir !== undefined && this.#takeCommands(this.#dir, started)]);
+  }
+
+  async #startAgents(): Promise<void> {
+    await this.#peers.open();
+    await this.#run(RESERVATION_AGENT, reservationAgent(this.#peers.reservationPort));
+    await this.#run(SIGNALLING_AGENT, signallingAgent(this.#peers.signallingPort));
+    await this.part.startKeepers?.();
+    // Start the pals agent after the agents for relays, hole punching and the keeper: once it runs, links to pals come
+    // up, and those agents must be ready.
+    const [{ incarnation }, { limits }, { devicesOf }] = [this.#store, this.#options, this.#known];
+    const random = this.#random.fork('pals');
+    const verdict: GroupsPart['verdict'] = (...asked) => this.part.verdict(...asked);
+    const palsOptions = { incarnation, random, limits, devicesOf, verdict, name: () => this.#name };
+    const pals = await this.#run('pals', new PalsAgent(palsOptions));
+    const invites = createInvites(pals, this.#peers, this.#identity, this.#clock, limits, () => this.#name);
+    this.pals = new PalsHandle(pals, invites, this.#known, this.waitingInvites);
+    this.#followPals(pals);
+    await this.part.start(this.pals, invites);
+    await this.#peers.start();
+    await this.#nearby.start();
+    await this.waitingInvites.resume();
+  }
+
+  #followPals(pals: RunningApp): void {
+    this.pals.changes$.subscribe({ next: (change) => this.#palChanged(change), error: () => undefined });
+    pals.changed$.subscribe(() => this.#apps.forEach((app) => app.friendsStatus?.stream.review()));
+    pals.events$.subscribe(({ name, peer }) => {
+      if (peer !== undefined && (name === 'pal-added' || name === 'pal-dropped' || name === 'pal-reset'))
+        this.#events.emit({ type: name, peer });
+    });
+  }
+
+  #palChanged(change: PalsEvent): void {
+    // Apps end a removed pal's subscriptions in the next turn. Postpone the end of this turn, so that their kicks leave
+    // with the `bye` that tells the pal of its removal. Otherwise the pal would disconnect before the kicks arrive.
+    postponeTurnEnd();
+    this.#peers.palChanged(change);
+    this.#host.palChanged(change.peer);
+    this.part.palChanged?.(change);
+    if (change.type === 'meet') this.#nearby.missed();
+  }
+
+  /**
+   * The parts of the network layer that commands use: `hearsay up` changes which peers the node dials, and
+   * `hearsay relay` reports its load.
+   */
+  get dialling(): Pick<NetworkLayer, 'contact' | 'discover' | 'recordOf' | 'learnRecord' | 'need' | 'relayed'> {
+    return this.#peers;
+  }
+
+  /** Returns the handler of the `hearsay` command's requests. It gets none before the node has started. */
+  protected abstract answerRequests(dir: string): Answer;
+
+  /** If the control socket does not open, the node keeps running, and emits `no-commands`. */
+  #takeCommands(dir: string, started: Promise<void>): Promise<unknown> {
+    const answer = this.answerRequests(dir);
+    const afterStart: Answer = (line) => started.then(() => answer(line));
+    this.#control = openControl(dir, this.#given.name, afterStart).catch((error: HearsayError) => {
+      // The control socket did not open. Report that one turn after the node has started, by when the caller of
+      // `createNode` has had a chance to subscribe.
+      void started.then(
+        () => nextTurn(() => this.#events.emit({ type: 'no-commands', error })),
+        () => undefined,
+      );
+      return undefined;
+    });
+    return this.#control;
+  }
+
+  run<A extends Agent>(name: string, agent: A, options?: RunOptions): Promise<AppOf<A> & InGroup> {
+    return this.#userApps.run(name, agent, options) as Promise<AppOf<A> & InGroup>;
+  }
+
+  join(options: JoinOptions): Promise<Topic> {
+    return this.#topics.join(copyPlain(options) as JoinOptions);
+  }
+
+  close(): Promise<void> {
+    return (this.#closing ??= this.#close());
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async #close(): Promise<void> {
+    // Complete `events$` first, because a subscriber may react to any event by calling the node, which is about to be
+    // shut down. The logger still gets the later events.
+    this.#subscribed.complete();
+    this.waitingInvites.close();
+    this.#host.cancelStarts();
+    const pending = this.#userApps.finish();
+    if (pending !== undefined) await pending;
+    const noCommands = this.#control?.then((control) => control?.refuse());
+    const hidden = this.#nearby.close();
+
+    // From this point of the shutdown, the node's apps refuse pokes. Groups are exempt for now, so that Yjs documents
+    // can still save their last changes to them.
+    for (const app of this.#apps.values()) if (!app.isGroup) app.refusePokes();
+    const unsaved = this.part.finish?.();
+    if (unsaved !== undefined) await this.#waits.atMost((done) => void unsaved.then(done, done));
+
+    // Groups announce that this device goes offline, and agents drain their queues, while the links are still up.
+    const goodbyes = this.part.close?.();
+    const quiet = Promise.all([hidden, this.#topics.close(), this.#waits.drain(this.#apps), noCommands]);
+    for (const app of this.#apps.values()) app.refusePokes();
+    await quiet;
+
+    // Leave all topics and ignore further messages from peers, so that the agents get no more input and can be stopped.
+    // The agents' last changes go to disk when the store closes.
+    this.#peers.leave();
+    const apps = [...this.#apps.values()].reverse();
+    for (const app of apps) app.endStreams();
+    for (const app of apps) await app.close();
+    await goodbyes;
+    await this.#peers.close();
+    await this.#store.close().finally(async () => (await this.#control)?.close());
+    this.#events.close();
+  }
+
+  async #run(name: string, agent: Agent): Promise<RunningApp> {
+    return (await this.#start(name, agent, () => this.#host.run(name, agent))).app;
+  }
+
+  /**
+   * Runs an agent. After the node's start, an agent that gossips first waits until this device has learned from the
+   * user's other devices which peers are blocked, and which gossip config the user chose.
+   */
+  async #runTrusted(name: string, agent: Agent): Promise<RunningApp> {
+    if (agent.onRumor !== undefined && this.part.learnsTrust !== undefined) await this.part.learnsTrust;
+    return this.#run(name, agent);
+  }
+
+  /**
+   * Creates a handle (`RunningApp`), registers it under `name`, and then calls `start`. This starts either an agent or
+   * a group's broadcast, the component that floods the group's messages in memory.
+   * @param agent the agent being started, or `undefined` when starting a group's broadcast
+   */
+  async #start<T>(
+    name: string,
+    agent: Agent | undefined,
+    start: () => Promise<T>,
+  ): Promise<{ readonly app: RunningApp; readonly started: T }> {
+    if (this.#closing !== undefined)
+      throw new HearsayError('HEARSAY_CLOSED', { field: 'node', message: 'The node is closed.' });
+    if (this.#apps.has(name))
+      throw new HearsayError('HEARSAY_ALREADY_RUNNING', {
+        field: 'name',
+        message: `An agent named \`${name}\` is already running.`,
+        value: name,
+      });
+    const app = new RunningApp(
+      name,
+      this.#host,
+      this.id,
+      () => this.#peers.known,
+      () => this.#apps.delete(name),
+      agent,
+    );
+    this.#apps.set(name, app);
+    if (this.#logger !== undefined) logCode.logApp(this.#logger, this.#clock, app);
+    try {
+      const started = await start();
+      // `events$` replays the events of the app's start to late subscribers. Keep collecting those until the next turn,
+      // by when the caller has had a chance to subscribe.
+      nextTurn(() => app.started());
+      return { app, started };
+    } catch (error) {
+      await app.close();
+      throw error;
+    }
+  }
+
+  #makeHost(): Host {
+    const peek = (path: string): unknown => this.#host.peek(PALS, path);
+    const trust: Trust = {
+      ...trustOf(peek, this.#known),
+      listed: (list) => peek(`/${list}`) as readonly PeerId[] | undefined,
+      isRemoved: (peer) => this.part.isRemoved(peer),
+      personOf: (peer) => this.part.personOf(peer),
+      choicesOf: (agent) => this.part.choicesOf(agent),
+      warnings: () => this.part.warnings(),
+    };
+    return new Host({
+      our: this.id,
+      clock: this.#clock,
+      store: this.#store,
+      limits: this.#options.limits,
+      networkId: this.#options.network,
+      random: this.#surroundings?.random.fork('host') ?? secureRandom,
+      sign: (agent, message) => signAs(this.#identity, agent, message),
+      lost: (peer, count) => this.#events.count({ type: 'dropped', peer, reason: 'owed-too-long' }, count),
+      isAdmin: (peer) => peer === this.id || this.#options.admins.has(peer),
+      pals: () => this.#peers,
+      trust,
+      audienceOf: (config) => {
+        const policy = HearTellPeerPolicy.current(this.id, trust);
+        return (peer) => policy.mayTell((config as GossipConfig).tell, peer);
+      },
+      report: (agent, report) => {
+        if (report.type === 'chosen') this.part.trustChanged?.(agent);
+        this.#apps.get(agent)?.report(report);
+      },
+      app: (agent) => this.#apps.get(agent),
+      stopped: (agent, error) => {
+        // Closing the handle frees the name, so that the agent can be run again.
+        void this.#apps.get(agent)?.close();
+        this.#events.emit({ type: 'stopped', agent, error });
+      },
+    });
+  }
+
+  #makeUserApps(): UserApps {
+    return new UserApps({
+      our: this.id,
+      identity: this.#identity,
+      host: this.#host,
+      clock: this.#clock,
+      limits: this.#options.limits,
+      random: this.#random,
+      secureRandom: this.#surroundings?.random ?? secureRandom,
+      run: (name, agent) => this.#run(name, agent),
+      groups: this.part,
+      runTrusted: (name, agent) => this.#runTrusted(name, agent),
+      mark: (name) => this.#closing === undefined && markApp(this.#store, name),
+      log: (name, events$) => this.#logger && logCode.logEvents(this.#logger, this.#clock, name, events$),
+      personOf: (device) => this.part.personOf(device) ?? device,
+      nameOf: (device) => this.#host.peek(PALS, `/name/${device}`) as string | undefined,
+      barrier: (peer, done) => this.#peers.router.barrier(peer, done),
+    });
+  }
+
+  #makeTopics(): TopicRegistry {
+    return new TopicRegistry({
+      limits: this.#options.limits,
+      after: (delayMs, run) => this.#clock.after(delayMs, run),
+      settled: (name) => this.#waits.atMost((done) => this.#host.after(name, done)),
+      flush: (name) => this.#waits.flush(name),
+      poke: (name, mark, data) => this.#host.poke(name, mark, data),
+      run: (name, agent) => this.#runTrusted(name, agent),
+      listeners: (name) => this.#host.listeners(name)?.peers ?? [],
+      listen: (name, port) => this.#host.listeners(name)?.subscribe(port),
+      contact: (addresses) => this.#peers.contact(addresses),
+      linkEnd: (peer) =>
+        this.#linkEnd?.peer === peer && !this.peers.includes(peer) ? this.#linkEnd.reason : undefined,
+    });
+  }
+}
+
+/** Checks the options, opens the storage, and starts a node of this class. A failure leaves nothing open. */
+export async function startCore<Node extends NodeCore<GroupsPart>>(
+  Class: new (setup: NodeSetup) => Node,
+  given: NodeOptions,
+  prepare: Prepare,
+  fixed?: Partial<NodeLimits>,
+  surroundings?: InjectedDependencies,
+): Promise<Node> {
+  const options = await checkOptions(given, fixed);
+  const clock = given.clock ?? systemClock;
+  const events = new NodeEvents();
+  if (given.logger !== undefined) (await loadLogCode()).logNode(given.logger, clock, events.stream);
+  const { store, identity, name, dir, reportDamage } = await openStorage(given, options.limits, clock, prepare);
+  let node: Node | undefined;
+  try {
+    node = new Class({ given, options: { ...options, name }, clock, identity, store, dir, events, surroundings });
+    await node.start();
+    // Creating the node may have produced warnings about damaged data on disk, or about ignored parts of addresses.
+    // Emit them in the next turn of the event loop, so that the caller of `createNode` can first subscribe to the
+    // node's events.
+    nextTurn(() => {
+      reportDamage((error) => events.emit({ type: 'damaged', error }));
+      for (const { address, part } of options.ignored) events.emit({ type: 'address-part-ignored', address, part });
+    });
+    return node;
+  } catch (error) {
+    await (node ?? store).close();
+    throw error;
+  }
+}

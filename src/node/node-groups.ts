@@ -1,0 +1,179 @@
+/** Wires groups, keepers and `node.me` into a node. */
+import { folderId } from '#control';
+import type { AgentEvent } from '../base/agent.ts';
+import type { PeerId } from '../base/ids.ts';
+import type { Registers } from '../base/trust-settings-crdt.ts';
+import { lazily } from '../base/util/lazy-import.ts';
+import { APP_TRUST, ME } from '../groups/devices/device-linking-agent.ts';
+import { MeHandle } from '../groups/devices/me-handle.ts';
+import { KeeperRegistry } from '../groups/keepers/client/node-wide-keeper-state.ts';
+import { MemberHostedStores } from '../groups/keepers/server/member-hosted-stores.ts';
+import { KEEPER, MEMBERS } from '../groups/keepers/server/wire.ts';
+import { newSecret } from '../groups/keys/group-crypto.ts';
+import { GroupManager } from '../groups/open-and-join-groups.ts';
+import type { GroupManagerPort, WaitingJoin } from '../groups/open-and-join-groups.ts';
+import type { PalsEvent } from '../pals/core/types.ts';
+import type { SavedInvite, Verdict } from '../pals/invite-table.ts';
+import type { Invites } from '../pals/invites.ts';
+import type { BlockChange, PalsHandle } from '../pals/pals-handle.ts';
+import { topicOf } from '../runtime/host/broadcast-registry.ts';
+import { eraseAgent } from '../store/agent-state-deletion.ts';
+import type { App } from './app-handle.ts';
+import type { CorePort, GroupsPart } from './groups-part.ts';
+import { linkAsGuest } from './join-overlay-via-inviter.ts';
+import { runKeepers } from './keeper-wiring.ts';
+
+const loadInGroup = /* @__PURE__ */ lazily(() => import('./in-group/run-in-group.ts'));
+
+export class NodeGroups implements GroupsPart {
+  readonly core: CorePort;
+  /** Set by `start`, as is `me`. */
+  manager: GroupManager | undefined;
+  me: MeHandle | undefined;
+  readonly #keepers: KeeperRegistry;
+  readonly #memberStores: MemberHostedStores;
+
+  constructor(core: CorePort) {
+    const { identity, options, host, peers, events } = core;
+    this.core = core;
+    this.#keepers = new KeeperRegistry(identity.id, peers.router, topicOf(options.network, KEEPER), peers);
+    this.#memberStores = new MemberHostedStores(
+      identity.id,
+      host,
+      peers.router,
+      topicOf(options.network, MEMBERS),
+      (error) => events.emit({ type: 'damaged', error }),
+    );
+  }
+
+  startKeepers(): Promise<void> {
+    const { options, store, peers, events, givenName, run } = this.core;
+    const devicesOf = (peer: PeerId): readonly PeerId[] => this.devicesOf(peer);
+    const port = { registry: this.#keepers, events, name: givenName, devicesOf, run };
+    return runKeepers(options, store, peers, this.#memberStores, port);
+  }
+
+  async start(pals: PalsHandle, invites: Invites): Promise<void> {
+    const { options, store, identity, dir, clock, host, peers, events, takeName, givenName } = this.core;
+    const port = this.#portOf(pals, invites);
+    this.manager = new GroupManager(port);
+    await this.manager.start(dir === undefined ? undefined : await folderId(dir));
+    this.me = new MeHandle(port, {
+      directory: this.manager.directory,
+      running: this.manager.running,
+      peers: peers.router,
+      topic: topicOf(options.network, ME),
+      rename: takeName,
+      linked: () => peers.peers,
+      events$: events.stream,
+      device: () => ({ store, identity, dir, limits: options.limits, peers, nowMs: clock.now() }),
+      givenName,
+      trustChanged: () => host.trustChanged(),
+      hold: (app, read) => host.hold(app, read),
+    });
+    await this.me.start();
+  }
+
+  #portOf(pals: PalsHandle, invites: Invites): GroupManagerPort {
+    const { core } = this;
+    const { options, store, identity, dir, clock, host, peers, events, apps, run } = core;
+    return {
+      our: identity.id,
+      get name() {
+        return core.name();
+      },
+      clock,
+      pals,
+      invites,
+      limits: options.limits,
+      groupProtocol: options.groupProtocol,
+      newSecret: core.surroundings?.newSecret ?? newSecret,
+      keepers: this.#keepers,
+      files: { dir, bulkTransfers: peers.bulkTransfers },
+      memberStores: this.#memberStores,
+      connect: (addresses, peer) => peers.connect(addresses, peer),
+      waitFor: core.waitFor,
+      run,
+      sign: identity.sign.bind(identity),
+      open: async (name, code, begin) => {
+        const { app, started } = await core.open(name, () => host.openBroadcast(name, code, begin));
+        linkAsGuest(peers, events.stream, options.network, this.manager!.directory.groups, app);
+        return started;
+      },
+      erase: (name) => eraseAgent(store, name),
+      close: (name) => apps.get(name)?.close() ?? Promise.resolve(),
+    };
+  }
+
+  get learnsTrust(): Promise<void> | undefined {
+    return this.me?.learnsTrust;
+  }
+
+  get offlineText(): string | undefined {
+    return this.manager?.offlineText;
+  }
+
+  devicesOf(peer: PeerId): readonly PeerId[] {
+    return this.me?.devicesOf(peer) ?? [peer];
+  }
+
+  heirsOf(person: PeerId): readonly PeerId[] {
+    return this.me?.heirsOf(person) ?? [];
+  }
+
+  isOurs(peer: PeerId): boolean {
+    return this.me?.isOurs(peer) === true || this.manager?.isOurs(peer) === true;
+  }
+
+  nameOf(peer: PeerId): string | undefined {
+    return this.manager?.nameOf(peer);
+  }
+
+  isRemoved(peer: PeerId): boolean {
+    return this.me?.isRemoved(peer) === true;
+  }
+
+  personOf(peer: PeerId): PeerId | undefined {
+    return this.me?.personOf(peer);
+  }
+
+  choicesOf(agent: string): Registers | undefined {
+    return this.core.host.peek(ME, APP_TRUST + agent) as Registers | undefined;
+  }
+
+  warnings(): readonly AgentEvent[] {
+    return this.me?.warnings ?? [];
+  }
+
+  verdict(invite: SavedInvite, device: PeerId, siblings?: string): Promise<Verdict> {
+    return this.manager!.verdict(invite, device, siblings);
+  }
+
+  async runInGroup(...given: Parameters<GroupsPart['runInGroup']>): Promise<App> {
+    return (await loadInGroup()).runInGroup(...given);
+  }
+
+  accept(link: string, { options, wasHere }: WaitingJoin): Promise<unknown> {
+    return this.manager!.accept(link, options, wasHere);
+  }
+
+  renamed(): Promise<void> {
+    return this.manager!.running.renamed();
+  }
+
+  palChanged(change: PalsEvent): void {
+    this.#keepers.palChanged(change);
+  }
+
+  trustChanged(what: BlockChange | string): void {
+    this.me?.trustChanged(what);
+  }
+
+  finish(): Promise<unknown> | undefined {
+    return this.manager?.running.finish();
+  }
+
+  close(): Promise<unknown> {
+    return Promise.all([this.manager?.running.close(), this.me?.close()]);
+  }
+}

@@ -1,0 +1,26 @@
+import { expect, test } from '@jest/globals';
+import { build } from 'esbuild';
+import { ROOT } from '../support/sources.ts';
+
+/** The files of `groups` that an entry point imports, also on demand. Imports of types do not count. */
+async function groupFilesOf(entry: string, config: string): Promise<string[]> {
+  const { metafile } = await build({
+    entryPoints: [entry],
+    absWorkingDir: ROOT,
+    tsconfig: config,
+    bundle: true,
+    packages: 'external',
+    format: 'esm',
+    write: false,
+    metafile: true,
+  });
+  return Object.keys(metafile.inputs).filter((file) => file.startsWith('src/groups/'));
+}
+
+test.each(['tsconfig.json', 'config/tsconfig.browser.json'])(
+  'with %s, hearsay/gossip imports nothing of groups',
+  async (config) => {
+    expect(await groupFilesOf('src/gossip.ts', config)).toEqual([]);
+    expect(await groupFilesOf('src/index.ts', config)).toContain('src/groups/group-chunk.ts');
+  },
+);
