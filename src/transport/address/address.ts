@@ -189,7 +189,7 @@ function withoutZone(host: string): string {
 }
 
 function bad(rule: string, text: unknown): HearsayError {
-  // Redact everything before an `@`, because it may hold a password.
-  const value = typeof text === 'string' ? text.replace(/\/\/.*@/, '//…@') : text;
+  // The user info may hold a password, and the query a token.
+  const value = typeof text === 'string' ? text.replace(/\/\/.*@/, '//…@').replace(/\?.*/s, '?…') : text;
   return new HearsayError('HEARSAY_BAD_ADDRESS', { field: 'address', rule, value });
 }

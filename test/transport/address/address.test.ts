@@ -113,7 +113,7 @@ describe('readAddress', () => {
     expect(parseAddress(text).url).toBe(text);
   });
 
-  test.each(['ws://ann:secret@h:1', 'ws://ann:secret@h:99999', `ws://ann:secret@h:1#${'x'}`])(
+  test.each(['ws://ann:secret@h:1', 'ws://ann:secret@h:99999', 'ws://ann:secret@h:1#x', 'ws://h?token=secret'])(
     'the error for %s does not repeat the password',
     (text) => {
       expect(() => parseAddress(text)).toThrow(
