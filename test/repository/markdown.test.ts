@@ -1,4 +1,4 @@
-/** Finds broken tables and broken links in every Markdown file of the repository. */
+/** Finds broken tables, broken links and commit hashes in every Markdown file of the repository. */
 import { existsSync, readFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
@@ -12,6 +12,12 @@ test('the pages include those at the top, in docs/ and in test/', () => {
   expect(pages.map(({ path }) => path)).toEqual(
     expect.arrayContaining(['README.md', 'llms.txt', 'docs/README.md', 'docs/reference/cli.md', 'test/rules.md']),
   );
+});
+
+test('only the table of releases names a commit', () => {
+  const naming = pages.filter(({ prose }) => /`(?=\d*[a-f])[\da-f]{7,8}`/.test(prose));
+  // The test vectors have bytes that look alike.
+  expect(naming.map(({ path }) => path)).toEqual(['docs/concepts/compatibility.md', 'docs/protocol/vectors.md']);
 });
 
 describe('tables', () => {
