@@ -100,7 +100,7 @@ test.each<Mutation & { readonly without: string }>([
   expect(SEEDS.some((seed) => !isSound(run, seed))).toBe(true);
 });
 
-test.each([1, 2])('the group itself keeps its promises with the same seeds and the rules %d', (rules) => {
+test.each([1, 2, 3])('the group itself keeps its promises with the same seeds and the rules %d', (rules) => {
   for (const seed of SEEDS)
     expect({ seed, ...simulate({ ...EVERYTHING, seed, rules }) }).toEqual({ seed, ...NO_FAULTS });
 });

@@ -1,7 +1,8 @@
 /**
  * The scenario `removal`: six members of a group are never online together, and sync only through a keeper. One is
  * removed, and turns malicious. Measures what the removed member still reads, and what the others lose. A second run
- * adds a colluding keeper, which about once a day rolls back to its state before the removal.
+ * adds a colluding keeper, which about once a day rolls back to its state before the removal. The groups
+ * alternate between protocols v3 and v2.
  */
 import { seededRandom } from '../../../base/random.ts';
 import type { Random } from '../../../base/random.ts';
@@ -59,7 +60,7 @@ export function runRemoval({ seed, messages, progress }: ScenarioOptions): Scena
   const run = (isHelping: boolean): Count => {
     const sum: Count = { read: 0, expected: 0, missing: 0, lost: 0, warned: 0 };
     for (let circle = 1; circle <= groups; circle += 1) {
-      const count = runGroup(seededRandom(`${seed} ${circle}`), isHelping);
+      const count = runGroup(seededRandom(`${seed} ${circle}`), circle % 2 === 1 ? 3 : 2, isHelping);
       for (const field of Object.keys(sum) as (keyof Count)[]) {
         sum[field] += count[field];
         trace.add(count[field]);
@@ -83,10 +84,13 @@ export function runRemoval({ seed, messages, progress }: ScenarioOptions): Scena
   };
 }
 
-function runGroup(random: Random, isHelping: boolean): Count {
+function runGroup(random: Random, rules: 2 | 3, isHelping: boolean): Count {
   const keeper = new SimulatedKeeper();
-  const first = new SimulatedMember(random, keeper);
-  const all = [first, ...Array.from({ length: FRIENDS - 1 }, () => new SimulatedMember(random, keeper, first.id))];
+  const first = new SimulatedMember(random, keeper, rules);
+  const all = [
+    first,
+    ...Array.from({ length: FRIENDS - 1 }, () => new SimulatedMember(random, keeper, rules, first.id)),
+  ];
   const removed = all.at(-1)!;
   const others = all.slice(0, -1);
   for (const { id } of all.slice(1)) first.act((core) => core.letIn(id, false, 'friend'));
