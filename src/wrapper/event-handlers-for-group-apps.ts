@@ -30,10 +30,7 @@ export interface Wrapped {
   readonly target: CheckedObject | undefined;
 }
 
-/**
- * Lets the node run an app that was made with `withGossip` in a group. If this map has a factory for the app when it
- * starts, `withGossip` takes its event handlers from that factory, in place of the default ones that gossip among
- * friends. The key is `bowl.run`, an object that identifies the agent until it stops or restarts, and that other
- * wrappers pass on unchanged.
- */
-export const audiences: WeakMap<object, (wrapped: Wrapped) => WrappedRun> = new WeakMap();
+/** The bowl of an app in a group. Its `beginRun` takes the place of a new `GossipRun`. */
+export interface GroupBowl extends Bowl {
+  readonly beginRun?: (wrapped: Wrapped) => WrappedRun;
+}

@@ -30,10 +30,7 @@ export function readConfig(bowl: Bowl): GossipConfig {
   });
 }
 
-/**
- * For each running agent, the function that reads its gossip config. The map's key is `bowl.run`, a token that lasts
- * until the agent stops or restarts. The bowl itself cannot be the key, because wrappers copy it.
- */
+/** By `bowl.run`. A field of the bowl would not reach the wrappers around `withGossip`, which get theirs first. */
 const readers = new WeakMap<object, () => GossipConfig>();
 
 /**

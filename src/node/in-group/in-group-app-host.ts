@@ -5,8 +5,7 @@ import type { GroupUpdate } from '../../groups/core/group-update-types.ts';
 import type { Host } from '../../runtime/host/host.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { ruleOf } from '../../marks/define-marks.ts';
-import { audiences } from '../../wrapper/event-handlers-for-group-apps.ts';
-import type { Wrapped } from '../../wrapper/event-handlers-for-group-apps.ts';
+import type { GroupBowl, Wrapped } from '../../wrapper/event-handlers-for-group-apps.ts';
 import { claim } from '../../wrapper/object/one-agent-per-object-guard.ts';
 import { GroupAgentRunner } from './agent-runner.ts';
 import { AppLogView, notInGroups, TASK_WIRE } from './app-log-view.ts';
@@ -66,11 +65,13 @@ export class InGroupAppHost {
   around(agent: Agent, signAsApp: Bowl['sign']): Agent {
     const channel = this.#channel;
     const group = { me: () => channel.me };
-    // Add the app's name, signer and group to the handler's context (the bowl) in place. That is safe, since the host
-    // creates a new bowl for each event. Copying the bowl would take as long as running a small handler.
-    const there = (bowl: Bowl): Bowl => Object.assign(bowl, { agent: channel.app, sign: signAsApp, group });
+    let started: Bowl | undefined;
+    const beginRun = (wrapped: Wrapped): GroupRun => this.#begin(wrapped, started!);
+    // In place, since each event has its own bowl, and a copy takes as long as a small handler.
+    const there = (bowl: Bowl): GroupBowl =>
+      Object.assign(bowl, { agent: channel.app, sign: signAsApp, group, beginRun });
     const start = (arm: 'onInit' | 'onLoad', bowl: Bowl): Effects => {
-      audiences.set(bowl.run, (wrapped) => this.#begin(wrapped, there(bowl)));
+      started = bowl;
       return agent[arm]?.(there(bowl));
     };
     return {
@@ -89,7 +90,7 @@ export class InGroupAppHost {
       onWake: (wire, bowl) => agent.onWake?.(wire, there(bowl)),
       // After a failed write to disk, the agent is stopped and then restarted from its saved values. It has no state in
       // between, so queries (peeks) get no answer until it has started again.
-      onPeek: (path, bowl) => (audiences.has(bowl.run) ? agent.onPeek?.(path, there(bowl)) : undefined),
+      onPeek: (path, bowl) => (started?.run === bowl.run ? agent.onPeek?.(path, there(bowl)) : undefined),
       onFail: (error, bowl) => agent.onFail?.(error, there(bowl)),
       onStop: (over) => {
         this.run?.stop();

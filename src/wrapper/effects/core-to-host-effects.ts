@@ -38,12 +38,6 @@ export const COUNTED: Readonly<Record<CountReport['what'], CountEffect>> = {
   relayed: counted('relayed'),
 };
 
-/**
- * The result of a wrapped object's handler for a call that its log already has. The seen-set can forget such a call, so
- * `withGossip` compares results with this array, and does not report the call as received again.
- */
-export const ALREADY_LOGGED: readonly Effect[] = [];
-
 function counted(what: CountReport['what']): CountEffect {
   return { type: 'report', report: { type: 'counted', what, count: 1 } };
 }
