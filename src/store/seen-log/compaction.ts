@@ -4,18 +4,16 @@
  */
 import { unref } from '#platform';
 import type { Clock } from '../../base/clock.ts';
-import { lazily } from '../../base/util/lazy-import.ts';
 import type { NodeLimits } from '../../base/limits.ts';
 import { readChecked } from '../database/abstract-level-operations.ts';
 import type { Database } from '../database/abstract-level-operations.ts';
 import { BUCKET_MS, bucketOf, isBefore, LOG_START, valueKey } from '../database/key-layout.ts';
 import type { LogPosition } from '../database/key-layout.ts';
 import type { SeenSet } from '../seen/seen-set.ts';
+import { mergeIds } from './batch-compaction.ts';
 import { TruncationPoints } from './truncation-points.ts';
 import type { SeenLog } from './seen-log.ts';
 import type { BatchSequenceNumberAllocator } from './batch-sequence-number-allocator.ts';
-
-const loadMerging = /* @__PURE__ */ lazily(() => import('./batch-compaction.ts'));
 
 /** The interval of expiry. Our choice: frequent enough for buckets of six hours. */
 const EXPIRY_INTERVAL_MS: number = 60 * 60 * 1000;
@@ -174,10 +172,7 @@ export class Compaction {
     // The counter is reset even if the merge fails, so that a failing merge is not repeated at once.
     this.#unmerged = 0;
     const work = async (start: LogPosition): Promise<void> => {
-      // If the lazy import fails, the seen-log stays unchanged until the next merge.
-      const code = await loadMerging().catch(() => undefined);
-      if (code === undefined) return;
-      this.#records -= await code.mergeIds(db, isBefore(start, from) ? from : start, before, (bytes, at) =>
+      this.#records -= await mergeIds(db, isBefore(start, from) ? from : start, before, (bytes, at) =>
         seen.hasRecord(bytes, at),
       );
       this.#mergedTo = before;
