@@ -21,7 +21,7 @@ export default tseslint.config(
           './config/tsconfig.browser.json',
           './config/tsconfig.page.json',
           './config/tsconfig.examples.json',
-          './examples/board/tsconfig.json',
+          './config/tsconfig.board.json',
         ],
         tsconfigRootDir: import.meta.dirname,
       },

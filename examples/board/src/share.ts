@@ -5,7 +5,7 @@ import { COLUMNS, useBoard } from './store.ts';
 
 const name = localStorage.getItem('name') ?? (prompt('What is your name?')?.trim().slice(0, 16) || 'Somebody');
 localStorage.setItem('name', name);
-const relay = (import.meta.env.VITE_RELAY as string | undefined) ?? 'ws://127.0.0.1:7700';
+const relay = import.meta.env.VITE_RELAY ?? 'ws://127.0.0.1:7700';
 const tab = tabNode({ dir: 'board', name, keepers: [relay] });
 
 const shared = withGossip(useBoard, {
