@@ -14,7 +14,7 @@ export interface GroupOptions<T = unknown> {
   readonly schema?: StandardSchemaV1<unknown, T>;
   /**
    * How much of the group's history this device stores. Past the limit, the device drops the oldest messages of the
-   * person who wrote most.
+   * person who wrote most, but none of its own that nobody else has yet. It is saved for later openings.
    * @defaultValue 10,000 messages and 16 MiB
    */
   readonly retention?: { readonly messages?: number; readonly bytes?: number };

@@ -13,6 +13,7 @@ import type { Companion } from './group-handle-ports.ts';
 import type { PersonalStore } from '../history/read-marks-and-mutes.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
 import type { EphemeralMessage } from '../messages/wire-format-codecs.ts';
+import type { Replica } from '../sync/anti-entropy.ts';
 
 /**
  * Lets code outside a group's core (its state machine) run a function on it. The type parameter `Members` lists the
@@ -42,10 +43,14 @@ interface Services {
 
 /** The view of a group that `hearsay/yjs` uses to share Yjs documents and cursors. */
 export interface DocumentGroup
-  extends Pick<Group, 'people' | 'people$' | 'share'>, Services, Commands<'save' | 'sendEphemeral'> {
+  extends Pick<Group, 'people' | 'people$' | 'share'>, Services, Commands<'save' | 'sendEphemeral' | 'outbox'> {
+  /** The replicas of `group.share`, by name. */
+  readonly replicas: ReadonlyMap<string, Replica>;
+  savedKeys(prefix: string): readonly string[];
+  savedValue(key: string): unknown;
   /** The ephemeral messages that members send with `core.sendEphemeral`. Completes when the group closes. */
   readonly ephemeral$: Observable<EphemeralMessage>;
-  /** The open Yjs documents, by name. Before the group closes, it waits until each has saved its changes. */
+  /** The Yjs documents in memory, by name. Before the group closes, it waits until each has saved its changes. */
   readonly companions: Map<string, Companion>;
   /** Whether this device's user has the role `reader`. */
   readonly isReader: boolean;

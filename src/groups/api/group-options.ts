@@ -54,6 +54,7 @@ export function unknownOptionsIn(options: GroupOptions): readonly string[] {
 
 /**
  * Validates a group's options, and fills in the default retention.
+ * @returns {@link DEFAULT_RETENTION} itself if the options have no retention
  * @param maxBytes the highest allowed value of `retention.bytes`
  * @throws HearsayError `HEARSAY_BAD_CONFIG`
  */
@@ -73,7 +74,7 @@ export function retentionOf<T>(options: GroupOptions<T>, maxBytes: number): Rete
     if (!Number.isSafeInteger(value) || value < 1 || value > max)
       throw bad(`${name}.${field}`, `to be a whole number from 1 to ${max}`, value);
   }
-  return { ...DEFAULT_RETENTION, ...keep };
+  return options[name] === undefined ? DEFAULT_RETENTION : { ...DEFAULT_RETENTION, ...keep };
 }
 
 /**

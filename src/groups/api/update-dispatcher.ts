@@ -10,6 +10,7 @@ import type { GroupCore } from '../core/group-core.ts';
 import type { AttachmentLifecycle } from '../attachments/attachment-lifecycle.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import type { GroupEvent } from '../group-types.ts';
+import { documentLibrary } from './document-library.ts';
 import type { Companion } from './group-handle-ports.ts';
 import { updatesForFiles } from '../attachments/app-entry-message-adapter.ts';
 import { PRESENCE_KINDS } from '../presence/heartbeat-sender-and-receiver.ts';
@@ -50,9 +51,9 @@ export interface UpdateDispatcherPort<T> {
   readonly sharing: Pick<AppReplicaRegistry, 'all'>;
   /**
    * `move` upgrades the group to the next protocol version. If it fails, the upgrade is tried again when the group next
-   * starts.
+   * starts. `shareStored` registers the stored documents for anti-entropy.
    */
-  readonly calls: { move(): Promise<void> };
+  readonly calls: { move(): Promise<void>; shareStored(): void };
 }
 
 export class UpdateDispatcher<T> {
@@ -71,6 +72,7 @@ export class UpdateDispatcher<T> {
   #updates: Subscription | undefined;
   #cancelTick: (() => void) | undefined;
   #nextTickMs = Infinity;
+  #hasDocuments = false;
 
   constructor(group: UpdateDispatcherHost<T>, port: UpdateDispatcherPort<T>) {
     this.#group = group;
@@ -128,6 +130,8 @@ export class UpdateDispatcher<T> {
     if (isFirst || heartbeats.isDue(nowMs)) heartbeats.beat();
     const ticked = group.command((core) => core.tick()).catch(() => undefined);
     group.personal.save();
+    // The app may import `hearsay/yjs` after it has opened the group.
+    if (!this.#hasDocuments) this.#shareStored();
     this.shell.tickEarlier();
     heartbeats.listPeople();
     await ticked;
@@ -187,9 +191,15 @@ export class UpdateDispatcher<T> {
     view.history.setPending(pendingCopiesIn(this.shell));
     if (sharing.all.size > 0) group.command((core) => core.share(sharing.all)).catch(() => undefined);
     for (const companion of group.companions.values()) companion.restored();
+    this.#shareStored();
     heartbeats.listPeople();
     if (update.hasMoved) calls.move().catch(() => undefined);
     reported.sync$.next(update);
+  }
+
+  #shareStored(): void {
+    this.#hasDocuments = documentLibrary.shareStored !== undefined;
+    this.#port.calls.shareStored();
   }
 
   #onEphemeral(ephemeral: EphemeralMessage): void {

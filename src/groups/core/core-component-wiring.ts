@@ -35,6 +35,8 @@ import { logReplica, membershipReplicas, secretsReplica } from '../sync/built-in
 import { TOMBSTONES } from '../messages/tombstones.ts';
 import { LAST_EPHEMERAL, NEXT_NUMBER, restore } from './storage-keys-and-loader.ts';
 import { hasValidSignature, Keyring, signed } from '../keys/group-crypto.ts';
+import { LogProgress } from '../sync/log-progress.ts';
+import { Outbox } from '../sync/outbox.ts';
 import { AppReplicas } from '../sync/app-replicas.ts';
 import type { Replica, AntiEntropy } from '../sync/anti-entropy.ts';
 import { ANNOUNCED_KEEPERS, AnnouncedKeepers } from '../keepers/client/announced-keepers.ts';
@@ -85,6 +87,8 @@ export class CoreComponents {
   readonly ring: Keyring;
   readonly kept: MessageStore;
   readonly shared: AppReplicas = new AppReplicas(this);
+  readonly logProgress: LogProgress = new LogProgress(this);
+  readonly outbox: Outbox;
   readonly neighbours: NeighbourSync;
   readonly sync: AntiEntropy;
   readonly packets: PacketBatcher;
@@ -131,7 +135,10 @@ export class CoreComponents {
     members.roles?.followAdmitter(profile.reign);
     const log = (this.log = new MessageLog((author) => members.members.get(author)?.upTo ?? 0));
     const erased = (author: PeerId, number: number): void => this.keepers.erased(author, number);
-    const stored = { ...limits, saved, contexts, tombstonesChanged: () => sync.changed([TOMBSTONES]), erased };
+    const outbox = (this.outbox = new Outbox(this));
+    const isUnsent = ({ author, number }: Entry): boolean => outbox.holds(author, number);
+    const tombstonesChanged = (): void => sync.changed([TOMBSTONES]);
+    const stored = { ...limits, saved, contexts, tombstonesChanged, erased, isUnsent };
     const kept = (this.kept = new MessageStore(our, log, members, protocol, retention, outcome, stored));
     const ring = (this.ring = new Keyring(credentials.secret, version));
     this.neighbours = new NeighbourSync(this);

@@ -17,7 +17,8 @@ import type { Entry, MessageLog, MessageFields } from '../messages/message-log.t
 import type { Tombstones } from '../messages/tombstones.ts';
 import type { MembershipLog, PastMembership } from '../membership/membership-log.ts';
 import { UPGRADE_TEXT, UPGRADE_NOTICE } from '../lifecycle/protocol-upgrade-chat-message.ts';
-import { LogProgress } from '../sync/log-progress.ts';
+import type { LogProgress } from '../sync/log-progress.ts';
+import type { Outbox } from '../sync/outbox.ts';
 import type { NeighbourSync } from '../sync/neighbour-sync.ts';
 import type { GroupUpdate } from './group-update-types.ts';
 import type { GossipMark, EventOutcome } from './event-outcome.ts';
@@ -52,6 +53,7 @@ export class GroupCore {
   readonly map: SharedMapWiring;
   readonly apps: AppEntryManager;
   readonly logProgress: LogProgress;
+  readonly outbox: Outbox;
   readonly broadcasts: BroadcastReceiver;
   /** `undefined` if the group's protocol version has no roles. */
   readonly roles: RoleEnforcement | undefined;
@@ -68,7 +70,8 @@ export class GroupCore {
     this.tombstones = parts.kept.tombstones;
     this.map = parts.map;
     this.apps = parts.kept.apps;
-    this.logProgress = new LogProgress(parts);
+    this.logProgress = parts.logProgress;
+    this.outbox = parts.outbox;
     this.broadcasts = parts.broadcasts;
     this.roles = parts.protocol.roles && new parts.protocol.roles.RoleEnforcement(parts);
   }
@@ -87,7 +90,10 @@ export class GroupCore {
     // Report the progress of anti-entropy to the group's handle, unless the core has rejected the current event, such
     // as a forbidden command. A rejected event's effects are discarded, so the report would be lost, and yet be
     // remembered as sent.
-    if (event.outcome.refused === undefined) neighbours.report();
+    if (event.outcome.refused === undefined) {
+      neighbours.report();
+      this.outbox.review();
+    }
     kept.flush();
     this.roles?.voids.filter(event.outcome.updates);
     neighbours.flush();
@@ -116,6 +122,7 @@ export class GroupCore {
       this.#polledAtMs = nowMs;
       if (shared.names.size > 0) sync.changed();
       this.keepers.run((keeperSync) => keeperSync.tick(nowMs));
+      this.outbox.tick();
       kept.blocks.join();
     }
     if (maySign) this.membership.tick();
@@ -275,7 +282,10 @@ export class GroupCore {
 
   /** Saves values for the app and the group's handle, on this device only. A value of `undefined` deletes its key. */
   save(values: Readonly<Record<string, unknown>>): void {
-    for (const [key, value] of Object.entries(values)) this.#parts.event.save(APP_VALUES + key, value);
+    for (const [key, value] of Object.entries(values)) {
+      this.#parts.event.save(APP_VALUES + key, value);
+      this.outbox.saved(APP_VALUES + key, value);
+    }
   }
 
   /**

@@ -159,7 +159,7 @@ export class GroupJoiner {
       // A device that rejoins has missed any protocol upgrade since it left, and its new grant exists only in the
       // upgraded topic.
       await this.#running.upgrade(known, versionOf(welcome));
-      return this.#running.open(known, keep, false);
+      return this.#running.open(known, keep);
     }
     // If the app chose a local name (`as`), and the user has a private group of that name, its content is copied into
     // the joined group, where others can read it. The user agreed to that only for a group that had the name when the

@@ -13,6 +13,7 @@ import type { SavedInvite } from '../../pals/invite-table.ts';
 import { credentialsOf, idOfGroup, isSpoken, NEWEST_PROTOCOL } from '../keys/group-credentials.ts';
 import type { GroupCredentials } from '../keys/group-credentials.ts';
 import { legacyInvites, forgetLegacyInvites } from './migrate-v1-saved-invites.ts';
+import type { Retention } from '../messages/message-store.ts';
 import type { PastMembership } from '../membership/membership-log.ts';
 
 /** The name of the agent, run by every node, that saves the list of the node's groups and answers invited newcomers. */
@@ -93,6 +94,10 @@ export interface SavedGroup extends GroupCredentials {
   readonly past?: PastMembership;
   /** True if the node has started from a copy of its data directory since the group was last opened. */
   readonly isRestored?: boolean;
+  /** The group's outbox may hold data, so the node starts the group by itself. */
+  readonly hasUnsent?: boolean;
+  /** The option `retention` that the app last gave. */
+  readonly retention?: Retention;
 }
 
 export interface Predecessor extends GroupCredentials {

@@ -1,5 +1,5 @@
 /**
- * Delays a device's goodbye until a keeper or a remaining member has the user's files and the app's open replicas, such
+ * Delays a device's goodbye until a keeper or a remaining member has the user's files and the app's replicas, such
  * as Yjs documents. Unlike messages, these are not delivered after the goodbye: the device deletes them at once, and
  * members stop reading from it. I/O adapter.
  */
@@ -14,7 +14,7 @@ import type { GroupShell } from '../core/group-shell.ts';
 import type { FilesContext, FilesPort } from '../files/file-api-interfaces.ts';
 import { RemoteCopyProbe } from '../files/remote-copy-probe.ts';
 import type { GroupEvent, Keeper } from '../group-types.ts';
-import type { RemoteChain, RemoteStore } from '../keepers/client/remote-store-state.ts';
+import { intactChainIn } from '../keepers/client/remote-store-state.ts';
 import type { Replica } from '../sync/anti-entropy.ts';
 import { SHARED } from '../sync/replica-names.ts';
 
@@ -33,7 +33,7 @@ export interface HandoffHost {
   readonly shell: GroupShell | undefined;
   readonly keepers: readonly Keeper[];
   readonly files: Pick<AttachmentLifecycle, 'lacks' | 'ownFiles' | 'keeperFiles'>;
-  /** The replicas that the app has open, by name. */
+  /** The app's replicas, by name. */
   readonly replicas: ReadonlyMap<string, Replica>;
   command(run: (core: GroupCore) => void): Promise<void>;
   warn(event: GroupEvent): void;
@@ -69,7 +69,11 @@ export class Handoff {
   constructor(group: HandoffHost, port: HandoffPort) {
     this.#group = group;
     this.#port = port;
-    this.#replicas = new Map([...group.replicas].filter(([, replica]) => !isCoveredBy(replica, null)));
+    const { documents } = group.shell!.outbox;
+    // A closed document that is not in the outbox has a copy elsewhere, unless that is on a device that leaves, too.
+    const isSafe = (name: string, replica: Replica & { readonly isClosedDocument?: boolean }): boolean =>
+      (replica.isClosedDocument === true && !documents.has(name) && !port.isEverywhere) || isCoveredBy(replica, null);
+    this.#replicas = new Map([...group.replicas].filter((shared) => !isSafe(...shared)));
   }
 
   /** Waits for the copies, and emits the event `undelivered` if some remain unconfirmed. */
@@ -151,10 +155,7 @@ export class Handoff {
    */
   #checkReplicas(core: GroupCore): void {
     const members = this.#members;
-    let stores: readonly RemoteStore[] = [];
-    core.keepers.run(({ connected }) => {
-      stores = connected.filter(({ keeper }) => !this.#port.leaving.includes(keeper));
-    });
+    const stores = core.keepers.connected.filter(({ keeper }) => !this.#port.leaving.includes(keeper));
     for (const [name, replica] of this.#replicas) {
       const open = members.map((peer) => core.summaryAt(peer, SHARED + name)).filter((one) => one !== undefined);
       const stored = stores.flatMap((store) => intactChainIn(store, SHARED + name) ?? []);
@@ -173,11 +174,4 @@ export class Handoff {
     const reason = `this device is leaving, and no member or keeper has confirmed a copy of these ${kind}: ${names.join(', ')}`;
     if (names.length > 0) this.#group.warn({ name: 'undelivered', reason });
   }
-}
-
-/** A replica's chain in a store, unless the keeper has evicted its oldest items. */
-function intactChainIn({ chains, states }: RemoteStore, name: string): RemoteChain | undefined {
-  const chain = chains.get(name);
-  const [, , , , isCut] = (chain && states?.get(chain.sealed.id)) ?? [];
-  return isCut === true ? undefined : chain;
 }

@@ -14,10 +14,11 @@ export interface SharedDataPort {
 
 export class AppReplicas {
   /**
-   * The names under which anti-entropy syncs the shared data that the app has open, such as its Yjs documents. Each is
+   * The names under which anti-entropy syncs the app's shared data, such as its stored Yjs documents. Each is
    * the name that the app gave, with the constant {@link SHARED} prepended.
    */
   readonly names: Set<string> = new Set<string>();
+  readonly #replicas = new Map<string, Replica>();
   readonly #port: SharedDataPort;
 
   constructor(port: SharedDataPort) {
@@ -31,6 +32,7 @@ export class AppReplicas {
     for (const [name, replica] of replicas) {
       sync.add(SHARED + name, replica);
       this.names.add(SHARED + name);
+      this.#replicas.set(name, replica);
       keepers.add(SHARED + name, replica);
     }
     sync.changed(names);
@@ -45,6 +47,11 @@ export class AppReplicas {
     sync.remove(SHARED + name);
     keepers.remove(SHARED + name);
     this.names.delete(SHARED + name);
+    this.#replicas.delete(name);
+  }
+
+  summaryOf(name: string): unknown {
+    return this.#replicas.get(name)?.summary();
   }
 
   /**

@@ -1,4 +1,4 @@
-/** Compares this device's message log with those of its neighbours and keepers, for the status of apps. */
+/** Compares this device's message log with those of its neighbours and keepers. */
 import type { PeerId } from '../../base/ids.ts';
 import type { KeeperSelection } from '../keepers/client/keeper-selection.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';

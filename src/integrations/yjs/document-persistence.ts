@@ -7,6 +7,7 @@ import { readChain, readItem, writeItem } from '../../groups/keepers/client/chai
 import type { ChainItem } from '../../groups/keepers/client/chain-format.ts';
 import type { DocumentGroup } from '../../groups/api/group-internals.ts';
 import { shortHash } from '../../groups/keys/group-crypto.ts';
+import type { Summary } from './stored-document.ts';
 
 export interface DocumentPort {
   /** Encodes the whole document as one update. */
@@ -42,6 +43,33 @@ const FULL_RETRY_MS = 10_000;
 /** The key suffix with which release 8aa7245 stored updates: `doc/<name>/000000001`. A name may contain slashes. */
 const LEGACY_PIECE = /^\d{9}$/;
 
+const CHAINS = 'chain/';
+const SUMMARIES = 'summary/';
+
+/** Describes a document as of the storage keys with this hash, so that it need not be loaded to be compared. */
+type SavedSummary = readonly [name: string, keysHash: string, summary: Summary, isGarbageCollected: boolean];
+
+/** The group's stored documents by name, each with its summary unless it has changed since that was saved. */
+export function documentsOnDisk(group: DocumentGroup): ReadonlyMap<string, Summary | undefined> {
+  const found = new Map<string, Summary | undefined>();
+  const chains = new Map<string, string[]>();
+  for (const key of group.savedKeys(CHAINS)) {
+    const [, id = ''] = key.split('/');
+    (chains.get(id) ?? chains.set(id, []).get(id)!).push(key);
+  }
+  const summaries = group.saved(SUMMARIES) as Readonly<Record<string, SavedSummary | undefined>>;
+  for (const [id, keys] of chains) {
+    const [name = id.startsWith('%') ? undefined : decodeURIComponent(id), hash, summary] =
+      summaries[SUMMARIES + id] ?? [];
+    if (name !== undefined) found.set(name, hash === hashOf(keys) ? summary : undefined);
+  }
+  for (const key of group.savedKeys('doc/')) {
+    const end = key.lastIndexOf('/');
+    if (LEGACY_PIECE.test(key.slice(end + 1))) found.set(key.slice(0, end), undefined);
+  }
+  return found;
+}
+
 export class DocumentOnDisk {
   readonly #group: DocumentGroup;
   readonly #name: string;
@@ -63,6 +91,8 @@ export class DocumentOnDisk {
   #snapshotBytes = 0;
   #changedBytes = 0;
   #changes: Uint8Array[] = [];
+  /** How many of the unsaved updates this device has made. */
+  #ownChanges = 0;
   /**
    * Set when only saving a snapshot of the whole document can repair its update log on disk: an update is missing from
    * the log, the log's hash chain branches or has gaps, or the log is in the format of release 8aa7245.
@@ -82,7 +112,24 @@ export class DocumentOnDisk {
     this.#group = group;
     this.#name = name;
     this.#port = port;
-    this.#prefix = `chain/${keyOf(name)}/`;
+    this.#prefix = `${CHAINS}${keyOf(name)}/`;
+  }
+
+  /** The option `gc` of the app's last `Y.Doc`. If it is unknown, deleted content stays, which an app may need. */
+  get isGarbageCollected(): boolean {
+    return this.#savedSummary?.[3] ?? false;
+  }
+
+  get #savedSummary(): SavedSummary | undefined {
+    return this.#group.savedValue(SUMMARIES + keyOf(this.#name)) as SavedSummary | undefined;
+  }
+
+  /** Saves the summary, if all updates are on disk. Without it, the group's next start loads the document. */
+  async saveSummary(summary: Summary, isGarbageCollected: boolean): Promise<void> {
+    const hash = hashOf([...this.#keys]);
+    if (this.#changes.length > 0 || this.#needsSnapshot || this.#savedSummary?.[1] === hash) return;
+    const saved: SavedSummary = [this.#name, hash, summary, isGarbageCollected];
+    await this.#group.command((core) => core.save({ [SUMMARIES + keyOf(this.#name)]: saved })).catch(() => undefined);
   }
 
   /**
@@ -112,8 +159,12 @@ export class DocumentOnDisk {
     return [...pieces.map(([, piece]) => piece as Uint8Array), ...chain.items.map(({ content }) => content)];
   }
 
-  /** Saves an update, batched with others of this event-loop turn. Without an argument, saves a snapshot. */
-  save(change?: Uint8Array): void {
+  /**
+   * Saves an update, batched with others of this event-loop turn. Without one, saves a snapshot.
+   * @param isOwn whether this device made the change, which puts the document into the outbox
+   */
+  save(change?: Uint8Array, isOwn: boolean = false): void {
+    this.#ownChanges += Number(isOwn);
     if (change === undefined) this.#needsSnapshot = true;
     else this.#changes.push(change);
     this.#queue().catch(() => undefined);
@@ -192,7 +243,12 @@ export class DocumentOnDisk {
     const hash = shortHash(bytes);
     const old = item.isWhole ? [...this.#keys] : [];
     const values = { ...Object.fromEntries(old.map((key) => [key, undefined])), [this.#prefix + hash]: bytes };
-    await this.#group.command((core) => core.save(values));
+    const own = this.#ownChanges;
+    await this.#group.command((core) => {
+      core.save(values);
+      if (own > 0) core.outbox.documents.add(this.#name, true);
+    });
+    this.#ownChanges -= own;
     for (const key of old) this.#keys.delete(key);
     this.#keys.add(this.#prefix + hash);
     this.#head = hash;
@@ -216,6 +272,10 @@ export class DocumentOnDisk {
       });
     this.#isWarned = true;
   }
+}
+
+function hashOf(keys: readonly string[]): string {
+  return shortHash(new TextEncoder().encode(keys.toSorted().join()));
 }
 
 /**

@@ -1,27 +1,28 @@
 /**
  * The replica of one named Yjs document on this device. All `Y.Doc`s of that name attach to it and stay in sync. It
- * persists updates, broadcasts them, and serves anti-entropy. It outlives the last `Y.Doc` briefly, so that members can
- * still fetch the last updates.
+ * persists updates, broadcasts them, and serves anti-entropy. It is in memory while the app has the document open, and
+ * briefly after each use by anti-entropy. `stored-document.ts` stands for it in the meantime.
  */
 import { unref } from '#platform';
 import type * as Y from 'yjs';
 import { HearsayError } from '../../base/errors.ts';
+import { documentLibrary } from '../../groups/api/document-library.ts';
 import type { DocumentGroup } from '../../groups/api/group-internals.ts';
 import type { Companion } from '../../groups/api/group-handle-ports.ts';
-import type { Shared } from '../../groups/group-types.ts';
 import { shortHash } from '../../groups/keys/group-crypto.ts';
-import type { PartialReplica, Replica } from '../../groups/sync/anti-entropy.ts';
 import type { EphemeralMessage } from '../../groups/messages/wire-format-codecs.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import { importedYjs, yjsOf } from './apps-copy-of-yjs.ts';
 import type { Yjs } from './apps-copy-of-yjs.ts';
-import { DocumentOnDisk } from './document-persistence.ts';
+import { DocumentOnDisk, documentsOnDisk } from './document-persistence.ts';
 import { MAX_KIND_CHARACTERS } from './document-ephemeral-message-tag.ts';
 import { mergeChanges } from './batched-update-merger.ts';
 import { nextPart } from './update-splitter.ts';
 import { draftKey, draftsOf } from './save-edits-while-disconnected.ts';
 import type { DisconnectedEditSaver } from './save-edits-while-disconnected.ts';
 import { isReadOnly, ReadOnlyReplica } from './read-only-replica.ts';
+import { StoredDocument } from './stored-document.ts';
+import type { LoadedDocument, Summary } from './stored-document.ts';
 
 /**
  * An update of this size or more is left to anti-entropy instead of broadcast (our choice). That is half of the 64 KiB
@@ -44,18 +45,13 @@ const MAX_SYNC_MS = 60_000;
  * (our choice).
  */
 const RESYNC_MS = 1_000;
-/**
- * How long a Yjs document stays in memory, so that other members can still sync it from this device, after the app has
- * disconnected its last `Y.Doc` from it and all changes are saved (our choice).
- */
+/** How long a closed document stays in memory after its last use (our choice). */
 const LINGER_MS = 5_000;
 /**
  * The property of a `Y.Doc` that lists the {@link DocumentReplica}s to which it was attached. A global symbol, so that
  * a second copy of this module finds it.
  */
 const SHARED_AS = Symbol.for('hearsay/yjs');
-
-type Summary = readonly [vector: Uint8Array, state: string];
 
 interface Attached {
   /**
@@ -103,7 +99,7 @@ export class DocumentReplica implements Companion {
    * last.
    */
   #primary: Attached | undefined;
-  #shared: Shared | undefined;
+  #stored: StoredDocument | undefined;
   /** Local updates that have not been broadcast yet. */
   #unsent: Uint8Array[] = [];
   #summary: Summary | undefined;
@@ -123,11 +119,9 @@ export class DocumentReplica implements Companion {
    * not saved. The method `whenSaved` detects them by comparing the document with this hash, and then rejects.
    */
   readonly #left = new WeakMap<Y.Doc, string>();
-  readonly #replica: Replica & Pick<PartialReplica, 'everLacks'> = {
+  readonly #replica: LoadedDocument = {
     summary: () => this.#currentSummary,
-    lacks: (theirs) => this.#isOpen && this.#replica.everLacks(theirs),
-    // The keeper client skips a chain for good if this is false, so it must also be right for a closed document.
-    everLacks: (theirs) => Array.isArray(theirs) && theirs[1] !== this.#currentSummary[1],
+    isOpen: () => this.#isOpen,
     missing: (theirs, maxBytes) => this.#missing(theirs, maxBytes),
     merge: (bytes) => {
       this.#parts += 1;
@@ -141,6 +135,29 @@ export class DocumentReplica implements Companion {
     group.companions.set(name, document);
     document.copiesOfYjs.add(importedYjs);
     return document;
+  }
+
+  /** Lets the group sync each document that it stores, except those that a disconnected provider is changing. */
+  static shareStored(group: DocumentGroup): void {
+    const drafts = new Set(draftsOf(group).map(({ draftOf }) => draftOf));
+    for (const [name, summary] of documentsOnDisk(group)) {
+      const stored = StoredDocument.in(group, name);
+      if (group.companions.has(name) || drafts.has(name) || (!stored && group.replicas.has(name))) continue;
+      try {
+        if (summary === undefined) DocumentReplica.in(group, name).#load();
+        else if (stored !== undefined) stored.state = summary;
+        else DocumentReplica.#share(group, name, summary);
+      } catch (error) {
+        group.warn({ name: 'not-saved', reason: `${name} cannot be read on this device: ${(error as Error).message}` });
+      }
+    }
+  }
+
+  /** Registers a document with the group. Each call starts a round of anti-entropy for it. */
+  static #share(group: DocumentGroup, name: string, state: LoadedDocument | Summary): StoredDocument {
+    const stored =
+      StoredDocument.in(group, name) ?? new StoredDocument(state, () => DocumentReplica.in(group, name).#load());
+    return Object.assign(stored, { state, shared: group.share(name, stored) });
   }
 
   /** Lists the shared documents that a `Y.Doc` is or was attached to. */
@@ -242,6 +259,7 @@ export class DocumentReplica implements Companion {
     try {
       for (const attached of this.#attached.values()) this.#join(attached);
       await this.#disk.whenSaved();
+      await this.#saveSummary();
     } catch {
       // A failed save is ignored here, because the group has already emitted `not-saved` for it.
     }
@@ -249,6 +267,28 @@ export class DocumentReplica implements Companion {
 
   restored(): void {
     if (this.#primary !== undefined) this.#disk.restored();
+  }
+
+  /** Reads a closed document from disk, unless it is in memory. */
+  #load(): LoadedDocument {
+    if (this.#primary !== undefined) return this.#replica;
+    const copy = emptyCopy(importedYjs, this.#disk.isGarbageCollected);
+    try {
+      applyAll(copy, this.#disk.read());
+    } catch (error) {
+      this.#end();
+      throw error;
+    }
+    this.#primary = copy;
+    this.#stored = StoredDocument.in(this.#group, this.#name);
+    if (this.#stored === undefined) this.#sync();
+    else this.#stored.state = this.#replica;
+    void this.#endSoon();
+    return this.#replica;
+  }
+
+  #sync(): void {
+    this.#stored = DocumentReplica.#share(this.#group, this.#name, this.#replica);
   }
 
   /**
@@ -279,8 +319,8 @@ export class DocumentReplica implements Companion {
     if (before === undefined) {
       applyAll(attached, this.#disk.read());
       this.#primary = attached;
-      this.#shared = this.#group.share(this.#name, this.#replica);
-      if (!isEmpty) this.#disk.save();
+      this.#sync();
+      if (!isEmpty) this.#disk.save(undefined, true);
     } else if (before.doc === doc) this.#primary = attached;
     else {
       const [vector, state] = this.#currentSummary;
@@ -289,9 +329,7 @@ export class DocumentReplica implements Companion {
       if (!isEmpty && summaryOf(attached)[1] !== state)
         this.#changed(attached, yjs.encodeStateAsUpdate(doc, vector), true);
     }
-    // While the document was closed, this device ignored the anti-entropy summaries in which neighbours said what they
-    // have of it. Register the document's replica with the group again, which restarts anti-entropy for it.
-    if (before !== undefined && !wasOpen) this.#group.share(this.#name, this.#replica);
+    if (before !== undefined && !wasOpen) this.#sync();
     this.#listen(attached);
     if (before !== undefined) this.#mergeDrafts(attached);
   }
@@ -303,7 +341,9 @@ export class DocumentReplica implements Companion {
   #mergeDrafts(attached: Attached): void {
     const [updates, before] = [this.#disk.read(), this.#revision];
     if (updates.length > 0) applyAll(attached, updates);
-    if (this.#revision !== before) this.#shared?.changed();
+    if (this.#revision === before) return;
+    this.#disk.save(undefined, true);
+    this.#stored?.shared?.changed();
   }
 
   #listen(attached: Attached): void {
@@ -353,8 +393,8 @@ export class DocumentReplica implements Companion {
   }
 
   /**
-   * Whether the app currently has a `Y.Doc` connected to this shared document. While it has none, it asks
-   * members for no Yjs updates, and ignores those that they broadcast.
+   * Whether the app currently has a `Y.Doc` connected to this shared document. While it has none, it
+   * ignores the updates that members broadcast, and leaves them to anti-entropy.
    */
   get #isOpen(): boolean {
     return this.#primary !== undefined && [...this.#attached.values()].includes(this.#primary);
@@ -389,7 +429,7 @@ export class DocumentReplica implements Companion {
       }
     }
     this.#isForwarding = wasForwarding;
-    this.#disk.save(update);
+    this.#disk.save(update, isOurs);
     if (isOurs && this.#unsent.push(update) === 1) void this.#broadcast();
   }
 
@@ -400,7 +440,8 @@ export class DocumentReplica implements Companion {
   async #broadcast(): Promise<void> {
     await this.#disk.whenSaved().catch(() => undefined);
     const unsent = this.#unsent.splice(0);
-    if (this.#name.length > MAX_KIND_CHARACTERS || unsent.length > MAX_LIVE_BYTES) return this.#shared?.changed();
+    if (this.#name.length > MAX_KIND_CHARACTERS || unsent.length > MAX_LIVE_BYTES)
+      return this.#stored?.shared?.changed();
     const data = mergeChanges(this.#primary!.yjs, unsent);
     const isLive =
       data.length < MAX_LIVE_BYTES &&
@@ -410,7 +451,7 @@ export class DocumentReplica implements Companion {
           () => true,
           () => false,
         ));
-    if (!isLive) this.#shared?.changed();
+    if (!isLive) this.#stored?.shared?.changed();
   }
 
   #onEphemeral({ kind, data }: EphemeralMessage): void {
@@ -442,10 +483,7 @@ export class DocumentReplica implements Companion {
     return this.#revision !== before;
   }
 
-  /**
-   * Saves a delta that arrives after the app has disconnected its last `Y.Doc`, and leaves that `Y.Doc` unchanged. The
-   * delta must not be dropped: a download from a keeper moves its read position past it, and never repeats it.
-   */
+  /** Saves a delta of a closed document, and leaves the app's last `Y.Doc` unchanged. */
   #applyAfterClose(update: Uint8Array): boolean {
     if (!this.#primary!.origins.has(copyOf)) this.#primary = copyOf(this.#primary!);
     const copy = this.#primary!;
@@ -459,15 +497,11 @@ export class DocumentReplica implements Companion {
     }
   }
 
-  /**
-   * Starts an extra round of anti-entropy for this document with all neighbours. It does so by registering the
-   * document's replica with the group again, since every call of `group.share` starts a round. Rate-limited to once per
-   * `RESYNC_MS` milliseconds.
-   */
+  /** Starts an extra round of anti-entropy for this document, at most once in `RESYNC_MS`. */
   #requestResync(): void {
     if (performance.now() < this.#resyncedMs + RESYNC_MS) return;
     this.#resyncedMs = performance.now();
-    this.#group.share(this.#name, this.#replica);
+    this.#sync();
   }
 
   /**
@@ -482,8 +516,7 @@ export class DocumentReplica implements Companion {
 
   /** Returns the next part of the anti-entropy delta for a peer whose summary of the document is `theirs`. */
   #missing(theirs: unknown, maxBytes: number): Uint8Array | undefined {
-    const [vector, state] = Array.isArray(theirs) ? (theirs as readonly unknown[]) : [];
-    if (state === this.#currentSummary[1]) return undefined;
+    const [vector] = Array.isArray(theirs) ? (theirs as readonly unknown[]) : [];
     // If the app no longer has a `Y.Doc` connected to this document, a timer soon unloads the document from memory.
     // Restart that timer, so that the peer can fetch the remaining parts of the delta.
     if (!this.#isOpen) void this.#endSoon();
@@ -527,15 +560,27 @@ export class DocumentReplica implements Companion {
   #end(): void {
     this.hasEnded = true;
     this.#subscription.unsubscribe();
-    this.#shared?.();
     this.#group.companions.delete(this.#name);
+    const stored = this.#stored;
+    if (stored === undefined) return;
+    stored.state = this.#currentSummary;
+    // Loading it again would share the edits of a disconnected provider.
+    if (this.#isEmpty || draftsOf(this.#group, this.#name).length > 0) stored.shared?.();
+    else void this.#saveSummary();
+  }
+
+  get #isEmpty(): boolean {
+    return (this.#primary?.doc.store.clients.size ?? 0) === 0;
+  }
+
+  async #saveSummary(): Promise<void> {
+    if (!this.#isEmpty) await this.#disk.saveSummary(this.#currentSummary, this.#primary!.doc.gc);
   }
 }
 
-/**
- * The summary of a document for anti-entropy: its Yjs state vector, which covers only insertions, and a hash that also
- * covers deletions.
- */
+// Importing this module is what lets a node's groups sync the documents that the app has not opened.
+documentLibrary.shareStored = (group: DocumentGroup) => DocumentReplica.shareStored(group);
+
 function summaryOf({ doc, yjs }: Pick<Attached, 'doc' | 'yjs'>): Summary {
   return [yjs.encodeStateVector(doc), shortHash(yjs.encodeSnapshot(yjs.snapshot(doc)))];
 }
@@ -545,8 +590,12 @@ function applyAll({ doc, yjs, origins }: Attached, updates: readonly Uint8Array[
   yjs.transact(doc, () => updates.forEach((update) => yjs.applyUpdate(doc, update, origin)), origin);
 }
 
+function emptyCopy(yjs: Yjs, gc: boolean): Attached {
+  return { doc: new yjs.Doc({ gc }), yjs, origins: new Set([copyOf]), stop: undefined };
+}
+
 function copyOf({ doc, yjs }: Attached, more: readonly Uint8Array[] = []): Attached {
-  const copy = { doc: new yjs.Doc({ gc: doc.gc }), yjs, origins: new Set([copyOf]), stop: undefined };
+  const copy = emptyCopy(yjs, doc.gc);
   applyAll(copy, [yjs.encodeStateAsUpdate(doc), ...more]);
   return copy;
 }

@@ -1,5 +1,6 @@
 /** Persistence for a Yjs document whose provider is disconnected. */
 import type * as Y from 'yjs';
+import { documentLibrary } from '../../groups/api/document-library.ts';
 import type { DocumentGroup } from '../../groups/api/group-internals.ts';
 import type { Companion } from '../../groups/api/group-handle-ports.ts';
 import type { Yjs } from './apps-copy-of-yjs.ts';
@@ -16,16 +17,18 @@ export function draftKey({ guid }: Y.Doc, name: string): string {
   return `draft/${guid}/${name}`;
 }
 
-/** Lists the {@link DisconnectedEditSaver}s of a document name that are running, or still writing their last edits. */
-export function draftsOf(group: DocumentGroup, name: string): readonly DisconnectedEditSaver[] {
-  const companions = [...group.companions.values()] as DisconnectedEditSaver[];
-  return companions.filter(({ draftOf }) => draftOf === name);
+/** Lists the {@link DisconnectedEditSaver}s that are running, or still writing their last edits. */
+export function draftsOf(group: DocumentGroup, name?: string): readonly DisconnectedEditSaver[] {
+  const companions = [...group.companions.values()] as Partial<DisconnectedEditSaver>[];
+  return companions.filter(
+    ({ draftOf }) => draftOf !== undefined && draftOf === (name ?? draftOf),
+  ) as DisconnectedEditSaver[];
 }
 
 /**
- * Saves a document's edits while its provider is disconnected. The members get them once the provider reconnects, or
- * the document is opened again. Edits that the user makes in the reader role must not reach the group, so this class
- * saves a copy of the document without them.
+ * Saves a document's edits while its provider is disconnected. The members get them once the provider reconnects or
+ * ends, or the document is opened again. Edits that the user makes in the reader role must not reach the group, so this
+ * class saves a copy of the document without them.
  */
 export class DisconnectedEditSaver implements Companion {
   /** The name of the document in the group. */
@@ -67,6 +70,10 @@ export class DisconnectedEditSaver implements Companion {
     this.#replica.stop();
     void this.finish().then(() => {
       if (this.#group.companions.get(this.#key) === this) this.#group.companions.delete(this.#key);
+      if (draftsOf(this.#group, this.draftOf).length > 0) return;
+      const loaded = this.#group.companions.get(this.draftOf);
+      if (loaded === undefined) documentLibrary.shareStored?.(this.#group);
+      else if (this.#disk !== undefined) loaded.restored();
     });
   }
 
@@ -92,13 +99,13 @@ export class DisconnectedEditSaver implements Companion {
    * they stay as they are.
    */
   readonly #changed = (update?: Uint8Array): void => {
-    if (this.#disk !== undefined) return this.#disk.save(update);
+    if (this.#disk !== undefined) return this.#disk.save(update, true);
     const yjs = this.#yjs;
     this.#disk = new DocumentOnDisk(this.#group, this.draftOf, {
       snapshot: () => yjs.encodeStateAsUpdate(this.#replica.doc),
       merged: (changes) => mergeChanges(yjs, changes),
       found: () => undefined,
     });
-    this.#disk.save();
+    this.#disk.save(undefined, true);
   };
 }

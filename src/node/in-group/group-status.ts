@@ -3,7 +3,6 @@ import { Subscription } from 'rxjs';
 import type { Clock } from '../../base/clock.ts';
 import type { GroupHandle } from '../../groups/api/group-handle.ts';
 import type { GroupUpdate } from '../../groups/core/group-update-types.ts';
-import { numbersOf } from '../../groups/messages/receipts.ts';
 import { TICK_MS } from '../../groups/presence/failure-detector.ts';
 import { StatusStream } from '../status/status-stream.ts';
 import type { AppStatus } from '../status/status-stream.ts';
@@ -20,8 +19,6 @@ export class GroupStatus {
   #entries: UnconfirmedEntries;
   /** Set once the group has all that a peer had, and unset when it turns out to lack something. */
   #fetched: { isApplied: boolean } | undefined;
-  /** The newest sequence number for which a neighbour was asked for its version vector. */
-  #askedFor: number | undefined;
   #cancelTick = (): void => undefined;
 
   constructor(group: GroupHandle, app: string, host: InGroupAppHost, clock: Clock) {
@@ -33,10 +30,9 @@ export class GroupStatus {
   start(): Promise<void> {
     if (this.#subscription.closed) return Promise.resolve();
     const group = this.#group;
-    for (const receipt of Object.values(group.personal.state.got)) this.#onReceipt(receipt);
     this.#subscription.add(group.updates$.subscribe((update) => this.#onUpdate(update)));
     this.#subscription.add(group.people$.subscribe(() => this.stream.review()));
-    return this.#tick(undefined);
+    return this.#tick();
   }
 
   end(): void {
@@ -57,31 +53,15 @@ export class GroupStatus {
   }
 
   #onUpdate(update: GroupUpdate): void {
-    if (update.type === 'now') {
-      const { kind, author, data } = update.message;
-      if (kind !== 'got' || author === this.#group.shell!.our) return;
-      this.#onReceipt(data);
-    }
-    if (update.type === 'keepers') this.#entries.confirm(this.#group.shell!.logProgress.confirmed);
+    if (update.type === 'now' && update.message.kind !== 'got') return;
     if (update.type === 'all') this.#fetched = undefined;
     if (update.type === 'all' || (update.type === 'apps' && update.revoked.length > 0))
       this.#entries = new UnconfirmedEntries(this.#group, this.#app);
     void this.#review();
   }
 
-  #onReceipt(receipt: unknown): void {
-    this.#entries.confirm(numbersOf(receipt)[this.#group.shell!.our] ?? 0);
-  }
-
-  /** Members before 0.4, and those of a large group, send no receipts for app entries, so they have to be asked. */
-  #tick(awaitedBefore: number | undefined): Promise<void> {
-    const [shell, { awaited }] = [this.#group.shell!, this.#entries];
-    this.#cancelTick = this.#clock.after(TICK_MS, () => void this.#tick(awaited));
-    this.#entries.confirm(shell.logProgress.confirmed);
-    if (awaitedBefore !== undefined && !this.#entries.isConfirmed(awaitedBefore) && this.#askedFor !== awaited) {
-      this.#askedFor = awaited;
-      shell.logProgress.askNeighbours();
-    }
+  #tick(): Promise<void> {
+    this.#cancelTick = this.#clock.after(TICK_MS, () => void this.#tick());
     return this.#review();
   }
 

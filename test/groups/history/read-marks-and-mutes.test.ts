@@ -115,13 +115,14 @@ test('a full history drops a message together with the take-back of another devi
 
 test('a take-back that every full history has dropped still reaches a member who was away, and a newcomer', async () => {
   const world = new Timed();
-  const [ann, bob] = await world.group('Ann', 'Bob');
-  await ann.open({ keep: { messages: 3 } });
+  const [ann, bob, dan] = await world.group('Ann', 'Bob', 'Dan');
+  for (const one of [ann, dan]) await one.open({ keep: { messages: 3 } });
   await ann.say('regretted');
   await bob.stop();
   await ann.trip.takeBack(ann.trip.history[0]!.id);
-  for (const text of 'abcd') await ann.trip.send(text);
-  await ann.stop();
+  // Ann evicts only what Dan has confirmed.
+  for (const text of 'abcd') await ann.say(text);
+  for (const one of [ann, dan]) await one.stop();
   for (const one of [ann, bob]) await one.start();
   await world.settle();
   await ann.stop();

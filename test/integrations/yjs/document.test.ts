@@ -246,16 +246,9 @@ describe('large documents', () => {
       // Every few seconds, the members compare what they have. This is about the time before that.
       group.command = (run) => {
         const calls: unknown[][] = [];
-        const spy = new Proxy(
-          {},
-          {
-            get:
-              (_, name) =>
-              (...given: unknown[]) =>
-                calls.push([name, ...given]),
-          },
-        );
-        run(spy as GroupCore);
+        const spy = (name?: PropertyKey): unknown =>
+          new Proxy((...given: unknown[]) => calls.push([name, ...given]), { get: (_, member) => spy(member) });
+        run(spy() as GroupCore);
         const [name, kind] = calls[0] ?? [];
         const isLost = name === 'sendEphemeral' && kind === 'doc/doc' && (lost += 1) === 1;
         return isLost || name === 'tick' ? Promise.resolve() : command(run);

@@ -89,7 +89,13 @@ describe('documents', () => {
     const group = implementationOf(await ann.node.group('home')) as GroupHandle;
     expect([ann.notes.toString(), Object.keys(group.saved(''))]).toEqual([
       'tea',
-      ['baseline', expect.stringMatching(/^chain\/doc%2Fdoc\/[0-9a-f]{32}$/), 'marks'],
+      [
+        'baseline',
+        expect.stringMatching(/^chain\/doc%2Fdoc\/[0-9a-f]{32}$/),
+        'marks',
+        expect.stringMatching(/^outbox\/documents\//),
+        'summary/doc%2Fdoc',
+      ],
     ]);
   });
 

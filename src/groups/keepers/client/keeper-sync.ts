@@ -66,6 +66,7 @@ import {
 } from './remote-store-state.ts';
 import type { RemoteChain, ChainJob, ChainCursor, RemoteStore } from './remote-store-state.ts';
 import type { Replica } from '../../sync/anti-entropy.ts';
+import { SHARED } from '../../sync/replica-names.ts';
 
 /**
  * The most keepers at which this device stores one group (our choice). It uses several, because any one of them may be
@@ -647,6 +648,15 @@ export class KeeperSync {
     this.#add(store, chain, replica, ours, nowMs);
   }
 
+  #takesUploads(store: RemoteStore): boolean {
+    return !store.isClosed && this.#mayPut(store);
+  }
+
+  /** Computing a delta would load a closed document at each tick, for a store that takes nothing. */
+  #refusesDocument(store: RemoteStore, chain: RemoteChain): boolean {
+    return chain.name.startsWith(SHARED) && chain.summary === null && !this.#mayPut(store);
+  }
+
   /**
    * Decides whether this device can skip downloading a chain from a keeper. It can if it has read none of the chain
    * yet, and its local replica already has all the data that the chain holds, according to the chain's anti-entropy
@@ -704,6 +714,7 @@ export class KeeperSync {
    */
   #add(store: RemoteStore, chain: RemoteChain, replica: Replica, ours: unknown, nowMs: number): void {
     if (!this.#isForOthers(store, chain)) return markDone(chain);
+    if (this.#refusesDocument(store, chain)) return markIncomplete(chain);
     const { summary, claimed, isOpen } = chain;
     const delta = replica.missing(summary, MAX_DELTA_BYTES);
     // Decide whether this upload may replace the summary that the keeper stores to describe the chain's contents. If
@@ -717,7 +728,7 @@ export class KeeperSync {
     const isFirst = summary !== null && !hasBegun(stateOf(store, chain));
     const hasChanges = delta !== undefined || isFirst || (isSure && (isOpen || replica.lacks(summary)));
     if (!hasChanges) return markDone(chain);
-    if (store.isClosed || !this.#mayPut(store)) return markIncomplete(chain);
+    if (!this.#takesUploads(store)) return markIncomplete(chain);
     const bytes = delta ?? NOTHING;
     // Detect whether the keeper has lost an earlier upload, by comparing two deltas. `bytes` has the data that the
     // keeper's chain lacks now. `unclaimed` has the data that the chain would lack if it still had `claimed`, its

@@ -507,3 +507,10 @@ export function markOf(codec: { encode(value: unknown): Uint8Array }, chain: Rem
   if (chain.marked?.summary !== summary) chain.marked = { summary, mark: chain.sealed.mark(codec.encode(summary)) };
   return chain.marked!.mark;
 }
+
+/** A replica's chain in a store, unless the keeper has evicted its oldest items. */
+export function intactChainIn({ chains, states }: RemoteStore, name: string): RemoteChain | undefined {
+  const chain = chains.get(name);
+  const [, , , , isCut] = (chain && states?.get(chain.sealed.id)) ?? [];
+  return isCut === true ? undefined : chain;
+}

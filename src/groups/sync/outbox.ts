@@ -1,0 +1,186 @@
+/**
+ * The outbox of a group: this device's messages, document changes and files of which no other device or keeper has
+ * confirmed a copy. Sans-I/O.
+ */
+import type { PeerId } from '../../base/ids.ts';
+import { encodePayload } from '../../marks/payload-cbor-codec.ts';
+import type { EffectCollector } from '../core/effect-collector.ts';
+import { APP_VALUES } from '../core/storage-keys-and-loader.ts';
+import type { KeeperSelection } from '../keepers/client/keeper-selection.ts';
+import { intactChainIn } from '../keepers/client/remote-store-state.ts';
+import { shortHash } from '../keys/group-crypto.ts';
+import type { MembershipLog } from '../membership/membership-log.ts';
+import type { AppEntryManager } from '../messages/app-entry-quota-and-fetching.ts';
+import type { MessageLog } from '../messages/message-log.ts';
+import { numbersOf } from '../messages/receipts.ts';
+import type { AntiEntropy } from './anti-entropy.ts';
+import type { AppReplicas } from './app-replicas.ts';
+import type { LogProgress } from './log-progress.ts';
+import { SHARED } from './replica-names.ts';
+import { isSame } from './summaries.ts';
+
+/** The key of `[device, confirmed]`. It names the device, since a backup brings the value to another one. */
+const CONFIRMED = 'outbox';
+
+export interface OutboxPort {
+  readonly our: PeerId;
+  readonly saved: ReadonlyMap<string, unknown>;
+  readonly event: Pick<EffectCollector, 'save' | 'outcome'>;
+  readonly members: MembershipLog;
+  readonly log: Pick<MessageLog, 'high'>;
+  readonly logProgress: Pick<LogProgress, 'confirmed' | 'askNeighbours'>;
+  readonly kept: { prune(): void; readonly isOverfull: boolean; readonly apps: Pick<AppEntryManager, 'log'> };
+  readonly shared: Pick<AppReplicas, 'summaryOf'>;
+  readonly sync: Pick<AntiEntropy, 'neighbours' | 'summaryAt'>;
+  readonly keepers: Pick<KeeperSelection, 'connected'>;
+}
+
+/** A durable map of one kind of item. It lies among the app's values, so that a merge of groups takes it along. */
+class Items<Value> {
+  readonly #all = new Map<string, Value>();
+  readonly #prefix: string;
+  readonly #event: OutboxPort['event'];
+
+  constructor(kind: string, event: OutboxPort['event']) {
+    this.#prefix = `${APP_VALUES}outbox/${kind}/`;
+    this.#event = event;
+  }
+
+  get all(): ReadonlyMap<string, Value> {
+    return this.#all;
+  }
+
+  has(id: string): boolean {
+    return this.#all.has(id);
+  }
+
+  add(id: string, value: Value): void {
+    if (!this.has(id)) this.#event.save(this.#keyOf(id), [id, value]);
+    this.#all.set(id, value);
+  }
+
+  delete(id: string): void {
+    if (this.#all.delete(id)) this.#event.save(this.#keyOf(id), undefined);
+  }
+
+  /** Adds the item that is saved under this key, if it is one of this kind. */
+  restore(key: string, read: (key: string) => unknown): void {
+    const item = key.startsWith(this.#prefix) ? (read(key) as readonly [string, Value] | undefined) : undefined;
+    if (item !== undefined) this.#all.set(...item);
+  }
+
+  #keyOf(id: string): string {
+    return this.#prefix + shortHash(encodePayload(id));
+  }
+}
+
+export class Outbox {
+  /** The documents with unconfirmed changes, by the names of their replicas. */
+  readonly documents: Items<true>;
+  readonly #port: OutboxPort;
+  #confirmed: number;
+  #saved: number;
+  /** This device's last sequence number at the previous tick, and when it last asked for version vectors. */
+  #awaited = 0;
+  #askedFor = 0;
+  /** Set by each event that leaves data here, and cleared only by {@link save}, so that it rarely changes. */
+  hasUnsent: boolean | undefined;
+
+  constructor(port: OutboxPort) {
+    const [device, number = 0] = (port.saved.get(CONFIRMED) ?? []) as readonly [PeerId?, number?];
+    this.#port = port;
+    this.#confirmed = this.#saved = device === port.our ? number : 0;
+    this.documents = new Items('documents', port.event);
+    const read = (key: string): unknown => port.saved.get(key);
+    for (const key of port.saved.keys()) this.documents.restore(key, read);
+  }
+
+  /** Call it with each value that the app saves, which a merge may have copied from another outbox. */
+  saved(key: string, value: unknown): void {
+    this.documents.restore(key, () => value);
+  }
+
+  /** The sequence number up to which another device or a keeper has this device's entries. */
+  get confirmed(): number {
+    return this.#confirmed;
+  }
+
+  get isEmpty(): boolean {
+    return (this.#last <= this.#confirmed && this.documents.all.size === 0) || !this.#hasRecipients;
+  }
+
+  /** Whether retention must spare this entry. */
+  holds(author: PeerId, number: number): boolean {
+    return author === this.#port.our && number > this.#confirmed && this.#hasRecipients;
+  }
+
+  /** Reads the confirmations that the current event has brought. */
+  review(): void {
+    const { our, members, event, logProgress } = this.#port;
+    if (this.hasUnsent !== true && !this.isEmpty) this.hasUnsent = true;
+    if (this.#last <= this.#confirmed) return;
+    for (const update of event.outcome.updates) {
+      if (update.type === 'keepers') this.#confirm(logProgress.confirmed);
+      if (update.type !== 'now' || update.message.kind !== 'got') continue;
+      const { author, data } = update.message;
+      if (author !== our && members.isIn(author)) this.#confirm(numbersOf(data)[our] ?? 0);
+    }
+  }
+
+  tick(): void {
+    const { logProgress } = this.#port;
+    if (this.#last > this.#confirmed) this.#confirm(logProgress.confirmed);
+    // Members send no receipts in a large group, under protocol v1, or before 0.4 for the entries of apps.
+    if (this.#awaited > this.#confirmed && this.#askedFor !== this.#last && this.#isUrgent) {
+      this.#askedFor = this.#last;
+      logProgress.askNeighbours();
+    }
+    this.#awaited = this.#last;
+    this.save();
+  }
+
+  /** Saves the confirmations, which is done lazily: one that a crash loses only keeps its item here longer. */
+  save(): void {
+    const { our, event } = this.#port;
+    for (const name of this.documents.all.keys()) if (this.#hasCopy(name)) this.documents.delete(name);
+    if (this.#saved !== this.#confirmed) event.save(CONFIRMED, [our, (this.#saved = this.#confirmed)]);
+    this.hasUnsent = !this.isEmpty;
+  }
+
+  /** Whether a member, or a store on another device, has the same state of a document. */
+  #hasCopy(document: string): boolean {
+    const { our, members, shared, sync, keepers } = this.#port;
+    const name = SHARED + document;
+    const copies = [
+      ...sync.neighbours.map((peer) => members.isIn(peer) && sync.summaryAt(peer, name)),
+      ...keepers.connected.map((store) => store.keeper !== our && intactChainIn(store, name)?.summary),
+    ];
+    return copies.some((summary) => Array.isArray(summary) && isSame(summary, shared.summaryOf(document)));
+  }
+
+  #confirm(claimed: number): void {
+    const upTo = Math.min(claimed, this.#last);
+    if (upTo <= this.#confirmed) return;
+    this.#confirmed = upTo;
+    this.#port.kept.prune();
+  }
+
+  /** Whether retention or an app's status waits for a confirmation, which is then worth a request. */
+  get #isUrgent(): boolean {
+    const { our, kept } = this.#port;
+    return kept.isOverfull || (kept.apps.log.lines.get(our)?.at(-1)?.number ?? 0) > this.#confirmed;
+  }
+
+  get #last(): number {
+    return this.#port.log.high(this.#port.our);
+  }
+
+  /** Whether another device would accept this one's data. */
+  get #hasRecipients(): boolean {
+    const { our, members } = this.#port;
+    if (!members.isIn(our) && !members.hasLeft) return false;
+    for (const { device, isIn } of members.members.values())
+      if (isIn && device !== our && !members.isSpare(device)) return true;
+    return false;
+  }
+}

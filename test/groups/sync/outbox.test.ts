@@ -1,0 +1,152 @@
+/** What a device does with data of which it has the only copy, on whole nodes. */
+import { describe, expect, test } from '@jest/globals';
+import type { Group } from '../../../src/index.ts';
+import { openDoc, whenSaved } from '../../../src/integrations/yjs/index.ts';
+import { Timed } from '../support/timed.ts';
+import type { Device } from '../support/timed.ts';
+
+const SMALL = { retention: { messages: 3 } };
+const numbers = (count: number): number[] => Array.from({ length: count }, (_, i) => i);
+
+async function write(world: Timed, { trip }: Device, count: number): Promise<void> {
+  await world.until(Promise.all(numbers(count).map((i) => trip.send(i))));
+}
+
+describe('retention', () => {
+  test.each([2, 3] as const)(
+    'spares unsent messages over a restart, until a member has them, in v%i',
+    async (rules) => {
+      const world = new Timed(rules);
+      const [ann, meter] = await world.group('Ann', 'Meter');
+      await meter.open(SMALL);
+      await ann.stop();
+      await write(world, meter, 10);
+      await meter.stop();
+      await meter.start();
+      expect(meter.texts).toEqual(numbers(10));
+      await ann.start();
+      await world.settle();
+      expect(ann.texts).toEqual(numbers(10));
+      expect(meter.texts).toEqual([7, 8, 9]);
+    },
+  );
+
+  test('evicts confirmed messages after a restart, too', async () => {
+    const world = new Timed(3);
+    const [ann, meter] = await world.group('Ann', 'Meter');
+    await write(world, meter, 10);
+    await world.settle(1_000);
+    await meter.stop();
+    await ann.stop();
+    await meter.start();
+    await meter.open(SMALL);
+    expect(meter.texts).toEqual([7, 8, 9]);
+  });
+
+  test('counts a keeper as a second copy', async () => {
+    const world = new Timed(3);
+    const [ann, meter] = await world.group('Ann', 'Meter');
+    await ann.stop();
+    await meter.open(SMALL);
+    await write(world, meter, 10);
+    await meter.befriend(await world.device('Keeper', { keep: true }));
+    await world.settle();
+    expect(meter.texts).toEqual([7, 8, 9]);
+  });
+
+  test('spares nothing in a group with no other device', async () => {
+    const world = new Timed(3);
+    const [ann] = await world.group('Ann');
+    await ann.open(SMALL);
+    await write(world, ann, 10);
+    expect(ann.texts).toEqual([7, 8, 9]);
+  });
+
+  test('only the storage limit refuses a write, and a full outbox drains', async () => {
+    const world = new Timed(3);
+    const [ann] = await world.group('Ann');
+    const limits = { maxSavedBytes: 400_000 };
+    const meter = await (await world.device('Meter', { limits })).join(ann);
+    await meter.open(SMALL);
+    await meter.stop();
+    await ann.say('x'.repeat(30_000));
+    await ann.stop();
+    await meter.start({ limits });
+    const send = () => world.until(meter.trip.send('y'.repeat(20_000)));
+    await expect(numbers(30).reduce((last) => last.then(send), Promise.resolve())).rejects.toMatchObject({
+      code: 'HEARSAY_TOO_LARGE',
+    });
+    const sent = meter.texts.length;
+    expect(sent).toBeGreaterThan(15);
+    await ann.start();
+    await world.settle();
+    expect(ann.texts).toHaveLength(sent + 1);
+    await expect(send()).resolves.toBeUndefined();
+  });
+
+  test.each(['group', 'accept'])('that was given to %s holds until the app gives another', async (call) => {
+    const world = new Timed(3);
+    const [ann] = await world.group('Ann');
+    const meter = await world.device('Meter');
+    const link = await world.until(ann.trip.invite());
+    await world.until(meter.node.accept(link, call === 'accept' ? SMALL : {}));
+    if (call === 'group') await meter.open(SMALL);
+    await meter.stop();
+    await meter.start();
+    await write(world, ann, 10);
+    await world.settle();
+    expect(meter.texts).toEqual([7, 8, 9]);
+    await meter.open({ retention: {} });
+    await meter.stop();
+    await meter.start();
+    await ann.say('more');
+    expect(meter.texts).toEqual([7, 8, 9, 'more']);
+  });
+});
+
+describe('a group that the app does not open after a restart', () => {
+  /** Ann writes in "home", and restarts. Bob has that group open. */
+  async function restarted(isBobAway: boolean, act: (home: Group) => Promise<void>) {
+    const world = new Timed(3);
+    const [ann, bob] = await world.group('Ann', 'Bob');
+    const home = await ann.node.group('home');
+    await world.until(bob.node.accept(await world.until(home.invite())));
+    if (isBobAway) await bob.stop();
+    await world.until(act(home));
+    if (!isBobAway) await world.settle();
+    await ann.stop();
+    if (isBobAway) await bob.start();
+    const atBob = await bob.node.group('home');
+    await ann.start();
+    return { world, ann, atBob };
+  }
+
+  test('delivers its unsent message', async () => {
+    const { world, atBob } = await restarted(true, (home) => home.send('platform 4'));
+    await world.settle();
+    expect(atBob.history).toMatchObject([{ data: 'platform 4' }]);
+  });
+
+  test('delivers its unsent change of a document', async () => {
+    const { world, atBob } = await restarted(true, async (home) => {
+      openDoc(home).getText('t').insert(0, 'eggs');
+      await whenSaved(openDoc(home));
+    });
+    const text = openDoc(atBob).getText('t');
+    await world.settle();
+    expect(text.toString()).toBe('eggs');
+  });
+
+  test('stays paused if the app has closed it', async () => {
+    const { world, ann, atBob } = await restarted(true, (home) => home.send('platform 4'));
+    await (await ann.node.group('home')).close();
+    await world.settle();
+    expect(atBob.history).toEqual([]);
+  });
+
+  test('stays on disk if its outbox is empty', async () => {
+    const { world, atBob } = await restarted(false, (home) => home.send('platform 4'));
+    await world.settle();
+    expect(atBob.people.filter(({ online }) => online)).toMatchObject([{ me: true }]);
+  });
+});
