@@ -9,7 +9,8 @@ import type { RemoveAndLeaveOperations } from '../membership/remove-and-leave-op
 import type { GroupCore } from '../core/group-core.ts';
 import type { AttachmentLifecycle } from '../attachments/attachment-lifecycle.ts';
 import type { GroupShell } from '../core/group-shell.ts';
-import type { Group } from '../group-types.ts';
+import { FilesOfLeaver } from '../lifecycle/files-of-leaver.ts';
+import type { Group, GroupEvent } from '../group-types.ts';
 import type { HandlePort } from './group-handle-ports.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
 import { closedError, refusalOf } from './rejected-command-errors.ts';
@@ -22,14 +23,15 @@ export interface ClosingHost {
   readonly shell: GroupShell | undefined;
   readonly protocol: GroupProtocol;
   readonly people: Group['people'];
-  readonly files: Pick<AttachmentLifecycle, 'remove'>;
+  readonly files: Pick<AttachmentLifecycle, 'lend' | 'remove'>;
   readonly departures: Pick<RemoveAndLeaveOperations, 'signGoodbye'>;
   command(run: (core: GroupCore) => void): Promise<void>;
   finish(): Promise<unknown> | undefined;
   end(): Promise<void>;
+  warn(event: GroupEvent): void;
 }
 
-type Port = Pick<HandlePort, 'our' | 'closes' | 'left' | 'moves'>;
+type Port = Pick<HandlePort, 'our' | 'closes' | 'left' | 'moves' | 'files' | 'clock'>;
 
 /**
  * Thrown to abort a `leave` when it turns out that the other members have moved to a newer protocol version. No upgrade
@@ -118,18 +120,25 @@ export class Closing {
     const isHeard = await departures.signGoodbye(isEverywhere, isUrgent, successor, () => {
       if (!this.isClosing) throw new UpgradeDue();
     });
+    const files = await new FilesOfLeaver(group.shell!, this.#port.files, this.#port.clock).take(group.files, (cause) =>
+      group.warn({ name: 'not-saved', reason: `an unsent file is lost: ${cause.message}` }),
+    );
+    const isOver = isHeard && files.length === 0;
     // Open documents save their changes first, or one could be written after the group's data are deleted.
     await group.finish();
     await group.shell!.eraseApps();
     await group.files.remove();
-    await group.command((core) => core.wipe(isHeard ? '' : APP_VALUES));
+    await group.command((core) => {
+      core.wipe(isOver ? '' : APP_VALUES);
+      core.outbox.files.replace(files, core.nowMs);
+    });
     // A group that was upgraded still runs in the topics of its earlier protocol versions, so delete the data saved for
     // those, too. If no member has received this device's goodbye yet, delete only the values that the app saved, and
     // keep the protocol state that this device needs to stay in those topics. A member who has missed the upgrade is
     // reachable only there, and has to learn of the upgrade before it can receive the goodbye.
-    await group.shell!.commandEarlier((core) => core.wipe(isHeard ? '' : APP_VALUES));
+    await group.shell!.commandEarlier((core) => core.wipe(isOver ? '' : APP_VALUES));
     await this.#stop();
-    await this.#port.left(group.name, isHeard);
+    await this.#port.left(group.name, isOver);
   }
 
   async #stop(): Promise<void> {

@@ -93,6 +93,10 @@ export interface KeeperFilesPort {
   storeIdAt(keeper: PeerId): string | undefined;
   /** The files in the user's messages, oldest first. */
   sent(): readonly SentFile[];
+  /** Whether the file is in the outbox. */
+  isUnsent(file: string): boolean;
+  /** Called when a keeper has confirmed its copy of a file. */
+  kept(file: string): void;
   /** A file's content. `undefined` if this device does not have all of it. */
   content(file: string): Promise<Uint8Array | undefined>;
   /**
@@ -237,7 +241,7 @@ export class KeeperFiles {
     const wanted = [...sent].flatMap(([name, one]) => {
       const { size } = one.attachment;
       const isLatest = size <= KEPT_BYTES && (room.bytes -= size) >= 0 && (room.latest -= 1) >= 0;
-      return isLatest || (one.isSentHere && this.#isRecent(one) && (room.recent -= 1) >= 0)
+      return isLatest || (one.isSentHere && this.#matters(one) && (room.recent -= 1) >= 0)
         ? [{ ...one, name, isLatest }]
         : [];
     });
@@ -247,8 +251,9 @@ export class KeeperFiles {
     return (this.#wanted = wanted.reverse());
   }
 
-  #isRecent({ atMs }: SentFile): boolean {
-    return this.#port.clock.now() - atMs < RECENT_MS;
+  /** Whether the user has to know if a keeper lacks this file. */
+  #matters({ atMs, attachment }: SentFile): boolean {
+    return this.#port.clock.now() - atMs < RECENT_MS || this.#port.isUnsent(attachment.file);
   }
 
   #advance(): void {
@@ -261,7 +266,8 @@ export class KeeperFiles {
       const verdicts = this.#verdicts.get(keeper.id)!;
       const isLacking = ({ name, isSentHere }: Wanted): boolean =>
         verdicts.get(name) === 'lacking' || (isSentHere && verdicts.get(name) === 'absent');
-      const notKept = this.#files.filter((one) => isLacking(one) && this.#isRecent(one)).map((one) => one.attachment);
+      for (const { name, attachment } of this.#files) if (verdicts.get(name) === 'kept') this.#port.kept(attachment.file);
+      const notKept = this.#files.filter((one) => isLacking(one) && this.#matters(one)).map((one) => one.attachment);
       const hasAll = keeper.hasAll && this.#job(keeper.id) === undefined;
       return { ...keeper, hasAll, ...(notKept.length > 0 && { notKept }) };
     });

@@ -3,6 +3,7 @@ import type { Observable } from 'rxjs';
 import type { Clock } from '../../base/clock.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { Attachment } from './attachment.ts';
+import type { ChunkRange } from './chunk-layout-and-hashes.ts';
 
 /** The progress of a file's download. */
 export interface FileProgress {
@@ -84,9 +85,9 @@ export interface FilesContext {
 export interface FilesPort {
   readonly clock: Clock;
   readonly bulkTransfers: BulkTransferPort;
-  /** The online devices of members, without this one. */
+  /** The other devices from which files may be downloaded now. */
   online(): readonly PeerId[];
-  isMember(device: PeerId): boolean;
+  mayAsk(device: PeerId, range: ChunkRange): boolean;
   /**
    * Sends a member a request for a chunk of a file. Calls `answer` once, with the reason if the request was refused,
    * and otherwise with `undefined`.

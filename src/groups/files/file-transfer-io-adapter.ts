@@ -308,7 +308,7 @@ export class Files {
   /** Serves a member's chunk request. */
   async asked(from: PeerId, payload: Uint8Array, answer: (refused?: string) => void): Promise<void> {
     const request = readChunkRequest(payload);
-    if (request === undefined || !this.#port.isMember(from)) return answer('forbidden');
+    if (request === undefined || !this.#port.mayAsk(from, request)) return answer('forbidden');
     const { file, chunk, at, bytes, number, form, key } = request;
     // A member starts each download by requesting the file's list of chunk hashes, so that is the moment to check that
     // this device's copy is intact on disk. A disk error can be ignored here: reading the requested data will then fail

@@ -52,6 +52,10 @@ export interface GroupFilesPort extends Omit<FilesPort, 'keptBytes'> {
   isTakenBack(attachment: Attachment): boolean;
   /** Called when the group's file store is opened, so that the group knows to close it when the group closes. */
   opened(): void;
+  /** Called with each chunk request, before it is served. */
+  asked(from: PeerId, request: Uint8Array): void;
+  /** Called when the app or a take-back deletes a file. */
+  deleted(file: string): void;
 }
 
 /** The limits of `GroupOptions.files`, in bytes. */
@@ -161,7 +165,7 @@ export class LazyGroupFiles {
         return new ReadableStream({ pull }, { highWaterMark: 0 });
       },
       stop: () => void this.#files?.then((files) => files.stop(file)).catch(() => undefined),
-      delete: async () => (await this.#open()).delete(file, gone(file)),
+      delete: async () => this.#delete(await this.#open(), file, gone(file)),
     };
   }
 
@@ -254,11 +258,16 @@ export class LazyGroupFiles {
   #erase(files: Files): void {
     const erasures = this.#port.erasures();
     const unwanted = erasures.files.filter(({ file, keys, isOurs }) => !files.isHeld(file, keys, isOurs));
-    const deletions = unwanted.map(({ file }) => files.delete(file, takenBack(file)));
+    const deletions = unwanted.map(({ file }) => this.#delete(files, file, takenBack(file)));
     this.#deletions = Promise.all([this.#deletions, ...deletions]).then(
       () => erasures.done(),
       (cause: unknown) => this.#warnNotErased(cause),
     );
+  }
+
+  #delete(files: Files, file: string, why: HearsayError): Promise<void> {
+    this.#port.deleted(file);
+    return files.delete(file, why);
   }
 
   #warnNotErased(cause: unknown): void {
@@ -274,6 +283,7 @@ export class LazyGroupFiles {
   /** Serves a member's chunk request. */
   asked(from: PeerId, request: Uint8Array, answer: (refused?: string) => void): void {
     if (this.#port.dir === undefined || this.#isClosed) return answer('forbidden');
+    this.#port.asked(from, request);
     this.#open().then(
       (files) => files.asked(from, request, answer),
       () => answer('forbidden'),

@@ -1,7 +1,7 @@
 /**
  * Delays a device's goodbye until a keeper or a remaining member has the user's files and the app's replicas, such
- * as Yjs documents. Unlike messages, these are not delivered after the goodbye: the device deletes them at once, and
- * members stop reading from it. I/O adapter.
+ * as Yjs documents. After the goodbye, members accept no change of a replica from it, and only those from 0.4 on fetch
+ * its files (`files-of-leaver.ts`). I/O adapter.
  */
 import { firstValueFrom } from 'rxjs';
 import type { Observable } from 'rxjs';
@@ -143,7 +143,10 @@ export class Handoff {
         const isNew = !probe.hasProbed(file);
         const copy = await probe.next(file);
         if (isNew || copy !== 'absent') this.#idleMs = 0;
-        if (copy === 'whole') this.#files.delete(file);
+        if (copy === 'whole') {
+          this.#files.delete(file);
+          await this.#group.command(({ outbox }) => outbox.files.delete(file)).catch(() => undefined);
+        }
         if (copy !== 'partial') break;
       }
     this.#probing.delete(peer);

@@ -1,6 +1,6 @@
 /**
  * Pending leaves: groups that this device left while no member was reachable. Each runs on, hidden from the app, until
- * a member has the goodbye. Its messages are deleted as soon as a member or a keeper has them.
+ * a member has the goodbye and the files of the outbox. Its messages are deleted as soon as a member or a keeper has them.
  */
 import { filter, firstValueFrom, merge, ReplaySubject } from 'rxjs';
 import type { Observable } from 'rxjs';
@@ -11,13 +11,21 @@ import { idOfGroup } from '../keys/group-credentials.ts';
 import type { SavedGroup } from '../invites/group-registry-agent.ts';
 import type { GroupRegistry } from '../invites/group-registry.ts';
 import type { GroupShell } from '../core/group-shell.ts';
+import type { FilesContext } from '../files/file-api-interfaces.ts';
+import { FilesOfLeaver } from './files-of-leaver.ts';
 import { goodbyeDelivered$, stayOut } from './goodbye-delivery.ts';
 import { TICK_MS } from '../presence/failure-detector.ts';
+
+/** How often a leaver checks whether its files are still needed, in ms (our choice). */
+const FILES_MS = 1_000;
+/** How many of those checks a rejoining device waits for (our choice). */
+const CHECKS_BEFORE_REJOINING = 3;
 
 export interface PendingLeavesPort {
   readonly our: PeerId;
   readonly clock: Clock;
   readonly directory: GroupRegistry;
+  readonly files: FilesContext;
   run(group: SavedGroup): Promise<GroupShell>;
 }
 
@@ -31,6 +39,8 @@ export class PendingLeaves {
   readonly #port: PendingLeavesPort;
   /** The groups that this device has left, and that still run in order to deliver its goodbye, by group id. */
   readonly #running = new Map<string, PendingLeave>();
+  /** The groups that the user is joining again, which cannot run twice. */
+  readonly #rejoining = new Set<string>();
 
   constructor(port: PendingLeavesPort) {
     this.#port = port;
@@ -54,7 +64,9 @@ export class PendingLeaves {
    */
   async ended(id: string, withinMs: number): Promise<boolean> {
     const pending = this.#running.get(id);
+    this.#rejoining.add(id);
     if (pending !== undefined) await firstValueFrom(merge(pending.over, after(this.#port.clock, withinMs)));
+    this.#rejoining.delete(id);
     return !this.#port.directory.pendingLeaves.some(({ group }) => idOfGroup(group) === id);
   }
 
@@ -79,11 +91,15 @@ export class PendingLeaves {
   async #run(id: string, group: SavedGroup, giveUp$: Observable<boolean>): Promise<void> {
     const { clock, directory } = this.#port;
     const shell = await this.#port.run(group);
+    const files = new FilesOfLeaver(shell, this.#port.files, clock);
+    const hasFiles = shell.outbox.files.all.size > 0;
+    if (hasFiles) files.serve();
     let cancel = (): void => undefined;
     const tick = (): void => {
       cancel = clock.after(TICK_MS, tick);
       shell.command((core) => core.tick()).catch(() => undefined);
       shell.tickEarlier();
+      files.tick();
     };
     tick();
     const out = stayOut(shell, this.#port.our);
@@ -97,14 +113,27 @@ export class PendingLeaves {
         await shell.command((core) => core.setRetention({ messages: 0, bytes: 0 }));
         end = await endOf('member');
       }
+      if (end === 'member' && files.isNeeded) end = await this.#offer(id, shell, files, giveUp$);
       if (end === false) return;
+      if (hasFiles) await files.end(true);
       await shell.commandEarlier((core) => core.wipe());
       await shell.command((core) => core.wipe());
     } finally {
       cancel();
       out.unsubscribe();
-      await shell.close();
+      await Promise.all([files.end(false), shell.close()]);
     }
     await directory.command({ type: 'farewell-over', id });
+  }
+
+  /** Deletes the messages, and waits while the files are needed. @returns `false` if the node closes first */
+  async #offer(id: string, shell: GroupShell, files: FilesOfLeaver, giveUp$: Observable<boolean>): Promise<boolean> {
+    await shell.command((core) => core.setRetention({ messages: 0, bytes: 0 }));
+    for (let checks = 0; files.isNeeded && checks < CHECKS_BEFORE_REJOINING; ) {
+      const end = await firstValueFrom(merge(giveUp$, after(this.#port.clock, FILES_MS)));
+      if (typeof end === 'boolean') return end;
+      checks = this.#rejoining.has(id) ? checks + 1 : 0;
+    }
+    return true;
   }
 }

@@ -63,6 +63,11 @@ class Items<Value> {
     if (this.#all.delete(id)) this.#event.save(this.#keyOf(id), undefined);
   }
 
+  replace(ids: readonly string[], value: Value): void {
+    for (const id of this.#all.keys()) this.delete(id);
+    for (const id of ids) this.add(id, value);
+  }
+
   /** Adds the item that is saved under this key, if it is one of this kind. */
   restore(key: string, read: (key: string) => unknown): void {
     const item = key.startsWith(this.#prefix) ? (read(key) as readonly [string, Value] | undefined) : undefined;
@@ -77,6 +82,8 @@ class Items<Value> {
 export class Outbox {
   /** The documents with unconfirmed changes, by the names of their replicas. */
   readonly documents: Items<true>;
+  /** The files of this device's messages, each with the time at which it entered. */
+  readonly files: Items<number>;
   readonly #port: OutboxPort;
   #confirmed: number;
   #saved: number;
@@ -91,13 +98,19 @@ export class Outbox {
     this.#port = port;
     this.#confirmed = this.#saved = device === port.our ? number : 0;
     this.documents = new Items('documents', port.event);
+    this.files = new Items('files', port.event);
     const read = (key: string): unknown => port.saved.get(key);
-    for (const key of port.saved.keys()) this.documents.restore(key, read);
+    for (const key of port.saved.keys()) this.#restore(key, read);
   }
 
   /** Call it with each value that the app saves, which a merge may have copied from another outbox. */
   saved(key: string, value: unknown): void {
-    this.documents.restore(key, () => value);
+    this.#restore(key, () => value);
+  }
+
+  #restore(key: string, read: (key: string) => unknown): void {
+    this.documents.restore(key, read);
+    this.files.restore(key, read);
   }
 
   /** The sequence number up to which another device or a keeper has this device's entries. */
@@ -106,12 +119,12 @@ export class Outbox {
   }
 
   get isEmpty(): boolean {
-    return (this.#last <= this.#confirmed && this.documents.all.size === 0) || !this.#hasRecipients;
+    return (this.#last <= this.#confirmed && this.documents.all.size + this.files.all.size === 0) || !this.hasRecipients;
   }
 
   /** Whether retention must spare this entry. */
   holds(author: PeerId, number: number): boolean {
-    return author === this.#port.our && number > this.#confirmed && this.#hasRecipients;
+    return author === this.#port.our && number > this.#confirmed && this.hasRecipients;
   }
 
   /** Reads the confirmations that the current event has brought. */
@@ -176,7 +189,7 @@ export class Outbox {
   }
 
   /** Whether another device would accept this one's data. */
-  get #hasRecipients(): boolean {
+  get hasRecipients(): boolean {
     const { our, members } = this.#port;
     if (!members.isIn(our) && !members.hasLeft) return false;
     for (const { device, isIn } of members.members.values())

@@ -1,9 +1,11 @@
 /** The files and documents of a device that leaves, on whole nodes. */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, describe, expect, test } from '@jest/globals';
-import { filter, firstValueFrom, toArray } from 'rxjs';
+import { filter, firstValueFrom, interval, toArray } from 'rxjs';
+import { implementationOf } from '../../../src/base/util/public-api-facade.ts';
+import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
 import { createNode, MemoryNetwork } from '../../../src/index.ts';
 import type { Group, GroupOptions, HearsayNode } from '../../../src/index.ts';
 import { openDoc } from '../../../src/integrations/yjs/index.ts';
@@ -18,12 +20,24 @@ describe('files, in real folders', () => {
   afterEach(async () => void (await Promise.all(nodes.splice(0).map((node) => node.close()))));
   afterAll(() => rmSync(root, { recursive: true, force: true }));
 
-  async function start(storeForFriends = false): Promise<HearsayNode> {
-    const host = `host-${(made += 1)}`;
+  const hosts = new Map<string, string>();
+
+  async function start(storeForFriends = false, host = `host-${(made += 1)}`): Promise<HearsayNode> {
     const where = { transports: [network.transport(host)], listen: `memory://${host}` };
     nodes.push(await createNode({ dir: join(root, host), storeForFriends, ...where }));
+    hosts.set(nodes.at(-1)!.id, host);
     return nodes.at(-1)!;
   }
+
+  const restart = (node: HearsayNode): Promise<HearsayNode> => start(false, hosts.get(node.id));
+
+  /** How many files the node stores, in all groups. */
+  function filesAt(node: HearsayNode): number {
+    const paths = readdirSync(join(root, hosts.get(node.id)!), { recursive: true, encoding: 'utf8' });
+    return new Set(paths.flatMap((path) => /[0-9a-f]{64}-\d+/.exec(path) ?? [])).size;
+  }
+
+  const until = (holds: () => boolean) => firstValueFrom(interval(50).pipe(filter(holds)));
 
   async function pair(options: GroupOptions = {}) {
     const [annNode, bobNode] = [await start(), await start()];
@@ -75,6 +89,39 @@ describe('files, in real folders', () => {
     expect((await sendAndLeave(ann, 20_000)).warnings).toEqual([expect.stringMatching(/files: view\.jpg$/)]);
     expect(annNode.groups).toEqual([]);
   }, 30_000);
+
+  test('a leaver serves an unsent file after a restart, and deletes it once a member has it', async () => {
+    const { ann, annNode, bobNode } = await pair();
+    await bobNode.close();
+    const { photo } = await sendAndLeave(ann, 600_000);
+    await (await annNode.group('trip')).leave();
+    await annNode.close();
+    expect(filesAt(annNode)).toBe(1);
+    await restart(annNode);
+    const bob = await (await restart(bobNode)).group('trip');
+    await until(() => bob.history.length === 1 && bob.people.length === 1);
+    expect((await bob.file(photo).blob({ signal: AbortSignal.timeout(20_000) })).size).toBe(600_000);
+    await until(() => filesAt(annNode) === 0);
+  }, 60_000);
+
+  test('a leaver retains no file that a member has downloaded, or that was taken back', async () => {
+    const { ann, bob, annNode, bobNode } = await pair();
+    const photo = await ann.attach(new Uint8Array(20_000).fill(1));
+    await ann.send({ photo });
+    await bob.file(photo).blob();
+    await until(() => (implementationOf(ann) as GroupHandle).shell!.outbox.isEmpty);
+    await bobNode.close();
+    await ann.send({ photo: await ann.attach(new Uint8Array(20_000).fill(2)) });
+    await ann.takeBack(ann.history.at(-1)!.id);
+    await ann.leave();
+    expect(filesAt(annNode)).toBe(0);
+  }, 30_000);
+
+  test('a leaver with a file that nobody downloads can join again', async () => {
+    const { ann, bob, annNode } = await pair({ files: { load: 0 } });
+    await sendAndLeave(ann, 20_000);
+    expect((await annNode.accept(await bob.invite())).people).toHaveLength(2);
+  }, 40_000);
 });
 
 describe('documents, on a virtual clock', () => {

@@ -1,0 +1,64 @@
+/** Takes a file out of the group's outbox once a member has shown a complete copy of it. I/O adapter. */
+import type { Clock } from '../../base/clock.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { FILE } from '../core/group-shell.ts';
+import type { GroupShell } from '../core/group-shell.ts';
+import { chunksOf } from '../files/chunk-layout-and-hashes.ts';
+import { readChunkRequest } from '../files/chunk-request.ts';
+import type { FilesContext } from '../files/file-api-interfaces.ts';
+import { RemoteCopyProbe } from '../files/remote-copy-probe.ts';
+
+/** The pause before each probe of a member that is downloading, in ms, and the most probes (our choices). */
+const PROBE_MS = 1_000;
+const MAX_PROBES = 60;
+
+export class FileConfirmations {
+  readonly #shell: () => GroupShell;
+  readonly #context: FilesContext;
+  readonly #clock: Clock;
+  /** The files that are being probed, each with the cancellation of its timer. One member's copy is enough. */
+  readonly #probing = new Map<string, () => void>();
+  #hasEnded = false;
+
+  constructor(shell: () => GroupShell, context: FilesContext, clock: Clock) {
+    [this.#shell, this.#context, this.#clock] = [shell, context, clock];
+  }
+
+  /** Call it with each request of a member. A probe resumes a stopped download, so it waits for the last chunk. */
+  asked(from: PeerId, request: Uint8Array): void {
+    const range = this.#shell().outbox.files.all.size > 0 ? readChunkRequest(request) : undefined;
+    if (range !== undefined && range.chunk === chunksOf(range.file) - 1) this.probe(from, range.file);
+  }
+
+  probe(peer: PeerId, file: string): void {
+    if (this.#probing.has(file) || !this.#shell().outbox.files.has(file)) return;
+    const { bulkTransfers } = this.#context;
+    const probe = new RemoteCopyProbe(
+      { bulkTransfers, tell: (to, request, answer) => this.#shell().topic.unicast(to, FILE, request, answer) },
+      peer,
+    );
+    const attempt = async (left: number): Promise<void> => {
+      let copy = await probe.next(file);
+      while (copy === 'partial' && !this.#hasEnded) copy = await probe.next(file);
+      if (copy === 'loading' && left > 0) return later(left - 1);
+      this.#probing.delete(file);
+      if (copy === 'whole') this.drop(file);
+    };
+    const later = (left: number): void => {
+      const run = (): void => void attempt(left).catch(() => this.#probing.delete(file));
+      if (!this.#hasEnded) this.#probing.set(file, this.#clock.after(PROBE_MS, run));
+    };
+    later(MAX_PROBES);
+  }
+
+  /** A failed write only leaves the file in the outbox. */
+  drop(file: string): void {
+    const shell = this.#shell();
+    if (shell.outbox.files.has(file)) shell.command(({ outbox }) => outbox.files.delete(file)).catch(() => undefined);
+  }
+
+  end(): void {
+    this.#hasEnded = true;
+    for (const cancel of this.#probing.values()) cancel();
+  }
+}
