@@ -129,16 +129,17 @@ export interface Keeper {
   /** The name that this friend has chosen, if this device knows it. */
   readonly name?: string;
   /**
-   * True if the keeper stores all of the group's messages that this device has, the documents that are open here, and
-   * the files that you sent recently, except those listed in {@link notKept}. You can then go offline, and the other
-   * members can still fetch all of this from the keeper. A closed document is uploaded when it is next opened.
+   * True if the keeper has this device's messages, documents and files, except those in {@link notKept}. You can then
+   * go offline, and all members but those in {@link unusedBy} fetch them from it.
    */
   readonly hasAll: boolean;
   /**
-   * Files that you sent within the last day and that the keeper does not store: they are beyond your latest 8 MiB, or
-   * it has no room. Others only get them from a member who is online. Absent if there are none.
+   * Your files that the keeper does not store, if you sent them within the last day or nobody has confirmed a copy.
+   * They are beyond your latest 8 MiB, or it has no room. Absent if there are none.
    */
   readonly notKept?: readonly Attachment[];
+  /** The people who are not known to use this keeper, and so may get nothing from it. Absent if there are none. */
+  readonly unusedBy?: readonly PeerId[];
 }
 
 /** A problem worth logging. */

@@ -119,6 +119,14 @@ export class SharedMap implements Replica {
     return this.#written.get(rowOf(this.#port.our, restored))?.get(key)?.value;
   }
 
+  /** The devices that have a value for this key, whichever of them wins. */
+  writersOf(key: string): readonly PeerId[] {
+    return [...this.#written.values()].flatMap((entries) => {
+      const entry = entries.get(key);
+      return entry === undefined || entry.value === null ? [] : entry.by;
+    });
+  }
+
   /**
    * Writes values. `null` deletes one.
    * @param restored when this device was restored from a backup, if ever

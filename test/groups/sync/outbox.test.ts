@@ -150,3 +150,53 @@ describe('a group that the app does not open after a restart', () => {
     expect(atBob.people.filter(({ online }) => online)).toMatchObject([{ me: true }]);
   });
 });
+
+describe('the sentence on going offline', () => {
+  const SAFE = "Cat's computer keeps your messages. You can go offline.";
+
+  test('names a member who does not know the keeper, until that member has used it', async () => {
+    const world = new Timed(3);
+    const [ann, bob] = await world.group('Ann', 'Bob');
+    await bob.stop();
+    await ann.befriend(await world.device('Cat', { keep: true }));
+    await ann.say('platform 4');
+    expect(ann.trip.keepers).toMatchObject([{ hasAll: true, unusedBy: [bob.id] }]);
+    expect(ann.node.reach.offline).toMatch(/^Cat's computer keeps your messages, but Bob may not get them/);
+    await bob.start();
+    await world.settle();
+    await bob.stop();
+    await ann.stop();
+    await ann.start();
+    await ann.say('platform 5');
+    expect(ann.node.reach.offline).toBe(SAFE);
+  });
+
+  test('names a closed group with an unsent message', async () => {
+    const world = new Timed(3);
+    const [ann, bob] = await world.group('Ann', 'Bob');
+    await bob.stop();
+    await ann.say('platform 4');
+    await ann.trip.close();
+    expect(ann.node.reach.offline).toBe('"trip" is closed, and not everything in it is sent yet.');
+    await bob.start();
+    await ann.open();
+    await world.settle();
+    await ann.trip.close();
+    expect(ann.node.reach.offline).toBeUndefined();
+  });
+});
+
+test('an edit just before an upgrade and a restart arrives although the app opens nothing', async () => {
+  const world = new Timed(2);
+  const [ann, bob] = await world.group('Ann', 'Bob');
+  const home = await ann.node.group('home');
+  await world.until(bob.node.accept(await world.until(home.invite())));
+  await bob.stop();
+  openDoc(home).getText('t').insert(0, 'eggs');
+  await world.until(home.upgrade());
+  await ann.stop();
+  for (const one of [bob, ann]) await one.start();
+  const text = openDoc(await bob.node.group('home')).getText('t');
+  await world.settle();
+  expect(text.toString()).toBe('eggs');
+});

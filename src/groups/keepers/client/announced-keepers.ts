@@ -7,6 +7,8 @@ import type { PeerId } from '../../../base/ids.ts';
 
 /** The prefix of the keys under which the group's shared map has keepers' addresses. A keeper's id follows it. */
 export const ANNOUNCED_KEEPERS = 'keeper/';
+/** The prefix of the keys by which a device says that it uses a keeper whose addresses it has not published. */
+const USED_KEEPERS = 'uses/';
 /**
  * The most keepers that this device uses among those whose addresses other members have published (our choice). That is
  * twice the four keepers at which a device stores a group.
@@ -23,6 +25,7 @@ const MAX_CHARACTERS = 256;
 /** The group's shared map. */
 interface Notes {
   readonly values: ReadonlyMap<string, unknown>;
+  readonly replica: { writersOf(key: string): readonly PeerId[] };
   noteOwn(key: string, value: unknown): void;
 }
 
@@ -78,6 +81,16 @@ export class AnnouncedKeepers {
       this.#pending.delete(keeper);
       if (addresses !== undefined) this.#map()?.noteOwn(ANNOUNCED_KEEPERS + keeper, addresses);
     }
+  }
+
+  /** The devices that have said that they use a keeper. `undefined` if the group has no shared map. */
+  usersOf(keeper: PeerId): readonly PeerId[] | undefined {
+    const replica = this.#map()?.replica;
+    return replica && [...replica.writersOf(ANNOUNCED_KEEPERS + keeper), ...replica.writersOf(USED_KEEPERS + keeper)];
+  }
+
+  noteUse(our: PeerId, keeper: PeerId): void {
+    if (this.usersOf(keeper)?.includes(our) === false) this.#map()?.noteOwn(USED_KEEPERS + keeper, true);
   }
 }
 

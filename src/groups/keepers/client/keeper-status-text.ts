@@ -20,10 +20,27 @@ export function offlineText(...groups: readonly Pick<Group, 'keepers' | 'people'
   const isOne = best.every((keeper) => keeper?.id === first.id);
   const kept = `${isOne ? `${computerOf(first)} keeps` : 'The computers of your friends keep'} your messages`;
   const [file, ...others] = best.flatMap((keeper) => keeper?.notKept ?? []);
+  const [absent, ...more] = new Set(shared.flatMap(unreachedIn));
+  if (absent !== undefined)
+    return `${kept}, but ${absent}${more.length > 0 ? ` and ${more.length} more` : ''} may not get them from there yet. Stay online until they have been online with you.`;
   if (file === undefined) return `${kept}. You can go offline.`;
   return others.length === 0
     ? `${kept}, but not ${file.name}. Your friends only get that file while somebody who has it is online.`
     : `${kept}, but not ${others.length + 1} of your files. Your friends only get those while somebody who has them is online.`;
+}
+
+/** The sentence for closed groups whose outboxes hold data. */
+export function closedText([first, ...more]: readonly string[]): string | undefined {
+  if (first === undefined) return undefined;
+  return more.length === 0
+    ? `"${first}" is closed, and not everything in it is sent yet.`
+    : `"${first}" and ${more.length} more are closed, and not everything in them is sent yet.`;
+}
+
+/** The names of the people who use none of the keepers that have everything. */
+function unreachedIn({ keepers, people }: Pick<Group, 'keepers' | 'people'>): readonly string[] {
+  const complete = keepers.filter(({ hasAll }) => hasAll);
+  return people.filter(({ id }) => complete.every(({ unusedBy }) => unusedBy?.includes(id))).map(({ name }) => name);
 }
 
 /**

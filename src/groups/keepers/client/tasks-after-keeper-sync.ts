@@ -47,13 +47,26 @@ export class KeeperFollowUp {
     this.#notedStores = stores;
     poster.flush({ keeping: ids, answering: sync.answering, isClosed: sync.isClosed });
     uploads?.startDue(sync.reachable, (keeper) => sync.isPutting(keeper, 'log'));
-    const keepers = this.keepers;
+    const keepers = this.keepers.map((keeper) => this.#withUsers(keeper));
     const announced = JSON.stringify(keepers);
     if (announced !== this.#reported || sync.isReportDue)
       this.#port.outcome().updates.push({ type: 'keepers', keepers });
     this.#reported = announced;
     sync.isReportDue = false;
     if (this.#port.announced.hasPending) this.#port.announced.announce(ids.filter((id) => isFriend(id)));
+    const { our, members } = this.#port;
+    // After an upgrade, only the v3 core may write to the map.
+    if (members.isIn(our) && members.isUpgraded !== true) for (const id of ids) this.#port.announced.noteUse(our, id);
+  }
+
+  #withUsers(keeper: Keeper): Keeper {
+    const { our, members, announced } = this.#port;
+    const users = announced.usersOf(keeper.id);
+    if (users === undefined) return keeper;
+    const people = new Set<PeerId>();
+    for (const { isIn, person } of members.members.values()) if (isIn) people.add(person);
+    for (const device of [our, ...users]) people.delete(members.members.get(device)?.person ?? device);
+    return people.size === 0 ? keeper : { ...keeper, unusedBy: [...people] };
   }
 
   /** Whether at least one keeper has all of this device's data. */
