@@ -26,6 +26,7 @@ export const PRESENCE_KINDS: ReadonlySet<string> = new Set(['here', 'gone', 'hel
 /** The methods and fields of the app's `Group` object that heartbeats need. */
 export interface HeartbeatsHost {
   readonly isClosed: boolean;
+  readonly shell: { readonly outbox: Pick<GroupCore['outbox'], 'files'> } | undefined;
   readonly personal: { readonly muted: ReadonlySet<PeerId> };
   command(run: (core: GroupCore) => void): Promise<void>;
   after(delayMs: number): Observable<void>;
@@ -35,6 +36,7 @@ export class PresenceDriver {
   readonly peopleList: PeopleList = new PeopleList();
   readonly presence: FailureDetector;
   readonly status: OwnStatus;
+  isHidden = false;
   readonly #group: HeartbeatsHost;
   readonly #port: Pick<HandlePort, 'our' | 'clock'>;
   readonly #reported: MemberAndSyncState;
@@ -56,7 +58,15 @@ export class PresenceDriver {
    * @param isNew true if this device has yet to learn which devices are online
    */
   beat(isNew: boolean = false): void {
+    // Members before 0.4 download only from a device that is online.
+    if (this.isHidden && this.#group.shell?.outbox.files.all.size === 0) return;
     this.#send(isNew).catch(() => undefined);
+  }
+
+  appear(): void {
+    if (!this.isHidden) return;
+    this.isHidden = false;
+    this.beat(true);
   }
 
   isDue(nowMs: number): boolean {

@@ -73,7 +73,7 @@ export class Device {
     [this.#world, this.#name, this.#start, this.#host] = [world, name, start, `host-${world.devices.length}`];
   }
 
-  async start(options: Partial<NodeOptions> = {}): Promise<this> {
+  async start(options: Partial<NodeOptions> = {}, opens = true): Promise<this> {
     const { time, network } = this.#world;
     await loadAll();
     const { identity, store } = this;
@@ -83,7 +83,7 @@ export class Device {
     // Opening a backup takes real time, and needs no other node.
     this.node = await (options.link === undefined ? starting : time.until(starting));
     this.#isRunning = true;
-    if (this.node.groups.includes('trip')) await this.open();
+    if (opens && this.node.groups.includes('trip')) await this.open();
     return this;
   }
 

@@ -144,10 +144,39 @@ describe('a group that the app does not open after a restart', () => {
     expect(atBob.history).toEqual([]);
   });
 
-  test('stays on disk if its outbox is empty', async () => {
-    const { world, atBob } = await restarted(false, (home) => home.send('platform 4'));
+  test('stays on disk if its outbox is empty and nobody asks', async () => {
+    const { world, ann, atBob } = await restarted(false, (home) => home.send('platform 4'));
+    await atBob.send('platform 5');
+    await atBob.close();
     await world.settle();
-    expect(atBob.people.filter(({ online }) => online)).toMatchObject([{ me: true }]);
+    expect((await ann.node.group('home')).history).toMatchObject([{ data: 'platform 4' }]);
+  });
+
+  test('replicates once a member asks, and shows as online only when the app opens it', async () => {
+    const { world, ann, atBob } = await restarted(false, (home) => home.send('platform 4'));
+    const isOnline = (): boolean => atBob.people.find(({ me }) => !me)!.online;
+    await world.until(atBob.send('platform 5'));
+    await world.settle();
+    expect(atBob.history.at(-1)).toMatchObject({ reached: [ann.id] });
+    expect(isOnline()).toBe(false);
+    const home = await ann.node.group('home');
+    expect(home.history.at(-1)).toMatchObject({ data: 'platform 5', isNew: true });
+    await world.settle(1_000);
+    expect(isOnline()).toBe(true);
+    expect(home.people.every(({ online }) => online)).toBe(true);
+  });
+
+  test('serves a stored document to a member who asks', async () => {
+    const world = new Timed(3);
+    const [ann, bob, cat] = await world.group('Ann', 'Bob', 'Cat');
+    await cat.stop();
+    openDoc(ann.trip).getText('t').insert(0, 'eggs');
+    await world.settle();
+    for (const one of [ann, bob]) await one.stop();
+    await ann.start({}, false);
+    const text = openDoc((await cat.start()).trip).getText('t');
+    await world.settle();
+    expect(text.toString()).toBe('eggs');
   });
 });
 

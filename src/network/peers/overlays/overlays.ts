@@ -21,6 +21,7 @@ import type { AddressManager } from '../addresses/record-signing-and-persistence
 import type { NodeEvents } from '../diagnostic-events-for-apps.ts';
 import { connectPeer } from '../links/happy-eyeballs-dialer.ts';
 import { encodeMessage, MAX_OVERLAY_BYTES, UNKNOWN_TYPE } from '../wire/messages.ts';
+import { nameOf } from '../wire/blinded-topic-names.ts';
 import type { TopicNames } from '../wire/blinded-topic-names.ts';
 import {
   checkedContacts,
@@ -116,6 +117,8 @@ export class Overlays implements LocalSource {
   /** The class `TopicOverlay`, which is imported on demand. Undefined until {@link load} resolves. */
   #TopicOverlay: typeof TopicOverlay | undefined;
   #closed = false;
+  /** Called when a peer asks for a topic that is not open here, with a test of whether it is a given one. */
+  onDeclined: ((isTopic: (topic: string) => boolean) => void) | undefined;
 
   constructor(port: OverlaysPort) {
     this.#port = port;
@@ -318,6 +321,7 @@ export class Overlays implements LocalSource {
     const generation = 'generation' in message ? message.generation : 0;
     if (type === 'Join' || type === 'Neighbor') {
       const names = this.#declined.get(peer) ?? new Set();
+      if (!names.has(name)) this.onDeclined?.((topic) => nameOf(topic, peer, this.#port.self) === name);
       this.#declined.set(peer, names.add(name));
       keepNewest(names, MAX_DECLINED);
     }

@@ -1,0 +1,63 @@
+/**
+ * Starts the groups that the app has not opened: one whose outbox holds data, and one for which a peer asks. A group
+ * that has run since the node started is left alone, so the app's `close` is a pause. I/O adapter.
+ */
+import type { Clock } from '../../base/clock.ts';
+import type { SavedGroup } from '../invites/group-registry-agent.ts';
+import type { GroupRegistry } from '../invites/group-registry.ts';
+import { topicOf } from '../keys/group-credentials.ts';
+
+/** How long after its start a node leaves its time to the groups that the app opens, in ms (our choice). */
+const START_MS = 1_000;
+
+export class BackgroundGroups {
+  readonly #directory: Pick<GroupRegistry, 'groups'>;
+  readonly #clock: Clock;
+  readonly #replicate: (name: string) => Promise<void>;
+  readonly #started = new Set<string>();
+  readonly #due = new Set<string>();
+  readonly #topics = new WeakMap<SavedGroup, string>();
+  #state: 'waiting' | 'idle' | 'starting' | 'closed' = 'waiting';
+  #cancel: (() => void) | undefined;
+
+  constructor(directory: Pick<GroupRegistry, 'groups'>, clock: Clock, replicate: (name: string) => Promise<void>) {
+    [this.#directory, this.#clock, this.#replicate] = [directory, clock, replicate];
+  }
+
+  start(): void {
+    const { groups } = this.#directory;
+    for (const [name, { hasUnsent }] of groups) if (hasUnsent === true) this.#due.add(name);
+    if (groups.size === 0) this.#state = 'idle';
+    else this.#cancel = this.#clock.after(START_MS, () => void this.#startDue());
+  }
+
+  started(name: string): void {
+    this.#started.add(name);
+  }
+
+  /** @param isTopic whether the peer means the topic of that name */
+  asked(isTopic: (name: string) => boolean): void {
+    for (const [name, group] of this.#directory.groups) {
+      if (this.#started.has(name) || this.#due.has(name)) continue;
+      if (!this.#topics.has(group)) this.#topics.set(group, topicOf(group));
+      if (isTopic(this.#topics.get(group)!)) this.#due.add(name);
+    }
+    if (this.#state === 'idle') void this.#startDue();
+  }
+
+  close(): void {
+    this.#state = 'closed';
+    this.#cancel?.();
+    this.#due.clear();
+  }
+
+  async #startDue(): Promise<void> {
+    this.#state = 'starting';
+    for (const name of this.#due) {
+      // The app gets the error when it opens the group.
+      if (!this.#started.has(name) && this.#state === 'starting') await this.#replicate(name).catch(() => undefined);
+      this.#due.delete(name);
+    }
+    if (this.#state === 'starting') this.#state = 'idle';
+  }
+}
