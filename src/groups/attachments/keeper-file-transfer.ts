@@ -266,7 +266,8 @@ export class KeeperFiles {
       const verdicts = this.#verdicts.get(keeper.id)!;
       const isLacking = ({ name, isSentHere }: Wanted): boolean =>
         verdicts.get(name) === 'lacking' || (isSentHere && verdicts.get(name) === 'absent');
-      for (const { name, attachment } of this.#files) if (verdicts.get(name) === 'kept') this.#port.kept(attachment.file);
+      for (const { name, attachment } of this.#files)
+        if (verdicts.get(name) === 'kept') this.#port.kept(attachment.file);
       const notKept = this.#files.filter((one) => isLacking(one) && this.#matters(one)).map((one) => one.attachment);
       const hasAll = keeper.hasAll && this.#job(keeper.id) === undefined;
       return { ...keeper, hasAll, ...(notKept.length > 0 && { notKept }) };

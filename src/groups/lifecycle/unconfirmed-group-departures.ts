@@ -129,7 +129,7 @@ export class PendingLeaves {
   /** Deletes the messages, and waits while the files are needed. @returns `false` if the node closes first */
   async #offer(id: string, shell: GroupShell, files: FilesOfLeaver, giveUp$: Observable<boolean>): Promise<boolean> {
     await shell.command((core) => core.setRetention({ messages: 0, bytes: 0 }));
-    for (let checks = 0; files.isNeeded && checks < CHECKS_BEFORE_REJOINING; ) {
+    for (let checks = 0; files.isNeeded && checks < CHECKS_BEFORE_REJOINING;) {
       const end = await firstValueFrom(merge(giveUp$, after(this.#port.clock, FILES_MS)));
       if (typeof end === 'boolean') return end;
       checks = this.#rejoining.has(id) ? checks + 1 : 0;

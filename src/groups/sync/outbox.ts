@@ -119,7 +119,9 @@ export class Outbox {
   }
 
   get isEmpty(): boolean {
-    return (this.#last <= this.#confirmed && this.documents.all.size + this.files.all.size === 0) || !this.hasRecipients;
+    return (
+      (this.#last <= this.#confirmed && this.documents.all.size + this.files.all.size === 0) || !this.hasRecipients
+    );
   }
 
   /** Whether retention must spare this entry. */

@@ -90,8 +90,8 @@ test('an app hears of progress only when there is some', async () => {
     erasures: () => ({ files: [], done: () => undefined }),
     isTakenBack: () => false,
     opened: () => undefined,
- asked: () => undefined,
- deleted: () => undefined,
+    asked: () => undefined,
+    deleted: () => undefined,
   });
   const film = files.file({ file: LARGE, size: 5_000_000, name: 'film', type: 'video/mp4', key: 'k'.repeat(43) });
   const told: FileProgress[] = [];
