@@ -1,6 +1,6 @@
 /**
  * Pending leaves: groups that this device left while no member was reachable. Each runs on, hidden from the app, until
- * a member has the goodbye and the files of the outbox. Its messages are deleted as soon as a member or a keeper has them.
+ * a member has the goodbye and the unsent files. Its messages are deleted as soon as a member or a keeper has them.
  */
 import { filter, firstValueFrom, merge, ReplaySubject } from 'rxjs';
 import type { Observable } from 'rxjs';
