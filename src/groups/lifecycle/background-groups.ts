@@ -3,7 +3,7 @@
  * that has run since the node started is left alone, so the app's `close` is a pause. I/O adapter.
  */
 import type { Clock } from '../../base/clock.ts';
-import type { SavedGroup } from '../invites/group-registry-agent.ts';
+import type { Predecessor, SavedGroup } from '../invites/group-registry-agent.ts';
 import type { GroupRegistry } from '../invites/group-registry.ts';
 import { topicOf } from '../keys/group-credentials.ts';
 
@@ -16,7 +16,7 @@ export class BackgroundGroups {
   readonly #replicate: (name: string) => Promise<void>;
   readonly #started = new Set<string>();
   readonly #due = new Set<string>();
-  readonly #topics = new WeakMap<SavedGroup, string>();
+  readonly #topics = new WeakMap<SavedGroup, readonly string[]>();
   #state: 'waiting' | 'idle' | 'starting' | 'closed' = 'waiting';
   #cancel: (() => void) | undefined;
 
@@ -39,8 +39,8 @@ export class BackgroundGroups {
   asked(isTopic: (name: string) => boolean): void {
     for (const [name, group] of this.#directory.groups) {
       if (this.#started.has(name) || this.#due.has(name)) continue;
-      if (!this.#topics.has(group)) this.#topics.set(group, topicOf(group));
-      if (isTopic(this.#topics.get(group)!)) this.#due.add(name);
+      if (!this.#topics.has(group)) this.#topics.set(group, topicsOf(group));
+      if (this.#topics.get(group)!.some(isTopic)) this.#due.add(name);
     }
     if (this.#state === 'idle') void this.#startDue();
   }
@@ -60,4 +60,9 @@ export class BackgroundGroups {
     }
     if (this.#state === 'starting') this.#state = 'idle';
   }
+}
+
+/** A member who has missed an upgrade asks for an earlier topic. */
+function topicsOf(group: Predecessor): readonly string[] {
+  return [topicOf(group), ...(group.before === undefined ? [] : topicsOf(group.before))];
 }

@@ -4,6 +4,7 @@
  * the call is made.
  */
 import type { Device, Open } from './device.ts';
+import { DOCUMENTS_CONVERGE } from './documents.ts';
 import { ERASED } from './erasure.ts';
 import { appsConverge } from './group-apps.ts';
 import { statusHolds } from './status-checker.ts';
@@ -263,6 +264,22 @@ export const CHECKERS = {
           members.filter((one) => one.shared !== undefined && !mayStall(world, one)),
           itemsAt,
         );
+    },
+  },
+  documents: DOCUMENTS_CONVERGE,
+  'stored-replicates': { promise: 'A member gets the messages and documents of a node whose app has not opened the group' },
+  'unsent-stays': {
+    promise: 'A small `retention` evicts no message before another device has it',
+    *settled({ model, devices, opens }) {
+      // A second device or a keeper may be the one that confirms a message, and then evict it.
+      const [small, ...others] = devices.filter((one) => one.traits.keep !== undefined || one.wasFull);
+      if (others.length > 0 || devices.some((one) => model.wasCut(one) || one.isRestored || one.traits.isKeeper)) return;
+      for (const said of model.said.values()) {
+        if (said.by !== small || said.kind !== 'message' || said.takenBack || !model.stands(said)) continue;
+        for (const open of opens.filter((one) => one.isMember && one.groupModel === said.groupModel && showsAll(one)))
+          if (said.listed.includes(open.device) && !messagesIn(open, model).includes(said))
+            yield `${at(open)} lacks ${about(said)}`;
+      }
     },
   },
   'gossip-audience': {

@@ -1,5 +1,6 @@
 /** One computer of one person: its disk, and the node and the app that run on it. */
 import { hash } from 'node:crypto';
+import type * as Y from 'yjs';
 import { implementationOf } from '../../../../src/base/util/public-api-facade.ts';
 import type { GroupHandle } from '../../../../src/groups/api/group-handle.ts';
 import type { Group, GroupOptions } from '../../../../src/groups/group-types.ts';
@@ -44,6 +45,8 @@ export interface Open {
   /** The devices in `people`. */
   readonly listed: readonly Device[];
   shared?: { readonly set: SharedSet; changed(): void };
+  /** The Yjs documents that the app has open. */
+  readonly documents: Map<string, Y.Doc>;
   /** The wrapped app that runs in it. */
   running?: GroupApp | undefined;
 }
@@ -99,6 +102,8 @@ export class Device {
   readonly open = new Map<string, Open>();
   /** Groups that the app has closed, and leaves closed. */
   readonly closed = new Set<string>();
+  /** At its next start, the app opens none of the stored groups. */
+  opensNothing = false;
   /** Hidden groups that the app has opened. */
   readonly unhidden = new Set<string>();
   readonly #world: World;
@@ -181,6 +186,8 @@ export class Device {
     world.model.gossip.follow(this, this.node);
     this.node.events$.subscribe((event) => world.model.nodeEvent(this, event));
     this.node.me.devices$.subscribe((devices) => world.model.emitted(this, 'devices$', devices.length));
+    if (this.opensNothing) for (const name of this.node.groups) this.closed.add(name);
+    this.opensNothing = false;
     await this.openAll();
     await this.runTips();
   }
@@ -242,6 +249,7 @@ export class Device {
       name,
       group,
       handle,
+      documents: new Map(),
       get groupModel() {
         if (last?.topic !== shell().name) last = { topic: shell().name, groupModel: world.model.roomOf(shell(), this) };
         return last.groupModel;

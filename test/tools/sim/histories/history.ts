@@ -8,6 +8,7 @@ import type { ExemptionName } from './exemptions.ts';
 import { formOf } from './forms.ts';
 import type { Violation } from './model.ts';
 import { DEVICES } from './steps/devices.ts';
+import { DOCUMENTS } from './steps/documents.ts';
 import { FAULTS } from './steps/faults.ts';
 import { FRIENDS } from './steps/friends.ts';
 import { GROUP_APPS } from './steps/group-apps.ts';
@@ -20,7 +21,7 @@ import type { Kind } from './steps/step.ts';
 import { World } from './world.ts';
 
 const WEIGHTED = { ...MESSAGES, ...MEMBERS, ...DEVICES, ...FRIENDS, ...FAULTS, ...SETTLING };
-const KINDS = { ...WEIGHTED, ...GROUP_APPS, ...ROLES };
+const KINDS = { ...WEIGHTED, ...GROUP_APPS, ...DOCUMENTS, ...ROLES };
 type Kinds = typeof KINDS;
 type Name = keyof Kinds;
 
@@ -54,6 +55,8 @@ export interface History {
 const MIN_STEPS = 50;
 /** One history in nine runs an app in its groups, so that such apps meet every theme. */
 const hasGroupApps = (seed: number): boolean => seed % 9 === 4 || formOf(seed) !== undefined;
+/** One history in seven has Yjs documents, and nodes whose apps open no group. */
+const hasDocuments = (seed: number): boolean => seed % 7 === 4 && formOf(seed) === undefined;
 const PEOPLE = ['Ann', 'Bob', 'Cat', 'Dan'];
 const PAUSES_MS: readonly (readonly number[])[] = [
   [0, 0, 40, 300],
@@ -63,7 +66,9 @@ const PAUSES_MS: readonly (readonly number[])[] = [
 /** Without these, little else can happen. */
 const BASICS: readonly string[] = ['send', 'open', 'join', 'start', 'freeDisk'];
 
-const ROLE_STEPS = Object.entries(ROLES).flatMap(([name, { weight }]) => Array<Name>(weight).fill(name as Name));
+const byWeight = (kinds: Readonly<Record<string, { readonly weight: number }>>): readonly Name[] =>
+  Object.entries(kinds).flatMap(([name, { weight }]) => Array<Name>(weight).fill(name as Name));
+const [ROLE_STEPS, DOCUMENT_STEPS] = [byWeight(ROLES), byWeight(DOCUMENTS)];
 
 /** What a history is mostly about. Its lists are what it draws from, in place of the usual ones. */
 interface Theme {
@@ -211,6 +216,7 @@ function* draw(world: World, done: readonly Step[]): Iterable<Step> {
   };
   const apps = hasGroupApps(world.seed) ? new Picker(world, seededRandom(`apps ${world.seed}`)) : undefined;
   const roles = hasRoles(world.seed) ? new Picker(world, seededRandom(`roles ${world.seed}`)) : undefined;
+  const documents = hasDocuments(world.seed) ? new Picker(world, seededRandom(`documents ${world.seed}`)) : undefined;
   if (apps !== undefined) yield* drawn('runInGroups', apps);
   yield* opening(picker, theme);
   if (roles?.oneIn(world.protocol === 2 ? 4 : 2) === true) yield* changeOfRoles(roles, 2);
@@ -221,6 +227,7 @@ function* draw(world: World, done: readonly Step[]): Iterable<Step> {
     let left = (picker.below(2 ** 30) / 2 ** 30) * total;
     yield* drawn(weights.find(([, weight]) => (left -= weight) < 0)![0]);
     if (apps?.oneIn(3) === true) yield* drawn(apps.oneIn(6) ? 'restartInGroup' : 'callInGroup', apps);
+    if (documents?.oneIn(2) === true) yield* drawn(documents.pick(DOCUMENT_STEPS)!, documents);
     if (roles?.oneIn(10) === true) yield* changeOfRoles(roles, 8);
   }
   if (world.isApart || 'absence' in theme.favours || picker.oneIn(6)) yield* drawn('takeTurns');

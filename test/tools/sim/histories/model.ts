@@ -100,11 +100,15 @@ export interface Said extends Act {
   readonly hasRoles: boolean;
   /** The bars that its author had heard of. */
   readonly bars: readonly Bar[];
+  /** The devices that its author took for members. */
+  readonly listed: readonly Device[];
   /** The messages that its author had. */
   readonly after: readonly Said[];
   /** Of an edit, the message. */
   original?: Said;
   takenBack?: Act;
+  /** Of a change of a document, the document's name. */
+  document?: string;
   /** The step since which the key that sealed it was in use. */
   keySince?: number;
   photo?: { readonly attachment: Attachment; readonly bytes: Buffer };
@@ -247,6 +251,7 @@ export class Model {
       isByReader: group.people.some(({ me, role }) => me && role === 'reader'),
       bars: groupModel.bars.filter((bar) => this.hasHeard(open, bar)),
       after: group.history.flatMap((message) => this.messageOf(message) ?? []),
+      listed: open.listed,
       keptAt: new Map(),
     };
     this.said.set(said.token, (this.#lastSaid = said));

@@ -15,7 +15,7 @@ const ROUNDS = 5;
 /** Members replace a key that nobody has within twenty minutes. */
 const LONG_MS = 21 * MINUTE;
 
-function mendAll(world: World, isApart: boolean): void {
+export function mendAll(world: World, isApart: boolean): void {
   for (const device of world.devices) {
     Object.assign(device.disk, { isFull: false, crash: undefined });
     device.island = 0;
