@@ -156,7 +156,8 @@ describe('a group that the app does not open after a restart', () => {
     const { world, ann, atBob } = await restarted(false, (home) => home.send('platform 4'));
     const isOnline = (): boolean => atBob.people.find(({ me }) => !me)!.online;
     await world.until(atBob.send('platform 5'));
-    await world.settle();
+    // Bob has to dial again, and the `hello` of the new link counts as one heartbeat.
+    await world.settle(120_000);
     expect(atBob.history.at(-1)).toMatchObject({ reached: [ann.id] });
     expect(isOnline()).toBe(false);
     const home = await ann.node.group('home');

@@ -120,7 +120,7 @@ describe('a friend who is not in the group', () => {
     expect(ann.reach.offline).toMatch(/^Your friends only get your messages while somebody who has them is online\./);
     await befriend(await friends.node('Cat'), ann);
     await hers.send('hello');
-    await hasAll(hers);
+    await next(hers.keepers$, ([keeper]) => keeper?.hasAll === true && keeper.unusedBy === undefined);
     expect(hers.keepers[0]!.name).toBe('Cat');
     expect(ann.reach.offline).toBe("Cat's computer keeps your messages. You can go offline.");
   });
@@ -152,7 +152,7 @@ describe('a friend who is not in the group', () => {
     await hers.send('hello');
     const dan = await friends.node('Dan');
     await befriend(dan, ann);
-    await hasAll(hers);
+    await next(hers.keepers$, ([keeper]) => keeper?.hasAll === true && keeper.unusedBy === undefined);
     expect(hers.keepers).toEqual([{ id: dan.id, name: 'Dan', hasAll: true }]);
   });
 });

@@ -267,13 +267,16 @@ export const CHECKERS = {
     },
   },
   documents: DOCUMENTS_CONVERGE,
-  'stored-replicates': { promise: 'A member gets the messages and documents of a node whose app has not opened the group' },
+  'stored-replicates': {
+    promise: 'A member gets the messages and documents of a node whose app has not opened the group',
+  },
   'unsent-stays': {
     promise: 'A small `retention` evicts no message before another device has it',
     *settled({ model, devices, opens }) {
       // A second device or a keeper may be the one that confirms a message, and then evict it.
       const [small, ...others] = devices.filter((one) => one.traits.keep !== undefined || one.wasFull);
-      if (others.length > 0 || devices.some((one) => model.wasCut(one) || one.isRestored || one.traits.isKeeper)) return;
+      if (others.length > 0 || devices.some((one) => model.wasCut(one) || one.isRestored || one.traits.isKeeper))
+        return;
       for (const said of model.said.values()) {
         if (said.by !== small || said.kind !== 'message' || said.takenBack || !model.stands(said)) continue;
         for (const open of opens.filter((one) => one.isMember && one.groupModel === said.groupModel && showsAll(one)))

@@ -39,7 +39,8 @@ export function changesBy({ model }: World, members: readonly Open[], name: stri
 }
 
 export const DOCUMENTS_CONVERGE: Checker = {
-  promise: 'Members who open a document end up with the same content. It has each saved change, also if its author has it closed',
+  promise:
+    'Members who open a document end up with the same content. It has each saved change, also if its author has it closed',
   *settled(world) {
     for (const all of membersByGroup(world))
       for (const name of DOCUMENT_NAMES) {
@@ -48,7 +49,8 @@ export const DOCUMENTS_CONVERGE: Checker = {
         yield* differences(viewers, ({ documents }) => String(tokensIn(documents.get(name)!)));
         for (const open of viewers)
           for (const said of changesBy(world, members, name))
-            if (!tokensIn(open.documents.get(name)!).includes(said.token)) yield `${at(open)} lacks ${about(said)} in ${name}`;
+            if (!tokensIn(open.documents.get(name)!).includes(said.token))
+              yield `${at(open)} lacks ${about(said)} in ${name}`;
       }
   },
 };

@@ -24,9 +24,9 @@ async function readAlone(world: World, open: Open, name: string): Promise<false 
   const { model } = world;
   const { device, groupModel } = open;
   if (!open.isMember || !isUntroubled(world, open)) return false;
-  const others = [...membersByGroup(world)].find((members) => members.includes(open))!.filter(
-    (other) => open.listed.includes(other.device) && other.listed.includes(device),
-  );
+  const others = [...membersByGroup(world)]
+    .find((members) => members.includes(open))!
+    .filter((other) => open.listed.includes(other.device) && other.listed.includes(device));
   const changes = changesBy(world, others, name);
   const messages = others.flatMap((other) =>
     messagesIn(other, model).filter((said) => said.by === other.device && said.groupModel === groupModel),
@@ -54,7 +54,8 @@ async function readAlone(world: World, open: Open, name: string): Promise<false 
 export const DOCUMENTS = {
   writeDocument: inGroup(
     8,
-    (picker) => picker.inGroup(() => ({ ...named(picker), n: FIRST_NUMBER + picker.number(), closes: picker.oneIn(2) })),
+    (picker) =>
+      picker.inGroup(() => ({ ...named(picker), n: FIRST_NUMBER + picker.number(), closes: picker.oneIn(2) })),
     async (world, open, { name, n, closes }) => {
       // A reader's `Y.Doc` withholds all that follows such a change (docs/known-issues.md).
       if (open.group.people.some(({ me, role }) => me && role === 'reader')) return false;
