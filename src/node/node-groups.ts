@@ -58,8 +58,8 @@ export class NodeGroups implements GroupsPart {
     const port = this.#portOf(pals, invites);
     this.manager = new GroupManager(port);
     await this.manager.start(dir === undefined ? undefined : await folderId(dir));
-    peers.overlays.onDeclined = (isTopic) =>
-      this.manager.running.background.asked((name) => isTopic(topicOf(options.network, name)));
+    const { background } = this.manager.running;
+    peers.overlays.onDeclined = (isTopic) => background.asked((name) => isTopic(topicOf(options.network, name)));
     this.me = new MeHandle(port, {
       directory: this.manager.directory,
       running: this.manager.running,
