@@ -183,6 +183,11 @@ const ELSEWHERE = {
     'Those that wait for one device': 'groups/keepers/server/open-keeper-policy.ts MAX_WAITING',
     'Those of one writer': 'groups/keepers/server/open-keeper-policy.ts OPEN_MAILBOX_LIMITS.maxWritten',
     'Time after which it deletes a sealed box': 'groups/keepers/server/open-keeper-policy.ts OPEN_BOX_MS',
+    'Requests of one IP address that it serves at once. Others wait.':
+      'network/peers/wire/fair-requests.ts MAX_IN_PROGRESS',
+    'Unanswered requests and open subscriptions of one IP address':
+      'network/peers/wire/fair-requests.ts MAX_RANGE_BYTES',
+    'Size that it adds for each of those': 'network/peers/wire/fair-requests.ts REQUEST_BYTES',
     'Friends whom a group asks to be keepers': 'groups/keepers/client/keeper-selection.ts MAX_ASKED',
     'Keepers for one group. A device uploads to no further one that lacks data of the group.':
       'groups/keepers/client/keeper-sync.ts MAX_KEEPERS',

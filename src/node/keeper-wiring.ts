@@ -38,6 +38,7 @@ export async function runKeepers(
     storeForAnybody === undefined
       ? keeperOn(store, { isFriend: (peer) => peers.isPal(peer), devicesOf, about })
       : keeperForAnybody(store, storeForAnybody, { about, rangeOf: (peer) => peers.links.rangeOf(peer) });
+  if (storeForAnybody !== undefined) peers.queueFairly(registry.topic);
   await run(KEEPER, keeper);
   if (keep) await run(MEMBERS, keeperForMembers(store, stores));
 }

@@ -53,6 +53,8 @@ import type { PalLinkStatus } from './connections/pal-link-status.ts';
 import { ConnectionManager } from './connections/connection-manager.ts';
 import { UNKNOWN_TYPE } from './wire/messages.ts';
 import { BulkTransfers } from './wire/bulk-transfers.ts';
+import { FairRequests } from './wire/fair-requests.ts';
+import type { RequestHandler } from './wire/fair-requests.ts';
 import { MessageRouter } from './wire/router.ts';
 import { TopicNames } from './wire/blinded-topic-names.ts';
 
@@ -128,6 +130,7 @@ export class NetworkLayer {
    * Addresses that other peers gave for a peer without its signature, by that peer's id. They are only hints for dials.
    */
   readonly #addressHints = new Map<PeerId, readonly string[]>();
+  readonly #fairTopics = new Map<string | undefined, FairRequests>();
   #discovers: boolean;
   #stopStun: () => void = () => undefined;
 
@@ -431,6 +434,11 @@ export class NetworkLayer {
     return () => releases.forEach((release) => release());
   }
 
+  /** Shares the agent at this topic fairly between IP address ranges. */
+  queueFairly(topic: string): void {
+    this.#fairTopics.set(topic, new FairRequests(this.#options.host, (peer) => this.#links.rangeOf(peer)));
+  }
+
   /** Changes whether this node dials strangers that other peers introduce. */
   discover(isOn: boolean): void {
     this.#discovers = isOn;
@@ -646,9 +654,12 @@ export class NetworkLayer {
         // Handle this subscription request only after the agent that manages the friend graph has processed its queued
         // events. The peer may have just sent a `hey` that makes it a mutual pal, and only then may it be allowed to
         // subscribe.
-        host.after('pals', () => host.watched(topic(), subscriber, answer));
+        host.after('pals', () => {
+          const read = topic();
+          this.#handlerOf(read).watched(read, subscriber, answer);
+        });
       },
-      poked: (topic, src, mark, payload, answer) => host.poked(topic, src, mark, payload, answer),
+      poked: (topic, src, mark, payload, answer) => this.#handlerOf(topic).poked(topic, src, mark, payload, answer),
       unknown: (peer, bytes) => {
         if (this.overlays.admits(peer, bytes)) events.count({ type: 'ignored', peer, reason: UNKNOWN_TYPE });
       },
@@ -659,6 +670,10 @@ export class NetworkLayer {
       },
       barrier: (done) => host.barrier(done),
     });
+  }
+
+  #handlerOf(topic: string | undefined): RequestHandler {
+    return this.#fairTopics.get(topic) ?? this.#options.host;
   }
 
   #recordRenewed(record: Uint8Array): void {

@@ -41,6 +41,7 @@ export class Subscriber {
   #waiting: OutgoingFact[] = [];
   #endings: ((how: Ending) => void)[] = [];
   #ending: Ending = 'left';
+  #afterBacklog: (() => void) | undefined;
   /**
    * A token for the run of the agent that accepted the subscription. If the agent has restarted since, the token
    * differs, and its `onLeave` is not called.
@@ -88,7 +89,20 @@ export class Subscriber {
     let sent = 0;
     while (sent < this.#waiting.length && this.sink.fact(this.#waiting[sent]!) !== 'slow-reader') sent += 1;
     for (const fact of this.#waiting.splice(0, sent)) this.#backlog.remove(fact);
+    if (this.#waiting.length === 0) this.#backlogGone();
     this.onDrained();
+  }
+
+  /** Calls back once no fact waits for the link, or the subscription has ended. One caller at a time. */
+  afterBacklog(done: () => void): void {
+    if (this.#waiting.length === 0) done();
+    else this.#afterBacklog = done;
+  }
+
+  #backlogGone(): void {
+    const done = this.#afterBacklog;
+    this.#afterBacklog = undefined;
+    done?.();
   }
 
   /** Opens the subscription once the agent has accepted it. Does nothing if it ended meanwhile. */
@@ -123,6 +137,7 @@ export class Subscriber {
     if (this.#state === 'ended') return;
     this.#state = 'ended';
     for (const fact of this.#waiting.splice(0)) this.#backlog.remove(fact);
+    this.#backlogGone();
     this.#ending = how;
     if (kickReason !== undefined) this.sink.kicked(kickReason);
     for (const ending of this.#endings.splice(0)) ending(how);

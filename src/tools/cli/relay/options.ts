@@ -71,6 +71,9 @@ export function relayConfig(given: RelayOptions): RelayConfig {
       maxCallsPerCallee: given.maxCircuitsPerUser,
       maxCarriedBytesPerSecond: given.maxRate * KIB,
       maxCarriedBufferedBytes: 64 * KIB,
+      // One address can hold hundreds of links, and read from none.
+      maxBufferedBytes: 128 * KIB,
+      maxStalledBytes: 256 * KIB,
       maxHalfOpen: MAX_HALF_OPEN,
       maxHalfOpenPerPrefix: 64,
     },
