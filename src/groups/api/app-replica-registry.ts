@@ -13,10 +13,7 @@ const DELTA_BYTES: number = 64 * 1024;
 
 export class AppReplicaRegistry {
   readonly all: Map<string, Replica> = new Map<string, Replica>();
-  /**
-   * The replicas that the app has passed to `group.share`, and that have yet to be registered with the group's core for
-   * anti-entropy, by name. They are registered together in a microtask.
-   */
+  /** The replicas that wait for the next batch. */
   readonly #next = new Map<string, Replica>();
   readonly #command: (run: (core: GroupCore) => void) => Promise<void>;
   #shared: Promise<void> | undefined;
@@ -30,8 +27,7 @@ export class AppReplicaRegistry {
     expectMethods('replica', replica, `an object with the methods ${REPLICA.join(', ')}`, ...REPLICA);
     this.all.set(name, replica);
     this.#next.set(name, replica);
-    // Wait for a microtask, and then register all newly shared replicas with the core in one command, since an app may
-    // open a thousand Yjs documents when it starts.
+    // The calls of one microtask share a command: an app may open a thousand documents when it starts.
     this.#shared ??= Promise.resolve().then(() => this.#shareAll());
     this.#shared.catch(() => undefined);
     const stop = (): void => {
@@ -43,10 +39,7 @@ export class AppReplicaRegistry {
     return Object.assign(stop, { changed: () => this.#try((core) => core.changed(name)) });
   }
 
-  /**
-   * Resolves once every replica that the app has shared so far, such as a Yjs document, is registered with the group's
-   * state machine for anti-entropy.
-   */
+  /** Resolves once the core knows every replica that was passed to {@link share}. */
   whenShared(): Promise<void> {
     return this.#shared ?? this.#command(() => undefined);
   }
@@ -58,9 +51,7 @@ export class AppReplicaRegistry {
     return this.#command((core) => core.share(replicas));
   }
 
-  /**
-   * Calls `run` with the group's core, as one event of that core. A failure is ignored, since the group may be closing.
-   */
+  /** Runs a command, and ignores its failure, since the group may be closing. */
   #try(run: (core: GroupCore) => void): void {
     this.#command(run).catch(() => undefined);
   }

@@ -11,15 +11,9 @@ import type { PastMembership } from '../membership/membership-log.ts';
 
 /** A resource that depends on a group, such as an open document of `hearsay/yjs`. */
 export interface Companion {
-  /**
-   * Called on a resource that depends on the group, such as an open document, before the group closes. Resolves once
-   * the resource's changes are on disk, or the failure to save them was reported.
-   */
+  /** Called before the group closes. Resolves once everything is on disk, or its failure was reported. */
   finish(): Promise<void>;
-  /**
-   * Tells a resource that depends on the group, such as an open document, to read its saved values again. They may have
-   * changed, because they were replaced, or reloaded from disk after a failure.
-   */
+  /** Called when the group's saved values may differ: they were replaced, or read again after a failure. */
   restored(): void;
 }
 
@@ -40,30 +34,16 @@ export interface HandlePort {
   readonly keepers: KeeperRegistry;
   /** Makes a link to the group that any member can honour. The group of a user's devices has no invites. */
   linkForAnyMember?(options: LinkOptions): Promise<string>;
-  /**
-   * Tells the node that the group has begun to close. The group has closed once `closing` resolves; if `closing`
-   * rejects, the group stays open.
-   */
+  /** Reports that the group closes. It has closed once the promise resolves; if it rejects, the group stays open. */
   closes(closing: Promise<void>): void;
   /** Tells the node that the user is leaving the named group, and which of the user's devices are leaving. */
   leaves(name: string, devices: readonly PeerId[]): Promise<void>;
-  /**
-   * Whether this device has accepted an invite link to a group that it already knew, as when it rejoins after a
-   * removal, and has not yet seen the membership statement that admits it again.
-   */
+  /** Whether the user has accepted a link to the group, and the grant may not have arrived. */
   isAwaited(name: string): boolean;
-  /**
-   * Saves what this device needs if it ever rejoins a group that it is leaving: its signed goodbyes, and its last
-   * sequence number and Lamport timestamp.
-   */
+  /** Saves the record of this device's membership, after it has signed its goodbye. */
   remembers(name: string, past: PastMembership): Promise<void>;
-  /**
-   * Upgrades the group to the given protocol version, unless it has reached that version. The app's handle stays valid.
-   */
+  /** Upgrades the group to this protocol version, in the same handle, unless it has reached that version. */
   moves(version: number): Promise<void>;
-  /**
-   * Tells the node that this device has left the group for good.
-   * @param isHeard `false` if the goodbye has yet to reach anybody
-   */
+  /** Reports that the group was left for good. @param isHeard `false` if the goodbye has yet to reach anybody */
   left(name: string, isHeard: boolean): Promise<void>;
 }

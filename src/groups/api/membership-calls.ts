@@ -66,16 +66,12 @@ export class MembershipCalls {
 
   async uninvite(link?: string): Promise<void> {
     const group = this.#group;
-    // Before revoking all invite links, catch up with the online members, to learn of the links that the user's other
-    // devices have made. Do so even if no other device is known, since one may have been restored from a backup.
+    // Catch up first, to learn of the links of the user's other devices, also of an unknown, restored one.
     if (link === undefined) await group.departures.unheard(() => [], true);
     await this.#port.invites.revoke(link, { group: group.name });
   }
 
-  /**
-   * Removes a person or a device from the group, for the public `Group.remove`.
-   * @param id of a person, or of one of this user's devices
-   */
+  /** `id` is that of a person, or of one of this user's devices. */
   async remove(id: PeerId, options?: Parameters<Group['remove']>[1]): Promise<void> {
     const [group, { our, invites }] = [this.#group, this.#port];
     const { now, unfriend } = flagsOf(options, { now: true, unfriend: false });
@@ -104,10 +100,7 @@ export class MembershipCalls {
     await this.#port.moves(protocol.successor);
   }
 
-  /**
-   * Upgrades the group to the newest protocol version. A group of v1 moves to v2 first, since members who run release
-   * 9ff840f can follow it only as far as v2.
-   */
+  /** Upgrades to the newest protocol. A group of v1 goes by way of v2, where release 9ff840f looks for it. */
   async upgrade(): Promise<void> {
     const group = this.#group;
     if (group.protocol.isNewest) return;

@@ -2,10 +2,7 @@
 import { HearsayError } from '../../base/errors.ts';
 import type { ErrorCode } from '../../base/errors.ts';
 
-/**
- * Maps each reason for which a group's core may refuse a command to the code and message of the error that the app
- * gets. In a message, `$` is a placeholder for the group's name.
- */
+/** The error code and message for each reason. `$` stands for the name of the group. */
 export type Refusals = Readonly<Record<string, readonly [ErrorCode, string]>>;
 
 const REFUSALS: Refusals = {
@@ -34,13 +31,7 @@ const REFUSALS: Refusals = {
   ],
 };
 
-/**
- * Makes the error that an app gets when a group refuses one of its calls.
- * @param reason the code that the group's core gave for refusing, such as `not-a-member`
- * @param name the group's local name, for the error message
- * @param own error codes and messages by reason, such as those specific to the group's protocol version. They take
- *   precedence over the defaults in this file
- */
+/** The error for a refusal by the core. `own` has the texts of the group's protocol version, which take precedence. */
 export function refusalOf(reason: string, name: string, own?: Refusals): HearsayError {
   const [code, message] = own?.[reason] ?? REFUSALS[reason] ?? ['HEARSAY_REFUSED', `The group "$" refused: ${reason}.`];
   return new HearsayError(code, { field: 'group', message: message.replace('$', () => name), value: reason });

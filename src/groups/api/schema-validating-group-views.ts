@@ -14,13 +14,8 @@ import { compareOutputs } from '../../marks/deep-equality-of-parsed-values.ts';
 import type { Group } from '../group-types.ts';
 
 /**
- * Bounds the memory that an app can use up by opening a group with ever new schemas (our choice). Each schema gets a
- * facade, a `Group` object whose `send` validates by it, and schemas of equal structure can share one. The bound
- * applies to each of:
- * - the schemas that share one facade;
- * - the distinct schema structures that are cached;
- * - the separate facades for schemas of equal structure that contain functions. Beyond it, such schemas are assumed to
- *   come from a React render loop, and share a facade.
+ * Bounds three counts (our choice): the schemas that share a facade, the cached fingerprints, and the schemas with
+ * equal code that get a facade each before they are taken for a render loop.
  */
 const MAX_SCHEMAS = 16;
 
@@ -32,12 +27,7 @@ interface Writer {
 interface SharedFacade {
   readonly facade: Group;
   readonly schemas: Schema[];
-  /**
-   * `node.group` returns a `Group` object that validates messages against the app's schema. Schemas with the same
-   * structure normally share one such object, but a schema that contains functions gets its own, since the functions
-   * may behave differently. This counts the objects created so far for one structure, so that their number can be
-   * limited.
-   */
+  /** The number of facades so far for schemas with this fingerprint. */
   readonly count: number;
 }
 
@@ -47,11 +37,8 @@ export class SchemaValidatingGroupViews {
   #latest: Group | undefined;
 
   /**
-   * Returns a `Group` object whose `send` and `edit` validate their data against the given schema. Without a schema, it
-   * returns the same object as the previous call, or `first` if there was none.
-   * @param writer the group's handle, which does the sending
-   * @param first the handle's original `Group` object. The first time that a schema is given, the validating methods
-   *   are set on this object. Objects for later schemas are derived from it
+   * The facade for a schema, or without one the latest facade.
+   * @param first the existing facade of `writer`, which takes the first schema
    */
   for(writer: Writer, first: Group, schema: Schema | undefined): Group {
     if (schema === undefined) return this.#latest ?? first;
@@ -61,9 +48,7 @@ export class SchemaValidatingGroupViews {
   #add(writer: Writer, first: Group, schema: Schema): Group {
     const { look, hasCode } = fingerprintOf(schema);
     let shared = this.#byFingerprint.get(look);
-    // Callers of `node.group` get a `Group` object that validates outgoing messages by their schema. Schemas with the
-    // same structure normally share one such object. A schema that contains functions gets its own, up to `MAX_SCHEMAS`
-    // objects for one structure, because functions with equal source text may close over different values.
+    // Equal code says nothing of the values that it closes over.
     if (shared === undefined || shared.schemas.length >= MAX_SCHEMAS || (hasCode && shared.count < MAX_SCHEMAS)) {
       const schemas: Schema[] = [];
       const own: Pick<Group, 'send' | 'edit'> = {
@@ -80,12 +65,7 @@ export class SchemaValidatingGroupViews {
   }
 }
 
-/**
- * An app may open a group several times with separate schema objects of equal structure, and get the same `Group`
- * object back. It is then unknown which of those schemas applies to a `send` or an `edit`, so this runs them all on the
- * outgoing data.
- * @returns the first schema if none of the others gives a different result, or else a schema that rejects the data
- */
+/** @returns the first schema if all would send the same, or else a schema that refuses the data */
 function guardOf([first, ...others]: readonly Schema[], data: unknown): Schema {
   const sentBy = (schema: Schema): unknown => {
     try {
@@ -101,26 +81,18 @@ function guardOf([first, ...others]: readonly Schema[], data: unknown): Schema {
   return { '~standard': { version: 1, vendor: '', validate: () => ({ issues }) } };
 }
 
-/**
- * Computes a fingerprint of a validation schema (`look`), which is equal for schemas of equal structure. `hasCode` is
- * true if the schema may contain functions, such as custom checks. Two such schemas can have the same fingerprint and
- * yet accept different values.
- */
+/** A text that is equal for schemas of equal structure, and whether the schema includes functions. */
 function fingerprintOf(schema: Schema): { readonly look: unknown; readonly hasCode: boolean } {
   const seen = new Map<unknown, number>();
-  // Only zod 4, whose schemas have the property `_zod`, is known to expose a schema's whole behaviour as data. Assume
-  // that a schema of any other library contains functions.
+  // Only zod 4 is known to describe all that a schema does.
   let hasCode = !('_zod' in schema);
   const shown = (key: string, given: unknown): unknown => {
-    // Replace each part of the schema by the data that define it. zod 4 has them in `_zod.def`, for each schema and
-    // check. zod 3 returns the fields of an object schema from a function named `shape`.
+    // zod 4 describes each schema and each check here. zod 3 has the fields behind a function.
     const value: unknown =
       key === 'shape' && typeof given === 'function'
         ? (given as () => unknown)()
         : ((given as { _zod?: { def: unknown } } | undefined)?._zod?.def ?? given);
-    // Record whether the schema contains functions, since two such schemas can have the same structure and yet validate
-    // differently. A field's default value is treated like a function, because it may be computed anew at each access.
-    // As the default may thus vary, it is also left out of the JSON text by which schemas are compared.
+    // A default value may be computed anew at each access, so it is left out.
     hasCode ||= typeof value === 'function' || value === 'custom' || key === 'defaultValue';
     if (key === 'defaultValue') return 0;
     if (typeof value !== 'object' || value === null || value instanceof RegExp) return typeof value + String(value);

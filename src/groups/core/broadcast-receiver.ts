@@ -25,21 +25,14 @@ export interface BroadcastsPort {
 
 export class BroadcastReceiver {
   readonly #port: BroadcastsPort;
-  /**
-   * True once a broadcast came with an unknown group key or author. The core resets the flag when it asks the
-   * neighbours for the messages that it has missed.
-   */
+  /** True once a broadcast came with an unknown key or author. The core resets it when it asks the neighbours. */
   isBehind = false;
 
   constructor(port: BroadcastsPort) {
     this.#port = port;
   }
 
-  /**
-   * Verifies the signature of an incoming group message asynchronously, ahead of time. When the message is then passed
-   * to {@link receive}, which is synchronous, its signature check reuses the result. This call does not change the
-   * group's state.
-   */
+  /** Pre-verifies the signature of a broadcast that {@link receive} gets next. Changes no state. */
   async preverify(mark: GossipMark, sealed: Uint8Array, from: PeerId): Promise<void> {
     const bytes = this.#port.ring.open(mark, sealed);
     if (bytes === undefined || (mark === 'now' && authorOf(bytes) === from)) return;
@@ -58,11 +51,7 @@ export class BroadcastReceiver {
     return mark === 'said' ? this.#take(this.#port.read([bytes])[0]) : this.#port.ephemeral(bytes, from);
   }
 
-  /**
-   * Decrypts, verifies and stores the group messages of one frame as a batch. This can save signature checks: if a
-   * message contains the hash of its author's previous message, verifying its signature authenticates that one, too.
-   * @returns whether each message may be forwarded
-   */
+  /** Reads a frame's messages as a batch: one signature proves a hash chain. @returns whether each may be forwarded */
   receiveBatch(run: readonly (Uint8Array | undefined)[]): readonly boolean[] {
     const opened = run.map((sealed) => sealed && this.#open('said', sealed));
     const list = opened.filter((bytes) => bytes !== undefined);
@@ -72,8 +61,7 @@ export class BroadcastReceiver {
 
   #open(mark: GossipMark, sealed: Uint8Array): Uint8Array | undefined {
     const bytes = this.#port.ring.open(mark, sealed);
-    // If the broadcast cannot be decrypted, this device may have missed a rotation of the group key, so note that it
-    // has to catch up. Once it has the new key, anti-entropy recovers the message.
+    // The group key may have rotated. Once the new key is here, anti-entropy recovers the message.
     this.isBehind ||= bytes === undefined;
     return bytes;
   }
@@ -81,8 +69,7 @@ export class BroadcastReceiver {
   #take(entry: Entry | undefined): boolean {
     if (entry === undefined) return false;
     const author = this.#port.members.members.get(entry.author);
-    // An unknown author may be a new member whose grant has not arrived yet, so note that this device has to catch up.
-    // Once it has the grant, anti-entropy recovers the message.
+    // The author may be a new member. Once its grant is here, anti-entropy recovers the message.
     if (author === undefined) return (this.isBehind = true);
     this.#port.take(entry);
     return entry.number <= author.upTo;

@@ -4,10 +4,7 @@
  */
 import type { GroupCore } from './group-core.ts';
 
-/**
- * The most commands, such as sending a message, that a group's core runs as one event and saves together (our choice).
- * Signing this many messages takes about 50 ms.
- */
+/** The most commands in one event (our choice: four blocks of messages, and 50 ms of signing). */
 const MAX_BATCH = 1_024;
 
 type Run = (core: GroupCore) => void;
@@ -15,11 +12,7 @@ type Run = (core: GroupCore) => void;
 export type CommandAnswer = (refused?: string, error?: Error) => void;
 
 export interface CommandCommitBatcherPort {
-  /**
-   * Runs a batch of commands as one event of the group's core.
-   * @param count the number of commands in the batch
-   * @returns `false` if the event failed before its commit. Then `answer` is not called
-   */
+  /** Runs one event for `count` commands. If it fails before its commit, returns `false` and does not call `answer`. */
   tryAll(run: Run, answer: CommandAnswer, count: number): boolean;
   runOne(run: Run, answer: CommandAnswer): void;
 }
@@ -32,20 +25,14 @@ export class CommandCommitBatcher {
     this.#port = port;
   }
 
-  /**
-   * Queues a command for the next batch.
-   * @param run runs a second time, alone, if the batch fails. Only the effects of its last run count
-   */
+  /** Queues a command for the next batch. @param run may run twice, and only its last run counts */
   add(run: Run, answer: CommandAnswer): void {
     const count = this.#waiting.push({ run, answer });
     if (count === 1) queueMicrotask(() => this.flush());
     else if (count === MAX_BATCH) this.flush();
   }
 
-  /**
-   * Runs the app's queued commands, such as sending a message, on the group's core now. Call it before giving the core
-   * any other event, so that the event does not overtake commands that were issued earlier.
-   */
+  /** Runs the queued commands. Call it ahead of every other event, so that events keep the order of their calls. */
   flush(): void {
     const all = this.#waiting;
     if (all.length === 0) return;

@@ -5,10 +5,7 @@ import type { EventOutcome } from './event-outcome.ts';
 export class EffectCollector {
   /** The wall clock when the event began, in ms since 1970. */
   nowMs: number;
-  /**
-   * The effects, such as writes and outgoing messages, that the group's core has produced while handling its latest
-   * event. They stay readable after that event, until {@link begin} clears them for the next one.
-   */
+  /** Set by {@link begin}, and left in place until the next event begins. */
   outcome!: EventOutcome;
 
   constructor(nowMs: number) {
@@ -25,11 +22,7 @@ export class EffectCollector {
     this.outcome.saves.push([key, value]);
   }
 
-  /**
-   * Rejects the event that the group's state machine is handling, such as a command that the user may not give. All
-   * effects of that event are discarded: nothing is saved or sent. If this is called more than once in an event, only
-   * the first reason is reported.
-   */
+  /** Refuses the whole event. The first reason counts. */
   refuse(reason: string): void {
     this.outcome.refused ??= reason;
   }

@@ -15,10 +15,7 @@ export interface KnownPerson {
   readonly devices: readonly PeerId[];
   /** Those devices of this current or former member that are still in the group. */
   readonly inside: readonly PeerId[];
-  /**
-   * The devices of this person that once belonged to another person: they were removed from the group, and then
-   * admitted again as this person's.
-   */
+  /** The devices that belonged to another person before. */
   readonly reassigned?: readonly Member[];
 }
 
@@ -36,9 +33,7 @@ export type GroupUpdate =
   | ({
       readonly type: 'all';
       readonly entries: readonly Entry[];
-      /**
-       * The stored entries that are void, because their author had the role `reader`. The field `entries` omits them.
-       */
+      /** The stored entries that `entries` omits because they are void. */
       readonly voids: readonly Entry[];
       readonly people: readonly KnownPerson[];
       /** The values of the group's shared map, by key. */
@@ -50,16 +45,9 @@ export type GroupUpdate =
   | { readonly type: 'map'; readonly map: ReadonlyMap<string, unknown> }
   | { readonly type: 'messages'; readonly entries: readonly Entry[] }
   | { readonly type: 'dropped'; readonly entries: readonly Entry[] }
-  /**
-   * Messages or edits that are void, because their author had the role `reader`, whether that was known on arrival or
-   * only later. The app must not see them, but their attached files must still be deleted if they are taken back.
-   */
+  /** Entries that are void. The app must not see them, but their files must be deleted after a take-back. */
   | { readonly type: 'voids'; readonly entries: readonly Entry[] }
-  /**
-   * A change in the log entries written by apps that run in the group. It is emitted when such entries are added
-   * (`added`) or stop counting (`revoked`). It is also emitted when this device finds that some are missing, and when
-   * it has them all again. The updates about messages (`all`, `messages` and `dropped`) never contain such entries.
-   */
+  /** App entries came or were revoked, or their holes changed. `all`, `messages` and `dropped` have none of them. */
   | { readonly type: 'apps'; readonly added: readonly Entry[]; readonly revoked: readonly Entry[] }
   | { readonly type: 'people'; readonly people: readonly KnownPerson[] }
   | { readonly type: 'now'; readonly message: EphemeralMessage }

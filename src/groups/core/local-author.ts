@@ -50,9 +50,7 @@ export class LocalAuthor {
   readonly #ordersByTime: boolean;
 
   /**
-   * Continues this device's sequence numbers from its log and its saved values.
-   * @param ordersByTime true if the group began under protocol v1, which sorts messages by wall-clock time. New Lamport
-   *   timestamps are then at least the current time, so that new messages sort after the old ones
+   * @param ordersByTime true if the group began under v1, whose wall-clock order the Lamport timestamps continue
    * @param past the record of an earlier membership, if this device has left the group before
    */
   constructor(port: LocalAuthorPort, ordersByTime: boolean, past: PastMembership | undefined) {
@@ -61,10 +59,7 @@ export class LocalAuthor {
     this.numbers = new OwnSequence(port.our, port.log, port.saved.get(NEXT_NUMBER) as number | undefined, past);
   }
 
-  /**
-   * The record that this device keeps after it has left the group: its goodbyes, and its last sequence number and
-   * Lamport timestamp, which it continues from if it joins again.
-   */
+  /** The record that this device keeps after it has left. */
   get past(): PastMembership {
     const { number, order } = this.numbers.next(0);
     return { goodbyes: this.#port.members.goodbyes, number: number - 1, order: order - 1 };
@@ -84,8 +79,7 @@ export class LocalAuthor {
     const entry = protocol.messages.signed(position, kept.apps.linked(fields), sign);
     const isStored = kept.take(entry, nowMs);
     assert(isStored, 'a device never uses a message number twice');
-    // Broadcast the entry as the log has stored it. If it is a re-signed copy of a message that was taken back, storing
-    // it has erased its content, which must not go out again.
+    // A copy of a message that was taken back is erased as it is stored.
     const { signed: bytes } = log.get(our, entry.number) ?? entry;
     if (keepers.isAsking) keepers.run((keeperSync) => keeperSync.hurry(nowMs, 'log'));
     const sealed = bytes.length < maxRumorBytes ? ring.seal('said', bytes) : undefined;
@@ -93,17 +87,12 @@ export class LocalAuthor {
     else sync.changed();
   }
 
-  /**
-   * Broadcasts an ephemeral message.
-   * @returns its sequence number, or `undefined` if it is not sent because `kind` is too long, this device is not a
-   *   member, or this device has exceeded its rate limit
-   */
+  /** Broadcasts an ephemeral message. @returns its number, unless it is refused */
   sendEphemeral(kind: string, data: unknown): number | undefined {
     const { event, keepers, membership, ephemeral, shared } = this.#port;
     if (kind !== 'gone' && kind !== 'got') membership.rotateIfStale();
     shared.sentEphemeral(kind);
-    // An ephemeral message of the kind `gone` announces that this device is closing the group, so upload its last
-    // changes to the keepers now.
+    // `gone` means that the group closes, so the last changes must reach the keepers now.
     if (kind === 'gone') keepers.run((keeperSync) => keeperSync.hurry(event.nowMs));
     return ephemeral.send(kind, data, event.nowMs);
   }
@@ -130,10 +119,7 @@ export class LocalAuthor {
     if (protocol.hasReceipts) sendReceipts(port, authors);
   }
 
-  /**
-   * Call it after a restore from a backup. The next message gets a sequence number above those of all messages that
-   * this device may have signed since the backup.
-   */
+  /** Call it after a restore from a backup. The next message gets a number that no lost message can have. */
   restored(): void {
     const { event, keepers } = this.#port;
     event.save(NEXT_NUMBER, this.numbers.skipTo(event.nowMs));
@@ -141,8 +127,8 @@ export class LocalAuthor {
   }
 
   /**
-   * Call it with the log entries that stopped counting because their author was removed. If that author is this device,
-   * the entries count again once it is invited anew, so it must not reuse their sequence numbers.
+   * Call it with entries that stopped counting. This device's own count again after a new invite, so it must not reuse
+   * their numbers.
    */
   dropped(entries: readonly Entry[]): void {
     const { our, event } = this.#port;

@@ -15,44 +15,28 @@ import type { MessageCodec } from '../messages/wire-format-codecs.ts';
 
 /** The key prefix of the values that the app and the handle save. */
 export const APP_VALUES = 'app/';
-/**
- * A key prefix within the app's saved values, followed by the id of a log entry whose content was erased. The value has
- * the hashes and encryption keys of the entry's attachments, until those files are deleted.
- */
+/** A prefix in the app's values, for an erased entry's file hashes and keys until their deletion. */
 export const ERASED_FILES = 'erased-files/';
-/**
- * A key prefix, within the app's saved values, for the hashes and encryption keys of files that have lost their
- * message. That happens when a private group is merged into another group, and the message to which a file was attached
- * is not copied into that group.
- */
+/** A prefix within the app's values: the hashes and keys of files that a merge of groups has left without a message. */
 export const DISCARDED_FILES = 'discarded/';
 /** Followed by `author/number` of an erased message that keepers may still hold. Only pages of 0.3 wrote such keys. */
 export const UNREDACTED = 'keeper-erased/';
 /** The key of the saved list of earlier stores at keepers that this device has yet to read, or has pinned. */
 export const RETIRED_STORES = 'keeper-retired';
-/**
- * Two database keys. `NEXT_NUMBER` holds the lowest sequence number that this device's next stored message may have,
- * and `LAST_EPHEMERAL` the sequence number of its last ephemeral message.
- */
+/** The keys of the lowest number for this device's next stored message, and of its last ephemeral number. */
 export const NEXT_NUMBER = 'next';
 export const LAST_EPHEMERAL = 'passing';
 /** The database key of the secret with which this device opens sealed boxes from its mailboxes. */
 export const MAILBOX_SECRET = 'letters';
 /** The database key of the schedule for key rotation, which notes since when the group uses its current secrets. */
 export const KEY_ROTATION = 'renewal';
-/**
- * The database key of a flag that is set once the log has a message that release 8aa7245 cannot read. Anti-entropy then
- * has to leave such messages out of its summaries for nodes of that release.
- */
+/** The key of a flag: some stored message has a form that release 8aa7245 cannot read. */
 export const HAS_EXTENDED = 'later';
 
 /** A key that exists for each author who has written an entry of an app. */
 export const appBlocksKey = (author: PeerId): string => `app-blocks/${author}`;
 
-/**
- * The database key that lists an author's closed blocks. A block is a saved batch of consecutive log entries. It is
- * closed if apps wrote all of them and none has an attachment, so that opening the group need not decode it.
- */
+/** The indexes of an author's app-only blocks in which no entry names a file. A start does not decode them. */
 export const closedBlocksKey = (author: PeerId): string => `closed-blocks/${author}`;
 
 /** The key that lists a block's chat messages and entries with files, by number, if the block has others, too. */
@@ -60,10 +44,7 @@ export const mixedBlockKey = (author: PeerId, index: number): string => `mixed-b
 
 type Found = Entry | ClosedBlock<Entry>;
 
-/**
- * One author's consecutive log entries that are saved under a single database key: either a full block of 256 entries,
- * or one entry on its own.
- */
+/** Consecutive messages under one saved key: a block, or a single message. */
 interface StoredRun extends SavedRun {
   readonly first: number;
   readonly key: string;
@@ -71,10 +52,7 @@ interface StoredRun extends SavedRun {
   readonly size: number;
 }
 
-/**
- * All saved messages of one author. A run is a sequence of consecutive messages that are saved under one database key.
- * All of the author's entries share this one `author` string, which makes them fast to compare.
- */
+/** The runs of one author. All its entries share this one `author` string, which makes them fast to compare. */
 interface AuthorRuns {
   readonly author: PeerId;
   readonly runs: StoredRun[];
@@ -87,10 +65,7 @@ export interface SavedValues extends ReadonlyMap<string, unknown> {
   pin?(key: string): void;
 }
 
-/**
- * Restores the membership log, the keyring and the message log from the saved values.
- * @returns the signed entries of the group's shared map
- */
+/** Restores the members, the keys and the message log from the saved values. @returns the map's signed entries */
 export function restore(
   saved: SavedValues,
   codec: MessageCodec,
@@ -110,9 +85,7 @@ export function restore(
     authors.get(by) ?? authors.set(by, { author: by as PeerId, runs: [] }).get(by)!;
   let [line, prefix]: [AuthorRuns | undefined, string] = [undefined, ''];
   for (const [key, length] of saved.lengths?.() ?? lengthsIn(saved)) {
-    // The database keys of one author's messages are adjacent and share a prefix. So a key that has the prefix of the
-    // last message's key is not split into its parts. Speed matters here, because this loop over the group's saved keys
-    // takes half of an app's start-up time.
+    // The keys of one author are adjacent, so most need no parsing. This loop is half of an app's start-up time.
     if (line === undefined || !key.startsWith(prefix)) {
       const [kind, name = '', index] = key.split('/');
       if (kind === 'floor') log.restoreFloor(name as PeerId, saved.get(key) as number);
@@ -169,10 +142,7 @@ function chatIn(saved: SavedValues, runs: readonly StoredRun[]): readonly Entry[
   return all;
 }
 
-/**
- * Lists one author's entries, with each closed block as one element. It decodes only those of incomplete blocks.
- * @param upTo the sequence number of the author's last entry that the membership rules accept
- */
+/** One author's entries up to `upTo`, with each closed block as one element. Only incomplete blocks are decoded. */
 function withAppEntries(saved: SavedValues, runs: readonly StoredRun[], upTo: number): readonly Found[] {
   const closed = new Set(saved.get(closedBlocksKey(runs[0]!.author)) as readonly number[] | undefined);
   const all: Found[] = [];

@@ -13,31 +13,22 @@ import type { GroupUpdate } from '../core/group-update-types.ts';
 import { protocolOf } from '../protocol-versions.ts';
 import { hashOfMessage } from '../keys/group-crypto.ts';
 
-/**
- * In an upgrade or a merge, a group's data are copied into the group that replaces it. Under this storage key, the new
- * group saves the topic name of the old one, in the same commit as the copied data, so that they are never copied
- * twice.
- */
+/** The key under which a group records which group it has copied. It is saved in the same commit as the copy. */
 const COPIED = 'copied';
 
-/**
- * Copies a group's messages and other saved values into the group that replaces it after an upgrade or a merge. The
- * copy is made exactly once, even if the node crashes meanwhile.
- */
+/** Copies everything from one running group to another. It does so exactly once, even if the node crashes meanwhile. */
 export async function copyGroup(from: GroupShell, to: GroupShell): Promise<void> {
   const note = { [COPIED]: from.name };
   const isCopied = to.saved(COPIED)[COPIED] === from.name;
   if (to.succeeds(from)) {
     if (!isCopied) await to.adopt(from, note);
     if (!protocolOf(from).isUpgradable) return;
-    // Stop sharing documents in the topics from before the upgrade. A document that is open in both would carry changes
-    // between the old topics and the upgraded group, bypassing the removals and roles of v3.
+    // Open documents would carry changes both ways, past the removals and roles of v3.
     await Promise.all([from.command((core) => core.unshareAll()), from.commandEarlier((core) => core.unshareAll())]);
   }
   if (isCopied || to.succeeds(from)) return;
   const news = (await firstValueFrom(from.updates$)) as Extract<GroupUpdate, { type: 'all' }>;
-  // Decode the messages again from their signed bytes. The decoded objects in memory were handed to the app, which may
-  // have mutated them.
+  // Decode the messages anew, since the app may have changed the objects in its history.
   const stored = news.entries.map(({ signed }) => protocolOf(from).messages.entryOf(signed)!);
   const entries = stored.sort((a, b) => a.order - b.order || a.at - b.at || a.number - b.number);
   const changes = new ChangeIndex();
@@ -46,18 +37,15 @@ export async function copyGroup(from: GroupShell, to: GroupShell): Promise<void>
     ({ author, number, data, at, changes: changed, signed, takeBack, origin = hashOfMessage(signed) }) => {
       const last = changes.latest([idOf(author, number), origin], () => true);
       if (changed !== undefined) return [];
-      // A deleted message is carried into the new group as a take-back. Another device, or a restored backup, may not
-      // know of the deletion, and would otherwise bring the message back when it copies the group.
+      // Another device, or a restored backup, may have the message and not its take-back.
       if (takeBack !== undefined || (last !== undefined && isFinal(last)))
         return protocolOf(to).hasEdits ? [{ data: null, at, changes: { id: origin, isTakenBack: true } }] : [];
       return [{ data: last === undefined ? data : last.data, at, origin, editedBy: last?.author }];
     },
   );
-  // The group that is being copied may itself have replaced an earlier group, and still hold messages from that group
-  // that wait to be signed again. Copy those into the new group, too.
+  // The source may itself have replaced a group, whose copies are still pending.
   const waiting = pendingCopiesIn(from);
-  // A copied chat message carries the hash of its original, so that receivers can skip a duplicate copy. A copied app
-  // entry needs no such hash: it already has a unique id, stored in its field `changes`, which serves the same purpose.
+  // App entries carry their own ids, by which readers skip a second copy.
   const calls = from.apps.log.entries.map(({ data, at, changes: id }) => ({ data, at, changes: id }));
   const all = [...waiting.map(({ key: _key, ...rest }) => rest), ...texts, ...calls];
   const values = {

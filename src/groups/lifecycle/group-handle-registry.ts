@@ -11,19 +11,13 @@ export type AnyHandle = GroupHandle<any>;
 interface OpenGroup {
   readonly opened: Promise<AnyHandle>;
   handle?: AnyHandle;
-  /**
-   * While the group is closing, a promise that settles when the attempt to close it succeeds or fails. Absent at other
-   * times.
-   */
+  /** Set while the group closes. */
   closing?: Promise<unknown>;
 }
 
 export class OpenGroupRegistry {
   readonly #entries = new Map<string, OpenGroup>();
-  /**
-   * For each group that is closing, a promise that settles when the attempt to close it ends. The map's key is the
-   * group's handle and not its local name, because a new group may already have taken that name.
-   */
+  /** The closes in progress. They are indexed by handle, since the name may belong to a successor already. */
   readonly #closing = new WeakMap<AnyHandle, Promise<unknown>>();
 
   /** The handles of all open groups, including those that are closing. */
@@ -48,36 +42,29 @@ export class OpenGroupRegistry {
   }
 
   /**
-   * Returns the handle of the group with this local name. Callers share one handle while the group is open or being
-   * opened. If the group is closing, the call waits for that to finish, and then reopens it.
-   * @param open opens the group; called only if the group is neither open nor being opened
+   * The group of that name that is open or opening.
+   * @param open starts one if there is none
    */
   get(name: string, open: () => Promise<AnyHandle>): Promise<AnyHandle> {
     const entry = this.#entries.get(name);
     if (entry?.closing === undefined) return entry?.opened ?? this.set(name, open());
     const { handle, closing } = entry;
     const over = closing.catch(() => undefined);
-    // The group is closing: wait until that is over, and then open it anew. If it was closing because the app called
-    // `leave`, and that call fails, the group stays open, and its existing handle is returned.
+    // A group whose `leave` failed stays open.
     return this.set(
       name,
       over.then(() => (handle?.isClosed === false ? handle : open())),
     );
   }
 
-  /**
-   * Registers the group that all callers get from now on when they open the local name `name`.
-   * @param handle the handle that `opened` will yield, if it is known already
-   */
+  /** Registers the group for this local name. `handle` is the result of `opened`, if known already. */
   set(name: string, opened: Promise<AnyHandle>, handle?: AnyHandle): Promise<AnyHandle> {
     const entry: OpenGroup = { opened, ...(handle !== undefined && { handle }) };
     this.#entries.set(name, entry);
     opened.then(
       (found) => {
         entry.handle = found;
-        // If the group began to close while it was still opening, `closes` could not find the group's entry in this
-        // registry, because the entry had no handle yet. Call `closes` again now, so that it marks the entry as
-        // closing.
+        // The group may have begun to close before it was registered.
         const closing = this.#closing.get(found);
         if (closing !== undefined) this.closes(found, closing);
       },
@@ -93,9 +80,7 @@ export class OpenGroupRegistry {
     this.#closing.set(handle, closing);
     if (entry !== undefined) entry.closing = closing;
     const over = (): void => {
-      // Do nothing if the group is still open and a newer attempt to close it has begun, as when the app called `close`
-      // during a `leave` that has now failed. This callback runs again when the newer attempt settles, and updates the
-      // registry then.
+      // A `close` may follow a `leave` that fails.
       if (this.#closing.get(handle) !== closing && !handle.isClosed) return;
       if (!handle.isClosed) this.#closing.delete(handle);
       if (entry === undefined) return;
@@ -105,10 +90,7 @@ export class OpenGroupRegistry {
     closing.then(over, over);
   }
 
-  /**
-   * Removes a group from the registry of open groups. Does nothing if another group has since been registered under the
-   * same local name.
-   */
+  /** Deletes only this entry: by now, another group may have the name. */
   #forget(name: string, entry: OpenGroup): void {
     if (this.#entries.get(name) === entry) this.#entries.delete(name);
   }

@@ -11,10 +11,7 @@ import type { PendingMessage } from '../history/history.ts';
 /** The prefix of the storage keys of messages that were copied from a replaced group, and wait to be signed again. */
 export const PENDING_COPY_PREFIX = 'waiting/';
 
-/**
- * Returns, in order, the messages that were copied into this group when a private group was merged into it, and that
- * this device has yet to sign again. They need new signatures because a signature is valid in only one group.
- */
+/** The pending copies of a group, in order. */
 export function pendingCopiesIn(group: Pick<GroupShell, 'saved'>): readonly PendingMessage[] {
   const values = Object.entries(
     group.saved(PENDING_COPY_PREFIX) as Readonly<Record<string, Omit<PendingMessage, 'key'>>>,
@@ -22,10 +19,7 @@ export function pendingCopiesIn(group: Pick<GroupShell, 'saved'>): readonly Pend
   return values.sort(([a], [b]) => (a < b ? -1 : 1)).map(([key, waiting]) => ({ ...waiting, key }));
 }
 
-/**
- * Whether the saved form of an app's shared data, such as a Yjs document, has any content. An empty document is saved
- * as bytes that are all zero, so this looks for any other byte.
- */
+/** Whether saved shared data have any content. An empty document is saved as zeros. */
 export function hasBytes(value: unknown): boolean {
   if (isBytes(value)) return value.some((byte) => byte !== 0);
   return typeof value === 'object' && value !== null && Object.values(value).some(hasBytes);

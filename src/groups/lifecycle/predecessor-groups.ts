@@ -15,18 +15,12 @@ export class PredecessorGroups {
   readonly #directory: GroupRegistry;
   readonly #runGroup: (group: Predecessor) => Promise<GroupShell>;
 
-  /**
-   * @param name the local name of the current group. This object runs that group's predecessors: a private group that
-   *   is merged into it, or its previous topics from before an upgrade
-   */
+  /** @param name the local name of the successor */
   constructor(name: string, directory: GroupRegistry, runGroup: (group: Predecessor) => Promise<GroupShell>) {
     [this.#name, this.#directory, this.#runGroup] = [name, directory, runGroup];
   }
 
-  /**
-   * Copies the content of an earlier group, `before`, into the running group that replaces it, `app`, and switches the
-   * app's handle over. Closes the new group if the copy fails.
-   */
+  /** Copies the predecessor into its successor `app`, and attaches the handle. Closes `app` if the copy fails. */
   async replace(handle: AnyHandle, before: Predecessor, app: GroupShell): Promise<void> {
     const old = handle.shell ?? (await this.#run(before));
     try {
@@ -39,9 +33,8 @@ export class PredecessorGroups {
     await handle.followShell(app);
     // Delete the replaced group in the background. If the node stops meanwhile, the next start repeats the deletion.
     this.#forget(old, app).catch(() => undefined);
-    // A core reports its keepers only when their status changes. So the handle may still list those of the replaced
-    // group, which say nothing about the new group's stores, or have missed the new group's report. If this command
-    // fails, the group has closed or restarts its core.
+    // A core reports keepers only on a change, so the handle may still list those of the replaced group. If this
+    // command fails, the group has closed or restarts its core.
     await app.command((core) => core.keepers.run((sync) => void (sync.isReportDue = true))).catch(() => undefined);
   }
 
@@ -56,11 +49,7 @@ export class PredecessorGroups {
     return shell;
   }
 
-  /**
-   * Deletes the group `old` once `app`, the group that replaces it, no longer needs it. Callers must not await this
-   * method, or they could deadlock: it sends a write to the agent that saves the node's list of groups, and that agent
-   * may be in the middle of admitting a newcomer when this method is called.
-   */
+  /** Deletes a predecessor once it is not needed. Awaiting it can deadlock while the directory admits a newcomer. */
   async #forget(old: GroupShell, app: GroupShell): Promise<void> {
     const isUpgrade = app.succeeds(old);
     if (isUpgrade) {
@@ -71,17 +60,13 @@ export class PredecessorGroups {
     await old.commandEarlier((core) => core.wipe('', isUpgrade));
     await old.command((core) => core.wipe('', isUpgrade));
     await old.close();
-    // Read the group's predecessors from the node's list of groups only now. The group may have been upgraded, or
-    // merged into another group, while this method was waiting for the predecessor `old` to be deleted and closed.
+    // Read the record anew: the group may have been upgraded or replaced again meanwhile.
     const { before } = this.#directory.groups.get(this.#name) ?? {};
     if (before !== undefined) await this.#directory.change(this.#name, { before: without(old.name, before) });
   }
 }
 
-/**
- * A group that replaced another, in a merge or an upgrade, links to it in the field `before`, which makes a linked list
- * from newest to oldest. Returns a copy of that list without the group that has this topic, and without all older ones.
- */
+/** The predecessors that are newer than the one with that topic. */
 function without(topic: string, { before, ...group }: Predecessor): Predecessor | undefined {
   if (topicOf(group) === topic) return undefined;
   const rest = before && without(topic, before);

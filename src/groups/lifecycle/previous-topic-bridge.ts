@@ -13,15 +13,12 @@ import { protocolOf } from '../protocol-versions.ts';
 import { APP_VALUES } from '../core/storage-keys-and-loader.ts';
 
 /**
- * Keeps an upgraded group's previous topic running for members who are offline or have yet to update, and forwards
- * their statements and messages to the upgraded group, `successor`. Resolves when the previous topic can be deleted.
- * Rejects if the upgraded group closes before.
+ * Stays in the previous topic for members who are offline or have yet to update, and forwards their statements and
+ * messages. Resolves when that topic can be deleted. Rejects if the successor closes before.
  */
 export async function bridgeToSuccessor(old: GroupShell, successor: GroupShell): Promise<void> {
   const brings = old.updates$.subscribe({ next: (news) => forward(news, old, successor), error: () => undefined });
-  // Ask each neighbour in the group's previous topic to become a neighbour in the upgraded group's topic, too. Members
-  // who are not pals know each other only from the previous topic's overlay, and would otherwise never connect in the
-  // new one.
+  // Members who are not pals know each other only from the previous topic's overlay, and would never meet otherwise.
   old.onMet = (peer) => successor.topic.seek(peer);
   old.topic.neighbours.forEach(old.onMet);
   try {
@@ -35,8 +32,7 @@ export async function bridgeToSuccessor(old: GroupShell, successor: GroupShell):
 
 function forward(news: GroupUpdate, old: GroupShell, successor: GroupShell): void {
   const run = (shell: GroupShell, work: (core: GroupCore) => void): void =>
-    // A failure to forward data to the upgraded group is ignored. The next time that this device opens the group, it
-    // forwards all statements and messages of the previous topic again.
+    // After a failure, the next start forwards everything again.
     void shell.command(work).catch(() => undefined);
   const hasStatements = news.type === 'all' || news.type === 'people';
   const entries = entriesIn(news, old);
@@ -44,12 +40,9 @@ function forward(news: GroupUpdate, old: GroupShell, successor: GroupShell): voi
     run(successor, (core) => core.bring(hasStatements ? old.statements : [], entries));
   const mapDelta = hasStatements || news.type === 'map' ? old.mapDeltaFor(successor) : undefined;
   if (mapDelta !== undefined) run(successor, (core) => core.bringMap(mapDelta));
-  // Copy the epoch secrets from the previous topic to the upgraded group. Do so also when anti-entropy reports progress
-  // (a `sync` update), because a secret may arrive later than the statement that announces its key rotation.
+  // A secret may arrive after the statement that names it.
   if (hasStatements || news.type === 'sync') run(successor, (core) => core.membership.importSecrets(old.secrets));
-  // This device has moved to the group's new topic because of an `upgrade` statement. That statement may have stopped
-  // counting since, if its author was removed concurrently. This device cannot undo its move, so it signs a new
-  // `upgrade` statement in the previous topic.
+  // A concurrent removal may have cut the `upgrade` that this device followed. It cannot go back, so it signs another.
   if (hasStatements && old.members.isUpgraded === false) run(old, (core) => core.membership.announceUpgrade());
 }
 
@@ -58,17 +51,14 @@ function entriesIn(news: GroupUpdate, old: GroupShell): readonly Entry[] {
   return news.type === 'messages' ? news.entries : news.type === 'apps' ? news.added : [];
 }
 
-/**
- * Whether every member has signed a profile under the group's new protocol version, and so has left the previous topic.
- */
+/** Whether every member has signed a profile under the version of this shell. */
 function hasEverybody({ members }: GroupShell): boolean {
   return [...members.members.values()].every(({ device, isIn }) => !isIn || members.isBehind?.(device) !== true);
 }
 
 /**
- * Keeps an upgraded group's previous v2 topic running, with its membership statements but without its messages and app
- * data. A device that is restored from a backup made before the upgrade starts in that topic, and no member can know in
- * advance that such a backup exists. Rejects when the upgraded group, `successor`, closes.
+ * Stays in the v2 topic with the statements, and without the content. A backup from before the upgrade starts there,
+ * and no member knows of it until then. Rejects when the successor closes.
  */
 async function remainForBackups(old: GroupShell, successor: GroupShell): Promise<void> {
   await old

@@ -12,18 +12,11 @@ import type { GroupShell } from '../core/group-shell.ts';
 import type { Entry } from '../messages/message-log.ts';
 import { isSame } from '../sync/summaries.ts';
 
-/**
- * The most messages to sign in one event of the group's core (our choice). Signing this many blocks the event loop for
- * about 10 ms.
- */
+/** The most messages to sign in one event (our choice: a hundredth of a second). */
 const MAX_AT_ONCE = 50;
 const MAX_BYTES_AT_ONCE: number = 256 * 1024;
 
-/**
- * Signs and sends, in this group, the messages that were copied from the private group that it replaced in a merge.
- * Each is saved as a pending copy until then. One commit appends it to the log and deletes the pending copy, so it is
- * sent exactly once.
- */
+/** Sends all pending copies. Each is sent and deleted in one commit, so it is sent exactly once. */
 export async function sendPendingCopies(group: GroupShell, our: PeerId): Promise<void> {
   const waiting = [...pendingCopiesIn(group)];
   let copies: ReadonlyMap<string | undefined, Entry> | undefined;
@@ -40,8 +33,7 @@ export async function sendPendingCopies(group: GroupShell, our: PeerId): Promise
         const said = { data: copyData(data), changes, origin: core.protocol.hasOrigins ? origin : undefined };
         const copy = copies.get(origin);
         if (origin === undefined || copy === undefined) core.append(said);
-        // Another device of the user has already copied this message into the new group. If that copy lacks an edit
-        // that this device made in the replaced group, send the edit.
+        // The device that sent the copy had not received this device's edit.
         else if (editedBy === our && copy.changes === undefined && !isSame(copy.data, data))
           core.append({ data: said.data, changes: { id: origin, isTakenBack: false } });
         core.save({ [key]: undefined });
@@ -53,12 +45,7 @@ export async function sendPendingCopies(group: GroupShell, our: PeerId): Promise
   }
 }
 
-/**
- * When this group replaces another one in a merge, the user's messages from the old group are sent again in this one.
- * Finds those that one of the user's devices has already sent here, so that they are not sent twice.
- * @returns a map from the hash of each original message to its copy in this group, or to the copy's take-back if there
- *   is one
- */
+/** The copy that a device of the user has sent already, or else its take-back, by the hash of the original. */
 function copiesIn(
   { snapshot: all, members: { members } }: GroupCore,
   our: PeerId,

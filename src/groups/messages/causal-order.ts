@@ -10,10 +10,7 @@
 import type { PeerId } from '../../base/ids.ts';
 import type { Entry } from './message-log.ts';
 
-/**
- * The tie-break between messages with equal sort keys: the time by the author's clock, or 0 under v1, where that time
- * is the sort key already.
- */
+/** The tie-break between messages of equal rank: the author's clock, or 0 under v1, where the rank is that time. */
 export function timeOfTie({ order, at }: Pick<Entry, 'order' | 'at'>): number {
   return order === at ? 0 : at;
 }
@@ -22,11 +19,7 @@ export class CausalOrder {
   /** The sort key of each message, by author and number. */
   readonly #ranks = new Map<PeerId, Map<number, number>>();
 
-  /**
-   * Assigns a message its sort key, which is normally its Lamport timestamp. If its author's earlier messages would
-   * sort after it, as when the author's clock was set back, their keys are lowered.
-   * @returns whether any earlier key was lowered
-   */
+  /** Ranks a message. @returns whether that has lowered the ranks of earlier messages of its author */
   add(entry: Pick<Entry, 'author' | 'number' | 'order'>): boolean {
     const { author, number } = entry;
     const ranks = this.#ranks.get(author) ?? new Map<number, number>();
@@ -38,10 +31,7 @@ export class CausalOrder {
     return earlier < number - 1;
   }
 
-  /**
-   * The sort key that {@link add} would give a message: its Lamport timestamp, capped by the sort key of its author's
-   * next message.
-   */
+  /** The rank that a message gets when it is added. */
   rankFor({ author, number, order }: Pick<Entry, 'author' | 'number' | 'order'>): number {
     return Math.min(order, this.#ranks.get(author)?.get(number + 1) ?? Infinity);
   }
@@ -50,10 +40,7 @@ export class CausalOrder {
     this.#ranks.get(author)?.delete(number);
   }
 
-  /**
-   * The sort key of an added message: its Lamport timestamp, or the sort key of its author's next message if that is
-   * lower.
-   */
+  /** The sort key of an added message: its Lamport timestamp, or a lower rank of its author's next message. */
   rankOf({ author, number }: Pick<Entry, 'author' | 'number'>): number {
     return this.#ranks.get(author)?.get(number) ?? 0;
   }

@@ -16,10 +16,7 @@ export class ChangeIndex {
     return id;
   }
 
-  /**
-   * Removes an edit or a take-back from the index.
-   * @returns the id of the message that it edited or took back, or `undefined` for any other kind of entry
-   */
+  /** @returns the id of the message that the entry changed, if it is an edit or a take-back */
   drop(entry: Entry): string | undefined {
     const id = entry.changes?.id;
     const others = this.#all.get(id ?? '')?.filter((one) => one !== entry) ?? [];
@@ -30,7 +27,7 @@ export class ChangeIndex {
 
   /**
    * The winning change of a message: a take-back is final, and of edits the last one wins.
-   * @param ids the id of the message, and those of its duplicates if it was signed more than once
+   * @param ids the id of the message, and those of its copies
    * @param mayChange whether a change is by a device of the message's author
    */
   latest(ids: string | readonly string[], mayChange: (change: Entry) => boolean): Entry | undefined {
@@ -43,18 +40,12 @@ export class ChangeIndex {
   }
 }
 
-/**
- * Whether a change overrides all edits of its message. A take-back does. So does an edit whose content was erased
- * because the message was taken back: such an edit carries the take-back in place of its content.
- */
+/** A take-back is final, and so is an erased edit, which holds one. */
 export function isFinal({ changes, takeBack }: Entry): boolean {
   return changes?.isTakenBack === true || takeBack !== undefined;
 }
 
-/**
- * Whether `a` supersedes `b`, where both edit or delete the same message. The order is total, so all members pick the
- * same winner, even if two devices of the author changed the message concurrently.
- */
+/** A total order of changes, equal at all members, also for concurrent changes by one person's devices. */
 function isAfter(a: Entry, b: Entry): boolean {
   const finality = Number(isFinal(a)) - Number(isFinal(b));
   return (finality || a.order - b.order || a.at - b.at || (a.author < b.author ? -1 : 1)) > 0;

@@ -20,29 +20,16 @@ import type { AskedReplica } from '../sync/anti-entropy.ts';
 import { listOf } from './wire-format-codecs.ts';
 import type { MessageCodec } from './wire-format-codecs.ts';
 
-/**
- * The replica name that a device puts into an anti-entropy `want` to repair a fork of its own log. A fork means that
- * the device has accidentally used some sequence numbers twice. Members answer such a `want` with the messages that
- * they hold under those numbers.
- */
+/** The name of the replica through which a device fetches the members' versions of its forked messages. */
 export const FORK = 'fork';
-/**
- * The database key under which this device records a mismatch in an author's hash chain. The value is the sequence
- * number of a message whose hash differs from the one that the author's next message gives for its predecessor.
- */
+/** The key under which a member saves the last number before a broken link in an author's hash chain. */
 export const brokenKey = (author: PeerId): string => `broken/${author}`;
-/**
- * The most messages of this device that are compared with a member's to find where its log has forked, counting back
- * from the one that differs (our choice). The hashes of this many fit into one anti-entropy message.
- */
+/** The most own messages that are compared, from the mismatch backwards (our choice: their hashes fit one message). */
 const MAX_COMPARED = 512;
 /** The tips above this device's log that it remembers (our choice): two from each of 32 neighbours. */
 const MAX_TIPS_AHEAD = 64;
 
-/**
- * The sequence number and short hash of a message that a neighbour wrote, as stored here. The neighbour compares them
- * with its own log to detect a fork.
- */
+/** The number and the short hash of a neighbour's message, as this device has it. */
 export type ForkTip = readonly [number: number, hash: string];
 
 export interface ForksPort {
@@ -52,53 +39,32 @@ export interface ForksPort {
   readonly codec: MessageCodec;
   /** Decodes signed entries, and returns those whose signatures and content are valid. */
   read(list: readonly Uint8Array[]): readonly Entry[];
-  /**
-   * Called when messages from other members prove that this device has used one sequence number for two different
-   * messages (a fork of its log), as happens when it runs on an old copy of its data. The device must then number its
-   * next message above all the sequence numbers that it may have used before.
-   */
+  /** Called once a fork is proven. This device must then skip all numbers that members may have seen. */
   forked(): void;
   append(fields: MessageFields): void;
-  /**
-   * Sends the neighbours an anti-entropy `want` for the messages that they hold under sequence numbers which this
-   * device seems to have used twice. In place of a replica's name, the request carries the reserved name `fork`.
-   */
+  /** Asks the neighbours for {@link FORK}. */
   ask(): void;
 }
 
 export class ForkRepair implements AskedReplica {
   readonly #port: ForksPort;
-  /**
-   * The highest sequence number at which this device's own log is known to have forked: under that number, another
-   * member stores a different message by this device than this device does. 0 if no fork is known.
-   */
+  /** The highest number of this device's log with a known mismatch. */
   #upTo = 0;
   #isReported = false;
   /** Tips above this device's log. It may reuse their numbers before it has fetched their messages. */
   #ahead: readonly ForkTip[] = [];
   /**
-   * True if the current event suggests that this device's log has forked: the device has signed two different messages
-   * under one sequence number. At the end of the event, it then asks its neighbours for the conflicting messages.
+   * Flags for {@link act}: this event has seen a mismatch, or has brought back an edit or a take-back of this device.
    */
   #isDue = false;
-  /**
-   * True if, during the current event, anti-entropy has restored an edit or a take-back that this device wrote and then
-   * lost. The message that it refers to may have a new id by now: if this device accidentally uses a sequence number
-   * twice, it signs both messages again under new ids. In that case, the edit or take-back must also be signed again,
-   * to refer to the new id.
-   */
+  /** True if a member has sent back one of this device's edits or take-backs, which may need signing again. */
   #hasChanges = false;
 
   constructor(port: ForksPort) {
     this.#port = port;
   }
 
-  /**
-   * Returns the sequence numbers and hashes of up to two messages that `peer` wrote, as this device stores them. The
-   * peer compares them with its own log, to detect that it has used a sequence number twice (a fork). One is the peer's
-   * latest message. The other, if this device has found such a mismatch, is a message whose hash differs from the one
-   * that the peer's next message gives for its predecessor.
-   */
+  /** The tips by which a neighbour can detect a fork of its log: its last message, and one before a broken link. */
   tipsOf(peer: PeerId): readonly ForkTip[] {
     const { log, saved } = this.#port;
     const numbers = [log.high(peer), saved.get(brokenKey(peer)) as number | undefined];
@@ -108,11 +74,7 @@ export class ForkRepair implements AskedReplica {
     });
   }
 
-  /**
-   * Checks whether this device's log has forked.
-   * @param tips from a member's `hello`: the sequence numbers and hashes of up to two messages of this device, as that
-   *   member has them
-   */
+  /** Looks for a fork. @param tips the tips of this device's log as a member has them, from its `hello` */
   compare(tips: unknown): void {
     this.#check([...this.#ahead, ...(Array.isArray(tips) ? tips.slice(0, 2).filter(isTip) : [])]);
   }
@@ -136,12 +98,7 @@ export class ForkRepair implements AskedReplica {
     return entry !== undefined;
   }
 
-  /**
-   * Detects that this device has used a sequence number twice, and so forked its log. That shows when a member sends
-   * back a message that this device once wrote but no longer had: the message contains the hash of its predecessor, and
-   * this device now stores a different message under the predecessor's number. Call it with each message of an
-   * anti-entropy delta, after the message is stored.
-   */
+  /** Checks a message of this device that a member gave back. Call it with each message of a delta, once stored. */
   returned(entry: Entry): void {
     const { our, log } = this.#port;
     if (entry.author !== our) return;
@@ -152,12 +109,7 @@ export class ForkRepair implements AskedReplica {
     this.#isDue = true;
   }
 
-  /**
-   * Call this at the end of each event. If the event showed signs that this device has given two messages the same
-   * sequence number (a fork of its log), this asks the neighbours for their versions. A fork is repaired by signing
-   * both messages again under new ids. So if the event restored an edit or a take-back of this device that still names
-   * a message's old id, this also signs that entry again with the new id.
-   */
+  /** Starts the repairs that this event has shown to be needed. Call it at the end of each event. */
   act(): void {
     if (this.#ahead.length > 0) this.#check(this.#ahead);
     if (this.#hasChanges) this.#copyChanges();
@@ -197,17 +149,14 @@ export class ForkRepair implements AskedReplica {
   merge(bytes: Uint8Array): boolean {
     const { our, log } = this.#port;
     const copied = new Set(this.#copied);
-    // Find the received messages that prove a fork of this device's log. The only accepted proof is two different
-    // messages with the same sequence number, both signed by this device: one from the neighbour, and one in the local
-    // log.
+    // Only this device's own signature on two messages with one number proves a fork.
     const pairs = this.#port.read(listOf(bytes).slice(0, MAX_COMPARED)).flatMap((theirs) => {
       const ours = theirs.author === our ? log.get(our, theirs.number) : undefined;
       return ours === undefined || shortHashOfMessage(ours.signed) === shortHashOfMessage(theirs.signed)
         ? []
         : [[theirs, ours] as const];
     });
-    // Each pair is two messages to which this device gave the same sequence number. Both are signed again under new
-    // numbers. The one that other members hold goes first, since it was written before the one in this device's log.
+    // The members' versions were written first.
     const due = [...pairs.map(([theirs]) => theirs), ...pairs.map(([, ours]) => ours)].filter(
       ({ signed, isUnreadable }) => isUnreadable !== true && !copied.has(shortHashOfMessage(signed)),
     );
@@ -219,11 +168,8 @@ export class ForkRepair implements AskedReplica {
   }
 
   /**
-   * Repairs edits and take-backs after a fork of this device's log, in which it used one sequence number, and so one
-   * message id, for two messages. Both messages have already been signed again under new ids. This method also signs
-   * the device's edits and take-backs of those messages again, so that each refers to the new id of its message.
-   * @param forked entries whose own sequence number was used twice. An edit or take-back among them is signed again
-   *   even if the id of its message has not changed
+   * Signs this device's edits and take-backs of forked messages again, each for the copy of the version that it meant.
+   * @param forked entries whose own numbers are forked
    */
   #copyChanges(forked: readonly Entry[] = []): void {
     const copied = new Set(this.#copied);
@@ -243,12 +189,9 @@ export class ForkRepair implements AskedReplica {
   }
 
   #copy(entry: Entry, changes: MessageFields['changes'] = entry.changes): void {
-    // Decode the message's data from its signed bytes again. The object that was decoded earlier has been handed to the
-    // app, which may have mutated it.
+    // The entry is decoded anew, since the app may have mutated the object in its history.
     const { data, takeBack } = this.#port.codec.entryOf(entry.signed)!;
-    // Fork repair signs the entry again under a new sequence number. If the entry was taken back and its content
-    // erased, the new entry is a copy of the take-back instead. In both cases the new entry's `origin` field names the
-    // old entry, so a later repair does not copy it a second time.
+    // An erased message has no content to copy. A copy of its take-back records that it was handled.
     this.#port.append({ data, changes: takeBack?.changes ?? changes, origin: forkOrigin(entry) });
   }
 
@@ -266,10 +209,7 @@ export class ForkRepair implements AskedReplica {
     return this.#port.log.entriesBy(this.#port.our);
   }
 
-  /**
-   * The hashes of the original messages that this device has already signed again under new sequence numbers. It does
-   * that to repair its log after it has accidentally signed two different messages with the same number.
-   */
+  /** The hashes of the forked messages that this device has copied already. */
   get #copied(): readonly string[] {
     return this.#ours.flatMap((entry) => copiedHash(entry) ?? []);
   }

@@ -6,27 +6,14 @@ import type { PeerId } from '../../base/ids.ts';
 
 export type SavedMessage = readonly [seenAt: number, signed: Uint8Array];
 
-/**
- * The number of messages in one block on disk (our choice). Reading one message means decoding its whole block, which
- * at this size takes about 0.1 ms.
- */
+/** The messages in one block (our choice: a tenth of a millisecond to decode when one of them is needed). */
 export const BLOCK = 256;
-/**
- * The most bytes in a block, which is one database value with 256 consecutive messages of one author (our choice). If
- * those messages total more, each stays in a database value of its own. Combining them would gain little, since the
- * time to read large messages depends mostly on their bytes, not on the number of values.
- */
+/** Messages with more bytes than this stay single, since their size dominates the cost of reading them (our choice). */
 const MAX_BYTES: number = 256 * 1024;
-/**
- * Messages are first saved one by one, and later joined into blocks. This is the most blocks that are built at a time
- * (our choice), which takes a few ms.
- */
+/** The most blocks that one call of `join` makes (our choice: a few ms). */
 const AT_ONCE = 8;
 
-/**
- * The port through which {@link Blocks} reads a group's messages and writes to the database. That class combines each
- * 256 consecutive messages of one author into a single database value, called a block.
- */
+/** The access of {@link Blocks} to the message log and the saved values. */
 export interface BlocksPort {
   get(author: PeerId, number: number): { readonly seenAt?: number; readonly signed: Uint8Array } | undefined;
   save(key: string, value: unknown): void;
@@ -34,34 +21,21 @@ export interface BlocksPort {
   joined?(author: PeerId, index: number): void;
 }
 
-/**
- * The messages in one block's range of sequence numbers that are still saved under a key each, since the block has not
- * been built yet.
- */
+/** The messages of a future block that are still saved singly. */
 interface Singles {
   readonly author: PeerId;
   readonly index: number;
   count: number;
   bytes: number;
-  /**
-   * The sequence numbers of an author's new messages that are still only in memory, and have yet to be saved to disk.
-   */
+  /** The numbers that wait for {@link Blocks.flush}. */
   readonly unsaved: Set<number>;
 }
 
 export class Blocks {
   readonly #port: BlocksPort;
-  /**
-   * Messages are first saved individually, each under its own database key, and later combined into blocks of 256. This
-   * map tracks the messages that are still saved individually, grouped by the database key of the block that will hold
-   * them.
-   */
+  /** The single messages, by the key of their future block. */
   readonly #singles = new Map<string, Singles>();
-  /**
-   * Messages are saved under a database key each until they can be packed into a block, and are tallied by block until
-   * then. This caches the tally that was updated last. Consecutive messages usually belong to the same block, so the
-   * cache saves a map look-up, and building its key, for each message.
-   */
+  /** The element of `#singles` that was used last. It spares consecutive messages building a key. */
   #last: Singles | undefined;
   readonly #unsaved = new Set<Singles>();
   readonly #blocks = new Set<string>();
@@ -96,20 +70,14 @@ export class Blocks {
     this.#blocks.add(blockKey(author, index));
   }
 
-  /**
-   * Notes a new message. {@link flush} saves it under a database key of its own, unless it has been packed into a block
-   * or dropped by then.
-   */
+  /** Notes a new message. {@link flush} saves it singly, unless it has joined a block or was dropped by then. */
   save(author: PeerId, number: number, bytes: number): void {
     this.found(author, number, bytes);
     this.#last!.unsaved.add(number);
     this.#unsaved.add(this.#last!);
   }
 
-  /**
-   * Saves each new message under a key of its own, unless it has already been packed into a block. Call it at the end
-   * of each event.
-   */
+  /** Saves the new messages that are in no block. Call it at the end of each event. */
   flush(): void {
     for (const { author, unsaved } of this.#unsaved) {
       for (const number of unsaved) {
@@ -121,11 +89,7 @@ export class Blocks {
     this.#unsaved.clear();
   }
 
-  /**
-   * Compacts the messages on disk. Each new message is first saved under a database key of its own. Once all 256
-   * consecutive messages of a block are present, this method replaces their separate values by one value for the whole
-   * block.
-   */
+  /** Replaces complete sets of single messages by blocks. */
   join(): void {
     if (this.#whole.length === 0) return;
     this.#last = undefined;
@@ -150,18 +114,13 @@ export class Blocks {
     const key = blockKey(author, index);
     if (this.#blocks.has(key) && !isOldest) this.#divide(author, index);
     if (!this.#blocks.has(key)) return this.#port.save(messageKey(author, number), undefined);
-    // The message is stored in a block: one database value with 256 consecutive messages of its author. Delete that
-    // value only when the last of those messages is dropped.
+    // The block stays on disk until its last message is dropped.
     if (number % BLOCK !== 0) return;
     this.#port.save(key, undefined);
     this.#blocks.delete(key);
   }
 
-  /**
-   * Overwrites a message on disk with its current bytes in memory, for example after its content was erased. If it is
-   * stored in a block (256 messages in one database value), the block is split, and each of its messages is saved under
-   * a database key of its own. Call {@link join} afterwards to combine them into a block again.
-   */
+  /** Saves new bytes for a stored message. This splits its block, so call {@link join} afterwards. */
   replace(author: PeerId, number: number): void {
     const key = blockKey(author, indexOf(number));
     if (this.#blocks.has(key)) return this.#divide(author, indexOf(number));
@@ -170,11 +129,7 @@ export class Blocks {
     this.#port.save(messageKey(author, number), [seenAt, signed]);
   }
 
-  /**
-   * Deletes an author's pruned messages that are still on disk because they share a block with newer ones. The block is
-   * split, and its remaining messages are saved under a key each.
-   * @param floor the sequence number of the last pruned message
-   */
+  /** Deletes the dropped messages that {@link drop} left in a block. @param floor the last dropped number */
   trim(author: PeerId, floor: number): void {
     if (this.#blocks.has(blockKey(author, indexOf(floor)))) this.#divide(author, indexOf(floor));
   }

@@ -8,46 +8,28 @@ import { hashOfMessage } from '../keys/group-crypto.ts';
 
 type Position = Pick<Entry, 'author' | 'number'>;
 
-/**
- * The most duplicates of one message that are recognised. When one group is merged into another, each device of a
- * person may sign that person's messages again in the new group. So this is as many as a person can have devices.
- */
+/** The most copies of one message that are deduplicated: as many as a person can have devices. */
 const MAX_COPIES = 32;
-/**
- * If a device has accidentally given two messages the same id (a fork of its log), it signs both again under new ids.
- * Each new message names its original as `id#hash`, with this separator.
- */
+/** Separates the id from the hash in the origin of a forked message. */
 const SEPARATOR = '#';
 
-/**
- * Builds the reference `id#hash` to a message whose id its author has accidentally used twice (a fork of the author's
- * log). The author repairs that by signing the message again under a new id, with this reference in the field `origin`.
- */
+/** The origin that a copy of a forked message names. Two messages have that id, so it needs the hash, too. */
 export function forkOrigin({ author, number, signed }: Entry): string {
   return idOf(author, number) + SEPARATOR + hashOfMessage(signed);
 }
 
-/**
- * Parses a message's `origin` field. A message has that field if it is an earlier message signed again under a new id,
- * as when two groups are merged. The field holds the earlier message's id. If the author accidentally gave that id to
- * two messages, the field is `id#hash`, where the message hash says which of the two is meant.
- */
+/** Splits an origin into the id and, for a forked message, the hash. */
 export function partsOfOrigin(origin: string): readonly [id: string, hash?: string] {
   return origin.split(SEPARATOR, 2) as [string, string?];
 }
 
 export class DuplicateMessages {
   /**
-   * Messages that were signed again under new ids, as in a merge of groups, listed by the original that they repeat
-   * (their field `origin`). The app sees only one message of each list. A message that the log has dropped stays listed
-   * while another is stored, so that a hidden duplicate does not appear in its place.
+   * The copies of each original, of which the app sees one. A dropped one stays listed while another is stored, so that
+   * no hidden copy appears in its place.
    */
   readonly #byOrigin = new Map<string, { readonly entries: Position[]; stored: number }>();
-  /**
-   * A device's log forks if the device accidentally gives several messages the same id. To repair that, the device
-   * signs each of those messages again under a new id, and each new message refers to its original by the string
-   * `<reused id>#<hash of the original>`. This maps each reused id to those strings.
-   */
+  /** The origins of the copies of each forked message, by its id. */
   readonly #forks = new Map<string, Set<string>>();
   readonly #isSamePerson: (one: Position, other: Position) => boolean;
 
@@ -81,31 +63,20 @@ export class DuplicateMessages {
     if (this.#forks.get(forked)?.size === 0) this.#forks.delete(forked);
   }
 
-  /**
-   * Whether to hide this entry from the app as a duplicate. A person's devices may sign the same message several times
-   * under different ids, as in a merge of groups, and the app sees only one of them.
-   */
+  /** Whether another copy is shown instead of this entry. */
   isHidden(id: string, entry: Entry): boolean {
     if (this.#byOrigin.size === 0) return false;
     const isCopied = this.#forks.has(id) && this.#copiesOf(entry, forkOrigin(entry)).length > 0;
     return isCopied || this.#copiesOf(entry, entry.origin).some((other) => other < id);
   }
 
-  /**
-   * The ids by which an edit or a take-back may refer to this message. One is its own. If it repeats an earlier message
-   * under a new id, as after a merge of groups, the others are those of the original and of its other duplicates. A
-   * take-back that was written before the merge knows only the original's id.
-   */
+  /** The ids under which a change may name this message. A take-back from a replaced group names its origin. */
   idsOf(id: string, entry: Entry): readonly string[] {
     if (entry.origin === undefined) return [id];
     return [id, ...this.#copiesOf(entry, entry.origin), forkedIdOf(entry) ?? id, entry.origin];
   }
 
-  /**
-   * A person's devices may sign the same message several times under different ids, as in a merge of groups, and the
-   * app sees only one of these duplicates. This returns the ids of the given entry's duplicates. When the entry arrives
-   * or changes, they may have to be hidden from the app, shown, or updated.
-   */
+  /** The ids of the other entries whose display may change when this entry arrives or changes. */
   affectedBy(id: string, entry: Entry | undefined): readonly string[] {
     if (this.#byOrigin.size === 0) return [];
     const copies = [id, ...(this.#forks.get(id) ?? [])].flatMap((origin) => this.#byOrigin.get(origin)?.entries ?? []);
@@ -119,22 +90,15 @@ export class DuplicateMessages {
   }
 }
 
-/**
- * A device can accidentally give two messages the same id, as when it runs on an outdated copy of its data and reuses a
- * sequence number. It repairs that by signing each of the two again under a new id. If `entry` is such a re-signed
- * message, this returns the id that was used twice, and otherwise `undefined`. A device can replace only its own
- * messages in this way.
- */
+/** The id of the forked message of which the entry is a copy. Only that message's author can copy it. */
 export function forkedIdOf({ author, origin }: Entry): string | undefined {
   return origin?.startsWith(`${author}/`) === true ? partsOfOrigin(origin)[0] : undefined;
 }
 
 /**
- * Whether an edit or a take-back (the second argument) applies to `entry`. That is in doubt only if a device has
- * accidentally given two messages the same id, and has repaired this by signing both again under new ids. An edit or a
- * take-back that names the reused id normally also has a hash, which tells the two messages apart. Release 9ff840f
- * writes no such hash. Without one, the edit or take-back applies to both messages, unless it comes from the device
- * that reused the id. Then it applies to neither, since that device signs it again for the right message.
+ * Whether a change applies to this entry. A forked id names two messages, so a change has the hash of its target.
+ * Release 9ff840f omits the hash. The messages' author signs such a change again for the right copy, and a change by
+ * another device applies to both.
  */
 export function appliesTo(entry: Entry, { author, changes }: Entry): boolean {
   if (changes?.id !== forkedIdOf(entry)) return true;

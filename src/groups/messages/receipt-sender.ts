@@ -11,51 +11,27 @@ import { RECEIPT_MS } from '../../runtime/broadcast/flooder.ts';
 import type { Broadcast } from '../../runtime/broadcast/broadcast.ts';
 import type { GroupUpdate } from '../core/group-update-types.ts';
 
-/**
- * How long delivery receipts for different authors are collected, in ms, so that one broadcast (the ephemeral message
- * `got`) confirms the messages of them all (our choice).
- */
+/** Authors whose messages come within this time, in ms, share one `got` (our choice). */
 const GATHER_MS = 300;
 
 export interface ReceiptSenderPort {
   readonly our: PeerId;
   readonly clock: Clock;
   topic(): Pick<Broadcast, 'sendReceipt' | 'hurryReceipts'>;
-  /**
-   * Returns the content of a delivery receipt that goes unsigned over the direct link to `author`. It says which of
-   * that author's messages this device has, in the form that the version vector uses.
-   * @returns `undefined` if no such receipt can be sent, for example because the group is too large for receipts. Also
-   *   if the author's person has other devices in the group: they need the receipt too, so it has to be signed and
-   *   broadcast
-   */
+  /** The unsigned receipt for an author. `undefined` if the author needs a signed one, or gets none. */
   lineFor(author: PeerId): readonly number[] | undefined;
-  /**
-   * Asks the group's core to confirm to these authors which of their messages this device has, by an anti-entropy
-   * `have` or a signed broadcast.
-   */
+  /** Has the core send its receipts to these authors. */
   sendReceipts(authors: readonly PeerId[]): void;
 }
 
-/**
- * The delivery receipts to send, by the author of the received messages. Each value is that author's entry in this
- * device's version vector, which is sent to the author directly, without a signature. The value is `undefined` if such
- * a direct receipt will not do. For example, if the author has several devices, the receipt must be signed and
- * broadcast so that all of them get it.
- */
+/** For each author: its line of this device's version vector, or `undefined` if it needs a signed receipt. */
 export type DueReceipts = ReadonlyMap<PeerId, readonly number[] | undefined>;
 
 export class ReceiptSender {
   readonly #port: ReceiptSenderPort;
-  /**
-   * The authors to whom this device still owes a delivery receipt, because the cheap kind, an unsigned Receipt record
-   * on the link to the author, could not be used or may have been lost. {@link GATHER_MS} after the first author is
-   * added, the group's core confirms the messages of all of them, by anti-entropy or in one signed broadcast.
-   */
+  /** Authors who wait for {@link ReceiptSenderPort.sendReceipts}. */
   readonly #waiting = new Set<PeerId>();
-  /**
-   * For each neighbour, when this device last queued a delivery receipt for it, in ms. Receipts are buffered briefly
-   * before they are sent, so if the link ends soon after that time, the receipt may have been lost and is sent again.
-   */
+  /** When a receipt was last queued for each neighbour, in ms. It may be lost if the link ends soon after. */
   readonly #handedMs = new Map<PeerId, number>();
 
   constructor(port: ReceiptSenderPort) {
@@ -63,9 +39,8 @@ export class ReceiptSender {
   }
 
   /**
-   * Computes the delivery receipts for the messages that an event of the core has stored. Call it right after the
-   * event. By the time the event is on disk, the log may hold later messages that are not, and a receipt must not
-   * confirm those.
+   * The receipts that an event's messages call for. Call it right after the event: by the time of its commit, the log
+   * may hold later messages that are not on disk.
    */
   dueFor(updates: readonly GroupUpdate[]): DueReceipts {
     const due = new Map<PeerId, readonly number[] | undefined>();
@@ -87,11 +62,7 @@ export class ReceiptSender {
       else this.#gather(author);
   }
 
-  /**
-   * Call it when a peer is no longer a neighbour. Delivery receipts are buffered briefly before they are sent, so a
-   * recent one for that peer may have been lost with the link. In that case, this asks the group's core to confirm the
-   * peer's messages again, by anti-entropy or a signed broadcast.
-   */
+  /** Notes a lost neighbour. If its last receipt may not have left, it gets another by anti-entropy or broadcast. */
   left(peer: PeerId): void {
     const sinceMs = this.#port.clock.now() - (this.#handedMs.get(peer) ?? -Infinity);
     this.#handedMs.delete(peer);

@@ -20,20 +20,13 @@ interface DirectPort {
 export interface ReceiptsPort extends DirectPort {
   /** Sends an anti-entropy message directly to one neighbour. */
   send(to: PeerId, message: SyncMessage): void;
-  /**
-   * Signs a delivery receipt, which says up to which sequence number this device has each author's messages, and
-   * broadcasts it to all online members.
-   */
+  /** Signs a receipt, and broadcasts it to all online members. */
   broadcast(numbers: ReceiptNumbers): void;
 }
 
 /**
- * Builds the delivery receipt that this device can send unsigned, straight to an author who is its neighbour. The
- * receipt is that author's element of this device's version vector, which says which of the author's messages it has.
- * @returns `undefined` if the author's user has other devices in the group. They need the receipt too, so it must be
- *   signed and broadcast instead. Also `undefined` if this device or the author is not a member, if the author speaks
- *   only version 1 of anti-entropy, or if the group has more than `MAX_RECEIPT_DEVICES` devices, above which no
- *   receipts are sent
+ * The unsigned receipt for an author who is a neighbour: that author's line of this device's version vector.
+ * @returns `undefined` if the author has other devices, which need the signed broadcast, or gets no receipt
  */
 export function directReceipt({ our, members, log, sync }: DirectPort, author: PeerId): readonly number[] | undefined {
   if (!members.isIn(our) || !members.isIn(author) || sync.versionOf(author) === 1) return undefined;
@@ -59,10 +52,7 @@ export function sendReceipts(port: ReceiptsPort, authors: readonly PeerId[]): vo
   if (far.length > 0) port.broadcast(numbersIn(port.log.summary(), far));
 }
 
-/**
- * Reads a neighbour's version vector as a delivery receipt for all devices of this user.
- * @returns `undefined` if the neighbour has no message of those devices
- */
+/** Reads a neighbour's version vector as a receipt for this user's devices. `undefined` if it has none of theirs. */
 export function receiptIn(
   summary: unknown,
   our: PeerId,

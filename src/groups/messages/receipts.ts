@@ -27,10 +27,8 @@ export function numbersOf(data: unknown): ReceiptNumbers {
 }
 
 /**
- * Derives a delivery receipt from a version vector: for each author, the last sequence number before the first missing
- * message.
- * @param matters whether a gap in the author's numbers stands for missing messages. Numbers that the author skipped, as
- *   after a restore from a backup, do not
+ * Derives a receipt from a version vector: for each author, the last number before the first gap that matters.
+ * @param matters whether a gap has messages. One that the author skipped, as after a restore, has none
  */
 export function numbersIn(
   summary: unknown,
@@ -49,29 +47,19 @@ export function numbersIn(
 
 export class Receipts {
   readonly #byPerson: Map<PeerId, ReceiptNumbers>;
-  /**
-   * The list of people that was last returned as having received a message. Consecutive messages have usually reached
-   * the same people, so if the next lookup finds an equal list, it returns this array again and the messages share it.
-   */
+  /** The last result of {@link of}. Adjacent messages usually have the same, and share the array. */
   #last: readonly PeerId[] = [];
 
   constructor(saved: unknown) {
     this.#byPerson = new Map(Object.entries(isRecord(saved) ? saved : {}) as [PeerId, ReceiptNumbers][]);
   }
 
-  /**
-   * The delivery receipts for this user's messages, as a plain object that can be saved. For each person in the group,
-   * it gives the sequence number up to which that person has received the messages of each of this user's devices.
-   */
+  /** All receipts by person, as plain data to save. */
   get all(): Readonly<Record<PeerId, ReceiptNumbers>> {
     return Object.fromEntries(this.#byPerson);
   }
 
-  /**
-   * Merges a person's delivery receipt, which gives for each author the sequence number up to which that person has the
-   * author's messages.
-   * @returns for each author whose number rose, the previous and the new number
-   */
+  /** Merges a person's receipt. @returns for each author whose number rose, the previous and the new number */
   add(person: PeerId, numbers: ReceiptNumbers): readonly (readonly [author: PeerId, after: number, upTo: number])[] {
     const before = this.#byPerson.get(person) ?? {};
     const advances = (Object.entries(numbers) as [PeerId, number][])
@@ -85,10 +73,7 @@ export class Receipts {
     return advances;
   }
 
-  /**
-   * The people whose delivery receipts confirm that they have received the message with sequence number `number` from
-   * `author`, which is one of this user's devices.
-   */
+  /** The people who have this message. */
   of(author: PeerId, number: number): readonly PeerId[] {
     const people: PeerId[] = [];
     for (const [person, numbers] of this.#byPerson) if ((numbers[author] ?? 0) >= number) people.push(person);

@@ -3,21 +3,11 @@ import type { PeerId } from '../../base/ids.ts';
 import type { Entry, MessageLog } from './message-log.ts';
 import type { PastMembership } from '../membership/membership-log.ts';
 
-/**
- * The greatest clock skew between members, in ms: nodes whose clocks differ by more do not connect. A timestamp that is
- * further ahead comes from a wrong clock, and is ignored.
- */
+/** The greatest clock skew between connected members, in ms. A timestamp that is further ahead is ignored. */
 const MAX_AHEAD_MS: number = 24 * 3_600_000;
-/**
- * The start of 2023, before any group existed. If the local clock shows an earlier time, it must have been reset. This
- * device then skips the check that ignores message timestamps which are too far ahead of its clock.
- */
+/** The start of 2023, before any group existed. An earlier clock has been reset, and cannot judge timestamps. */
 const FIRST_GROUP_MS = 1_672_531_200_000;
-/**
- * After a restore from a backup, a neighbour's version vector may show that this device has used higher sequence
- * numbers than it has stored. The device then skips those numbers, so as not to reuse them. If the neighbour's number
- * is more than this far above the highest stored one, it is ignored (our choice).
- */
+/** The most messages of this device that a neighbour may claim beyond those stored here (our choice). */
 const MAX_LOST = 100_000;
 
 export class OwnSequence {
@@ -25,15 +15,11 @@ export class OwnSequence {
   readonly #log: MessageLog;
   /** The lowest sequence number that this device's next message may have. */
   #from: number;
-  /**
-   * The Lamport timestamp of this device's last message before it left the group. After a rejoin, new messages sort
-   * after that message, even if the log no longer has it.
-   */
+  /** The last timestamp of an earlier membership. The next message sorts after it, even if the log lacks that one. */
   readonly #pastOrder: number;
 
   /**
-   * @param from the lowest sequence number to use, which was saved when this device last skipped numbers, as after a
-   *   restore from a backup
+   * @param from the saved result of {@link skipTo}
    * @param past set if this device has left the group before
    */
   constructor(our: PeerId, log: MessageLog, from: number = 1, past?: PastMembership) {
@@ -43,10 +29,7 @@ export class OwnSequence {
     this.#pastOrder = past?.order ?? 0;
   }
 
-  /**
-   * The sequence number, Lamport timestamp and predecessor of this device's next message.
-   * @param nowMs the wall clock, or 0 if the group orders by a counter alone
-   */
+  /** The position of the next message. @param nowMs the wall clock, or 0 if the group orders by a counter alone */
   next(nowMs: number): { readonly number: number; readonly order: number; readonly before: Entry | undefined } {
     const number = Math.max(this.#log.high(this.#our) + 1, this.#from);
     // The timestamp exceeds all that this device has seen, so that a reply never sorts before its question.
@@ -61,10 +44,7 @@ export class OwnSequence {
     };
   }
 
-  /**
-   * Reads a neighbour's version vector. After a restore from a backup it may name messages of this device that are
-   * missing here, whose numbers must not be reused.
-   */
+  /** Reads a neighbour's version vector, which after a restore may name numbers that this device must not reuse. */
   recall(summary: unknown): void {
     const line = (summary as Readonly<Record<PeerId, unknown>> | undefined)?.[this.#our];
     const last: unknown = Array.isArray(line) ? line[1] : undefined;
@@ -73,10 +53,8 @@ export class OwnSequence {
   }
 
   /**
-   * Makes this device number its future messages from `number` or higher. A device that was restored from a backup does
-   * not know which sequence numbers it has used since that backup. It passes the current time in ms as `number`, since
-   * that is larger than any of them.
-   * @returns the lowest sequence number that is now allowed, which the caller saves to disk
+   * Skips all numbers below this one. After a restore it is the time in ms, which no lost message can have reached.
+   * @returns the number to save
    */
   skipTo(number: number): number {
     this.#from = Math.max(this.#from, number);
@@ -84,10 +62,7 @@ export class OwnSequence {
   }
 }
 
-/**
- * The highest timestamp that a member with a correct clock can have written by now: the local time plus the allowed
- * clock skew. There is no limit if the local clock shows a date before 2023, and so is itself wrong.
- */
+/** The highest timestamp that is plausible at this time. */
 function limitAt(nowMs: number): number {
   return nowMs < FIRST_GROUP_MS ? Infinity : nowMs + MAX_AHEAD_MS;
 }

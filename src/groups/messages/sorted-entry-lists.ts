@@ -4,17 +4,13 @@ interface Numbered {
   readonly number: number;
 }
 
-/**
- * The index of the first entry whose sequence number is at least `number`. Takes constant time if no later number is
- * missing.
- */
+/** The index of the first entry from this number on. Takes constant time if no later number is missing. */
 export function lowerBound(entries: readonly Numbered[], number: number): number {
   let high = entries.length;
   if (high === 0) return 0;
   const last = entries[high - 1]!.number;
   if (!(last >= number)) return high;
-  // Sequence numbers rise by at least 1 from entry to entry, so the result is at most `last - number` places before the
-  // last entry.
+  // Numbers rise by at least 1, which bounds the distance from the end.
   let low = Math.max(0, high - 1 - Math.floor(last - number));
   if (entries[low]!.number >= number) return low;
   while (low < high) {

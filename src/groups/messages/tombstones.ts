@@ -10,28 +10,13 @@ import { isDetached, shortHashOfMessage } from '../keys/group-crypto.ts';
 import type { SetReplica } from '../sync/anti-entropy.ts';
 import { listOf } from './wire-format-codecs.ts';
 
-/**
- * Members keep replicating take-backs that the message log has dropped, as a separate set (the tombstones), so that
- * members who were offline still learn of the deletions. This is the name of that set in anti-entropy, and the database
- * key under which it is saved.
- */
+/** The name of the replica, and the key under which it is saved. */
 export const TOMBSTONES = 'retractions';
-/**
- * The most tombstones that a device stores for one group (our choice). A tombstone is a take-back that is retained
- * after the message log has dropped it. This many add 17 KiB to the summary that anti-entropy sends. Past the limit,
- * the oldest tombstone of the person who has the most tombstones is evicted.
- */
+/** The most tombstones (our choice: 17 KiB of summary). Past it, the person with the most loses the oldest. */
 const MAX_TOMBSTONES = 512;
-/**
- * Members keep a take-back after the message log has dropped it, since an offline member may still have the deleted
- * message. This is the largest take-back that they keep in this way under group protocol v2, in bytes. A take-back that
- * hearsay itself writes is half that size.
- */
+/** The largest tombstone under group protocol v2, in bytes. An honest take-back has half as many. */
 const MAX_BYTES = 512;
-/**
- * The size limit, in bytes, for a signed take-back in group protocol v3. It is higher than the limit in v2, because v3
- * messages contain longer hashes.
- */
+/** The largest take-back since group protocol v3, whose hashes are longer, in bytes. */
 export const MAX_TAKE_BACK_BYTES = 1_024;
 
 export interface TombstonesPort {
@@ -40,26 +25,16 @@ export interface TombstonesPort {
   /** Decodes signed entries, and returns those whose signatures are valid. */
   read(list: readonly Uint8Array[]): readonly Entry[];
   save(list: readonly Uint8Array[]): void;
-  /**
-   * Called with the new tombstones that this device has received from another member by anti-entropy. A tombstone is
-   * the signed deletion of a message, which members keep replicating after the message log has dropped it.
-   */
+  /** Called with the new tombstones from a member's delta. */
   came(entries: readonly Entry[]): void;
-  /**
-   * A device retains take-backs after its message log has dropped them, so that members who were offline still learn of
-   * the deletions. When it has more of these than the limit, `MAX_TOMBSTONES`, it evicts some, and passes the evicted
-   * ones to this callback.
-   */
+  /** Called with the tombstones that the limit has evicted. */
   evicted(entries: readonly Entry[]): void;
 }
 
 export class Tombstones implements SetReplica {
   readonly isSet = true;
   readonly #port: TombstonesPort;
-  /**
-   * The tombstones: take-backs that the message log has dropped, and that are retained here instead. Each is keyed by
-   * the first 32 hex digits of its hash.
-   */
+  /** The tombstones, by their short hash. */
   readonly #all: Map<string, Entry>;
 
   constructor(port: TombstonesPort, saved: readonly Entry[]) {
@@ -71,11 +46,7 @@ export class Tombstones implements SetReplica {
     return [...this.#all.values()];
   }
 
-  /**
-   * Saves the take-backs among these entries in a set of limited size outside the message log, so that they still
-   * replicate after the log has dropped them.
-   * @returns the take-backs that were saved, except any that were evicted at once because the set was full
-   */
+  /** Retains the take-backs among these entries. @returns those that are not evicted at once */
   retain(entries: readonly Entry[]): readonly Entry[] {
     const kept = entries.filter(({ changes, signed }) => changes?.isTakenBack === true && fits(signed));
     if (kept.length === 0) return kept;
@@ -110,10 +81,7 @@ export class Tombstones implements SetReplica {
     return added.length > 0;
   }
 
-  /**
-   * Evicts one of the retained take-backs (tombstones), when there are too many. The choice is deterministic, so that
-   * all members converge on the same set.
-   */
+  /** Evicts one tombstone. The choice is deterministic, so that all members converge on the same set. */
   #evictOne(): void {
     const byPerson = new Map<string, (readonly [string, Entry])[]>();
     for (const pair of this.#all) {

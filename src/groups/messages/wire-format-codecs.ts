@@ -34,15 +34,9 @@ const message = z.discriminatedUnion('type', [
 ]) satisfies z.ZodMiniType<SyncMessage, unknown>;
 
 export const MAX_KIND_CHARACTERS = 80;
-/**
- * The cap on a message's Lamport timestamp. It exceeds the number of messages in any group, and also the current time
- * in ms since 1970, by which v1 messages sort.
- */
+/** The cap on a Lamport counter: more messages than any group has, and later than any time in ms since 1970. */
 const MAX_ORDER: number = 2 ** 42;
-/**
- * How many hex digits of the target message's hash an edit or a take-back has under group protocol v2: enough to tell
- * apart two forked messages with one sequence number.
- */
+/** The hex digits of its target's hash in a v2 change: enough to tell two messages with one number apart. */
 const CHANGE_HASH_DIGITS = 8;
 
 /** The position of a new message in its author's log and in the group's order. */
@@ -57,35 +51,25 @@ interface Position {
 
 /** The format of stored messages in one version of the group protocol. */
 export interface MessageCodec {
-  /**
-   * Decodes a signed message into a log entry without checking its signature, so use it only on bytes whose signature
-   * has already been verified. Returns `undefined` if they are malformed.
-   */
+  /** Reads a message that was verified before. */
   entryOf(signed: Uint8Array): Entry | undefined;
   /**
    * Reads the messages that their authors signed, and leaves out all others.
-   * @param contexts the domain-separation prefix of this protocol version's signatures, and then those of the versions
-   *   that the group was upgraded from
+   * @param contexts the prefix of this version's signatures, and then those from before an upgrade
    */
   entriesIn(list: readonly Uint8Array[], contexts: readonly Uint8Array[]): readonly Entry[];
   /** Signs a new message. */
   signed(position: Position, fields: MessageFields, sign: (body: unknown) => Uint8Array): Entry;
 }
 
-/**
- * The format of group protocol v1: sequence number, time, data, and the hash of the author's previous message. The time
- * is also the sort key.
- */
+/** The format of group protocol v1: number, time, data and link. The time is also the sort key. */
 export const TIMED_MESSAGES: MessageCodec = {
   entryOf: timedEntryOf,
   entriesIn: (list, contexts) => provenIn(list, timedEntryOf, (bytes) => hasValidSignature(contexts, bytes)),
   signed: (position, fields, sign) => inlineEntry({ ...position, at: position.order }, fields, sign),
 };
 
-/**
- * The message format of group protocol v2. It extends that of v1 by a Lamport timestamp and optional fields, such as
- * those of an edit or a take-back. This codec also reads v1 messages.
- */
+/** The format of v2, which adds a Lamport timestamp and the optional {@link MessageFields}. It also reads v1's. */
 export const COUNTED_MESSAGES: MessageCodec = {
   entryOf: countedEntryOf,
   entriesIn: (list, contexts) => provenIn(list, countedEntryOf, (bytes) => hasValidSignature(contexts, bytes)),
@@ -119,8 +103,7 @@ export function entryIn(
   const author = authorOf(signed);
   if (!isNatural(at) || !isBytes(link) || (link.length !== 0 && link.length !== linkBytes))
     return { author, number, at: 0, order: 0, data: undefined, link: '', signed, isExtended: true, isUnreadable: true };
-  // A message with only four signed fields has no Lamport timestamp. It was signed under v1, before the group's
-  // upgrade, and sorts by its wall-clock time.
+  // A body of four fields was signed under v1, before the group's upgrade, and sorts by its time.
   const order = body.length === 4 ? at : orderOf(count, at);
   const entry: Entry = {
     author,
@@ -136,27 +119,19 @@ export function entryIn(
 }
 
 /**
- * Computes a message's sort key from the Lamport timestamp `count` that its author has signed. A member could sign a
- * huge timestamp to make its message sort last for ever. So timestamps are capped at 2^42, and messages that reach the
- * cap are ordered among themselves by their wall-clock time `at`.
+ * The sort key of a signed Lamport counter. A message with an inflated counter must not sort last for ever. So counters
+ * are capped, and messages at the cap sort by their time.
  */
 function orderOf(count: unknown, at: number): number {
   return isNatural(count) && count < MAX_ORDER ? count : MAX_ORDER + at;
 }
 
-/**
- * Gives a new message of group protocol v2 or v3 the sort key that its receivers will compute. That is normally its
- * Lamport timestamp. Timestamps are capped at 2^42, so that a member cannot make a message sort last for ever by
- * signing a huge one. From that limit on, the sort key is 2^42 plus the message's wall-clock time.
- */
+/** Gives a new message of group protocol v2 or v3 the sort key that its receivers will compute. */
 export function capped(position: Position): Position {
   return { ...position, order: orderOf(position.order, position.at) };
 }
 
-/**
- * Signs a message in the format of group protocol v1 or v2, where the signature covers the content itself. In v3 it
- * covers only a hash of the content.
- */
+/** Signs a message whose data are among its signed fields. */
 function inlineEntry(
   position: Position,
   fields: MessageFields,
@@ -168,21 +143,14 @@ function inlineEntry(
   return ownEntry(position, fields, link, sign(messageBody(number, at, fields.data, fields, link, ...count)));
 }
 
-/**
- * Builds the entry of a message that this device has just signed. It uses `Object.assign`, since an object spread would
- * take V8's slow path.
- */
+/** The entry of a message that this device has just signed. A spread of `fields` would take V8's slow path. */
 export function ownEntry(position: Position, said: MessageFields, link: Uint8Array, signed: Uint8Array): Entry {
   const { author, number, order, at, before } = position;
   const fields = { author, number, at, order, link: readHex(link, 0, link.length), signed, follows: before?.signed };
   return Object.assign({}, said, fields);
 }
 
-/**
- * Converts an edit or a take-back to the format of group protocol v2, which says less about the message being edited or
- * taken back. The hash of that message is cut to a prefix, and the field `origin` is dropped. In v3, `origin`
- * identifies the original if that message is a copy under a new id, as after a merge of groups.
- */
+/** A change of v2 has only the start of its target's hash, and not the target's origin. */
 function withShortChange(fields: MessageFields): MessageFields {
   if (fields.changes === undefined) return fields;
   const { id, isTakenBack, hash } = fields.changes;
@@ -192,10 +160,7 @@ function withShortChange(fields: MessageFields): MessageFields {
   };
 }
 
-/**
- * Verifies a list of messages. Each names its predecessor by hash, so for consecutive messages of one author, only the
- * last signature needs checking.
- */
+/** Verifies a list of messages. Each names the one before by hash, so one signature proves an author's whole run. */
 export function provenIn(
   list: readonly Uint8Array[],
   entryOf: (signed: Uint8Array) => Entry | undefined,
@@ -240,10 +205,7 @@ function isNatural(value: unknown): value is number {
   return Number.isSafeInteger(value) && (value as number) >= 0;
 }
 
-/**
- * Packs several encoded anti-entropy messages into one packet. A single message stays unwrapped, since version 1 of
- * anti-entropy cannot read packets.
- */
+/** Packs several encoded sync messages into one. Sync version 1 reads no packets, so a single message stays bare. */
 export function packetOf(messages: readonly Uint8Array[]): Uint8Array {
   return messages.length === 1 ? messages[0]! : encodePayload({ type: 'packet', messages });
 }

@@ -3,22 +3,14 @@ import type { KeeperSyncPort } from './keeper-sync-port.ts';
 import { START } from './remote-store-state.ts';
 import type { ChainCursor, RemoteChain, RemoteStore } from './remote-store-state.ts';
 
-/**
- * The most read positions that this device saves for one group (our choice). It needs one for each chain that it reads,
- * and a keeper has one chain for each replica, such as a Yjs document. So the limit is enough for 500 documents that
- * are each stored at 8 keepers.
- */
+/** Saved cursors of one group (our choice: enough for 500 documents at 8 members). */
 const MAX_CURSORS = 4_096;
 
 type Port = Pick<KeeperSyncPort, 'remember' | 'forget'>;
 
 export class ChainCursors {
   readonly #port: Port;
-  /**
-   * This device's read position in each chain at a keeper, keyed by store id and chain id, least recently saved first.
-   * The value `undefined` means that the chain must be read again from its start, because items were missing or
-   * altered.
-   */
+  /** The cursors by {@link keyOf}, least recently saved first. `undefined` marks a chain that has to be read again. */
   readonly #all: Map<string, ChainCursor | undefined>;
 
   constructor(port: Port, saved: ReadonlyMap<string, ChainCursor | undefined>) {
@@ -26,11 +18,7 @@ export class ChainCursors {
     this.#all = new Map(saved);
   }
 
-  /**
-   * Looks up this device's saved read position in a chain at a keeper.
-   * @returns where to resume reading, and whether the whole chain must be read again because items were missing or
-   *   altered in an earlier read
-   */
+  /** @returns where to resume reading a chain, and whether a fault requires reading all of it again */
   of(storeId: string, chainId: string): readonly [read: ChainCursor, isAgain: boolean] {
     const key = keyOf(storeId, chainId);
     const cursor = this.#all.get(key);
@@ -38,9 +26,7 @@ export class ChainCursors {
   }
 
   remember({ sealed, pins }: RemoteStore, chain: RemoteChain): void {
-    // Save no read position for a store of an earlier group key whose chains are verified against saved hashes of their
-    // last items (`pins`). The downloaded items stay in memory, unmerged, until the last one arrives, so after a
-    // restart the download has to begin again.
+    // The items of a pinned chain are merged only at its end, so a restart has to read them again.
     if (pins) return;
     const key = keyOf(sealed.id, chain.sealed.id);
     const cursor = chain.againMs === Infinity ? chain.read : undefined;

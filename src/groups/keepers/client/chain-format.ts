@@ -15,20 +15,11 @@ export interface ChainItem {
 }
 
 export interface ResolvedChain {
-  /**
-   * The items of a keeper's chain that must be applied, in this order, to rebuild the replica's newest state: the
-   * latest snapshot, if there is one, and the deltas after it. If concurrent writes forked the chain, every branch is
-   * included.
-   */
+  /** The latest snapshot, if any, and the deltas after it, in order. Includes every branch of a fork. */
   readonly items: readonly ChainItem[];
-  /**
-   * The hashes of the chain's tips: the items that no other item links to as its predecessor. There are several if two
-   * devices wrote concurrently.
-   */
+  /** The hashes of the tips, which no item links to. There are several after concurrent writes. */
   readonly ends: readonly string[];
-  /**
-   * The gaps in the hash-linked chain: hashes that an item names as its predecessor, but for which no item is present.
-   */
+  /** The gaps: hashes of predecessors that are absent. */
   readonly missing: readonly string[];
 }
 
@@ -54,12 +45,7 @@ export function readItem(bytes: Uint8Array): ChainItem | undefined {
   };
 }
 
-/**
- * Works out which items of a keeper's chain are needed to rebuild a replica. Each item is a delta or a full snapshot,
- * and names its predecessor by hash. This follows those hashes from the newest item of each branch back to the latest
- * snapshot, or as far as the items go.
- * @param items the chain's items, keyed by their hashes, in any order
- */
+/** Follows the hashes from each tip back to the latest snapshot. `items` are keyed by hash, in any order. */
 export function readChain(items: ReadonlyMap<string, ChainItem>): ResolvedChain {
   const named = new Set([...items.values()].map(({ before }) => before));
   const ends = [...items.keys()].filter((hash) => !named.has(hash));

@@ -6,10 +6,7 @@ import type { KeeperSyncPort } from './keeper-sync-port.ts';
 import { markIncomplete, markOf, partsIn, stateOf } from './remote-store-state.ts';
 import type { ChainCursor, ChainJob, RemoteChain, RemoteStore, Upload } from './remote-store-state.ts';
 
-/**
- * The timeout for uploading one item to a keeper, in ms. It is only a backstop: the poke that carries the item is
- * answered, or fails, within 30 s.
- */
+/** The timeout for one upload, in ms. It is only a backstop: the poke is answered, or fails, within 30 s. */
 export const PUT_TIMEOUT_MS = 60_000;
 const NOTHING = new Uint8Array(0);
 
@@ -27,8 +24,7 @@ export function putNextPart(
   const isLast = sent + 1 === of;
   const part = bytes.subarray(sent * PART_BYTES, (sent + 1) * PART_BYTES);
   const content = concat([Uint8Array.of(sent, of), part]);
-  // If there are no changes to upload, no item is appended to the chain at the keeper. The request then only replaces
-  // the anti-entropy summary that the keeper stores with the chain to describe its content.
+  // Without changes, the request appends no item, and only replaces the chain's summary.
   const isEmpty = bytes.length === 0;
   const plain = writeItem({ before: after || undefined, isWhole, content });
   const where = { keeper: store.keeper, shelf: store.sealed.id, chain: chain.sealed, number: last + 1 };

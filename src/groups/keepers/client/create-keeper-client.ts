@@ -18,33 +18,20 @@ import { RetiredStores } from './earlier-stores/previous-epoch-store-keys.ts';
 import { SponsorStores } from './earlier-stores/sponsor-stores.ts';
 import { storesBeforeUpgrade } from './earlier-stores/stores-before-upgrade.ts';
 
-/**
- * The keeper client's access to the part of a group's core that chooses its keepers and collects the requests to them.
- */
+/** The keeper client's access to the state of `KeeperSelection`. */
 export interface SelectionPort {
   /** The saved cursors in the keepers' chains, as they were when the group opened. */
   readonly cursors: ReadonlyMap<string, ChainCursor | undefined>;
-  /**
-   * Holds the queue of sealed boxes, such as those with a new epoch secret, that this device sends to mailboxes at
-   * keepers.
-   */
+  /** The outbox of sealed boxes. */
   readonly mail: MailboxKeyDistribution;
-  /**
-   * Saves this device's read position in a chain at a keeper.
-   * @param cursor `null` if the chain must be read again, and `undefined` to delete the saved cursor
-   */
+  /** @param cursor `null` if the chain must be read again, and `undefined` to delete the saved cursor */
   readonly saveCursor: (key: string, cursor: ChainCursor | null | undefined) => void;
-  /**
-   * Whether the given keeper is this device or another member of the group, rather than a node outside the group.
-   * Members can act as keepers for each other.
-   */
+  /** Whether the host of a store is a member of the group. */
   readonly isInside: (keeper: PeerId) => boolean;
   readonly isFriend: (keeper: PeerId) => boolean;
   /**
-   * Asks the group's core to choose anew which keepers this device connects to. It is called in two cases. One is when
-   * this device has finished downloading from a keeper whose address only a former member had published. The other is
-   * when it begins or ceases to need a keeper that the group no longer uses, in order to erase taken-back messages
-   * there.
+   * Requests a new selection of keepers. Called when this device has finished reading all stores at a keeper that only
+   * a former member had announced, and when a redaction becomes due, or ends, at a keeper that the group does not use.
    */
   readonly review: () => void;
 }
@@ -54,30 +41,17 @@ export interface KeeperClient {
   readonly former: FormerKeepers;
   readonly poster: MailboxPoster;
   readonly followUp: KeeperFollowUp;
-  /**
-   * Members act as keepers for each other. These are the ids and encryption keys of the stores that this device hosted
-   * in that role under the group's earlier protocol versions. Empty if the group was never upgraded.
-   */
+  /** The stores that this device hosted for members before the group's upgrade. */
   readonly hostedBefore: readonly KeeperStoreKeys[];
-  /**
-   * The index of this device's uploads, which schedules their redaction at keepers. `undefined` unless the group's
-   * protocol version erases messages.
-   */
+  /** `undefined` unless the group's protocol version erases messages. */
   readonly uploads: Uploads | undefined;
   /** The members to ask to store shared data: this device, and neighbours that do not have all of them open. */
   hosts(): readonly PeerId[];
 }
 
-/**
- * The names of the two replicas that make up the membership log: `roll` is the main one, and `more` has the statements
- * that a node on group protocol v1 cannot read. Both are read from a keeper before all other replicas, because
- * membership decides which authors' data are accepted.
- */
+/** The membership log is read first, since it decides whose data are accepted. */
 const FIRST = ['roll', 'more'];
-/**
- * The most members that are asked to store app replicas, such as documents, which they do not have open themselves
- * (our choice). That covers all members of a small group, such as a household.
- */
+/** The most members asked to store replicas that they do not have open (our choice: a household). */
 const MAX_MEMBERS = 8;
 const REASONS = {
   lost: 'no longer has everything that this device put there. It gets it again',
@@ -131,8 +105,7 @@ export function createKeeperClient(port: GroupKeepersPort, selection: SelectionP
     remember: (key, cursor) => saveCursor(key, cursor ?? null),
     forget: (key) => saveCursor(key, undefined),
     accuse: (keeper, what) => {
-      // A keeper that has lost uploaded items may also have lost the sealed boxes that this device posted to its
-      // mailboxes, so those are posted again.
+      // A keeper that has lost items may also have lost sealed boxes.
       if (what === 'lost') poster.postFailed(keeper);
       const reason = `a friend who keeps for this group ${REASONS[what]}`;
       port.outcome().updates.push({ type: 'event', event: { name: 'keeper', person: keeper, reason } });

@@ -23,10 +23,7 @@ const KEY = 'keeper-former';
 export class FormerKeepers {
   readonly #port: FormerKeepersPort;
   #all: readonly Former[];
-  /**
-   * The keepers that the group's shared map listed when it was last checked, to notice those that have vanished from
-   * it.
-   */
+  /** The keepers that the group's shared map named at the last {@link update}. */
   #named: ReadonlyMap<PeerId, Addresses> = new Map();
 
   constructor(port: FormerKeepersPort) {
@@ -39,10 +36,8 @@ export class FormerKeepers {
   }
 
   /**
-   * Records which keepers have disappeared from the group's shared map. Such a former keeper is remembered for up to 30
-   * days, which is how long a keeper retains a store that nobody uses.
-   * @param named the keepers that the shared map lists now, with their addresses
-   * @returns the keepers in `named`, followed by the former keepers
+   * Records the keepers that have left the shared map, for the 30 days that they retain an unused store.
+   * @returns the keepers in `named`, followed by the former ones
    */
   update(named: ReadonlyMap<PeerId, Addresses>): readonly (readonly [PeerId, Addresses])[] {
     const nowMs = this.#port.now();
@@ -53,10 +48,7 @@ export class FormerKeepers {
     return [...named, ...this.#all.map(([id, addresses]) => [id, addresses] as const)];
   }
 
-  /**
-   * Forgets a keeper whose addresses were published only by a member who has since left the group. Call it once this
-   * device has downloaded everything that the keeper holds for the group.
-   */
+  /** Forgets a former keeper. Call it once everything there is downloaded. */
   forget(keeper: PeerId): void {
     this.#set(this.#all.filter(([id]) => id !== keeper));
   }

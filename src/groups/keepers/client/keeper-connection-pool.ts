@@ -14,23 +14,14 @@ import type { KeeperStoreEvents } from './keeper-store-client.ts';
 import { isMailboxItem, POST, RELEASE, TOOK } from '../server/wire.ts';
 import type { Post, Put } from '../server/wire.ts';
 
-/**
- * The most mailbox items from one keeper that are held in memory because no open group could decrypt them: as many as
- * one mailbox holds.
- */
+/** The most items from one keeper that no open group could decrypt: as many as one mailbox holds. */
 const MAX_UNOPENED = 64;
 
-/**
- * The subscriptions of this node's groups at one keeper. One group subscribes first, as a probe, and the others wait
- * until the keeper has accepted it.
- */
+/** This node's subscriptions at one keeper. One group probes, and the others wait until the keeper accepts it. */
 interface Gate {
   readonly followers: Set<() => void>;
   isOpen: boolean;
-  /**
-   * The subscription to this device's mailbox at the keeper. It starts once the keeper has accepted any group's
-   * subscription to a store.
-   */
+  /** The subscription to this device's mailbox. It starts once the keeper has accepted a group. */
   mailbox: RemoteWatch | undefined;
   asks: (() => void) | undefined;
   /** Whether the keeper has sent this node its display name or its addresses. A keeper sends those to its friends. */
@@ -40,10 +31,7 @@ interface Gate {
   refusal?: string;
 }
 
-/**
- * Returns the object that manages this node's client connections to keepers, which all of its groups share. The first
- * call creates the object, and caches it in `registry`.
- */
+/** Returns the node's connections to keepers, and creates them at the first call. */
 export function connectionsOf(registry: KeeperRegistry): SharedKeeperConnections {
   if (registry.connections instanceof SharedKeeperConnections) return registry.connections;
   return (registry.connections = new SharedKeeperConnections(registry));
@@ -54,10 +42,7 @@ export class SharedKeeperConnections extends KeeperStoreClient implements Keeper
   readonly #gates = new Map<PeerId, Gate>();
   /** The display name of each keeper's user. */
   readonly #names = new Map<PeerId, string>();
-  /**
-   * Mailbox items that none of this node's running groups could decrypt, by keeper and then by the item's sequence
-   * number in the mailbox. They are kept because the group that they are meant for may be started later.
-   */
+  /** Mailbox items that no running group could decrypt, by keeper and number. Their group may open later. */
   readonly #unopened = new Map<PeerId, Map<number, Uint8Array>>();
 
   constructor(registry: KeeperRegistry) {
@@ -70,9 +55,7 @@ export class SharedKeeperConnections extends KeeperStoreClient implements Keeper
   }
 
   befriendedBy(peer: PeerId): void {
-    // A keeper replies to a subscription with its owner's display name, but only if the subscriber is one of its pals.
-    // `peer` has just added this node as a pal. So if this node already uses `peer` as a keeper and still lacks that
-    // name, it renews each of its subscriptions there to get the name.
+    // A keeper tells its user's name only to pals, when they subscribe. So subscribe again if the name is missing.
     const gate = this.#gates.get(peer);
     if (gate?.isOpen === true && gate.isIntroduced !== true) for (const start of [...gate.followers]) start();
   }
@@ -126,17 +109,13 @@ export class SharedKeeperConnections extends KeeperStoreClient implements Keeper
       if (gate.followers.delete(start) && gate.followers.size === 0) this.#leave(keeper, gate);
       if (gate.asks !== start) return;
       gate.asks = undefined;
-      // Until a keeper has accepted a subscription, only one of this node's groups subscribes, and the others wait for
-      // the result. That one group is now unsubscribing without an answer, so a waiting group subscribes in its place.
+      // The probing group leaves without an answer, so a waiting group probes in its place.
       const [next] = gate.waiting;
       if (next !== undefined && gate.waiting.delete(next)) next();
     };
   }
 
-  /**
-   * Ends this node's subscription to its mailbox at a keeper, once no group uses that keeper. An open subscription
-   * would make this node redial the keeper for ever.
-   */
+  /** Ends the mailbox subscription once no group uses the keeper, or the node would redial it for ever. */
   #leave(keeper: PeerId, { mailbox: items }: Gate): void {
     items?.end();
     this.#gates.delete(keeper);

@@ -16,22 +16,14 @@ import type { AnnouncedKeepers } from './announced-keepers.ts';
 import type { KeeperRegistry } from './node-wide-keeper-state.ts';
 import type { KeeperSync } from './keeper-sync.ts';
 
-/**
- * A request to a keeper that concerns one of the group's encrypted stores there: to subscribe or unsubscribe, to make
- * the store read-only, or to read or append data. `KeeperSync`, the state machine that synchronises the group through
- * keepers, issues these requests.
- */
+/** A request of `KeeperSync` about one encrypted store. */
 export type StoreRequest =
   | {
       readonly type: 'follow';
       readonly keeper: PeerId;
       readonly storeId: string;
       readonly isInside: boolean;
-      /**
-       * Members act as keepers for each other. If this request subscribes to the store that this device currently hosts
-       * in that role, these are the ids of the stores that it hosted under the group's earlier protocol versions.
-       * `undefined` in a request for any other store.
-       */
+      /** Set only for the current store that this device hosts: the ids of those that it hosted before an upgrade. */
       readonly predecessors?: readonly string[] | undefined;
     }
   | { readonly type: 'unfollow' | 'close'; readonly keeper: PeerId; readonly storeId: string }
@@ -45,10 +37,7 @@ export type StoreRequest =
     }
   | { readonly type: 'put'; readonly keeper: PeerId; readonly put: Put };
 
-/**
- * A request that the group's core makes to a keeper. The group's I/O adapter sends it only after the state changes of
- * the event that produced the request are on disk.
- */
+/** A request to a keeper. The shell sends it only once its event is on disk. */
 export type KeeperRequest =
   /** Gives connection management the addresses that members have announced for a keeper, so that it can dial it. */
   | { readonly type: 'find'; readonly keeper: PeerId; readonly addresses: readonly string[] }
@@ -63,10 +52,7 @@ export interface GroupKeepersPort {
   readonly credentials: GroupCredentials;
   readonly ring: Keyring;
   readonly saved: ReadonlyMap<string, unknown>;
-  /**
-   * Whether the group's protocol version supports erasure: when an author takes back a message, its content is deleted
-   * from storage, also at keepers, rather than only hidden.
-   */
+  /** Whether a take-back erases the content of a message. */
   readonly isErasing: boolean;
   readonly sync: Pick<AntiEntropy, 'neighbours' | 'lacks'>;
   /** The replica names of the shared data that the app has open. */
@@ -74,10 +60,7 @@ export interface GroupKeepersPort {
   /** The keepers that members have published in the group's map. */
   readonly announced: AnnouncedKeepers;
   now(): number;
-  /**
-   * Returns the object that collects the effects of the event that the group's state machine is handling. The caller
-   * adds its own effects to it: requests to keepers, values to save, and updates for the app.
-   */
+  /** The effects of the current event. */
   outcome(): {
     readonly keeperRequests: KeeperRequest[];
     readonly saves: (readonly [key: string, value: unknown])[];
@@ -93,17 +76,11 @@ export interface KeeperAdapterPort {
   readonly keepers: KeeperRegistry;
   readonly members: MemberHostedStores;
   isMember(peer: PeerId): boolean;
-  /**
-   * Calls `run` as one event of the group's sans-I/O state machine. `run` gets the component that syncs with keepers,
-   * and the current time.
-   */
+  /** Runs one event of the group's core. */
   runEvent(run: (keeperSync: KeeperSync, nowMs: number) => void): void;
   /** Called when a keeper reports its own network addresses, which it does only to its friends. */
   introduced(keeper: PeerId, addresses: unknown): void;
-  /**
-   * Called when this device has failed to post a sealed box to a mailbox at a keeper, because the keeper refused it or
-   * became unreachable before receiving it.
-   */
+  /** Called when a keeper refused a sealed box, or became unreachable before it got one. */
   returned(keeper: PeerId): void;
   redacted(job: Redaction, how: Redacted): void;
 }

@@ -9,22 +9,13 @@ export class StoreRequests {
   readonly #port: KeeperAdapterPort;
   readonly #atKeepers: KeeperStoreClient;
   readonly #atMembers: KeeperStoreClient;
-  /**
-   * This device's subscriptions to the group's encrypted stores at keepers and members. Maps each store's id to the
-   * function that unsubscribes from it.
-   */
+  /** The function that unsubscribes from each store, by store id. */
   readonly #followed = new Map<string, () => void>();
   /** The ids of the encrypted stores that members host, as opposed to those at keepers outside the group. */
   readonly #inside = new Set<string>();
-  /**
-   * The requests to keepers that have not been answered yet. Each key is the function that cancels a request, and its
-   * value names the keeper's store, and the chain in it, that the request concerns.
-   */
+  /** The store and chain of each open request, by the function that cancels it. */
   readonly #asked = new Map<() => void, { readonly storeId: string; readonly chain: string }>();
-  /**
-   * Members act as keepers for each other. These are the ids of the encrypted store that this device hosts in that
-   * role, and of those that it hosted before the group's upgrade.
-   */
+  /** The ids of the store that this device hosts for members, and of those from before an upgrade. */
   #lent: readonly [storeId: string, predecessors: readonly string[]] | undefined;
 
   constructor(port: KeeperAdapterPort, atKeepers: KeeperStoreClient, atMembers: KeeperStoreClient) {
@@ -69,18 +60,12 @@ export class StoreRequests {
     }
   }
 
-  /**
-   * If this device acts as a keeper for the group's other members, checks again which peers may access the encrypted
-   * data that it stores for them. Call it when the group's members have changed.
-   */
+  /** Rechecks who may use the store that this device hosts. Call it when the members have changed. */
   membersChanged(): void {
     if (this.#lent !== undefined) this.#port.members.lend(...this.#lent, (peer) => this.#port.isMember(peer));
   }
 
-  /**
-   * Cancels all of the group's subscriptions and pending reads at keepers, including members that act as keepers. Call
-   * it when the group closes, or when its state machine is recreated from the saved values, as after a failed write.
-   */
+  /** Ends all subscriptions and reads. Call it when the group closes, or its core restarts. */
   end(): void {
     for (const end of [...this.#followed.values(), ...this.#asked.keys()]) end();
     this.#followed.clear();
@@ -116,10 +101,7 @@ export class StoreRequests {
     });
   }
 
-  /**
-   * Sends a keeper a request for a chain's summary or items. It first cancels any unanswered request for the same
-   * chain, because a late answer to the old request would be mistaken for the answer to the new one.
-   */
+  /** Sends a request, and cancels the chain's previous one, whose late answer would be taken for the new one's. */
   #ask(storeId: string, chain: string, begin: (done: () => void) => () => void): void {
     for (const [endOne, on] of this.#asked)
       if (on.storeId === storeId && on.chain === chain && this.#asked.delete(endOne)) endOne();

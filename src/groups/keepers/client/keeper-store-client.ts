@@ -27,17 +27,14 @@ export class KeeperStoreClient {
   protected readonly peers: RemoteAgents;
   protected readonly topic: string;
 
-  /**
-   * @param topic the hashed name by which requests address the agent that runs the encrypted stores on a keeper's node
-   */
+  /** `topic` is the network name of the keeper's agent. */
   constructor(peers: RemoteAgents, topic: string) {
     this.peers = peers;
     this.topic = topic;
   }
 
   /**
-   * Subscribes to the state of an encrypted store at a keeper: the number and hash of each chain's last item, and
-   * whether a member has made the store read-only.
+   * Subscribes to the state of an encrypted store at a keeper: its chains' tips, and whether it is closed.
    * @returns a function that unsubscribes
    */
   follow(keeper: PeerId, storeId: string, events: KeeperStoreEvents): () => void {
@@ -62,11 +59,7 @@ export class KeeperStoreClient {
     });
   }
 
-  /**
-   * Requests a chain's items with a number above `after`.
-   * @param done gets the items, and the number of the last one
-   * @returns a function that cancels the request
-   */
+  /** Asks for the items after that number. @param done gets them with the number of the last one @returns ends it */
   read(
     keeper: PeerId,
     storeId: string,
@@ -96,9 +89,7 @@ export class KeeperStoreClient {
   }
 
   /**
-   * Makes one request to a keeper: subscribes to `path`, receives the keeper's response as one or more facts, and
-   * unsubscribes when the response is complete.
-   * @param heard called with each fact. It returns true if that fact completes the response
+   * Subscribes to `path` until `heard` returns true for the fact that completes the response.
    * @returns a function that cancels the request
    */
   #once(keeper: PeerId, path: string, heard: (mark: string, data: unknown) => boolean): () => void {

@@ -6,26 +6,15 @@
 import type { PeerId } from '../../../base/ids.ts';
 import type { RemoteAgents } from '../../../runtime/broadcast/remote-agent-interfaces.ts';
 
-/**
- * A callback that receives each item that a keeper delivers from this device's mailbox.
- * @param took the callback calls this function once the item's content is on disk. The keeper then deletes the item
- * @returns whether the callback could decrypt the item
- */
+/** Gets each mailbox item, and returns whether it could decrypt it. Call `took` once it is on disk, to delete it. */
 export type MailboxReader = (bytes: Uint8Array, took: () => void) => boolean;
 
-/**
- * The methods of the object that manages this node's client connections to keepers, as far as they are needed by
- * {@link KeeperRegistry}, the class that holds the state about keepers that all of the node's groups share.
- */
+/** The calls that the registry makes on the node's connections to keepers. */
 export interface KeeperConnections {
   nameOf(keeper: PeerId): string | undefined;
   /** Called when the peer has added this user as a pal. */
   befriendedBy(peer: PeerId): void;
-  /**
-   * Passes to a newly registered callback the sealed boxes that have arrived from this device's mailboxes at keepers,
-   * and that none of the node's open groups could decrypt. They may be meant for the group that has registered the
-   * callback.
-   */
+  /** Offers a new reader the mailbox items that no other reader could decrypt. */
   offerUnopened(reads: MailboxReader): void;
 }
 
@@ -37,10 +26,7 @@ interface LinksByAddress {
 export class KeeperRegistry {
   readonly our: PeerId;
   readonly peers: RemoteAgents;
-  /**
-   * The identifier by which peers address `hearsay/keeper`, the built-in agent that makes a node a keeper. It is a hash
-   * of the network's name and the agent's name.
-   */
+  /** The keeper agent's topic on the wire. */
   readonly topic: string;
   /** The connections to keepers, for all groups. `undefined` until a group first talks to a keeper. */
   connections: KeeperConnections | undefined;
@@ -52,10 +38,7 @@ export class KeeperRegistry {
   readonly #readers = new Set<MailboxReader>();
   readonly #links: LinksByAddress | undefined;
 
-  /**
-   * @param links receives the addresses of keepers that are not friends of this user, so that the node's connection
-   *   manager can dial them
-   */
+  /** `links` dials keepers that are no friends of this user. */
   constructor(our: PeerId, peers: RemoteAgents, topic: string, links?: LinksByAddress) {
     this.our = our;
     this.peers = peers;
@@ -82,9 +65,7 @@ export class KeeperRegistry {
     for (const changed of [...this.#listeners]) changed();
   }
 
-  /**
-   * Gives connection management the addresses that members have announced for a keeper, so that it can dial the keeper.
-   */
+  /** Gives connection management a keeper's announced addresses. */
   find(keeper: PeerId, addresses: readonly string[]): void {
     this.#links?.told(keeper, addresses);
   }

@@ -10,9 +10,8 @@ import { isExhausted } from './remote-store-state.ts';
 import type { RemoteStore } from './remote-store-state.ts';
 
 /**
- * Whether the group's store at a keeper outside the group has data of a replica that the app does not have open. A
- * store whose keeper has neither answered nor refused this device's subscription is assumed to have some. A store
- * that is read only up to its pins does not count, since those are saved.
+ * Whether an outside store has data of an unopened replica. A silent keeper is assumed to have some. Pinned stores do
+ * not count, since their pins are saved.
  */
 export function mayHoldUnopened(store: RemoteStore): boolean {
   if (store.isInside || store.pins) return false;
@@ -20,10 +19,8 @@ export function mayHoldUnopened(store: RemoteStore): boolean {
 }
 
 /**
- * This device goes on downloading from a keeper whose address only a former member had published. This reports each
- * such keeper to `port.exhausted` once nothing is left to download there, including the documents that the app has not
- * opened yet, in the current store or in a store of an earlier group key.
- * @param all the stores to which this device subscribes, at any keeper
+ * Reports each former keeper to `port.exhausted` once nothing is left to download in any of its stores, including
+ * unopened documents. `all` has the subscribed stores at every keeper.
  */
 export function reportExhausted(port: KeeperSyncPort, keepers: readonly PeerId[], all: readonly RemoteStore[]): void {
   for (const keeper of keepers.filter((one) => port.isFormer?.(one))) {
@@ -34,10 +31,8 @@ export function reportExhausted(port: KeeperSyncPort, keepers: readonly PeerId[]
 }
 
 /**
- * The key of the group's current store at a keeper is derived from the group key, so it is normally not saved, and this
- * deletes any saved copy. The exception is the last device in a group, while a key rotation is due and the store may
- * hold an unopened document. After a restart that device uses no keepers at first, and may rotate the group key in the
- * meantime. It would then be unable to derive the store's key, so this saves it.
+ * Saves the current store's key only for a group's last device, while a rotation is due and the store may hold an
+ * unopened document: after a restart it may rotate before it uses keepers, and lose that key. Otherwise deletes it.
  */
 export function saveKeyIfAtRisk(port: KeeperSyncPort, store: RemoteStore): void {
   if (port.isAloneWithStaleKey?.() && mayHoldUnopened(store)) port.retired?.add(store.keeper, store.sealed);

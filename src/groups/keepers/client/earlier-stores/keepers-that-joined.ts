@@ -13,17 +13,14 @@ import type { KeeperStoreKeys, RemoteStore } from '../remote-store-state.ts';
 import type { RetiredStores } from './previous-epoch-store-keys.ts';
 
 /**
- * Lists the members that were keepers before they joined, and hold a store that this device has not finished with.
- * @param chosen the peers that this device uses as keepers. It is among them itself whenever it needs keepers at all
+ * The members that were keepers before they joined, and hold a store that this device has not finished.
+ * @param chosen this device's keepers. It is among them itself whenever it needs any
  */
 export function joinedKeepers(port: KeeperSyncPort, chosen: readonly PeerId[]): readonly PeerId[] {
   return chosen.includes(port.our) ? (port.retired?.keepers ?? []).filter((keeper) => port.isInside(keeper)) : [];
 }
 
-/**
- * Lists the saved earlier stores that this device has yet to read to their end, for example after a restart. They are
- * at the `chosen` keepers, or at keepers that have joined the group.
- */
+/** The earlier stores that this device has yet to finish, at the `chosen` keepers or at those that have joined. */
 export function unfinishedAt(port: KeeperSyncPort, chosen: readonly PeerId[]): readonly RemoteStore[] {
   return [...new Set([...chosen, ...joinedKeepers(port, chosen)])].flatMap((keeper) =>
     (port.retired?.at(keeper) ?? []).map(([sealed, isBeforeUpgrade]) => ({
@@ -35,9 +32,8 @@ export function unfinishedAt(port: KeeperSyncPort, chosen: readonly PeerId[]): r
 }
 
 /**
- * Whether this device must read to its end a store that is no longer one of the group's current stores. At a keeper
- * that has joined the group, it need not if the keeper has refused the subscription or reported an empty store.
- * @param chosen the peers that this device uses as keepers. It is among them itself whenever it needs keepers at all
+ * Whether a store that is no longer current must be read to its end. At a keeper that has joined the group, not if it
+ * has refused the subscription or reported an empty store. For `chosen`, see {@link joinedKeepers}.
  */
 export function mustFinish(port: KeeperSyncPort, chosen: readonly PeerId[], store: RemoteStore): boolean {
   if (store.isInside) return false;
@@ -47,9 +43,8 @@ export function mustFinish(port: KeeperSyncPort, chosen: readonly PeerId[], stor
 }
 
 /**
- * The group's current store at a keeper outside the group. Between the end of a keeper's membership and the key
- * rotation that follows, the group key still yields the store that was pinned when that keeper joined. The keeper now
- * knows that store's key, so the pins stay in force, and the group has no current store there.
+ * The current store at a keeper outside the group. There is none between the end of the keeper's membership and the
+ * next rotation: it knows that store's key, so the pins stay in force.
  */
 export function storeOutside(
   { ring, members }: { readonly ring: Keyring; readonly members: MembershipLog },

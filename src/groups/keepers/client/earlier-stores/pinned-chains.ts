@@ -15,19 +15,12 @@ import type { Pin } from './previous-epoch-store-keys.ts';
 import { chainOf, hasSomething, isFinished, remoteStoreOf } from '../remote-store-state.ts';
 import type { KeeperStoreKeys, RemoteChain, RemoteStore } from '../remote-store-state.ts';
 
-/**
- * Items downloaded from a keeper's store of an earlier group key are buffered in memory until they can be checked
- * against the hash that this device saved of their chain's last item. This limits the buffer of one chain, in bytes. It
- * equals a keeper's whole storage quota.
- */
+/** The most bytes of one chain that wait in memory for its pinned item: a keeper's whole quota. */
 const MAX_HELD_BYTES: number = 32 * 2 ** 20;
 
 /**
- * Lists the chains that this device must come back for when it unsubscribes from a keeper's store after a key rotation:
- * those that are not empty, and whose replicas the app does not have open. Returns the id of each chain with the hash
- * of its last item, against which the later download is verified.
- * @param names the names of this device's replicas. The chains of the built-in ones are left out, also in a store of an
- *   earlier protocol version, where this device does not read them
+ * Pins the non-empty chains whose replicas are not open, before this device unsubscribes from an earlier store.
+ * @param names this device's replicas. The built-in ones are never pinned, even in a store of an earlier version
  */
 export function pinsOf(store: RemoteStore, names: Iterable<string> = []): readonly Pin[] {
   return tipsOf(store, names).filter(([id]) => !chainOf(store, id));
@@ -40,15 +33,10 @@ function tipsOf({ sealed, states }: RemoteStore, names: Iterable<string>): reado
 }
 
 /**
- * Pins the documents in the keepers' stores of earlier protocol versions, ahead of the next key rotation. Afterwards
- * would be too late: members who have not upgraded still use such a store, so a rotation does not close it, and a
- * removed member can go on writing there.
- *
- * The pins advance only while the group's current store at the same keeper exists and is open. A rotation closes that
- * store, and until then a removed member could as well write to the current store. The last device in a group does not
- * need the store to exist, since no other member could have closed it.
- * @param all the stores to which this device subscribes
- * @param names the names of this device's replicas
+ * Pins the documents in the stores of earlier protocol versions, ahead of the next rotation, which does not close them:
+ * a removed member can go on writing there. Pins advance only while the current store at that keeper exists and is
+ * open, when a removed member could as well write to it. The last device in a group does not need it to exist, since
+ * nobody else could have closed it.
  */
 export function pinBeforeRotation(port: KeeperSyncPort, all: readonly RemoteStore[], names: readonly string[]): void {
   for (const store of all) {
@@ -60,10 +48,8 @@ export function pinBeforeRotation(port: KeeperSyncPort, all: readonly RemoteStor
 }
 
 /**
- * Lists, by id, the stores that the group formerly used at the keepers, and to which this device subscribes. These
- * are the stores of earlier protocol versions under the current group key, and those stores of earlier group keys from
- * which this device has yet to download one of the named replicas. Only a store of the second kind has `pins`.
- * Pinned stores are also listed at keepers that have since joined the group.
+ * The former stores to subscribe to, by id: those of earlier protocol versions under the current key, and those of
+ * earlier keys with `pins` for a named replica, also at keepers that have since joined the group.
  */
 export function archivesAt(
   port: KeeperSyncPort,
@@ -83,23 +69,15 @@ export function archivesAt(
   return archives;
 }
 
-/**
- * Whether this device may download the named replica from a keeper's store. A store that the group no longer uses, and
- * that this device consults only for leftover data (`isArchive`), is limited to shared data, such as Yjs documents, and
- * so is any store of an earlier protocol version. If the store has `pins`, they must include the hash of the last item
- * in the replica's chain, to verify the download against.
- */
+/** Archives and stores of earlier protocol versions supply only shared data, and with `pins` only pinned chains. */
 export function mayHold({ isArchive, isBeforeUpgrade, pins, sealed }: RemoteStore, name: string): boolean {
   return !(isArchive ?? isBeforeUpgrade) || (name.startsWith(SHARED) && (pins?.has(sealed.chain(name).id) ?? true));
 }
 
 /**
- * Buffers an item downloaded from a keeper's store of an earlier group key, until the item is known to be authentic. A
- * removed member knows that key and could forge items, so this device saved the hash of the chain's last item when it
- * stopped using the store. Once the item with that hash arrives, it authenticates the buffered items that are
- * hash-linked to it.
- * @param tip the hash of `item`, computed from the bytes received, so that any substitution breaks the hash chain
- * @returns the authenticated items, which may be merged into the replica. Empty if `item` does not have the saved hash
+ * Holds back an item of a pinned chain until the pinned item proves it, since a removed member could forge it.
+ * @param tip the hash of the item as received, so that a replaced item breaks the chain
+ * @returns the items that may be merged now
  */
 export function verifiedItems(store: RemoteStore, chain: RemoteChain, item: ChainItem, tip: string): ChainItem[] {
   if (chain.held === undefined || chain.held.tip !== item.before || chain.held.bytes > MAX_HELD_BYTES)
@@ -107,18 +85,12 @@ export function verifiedItems(store: RemoteStore, chain: RemoteChain, item: Chai
   const { held } = chain;
   held.items.push(item);
   held.tip = tip;
-  // Count 256 bytes of overhead for each buffered item, so that the buffer's size limit also bounds the number of items
-  // with empty content.
+  // The overhead of 256 bytes also bounds the number of empty items.
   held.bytes += item.content.length + 256;
   return tip === store.pins?.get(chain.sealed.id) ? held.items.splice(0) : [];
 }
 
-/**
- * For a keeper's store of an earlier group key, this device saves a pin for each chain that it has yet to download: the
- * hash of the chain's last item. This deletes the pins of the chains that have since been downloaded in full, with no
- * item missing or altered, and stops tracking those chains.
- * @returns whether any pin was deleted
- */
+/** Deletes the pins of the chains that this device has read intact. @returns whether there were any */
 export function unpinFinished({ retired }: KeeperSyncPort, store: RemoteStore): boolean {
   const { pins, chains, states } = store;
   if (!pins || !states) return false;

@@ -9,11 +9,7 @@ import { RETIRED_STORES } from '../../../core/storage-keys-and-loader.ts';
 import { storeWith } from '../../../keys/keeper-store-keys.ts';
 import type { KeeperStoreKeys } from '../remote-store-state.ts';
 
-/**
- * Marks a chain that this device has yet to download from a keeper's store of an earlier group key, because the app did
- * not have the chain's replica open at the time of the key rotation. It consists of the chain's id and the hash of its
- * last item, against which the later download is verified.
- */
+/** The id of a chain whose replica was not open when this device read the store, and the hash of its last item. */
 export type Pin = readonly [chain: string, tip: string];
 /** A store has no pins until this device has read it to its end. Until then, it has its protocol version instead. */
 type Retired = readonly [keeper: PeerId, id: string, key: Uint8Array, pins?: readonly Pin[] | null, version?: number];
@@ -25,18 +21,9 @@ export interface RetiredStoresPort {
   save(key: string, value: unknown): void;
 }
 
-/**
- * Each key rotation makes the group start a new store at every keeper. This device saves the encryption key of each
- * superseded store until it has downloaded everything in that store. It saves at most this many keys (our choice). That
- * is enough for 16 keepers with 8 superseded stores each: 4 that are being downloaded, and 4 whose remaining documents
- * will be downloaded only when the app opens them.
- */
+/** The most saved keys of superseded stores (our choice: 16 keepers, each with 4 being read and 4 pinned). */
 const MAX_RETIRED = 128;
-/**
- * After a key rotation, this device remembers a keeper's old store if it holds documents that the app did not have
- * open, so as to download them later. It remembers at most this many such stores for each keeper, and forgets the
- * oldest first (our choice).
- */
+/** The most stores with pinned chains at one keeper (our choice). The oldest is forgotten first. */
 const MAX_PINNED = 4;
 
 export class RetiredStores {
@@ -53,32 +40,19 @@ export class RetiredStores {
     return [...new Set(this.#all.map(([keeper]) => keeper))];
   }
 
-  /**
-   * Each rotation of the group key starts a new store at a keeper. This returns the ids and keys of the earlier stores
-   * at `keeper` that this device has not finished reading, oldest first, each with whether it belongs to an earlier
-   * protocol version.
-   */
+  /** The earlier stores at `keeper` that this device has not finished reading, oldest first. */
   at(keeper: PeerId): readonly (readonly [KeeperStoreKeys, isBeforeUpgrade: boolean])[] {
     return this.#all.flatMap(([at, , key, pins, version = Infinity]) =>
       at === keeper && !pins ? [[storeWith(key), version < this.#port.version]] : [],
     );
   }
 
-  /**
-   * The stores of earlier group keys at `keeper` from which this device has downloaded everything except the replicas
-   * that the app did not have open, oldest first. Each store comes with a map from the id of each remaining chain to
-   * the hash of that chain's last item.
-   */
+  /** The earlier stores at `keeper` in which only pinned chains are left to read, oldest first. */
   pinnedAt(keeper: PeerId): readonly (readonly [KeeperStoreKeys, Map<string, string>])[] {
     return this.#all.flatMap(([at, , key, pins]) => (at === keeper && pins ? [[storeWith(key), new Map(pins)]] : []));
   }
 
-  /**
-   * Records which chains this device has yet to download from a keeper's store of an earlier group key. If there are
-   * none, it deletes its saved encryption key for that store.
-   * @param id the store's id
-   * @param pins the id of each such chain, and the hash of its last item, against which the later download is verified
-   */
+  /** Records that only these chains are left to read in a store. If there are none, the store is forgotten. */
   pin(id: string, pins: readonly Pin[]): void {
     const store = this.#all.find(([, other]) => other === id);
     if (store === undefined || pins.length === 0) return this.delete(id);

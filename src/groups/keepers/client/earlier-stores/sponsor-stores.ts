@@ -21,8 +21,8 @@ export interface SponsorStoresPort {
 const KEY = 'keeper-retired-sponsors';
 
 /**
- * The sponsor at each keeper where the new store has yet to be begun. It is saved, since this device deletes the key
- * of an old store once it has read that store, and may restart before its first upload to the new one.
+ * The sponsor at each keeper where the new store has yet to begin. Saved, since a restart may come between deleting the
+ * old store's key and the first upload.
  */
 export class SponsorStores {
   readonly #port: SponsorStoresPort;
@@ -46,10 +46,8 @@ export class SponsorStores {
 }
 
 /**
- * Makes `store` the sponsor at its keeper if this device needs one there, and forgets the sponsor once the group's
- * current store exists.
- * @param current the group's current stores
- * @returns the current store at that keeper, if this call has made it possible to begin it
+ * Makes `store` the sponsor at its keeper if one is needed, and forgets it once the current store exists.
+ * @returns the store among `current` that can now begin, if any
  */
 export function updateSponsor(
   port: KeeperSyncPort,

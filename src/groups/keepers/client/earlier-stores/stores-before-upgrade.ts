@@ -11,12 +11,9 @@ import type { GroupKeepersPort } from '../keeper-ports.ts';
 import type { KeeperStoreKeys } from '../remote-store-state.ts';
 
 /**
- * Derives the ids and encryption keys of the group's stores at a keeper, one for each protocol version that the group
- * used before its current one. For a keeper outside the group, they are derived from the current epoch secrets. So
- * after a key rotation this no longer returns the stores that were in use before it. That is intended: a removed member
- * still has the keys of those stores, and could write to them. From then on they are read only as far as they were
- * pinned (`pinned-chains.ts`).
- * @param isInside whether the keeper is a member of the group
+ * The group's stores at a keeper under earlier protocol versions. Outside the group they derive from the current
+ * secrets, so a rotation drops them on purpose: a removed member could write there. Only their pins remain.
+ * @param isInside whether the keeper is a member
  */
 export function storesBeforeUpgrade(
   { credentials, ring, members }: GroupKeepersPort,
