@@ -38,11 +38,7 @@ export interface GroupOptions<T = unknown> {
     /** @deprecated Use `quota`. */
     readonly keep?: number;
   };
-  /**
-   * With `false`, the call leaves the group's retention to the app. The page and the command pass it, since they do not
-   * know how much history the app stores, and the default retention could prune it.
-   * @internal
-   */
+  /** Leaves the retention to the app. The page and the command pass it, since their default could prune. @internal */
   readonly claim?: false;
 }
 

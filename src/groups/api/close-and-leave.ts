@@ -33,10 +33,7 @@ export interface ClosingHost {
 
 type Port = Pick<HandlePort, 'our' | 'closes' | 'left' | 'moves' | 'files' | 'clock'>;
 
-/**
- * Thrown to abort a `leave` when it turns out that the other members have moved to a newer protocol version. No upgrade
- * runs during a `leave`, so this device aborts, upgrades, and then leaves again.
- */
+/** Aborts a `leave` that has to follow an upgrade first, since a group that is being left does not upgrade. */
 class UpgradeDue extends Error {}
 
 export class Closing {
@@ -67,8 +64,7 @@ export class Closing {
   /** Closes the group. Repeated calls return the same promise, which resolves once the group has closed. */
   close(): Promise<void> {
     if (this.#closing === undefined) {
-      // If a call of `leave` is in progress, let it finish before closing. Interrupting it could leave the group's data
-      // on this device although the device is no longer a member.
+      // A running `leave` finishes first. Interrupting it would retain a group of which this device is no member.
       this.#closing = Promise.resolve(this.#leaving)
         .catch(() => undefined)
         .then(() => this.#stop());
@@ -97,10 +93,8 @@ export class Closing {
   }
 
   /**
-   * Checks that a call of `leave` can do all that it asks for. A device that has already left, or is leaving, can no
-   * longer name a successor or remove the user's other devices.
-   * @throws HearsayError `HEARSAY_NOT_A_MEMBER` if the call would not hand over to `successor`, or would leave another
-   *   device of the user in the group although `isEverywhere` is true
+   * A device that has left, or is leaving, can no longer name a successor or remove the user's other devices.
+   * @throws HearsayError `HEARSAY_NOT_A_MEMBER` if the call asks for that
    */
   #expectToLeave(isEverywhere: boolean, successor: PeerId | undefined): void {
     const { isLeaving } = this;
@@ -132,10 +126,8 @@ export class Closing {
       core.wipe(isOver ? '' : APP_VALUES);
       core.outbox.files.replace(files, core.nowMs);
     });
-    // A group that was upgraded still runs in the topics of its earlier protocol versions, so delete the data saved for
-    // those, too. If no member has received this device's goodbye yet, delete only the values that the app saved, and
-    // keep the protocol state that this device needs to stay in those topics. A member who has missed the upgrade is
-    // reachable only there, and has to learn of the upgrade before it can receive the goodbye.
+    // Wipe the previous topics, too. While the goodbye is unheard, keep their protocol state: a member who missed the
+    // upgrade can learn of it only there.
     await group.shell!.commandEarlier((core) => core.wipe(isOver ? '' : APP_VALUES));
     await this.#stop();
     await this.#port.left(group.name, isOver);

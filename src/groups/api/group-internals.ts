@@ -15,16 +15,9 @@ import type { GroupProtocol } from '../protocol-versions.ts';
 import type { EphemeralMessage } from '../messages/wire-format-codecs.ts';
 import type { Replica } from '../sync/anti-entropy.ts';
 
-/**
- * Lets code outside a group's core (its state machine) run a function on it. The type parameter `Members` lists the
- * properties and methods of the core that the function may use.
- */
+/** Runs commands that may use only the named members of the group's core. */
 interface Commands<Members extends keyof GroupCore> {
-  /**
-   * Calls `run` with the group's state machine (its core), and saves all changes that `run` makes in one atomic write.
-   * Resolves once they are on disk.
-   * @throws HearsayError if the state machine rejects the operation, as when this device is not a member of the group
-   */
+  /** Runs one event. Resolves once its changes are on disk. @throws HearsayError if the core refuses it */
   command(run: (core: Pick<GroupCore, Members>) => void): Promise<void>;
 }
 
@@ -32,10 +25,7 @@ interface Commands<Members extends keyof GroupCore> {
 interface Services {
   /** The devices that are online. This device is one of them if it has a neighbour. */
   readonly online$: Observable<ReadonlySet<PeerId>>;
-  /**
-   * Reads the key-value pairs whose keys start with `prefix` from this group's local storage on this device. It covers
-   * only the part of that storage that is set aside for code outside the group's core, such as `hearsay/yjs`.
-   */
+  /** The values that `core.save` has saved under keys with this prefix. */
   saved(prefix: string): Readonly<Record<string, unknown>>;
   /** Emits an event on the app's `events$`. */
   warn(event: GroupEvent): void;
@@ -56,33 +46,21 @@ export interface DocumentGroup
   readonly isReader: boolean;
   /** Makes the error that the app gets when the group's core refuses a command for the given reason. */
   refusal(reason: string): Error;
-  /**
-   * Whether a device of release 8aa7245 is online. That release forgets ephemeral state, such as cursors, that is not
-   * repeated every 15 s.
-   */
+  /** Whether a device of release 8aa7245 is online. It forgets ephemeral state that is not repeated every 15 s. */
   readonly hasLegacyMemberOnline: boolean;
-  /**
-   * Resolves once every replica that was passed to `group.share` so far, such as a Yjs document, has been registered
-   * with the group's state machine for anti-entropy.
-   */
+  /** Resolves once the core knows every replica that `share` has got. */
   whenShared(): Promise<void>;
   /** Resolves once this device has caught up with its neighbours, or after this time. */
   caughtUp(withinMs: number): Promise<void>;
 }
 
-/**
- * The methods and fields of a group's handle that the web page and the `hearsay` command use to check whether an
- * action, such as removing a person, is allowed before they offer it to the user.
- */
+/** A group, for the page and the command, which ask what it allows before they offer it. */
 export interface ShownGroup extends Pick<Group, 'people'>, Commands<'mayRemove'> {
   readonly protocol: GroupProtocol;
   readonly shell: Pick<GroupShell, 'members'> | undefined;
 }
 
-/**
- * The methods and fields of a group's handle that `node.me` uses to keep all of the user's devices in that group.
- * Despite its name, this type describes any open group, not only the hidden device group.
- */
+/** A group, for `node.me`, which keeps all devices of one person in it. */
 export interface DeviceGroup
   extends
     Pick<Group, 'name' | 'people' | 'people$' | 'renew' | 'leave' | 'close'>,
@@ -93,20 +71,13 @@ export interface DeviceGroup
   readonly shell: GroupShell | undefined;
   readonly departures: RemoveAndLeaveOperations;
   readonly personal: PersonalStore<unknown>;
-  /**
-   * Whether every device that is or ever was a member of the group is in the given list. Callers pass the user's own
-   * devices, to check that nobody else has been in the group.
-   */
+  /** Whether no device but these was ever in the group. */
   isOnlyOf(ours: readonly PeerId[]): boolean;
   /** For a newcomer: resolves once this device is a member and has the history, or after this time. */
   joined(withinMs: number): Promise<void>;
 }
 
-/**
- * Returns the internal `GroupHandle` of a group. The object that an app holds only wraps it, and exposes just the
- * public members.
- * @param group from `node.group` or `node.accept`
- */
+/** The handle behind a public facade. @param group from `node.group` or `node.accept` */
 const handleOf = (group: Pick<Group, 'share'>): GroupHandle => implementationOf(group) as GroupHandle;
 
 export const documentGroupOf: (group: Pick<Group, 'share'>) => DocumentGroup = handleOf;

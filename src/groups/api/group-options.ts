@@ -6,24 +6,17 @@ import { isSchema } from '../../marks/schema-validation.ts';
 import type { Retention } from '../messages/message-store.ts';
 import type { GroupOptions } from '../group-types.ts';
 
-/**
- * How many messages of a group, and how many bytes of them, a device stores by default (our choice). That is about a
- * year of chat, and small enough for a phone.
- */
+/** The default retention (our choice: a year of chat, with photos, which phones can afford). */
 export const DEFAULT_RETENTION: Retention = Object.freeze({ messages: 10_000, bytes: 16 * 2 ** 20 });
 
-/**
- * Checks that an argument is a valid name for a group.
- * @throws HearsayError `HEARSAY_BAD_CONFIG`
- */
+/** @throws HearsayError `HEARSAY_BAD_CONFIG` */
 export function expectName(field: string, name: unknown): void {
   if (typeof name !== 'string' || !isName(name))
     throw bad(field, `to be the name of a group, 1 to ${MAX_NAME_BYTES} bytes`, name);
 }
 
 /**
- * Reads the options of `node.group` and `node.accept`. A schema anywhere but in the option `schema` is an error,
- * since the group's messages would silently go unvalidated.
+ * Reads the options of `node.group` and `node.accept`. A misplaced schema is an error, or nothing would be validated.
  * @throws HearsayError `HEARSAY_BAD_CONFIG`
  */
 export function groupOptionsOf<Options extends GroupOptions>(given: Options | undefined): Partial<Options> {
@@ -77,10 +70,7 @@ export function retentionOf<T>(options: GroupOptions<T>, maxBytes: number): Rete
   return options[name] === undefined ? DEFAULT_RETENTION : { ...DEFAULT_RETENTION, ...keep };
 }
 
-/**
- * Checks that an option is a positive whole number.
- * @throws HearsayError `HEARSAY_BAD_CONFIG`
- */
+/** @throws HearsayError `HEARSAY_BAD_CONFIG` */
 export function expectCount(field: string, value: number): void {
   if (!Number.isSafeInteger(value) || value < 1) throw bad(field, 'to be a whole number from 1', value);
 }

@@ -24,10 +24,7 @@ import type { AppReplicaRegistry } from './app-replica-registry.ts';
 import type { MemberAndSyncState } from './member-and-sync-state.ts';
 import type { EphemeralMessage } from '../messages/wire-format-codecs.ts';
 
-/**
- * How long a tick may be overdue, in ms (our choice). After that, the browser is assumed to throttle the timers of a
- * hidden tab, and the core's next update runs the tick.
- */
+/** A tick that is later than this, in ms, was throttled by the browser in a hidden tab (our choice). */
 const MAX_TIMER_DELAY_MS = 1_000;
 
 /** The part of a group's handle that the dispatcher needs. */
@@ -57,15 +54,9 @@ export interface UpdateDispatcherPort<T> {
 }
 
 export class UpdateDispatcher<T> {
-  /**
-   * The I/O adapter that currently runs the group's state machine, and whose updates this class passes on to the app.
-   * It is unset until the first call of {@link follow}.
-   */
+  /** Unset until the first {@link follow}. */
   shell!: GroupShell;
-  /**
-   * The members' ephemeral messages for `hearsay/yjs`: changes of documents, and cursors. The group's handle does not
-   * interpret them.
-   */
+  /** The ephemeral messages of members that no part of the handle reads: changes of documents, and cursors. */
   readonly ephemeral$: Subject<EphemeralMessage> = new Subject<EphemeralMessage>();
   readonly #group: UpdateDispatcherHost<T>;
   readonly #port: UpdateDispatcherPort<T>;
@@ -79,10 +70,7 @@ export class UpdateDispatcher<T> {
     this.#port = port;
   }
 
-  /**
-   * Subscribes to the updates of this shell (the group's I/O adapter) in place of the previous one. Resolves once the
-   * first update, which has the group's whole state, is applied, and the group's periodic work has run once.
-   */
+  /** Subscribes to this shell in place of the previous one. Resolves after its snapshot and its first tick. */
   async follow(shell: GroupShell): Promise<void> {
     const [group, { view, joining }] = [this.#group, this.#port];
     const { people$ } = this.#port.heartbeats.peopleList;
@@ -98,15 +86,13 @@ export class UpdateDispatcher<T> {
     view.history.reread({ muted: group.personal.muted });
     this.#updates = shell.updates$.subscribe({
       next: (update) => this.#dispatch(update),
-      // An error on this stream means that the group's I/O adapter has failed permanently. So emit a `stopped` event,
-      // and close the app's `Group` object.
+      // The shell has failed for good, so the handle closes.
       error: ({ message: reason = 'the agent has ended' }: Error) => {
         group.warn({ name: 'stopped', reason });
         group.close().catch(() => undefined);
       },
     });
-    // After a protocol upgrade, emit `people$` even if the people have not changed: that emission is how apps learn of
-    // the upgrade.
+    // Emitting `people$` is how apps learn of an upgrade, even if no role has changed.
     if (hasMoved) people$.next([...people$.value]);
     await this.#tick(true);
     joining.isLive = true;

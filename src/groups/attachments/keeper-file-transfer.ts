@@ -17,21 +17,11 @@ import { FILE_CHAIN, PART_BYTES } from '../keepers/server/wire.ts';
 import type { KeeperStoreState } from '../keepers/server/wire.ts';
 import type { Keeper } from '../group-types.ts';
 
-/**
- * The most bytes of a person's latest files that are uploaded to one keeper (our choice). By default a keeper stores
- * 32 MiB in all, so one person takes at most a quarter of that.
- */
+/** The bytes of a person's latest files that go to a keeper (our choice: a quarter of a keeper's whole quota). */
 const KEPT_BYTES: number = 8 * 2 ** 20;
-/**
- * The most files of one person that are uploaded to one keeper (our choice). After every start, this device checks that
- * the keeper still has each of them.
- */
+/** The most files of a person at a keeper, each of which is checked after every start (our choice). */
 const MAX_KEPT = 32;
-/**
- * Only the user's latest files, up to a limit, are uploaded to a keeper. Other recent files are merely looked up there,
- * so that the app learns which ones the keeper lacks. These are the most files to look up, and their greatest age in ms
- * (our choices).
- */
+/** The app learns which files a keeper lacks, among this many that were sent within `RECENT_MS` (both our choice). */
 const MAX_RECENT = 64;
 const RECENT_MS: number = 24 * 60 * 60 * 1000;
 /** The most friends that are asked for a file whose sender has left the group (our choice). */
@@ -47,23 +37,13 @@ const encoder = new TextEncoder();
 
 export interface FileCipher {
   readonly storeId: string;
-  /**
-   * Encrypts one of the parts in which a file is uploaded to a keeper. `part` is its index. Every device produces the
-   * same ciphertext for it, so one device can resume an upload that another began.
-   */
+  /** Encrypts a part deterministically, so that another device can resume the upload. */
   seal(part: number, bytes: Uint8Array): Uint8Array;
-  /**
-   * A file is uploaded to a keeper in parts of up to 32 KiB, each encrypted separately. This decrypts the part with the
-   * index `part`.
-   * @returns `undefined` if the ciphertext fails authentication
-   */
+  /** Decrypts a part. @returns `undefined` if it fails authentication */
   open(part: number, bytes: Uint8Array): Uint8Array | undefined;
 }
 
-/**
- * Makes the cipher for one file at one keeper. The nonce is the index of the part of the file that is encrypted. That
- * is safe, because each pair of file and keeper gets a key of its own.
- */
+/** Derives a key for this file at this keeper alone, so no nonce encrypts two different parts. */
 export function fileCipherFor(keeper: PeerId, { file, key }: Attachment): FileCipher {
   const own = primitives().sha256(encoder.encode(`hearsay/1 kept file\0${keeper}${file}${key}`));
   const nonceOf = (part: number): Uint8Array => {
@@ -99,53 +79,31 @@ export interface KeeperFilesPort {
   kept(file: string): void;
   /** A file's content. `undefined` if this device does not have all of it. */
   content(file: string): Promise<Uint8Array | undefined>;
-  /**
-   * The files that the user attached to messages which were since taken back, and that this keeper may still store.
-   * Call the result's `done` once the keeper has deleted them.
-   */
+  /** Taken-back files that the keeper may still have. Call `done` once they are deleted there. */
   takenBack(keeper: PeerId): { readonly attachments: readonly Attachment[]; done(): void } | undefined;
-  /**
-   * Passes the list of the group's keepers to the app, which reads it as `group.keepers`. Called whenever the list
-   * changes, including its details on which of the user's files each keeper lacks.
-   */
+  /** Reports the keepers after a change of the list, or of the files that they have. */
   list(keepers: readonly Keeper[]): void;
 }
 
-/**
- * A file that the user has sent, and whose presence at keepers this device tracks. Only the user's newest files are
- * uploaded to a keeper, up to a limit on their number and total size, and `isLatest` is true for those. For any other
- * file, this device only asks whether the keeper has it, so that the app can warn if it does not.
- */
+/** A file to upload, or only to look for, because the app has to learn if a keeper lacks it. */
 interface Wanted extends SentFile {
   readonly name: string;
   readonly isLatest: boolean;
 }
 
 /**
- * The known state of a file at a keeper.
- * - `kept`: the keeper has it.
- * - `lacking`: the keeper lacks it, and this device will not upload it.
- * - `absent`: the keeper lacks it, and so does this device.
- * - `unsure`: the keeper had it, but a later upload may have evicted it.
+ * The known state of a file at a keeper. `lacking`: the keeper will not get it. `absent`: this device lacks it, too.
+ * `unsure`: the keeper had it, but a later upload may have evicted it.
  */
 type Verdict = 'kept' | 'lacking' | 'absent' | 'unsure';
 
 export class KeeperFiles {
   readonly #port: KeeperFilesPort;
-  /**
-   * The group's keepers that are reachable now, as the group's core has reported them. Their flag `hasAll` says only
-   * that a keeper has all messages and documents. Before the app gets the list, this class clears that flag for each
-   * keeper at which a file has yet to be uploaded, checked or deleted.
-   */
+  /** The group's keepers that are reachable now. Their `hasAll` does not cover files. */
   #keepers: readonly Keeper[] = [];
-  /**
-   * Whether each keeper has each of the user's files, by keeper and then by the file's content address and encryption
-   * key. An entry is dropped when its keeper is unreachable, or its file is no longer among the user's recent files.
-   */
+  /** The verdicts by keeper and by {@link Wanted.name}, as long as both are current. */
   #verdicts = new Map<PeerId, Map<string, Verdict>>();
-  /**
-   * Keepers that refuse to delete files. They are asked again when they reconnect, since they may have updated hearsay.
-   */
+  /** Keepers that refuse to delete files. They are asked again at their next link, since they may have updated. */
   #refusing: readonly PeerId[] = [];
   #wanted: readonly Wanted[] | undefined;
   #listed = '[]';
@@ -164,10 +122,7 @@ export class KeeperFiles {
     this.#advance();
   }
 
-  /**
-   * Call it when the set of files attached to the user's messages may have changed. It recomputes which files to upload
-   * to keepers.
-   */
+  /** Call it when the user's messages may name other files than before. */
   changed(): void {
     this.#wanted = undefined;
     this.#advance();
@@ -198,10 +153,8 @@ export class KeeperFiles {
 
   /**
    * Fetches a file from any keeper.
-   * @param attachments every attachment that names the file. Each has its own encryption key, and a keeper has a
-   *   separate store for each key, so all are tried
-   * @param friends peers to ask if no keeper in use has the file. Pass them if the file's sender has left, since the
-   *   group may then have stopped using the keeper that holds it
+   * @param attachments all that name the file: each has its own key, and so its own store
+   * @param friends asked last, if the sender has left and the group may have dropped its keeper
    */
   async find(attachments: readonly Attachment[], friends: readonly PeerId[] = []): Promise<Uint8Array | undefined> {
     const small = new Map(attachments.filter(({ size }) => size <= KEPT_BYTES).map((one) => [one.key, one]));
@@ -225,11 +178,7 @@ export class KeeperFiles {
     return Promise.any(copies).catch(() => undefined);
   }
 
-  /**
-   * The group's files that each keeper should have. This device uploads them, or checks that the keeper still has them.
-   * They are ordered oldest first: a keeper that runs out of space evicts the file that was uploaded first, so this
-   * order preserves the newest files.
-   */
+  /** The files to upload or check, oldest first, since a full keeper evicts the earliest upload. */
   get #files(): readonly Wanted[] {
     if (this.#wanted !== undefined) return this.#wanted;
     const sent = new Map<string, SentFile>();
@@ -278,10 +227,7 @@ export class KeeperFiles {
     this.#port.list(keepers);
   }
 
-  /**
-   * The next job at a keeper: deletions first, then uploads, then checks of files that a later upload may have evicted.
-   * @returns a function that runs the job, and resolves with whether it succeeded
-   */
+  /** The next job at a keeper: deletions, then uploads, then checks for eviction. It resolves with its success. */
   #job(keeper: PeerId): (() => Promise<boolean>) | undefined {
     const verdicts = this.#verdicts.get(keeper)!;
     const takenBack = this.#refusing.includes(keeper) ? undefined : this.#port.takenBack(keeper);
@@ -298,18 +244,14 @@ export class KeeperFiles {
         this.#port.links.release(keeper, fileCipherFor(keeper, attachment).storeId, done),
       );
       if (refused === 'forbidden') this.#refusing = [...this.#refusing, keeper];
-      // The refusal `not-yours` means that the keeper does not regard this device as the file's uploader. It needs no
-      // retry: the device that uploaded the file deletes it.
+      // After `not-yours`, the device that uploaded the file deletes it.
       if (refused !== undefined && refused !== 'not-yours') return refused === 'forbidden';
     }
     takenBack.done();
     return true;
   }
 
-  /**
-   * Runs the due deletions, uploads and checks of files at keepers, one at a time. After a failure at a keeper, that
-   * keeper is skipped until the retry timer fires.
-   */
+  /** Runs the jobs one at a time. A keeper at which one fails waits for the retry. */
   async #runJobs(): Promise<void> {
     if (this.#isRunning) return;
     this.#isRunning = true;
@@ -330,13 +272,7 @@ export class KeeperFiles {
     this.#retries += 1;
   }
 
-  /**
-   * Checks whether a keeper has a file that the user sent, and uploads it if not. One person may upload only a limited
-   * number of files and bytes to a keeper, so a file is uploaded only if it is among the newest that fit these limits
-   * (`isLatest`).
-   * @returns `false` if the query got no answer or the upload was interrupted, so that it is still unknown whether the
-   *   keeper has the file
-   */
+  /** Checks a file at a keeper, and uploads it if it should be there. @returns whether there is a verdict now */
   async #settle(keeper: PeerId, { attachment, name, isLatest }: Wanted): Promise<boolean> {
     const verdicts = this.#verdicts.get(keeper)!;
     if (attachment.size > KEPT_BYTES) {
@@ -358,10 +294,7 @@ export class KeeperFiles {
     return verdict !== undefined;
   }
 
-  /**
-   * Uploads a file to a keeper in parts of a fixed size. Parts that the keeper already has are skipped.
-   * @returns `undefined` if the upload was interrupted, and should be retried
-   */
+  /** Uploads a file, and resumes after the parts that are there. @returns `undefined` if it is worth another try */
   async #put(keeper: PeerId, attachment: Attachment, state: KeeperStoreState): Promise<Verdict | undefined> {
     const { storeId, seal } = fileCipherFor(keeper, attachment);
     const content = await this.#port.content(attachment.file).catch(() => undefined);
@@ -375,8 +308,7 @@ export class KeeperFiles {
       const put = { shelf: storeId, chain: FILE_CHAIN, after, item, summary: NONE, mark: '', whole: 0, beside };
       const refused = await this.#poke((done) => this.#port.links.put(keeper, put, done));
       if (refused === 'full' || refused === 'forbidden') return 'lacking';
-      // If the keeper refuses this part of the file for any reason but lack of space or permission, treat the upload as
-      // interrupted. The retry first asks the keeper which parts it has.
+      // After `closed` or `behind`, the retry reads the store's state to find out more.
       if (refused !== undefined) return undefined;
       after = hashOfItem(item);
     }
@@ -412,10 +344,7 @@ export class KeeperFiles {
     );
   }
 
-  /**
-   * Sends a request to a keeper, with a timeout.
-   * @returns the reason for a refusal, `late` after the timeout, or `undefined` on success
-   */
+  /** Resolves with the reason for a refusal, `late` after the timeout, or `undefined` on success. */
   #poke(send: (done: (refused: string | undefined) => void) => void): Promise<string | undefined> {
     return this.#withTimeout<string | undefined>('late', (done) => {
       send(done);
@@ -423,11 +352,7 @@ export class KeeperFiles {
     });
   }
 
-  /**
-   * Sends a request, and resolves with its first answer.
-   * @param late the result after a timeout
-   * @param begin sends the request, and returns a function that cancels it
-   */
+  /** Resolves with the first answer, or with `late` after a timeout. `begin` returns a function that cancels. */
   async #withTimeout<T>(late: T, begin: (done: (answer: T) => void) => () => void): Promise<T> {
     let ends: readonly (() => void)[] = [];
     const answer = await new Promise<T>((resolve) => {

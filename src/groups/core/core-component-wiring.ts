@@ -54,10 +54,7 @@ export interface OwnDevice {
   readonly sign: (message: Uint8Array) => Uint8Array;
 }
 
-/**
- * The dependencies that several components of a group's state machine have in common, such as the device's id, the logs
- * and the clock.
- */
+/** The properties that several components of a group's core all need in their ports. */
 interface Common extends Pick<CoreComponents, 'our' | 'saved' | 'members' | 'log' | 'ring' | 'sync'> {
   now(): number;
   outcome(): EventOutcome;
@@ -65,10 +62,7 @@ interface Common extends Pick<CoreComponents, 'our' | 'saved' | 'members' | 'log
 
 /** Signs and verifies one kind of payload. */
 interface Signer {
-  /**
-   * The signature contexts (domain-separation prefixes): that of the group's protocol version first, and then those of
-   * the versions that the group was upgraded from.
-   */
+  /** The signature contexts: that of this protocol version first, and then those from before an upgrade. */
   readonly contexts: readonly Uint8Array[];
   readonly sign: (body: unknown) => Uint8Array;
   readonly isGenuine: (bytes: Uint8Array) => boolean;
@@ -93,10 +87,7 @@ export class CoreComponents {
   readonly sync: AntiEntropy;
   readonly packets: PacketBatcher;
   readonly keepers: KeeperSelection;
-  /**
-   * The message log as a replica for anti-entropy. A device whose disk quota leaves no room for messages does not sync
-   * this replica with neighbours or keepers.
-   */
+  /** The message log as a replica. A device that is too full for messages registers it with no neighbour or keeper. */
   readonly messages: Replica;
   readonly forks: ForkRepair;
   readonly broadcasts: BroadcastReceiver;
@@ -185,10 +176,7 @@ export class CoreComponents {
     this.membership = this.#makeMembership(common, profile, newSecret);
   }
 
-  /**
-   * Registers the group's built-in replicas for synchronisation with neighbours and keepers. Keepers never get the
-   * secrets of the group key.
-   */
+  /** Offers the group's own data to neighbours and keepers. Keepers never get the secrets. */
   #addReplicas(take: (entry: Entry) => boolean): void {
     const { protocol, members, ring, kept, sync, keepers } = this;
     const { membership, more } = membershipReplicas(members, this.#signer('statement').contexts, (signed) =>

@@ -30,15 +30,11 @@ import { APP_VALUES } from './storage-keys-and-loader.ts';
 import { SHARED } from '../sync/replica-names.ts';
 import type { Replica } from '../sync/anti-entropy.ts';
 
-/**
- * The interval at which the app's replicas, such as Yjs documents, are polled for changes, in ms (our choice). It is a
- * little less than the 5 s between two ticks, so that every tick polls.
- */
+/** The interval at which shared data are polled for changes, in ms (our choice: a little less than one tick). */
 const POLL_INTERVAL_MS = 4_000;
 /**
- * Matches the keys of the saved values that a protocol upgrade does not copy to the new topic: those about keepers,
- * such as read cursors, which are valid for one version only. The lists of earlier stores and of former keepers are
- * copied, since they may lead to the only copy of a document.
+ * The keys that an upgrade does not copy: keepers' state, which is valid for one version. The lists of earlier stores
+ * and former keepers are copied, since they may lead to the only copy of a document.
  */
 const NOT_ADOPTED = /^keeper(?!-retired|-former)/;
 
@@ -76,10 +72,7 @@ export class GroupCore {
     this.roles = parts.protocol.roles && new parts.protocol.roles.RoleEnforcement(parts);
   }
 
-  /**
-   * Processes one event of the group's state machine: calls `run` with the time set to `nowMs`, and returns the
-   * resulting effects. Any method that changes the group's state must be called from within `run`.
-   */
+  /** Runs one event. Call every method that changes something from within `run`. */
   during(nowMs: number, run: () => void): EventOutcome {
     const { event, forks, neighbours, kept } = this.#parts;
     event.begin(nowMs);
@@ -87,9 +80,7 @@ export class GroupCore {
     this.roles?.review();
     if (this.membership.isIn) forks.act();
     neighbours.admit();
-    // Report the progress of anti-entropy to the group's handle, unless the core has rejected the current event, such
-    // as a forbidden command. A rejected event's effects are discarded, so the report would be lost, and yet be
-    // remembered as sent.
+    // A refused event has no effects, so its sync state must not count as reported.
     if (event.outcome.refused === undefined) {
       neighbours.report();
       this.outbox.review();
@@ -102,22 +93,19 @@ export class GroupCore {
 
   /**
    * Runs the periodic work. Call it every few seconds.
-   * @param maySign whether the tick may sign statements, as for a key rotation. After a protocol upgrade, the previous
-   *   version's core keeps running for members who have not upgraded, and gets `false`
+   * @param maySign `false` in a topic that this device has left by an upgrade
    */
   tick(maySign: boolean = true): void {
     const { event, ring, kept, shared, neighbours, sync, ephemeral } = this.#parts;
     const { nowMs } = event;
-    // If a former member may know the group key, rotate it first, because this tick may go on to encrypt data for
-    // keepers with that key.
+    // A stale key must rotate before the keepers' tick encrypts anything with it.
     if (maySign) this.membership.rotateIfStale();
     neighbours.catchUp(ephemeral.heartbeats.tick());
     if (ring.current === undefined) sync.missed(['secrets'], nowMs);
     if (this.apps.isRepairDue(sync)) sync.missed([APP_HOLES], nowMs);
     neighbours.tick();
-    // A member may have missed the broadcast of a change to an app's replica, such as a Yjs document, so anti-entropy
-    // checks those replicas periodically. The check is rate-limited, because it computes a summary of every replica,
-    // and `tick` may be called more often than the group's timer fires.
+    // A broadcast change may have missed a member. Rate-limited, since each poll summarises all replicas, and an app
+    // that opens a hundred documents ticks a hundred times.
     if (Math.abs(nowMs - this.#polledAtMs) >= POLL_INTERVAL_MS) {
       this.#polledAtMs = nowMs;
       if (shared.names.size > 0) sync.changed();
@@ -288,20 +276,14 @@ export class GroupCore {
     }
   }
 
-  /**
-   * Requests a purge of the database, so that values which this event or an earlier one has deleted are physically
-   * removed from its files.
-   */
+  /** Requests a purge: values that this event or an earlier one has deleted also leave the database's files. */
   purge(): void {
     this.#parts.event.outcome.isErasure = true;
   }
 
   /**
-   * Deletes the group's saved values with this key prefix, by default all. It also deletes the encrypted stores that
-   * this device hosts, like a keeper, for the group's other members.
-   * @param keepsStore if true, those stores are not deleted. Pass true when clearing the group's previous protocol
-   *   version after an upgrade, since members of the upgraded group still read shared data, such as Yjs documents, from
-   *   them
+   * Deletes the saved values with this prefix, by default all, and the member-hosted stores.
+   * @param keepsStore true after an upgrade: the upgraded group goes on reading documents from those stores
    */
   wipe(prefix: string = '', keepsStore: boolean = false): void {
     const { saved, event } = this.#parts;
@@ -315,10 +297,7 @@ export class GroupCore {
     for (const [key, value] of saved) if (!NOT_ADOPTED.test(key)) this.#parts.event.save(key, value);
   }
 
-  /**
-   * Merges statements and messages that did not arrive through this topic: mostly those that members still sign in the
-   * previous protocol version's topic after an upgrade.
-   */
+  /** Merges statements and messages from elsewhere, mostly from the previous topic after an upgrade. */
   bring(statements: readonly Uint8Array[], messages: readonly Entry[]): void {
     const { log, kept, sync } = this.#parts;
     const isChanged = statements.length > 0 && this.membership.merge(statements);
@@ -327,18 +306,12 @@ export class GroupCore {
     if (isChanged || added.length > 0) sync.changed();
   }
 
-  /**
-   * After a protocol upgrade, members who have not upgraded yet still write to the shared map of the group's previous
-   * version. This merges a delta of that map into the upgraded group's shared map.
-   */
+  /** Merges entries of the shared map that arrived in the previous protocol version's topic, or from its keepers. */
   bringMap(delta: Uint8Array): void {
     if (this.map.replica.merge(delta)) this.#parts.sync.changed();
   }
 
-  /**
-   * The current limits on the messages that this device stores for the group. The device lowers them by itself when
-   * messages from other members no longer fit into the group's disk quota.
-   */
+  /** The limits on stored messages that are in force. {@link makeRoom} lowers them. */
   get retention(): Retention {
     return this.#parts.kept.retention;
   }
@@ -356,9 +329,8 @@ export class GroupCore {
   }
 
   /**
-   * Lowers the retention after messages of others did not fit the group's disk quota, so that only the newest stay. If
-   * there is nearly nothing to drop, this device stops storing messages of others, and only shows those that arrive
-   * while it runs.
+   * Lowers the retention after messages of others did not fit. If there is nearly nothing to drop, this device stops
+   * storing theirs, and only shows those that arrive while it runs.
    */
   makeRoom(): void {
     this.setRetention(this.#parts.kept.shrink());

@@ -74,10 +74,7 @@ export interface BulkTransferPort {
 
 /** The services of a node that the files of its groups use. */
 export interface FilesContext {
-  /**
-   * The node's directory, below which it stores files. `undefined` if the app gave the node a database, and no
-   * directory.
-   */
+  /** The node's directory, below which it stores files. `undefined` if its database came without one. */
   readonly dir: string | undefined;
   readonly bulkTransfers: BulkTransferPort;
 }
@@ -88,20 +85,13 @@ export interface FilesPort {
   /** The other devices from which files may be downloaded now. */
   online(): readonly PeerId[];
   mayAsk(device: PeerId, range: ChunkRange): boolean;
-  /**
-   * Sends a member a request for a chunk of a file. Calls `answer` once, with the reason if the request was refused,
-   * and otherwise with `undefined`.
-   */
+  /** Sends a chunk request to a member. Calls `answer` once. */
   tell(to: PeerId, request: Uint8Array, answer: (refused: string | undefined) => void): void;
   /** The person who sent a file. `undefined` if no stored message names the file. */
   ownerOf(file: string): PeerId | undefined;
   /** Fetches a file from the group's keepers. `undefined` if none of them has all of it. */
   kept(file: string): Promise<Uint8Array | undefined>;
-  /**
-   * Copies a file from another of the node's groups into this group, but only if this device has sent a message in this
-   * group with that file attached. Never rejects.
-   * @returns true if the other group is still downloading the file, which will be copied once it is complete
-   */
+  /** Copies a file that this device sent from another group. Never rejects. @returns whether it is yet to come */
   copy(file: string): Promise<boolean>;
   /** Called when a file is complete on this device. */
   arrived(file: string): void;

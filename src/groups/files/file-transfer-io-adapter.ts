@@ -38,22 +38,12 @@ import { preferredCipher, KEY_BYTES, open, seal, TAG_BYTES } from './transfer-en
 import type { FileSource, FileStore } from './storage/file-store.ts';
 
 const TICK_MS = 1_000;
-/**
- * How long a download waits for members before it asks keepers for the file, and the retry delay for keepers, in ms
- * (our choice).
- */
+/** How long members get before keepers are asked for a file, and the retry delay for keepers, in ms (our choice). */
 const KEEPERS_MS = 2_000;
 const KEEPERS_RETRY_MS = 60_000;
-/**
- * The most bytes that are read from disk for one member at a time. A member that follows the protocol never has more
- * than this in unanswered requests.
- */
+/** The most bytes that are read from disk for one member at a time: as many as an honest one requests. */
 const MAX_SERVING_BYTES: number = 4 * CHUNK_BYTES;
-/**
- * A user may attach a file again while an older message with that file is being taken back, and the take-back must not
- * delete it. So the latest attached files are remembered, up to this many (our choice). That is more files than a user
- * attaches before sending a message.
- */
+/** The most attachments of this run that are remembered (our choice: more than a user picks before sending). */
 const MAX_ATTACHED = 1_024;
 
 /** A download that the app has asked for, or that runs automatically. */
@@ -65,17 +55,11 @@ interface Load {
   /** The person who sent the file, whose share of the quota it counts against. */
   by: string;
   hashes: Uint8Array | undefined;
-  /**
-   * The earliest time, in ms on the monotonic clock, at which this download may ask the group's keepers for the file.
-   * It gives members time to supply the file first, and spaces out retries at keepers.
-   */
+  /** The monotonic time from which keepers may be asked for the file, in ms. */
   keepersMs: number;
   /** True if no keeper had the file at the last attempt. */
   isNotKept: boolean;
-  /**
-   * A reference count for the file's download: the number of calls that have requested the file, minus those that were
-   * cancelled through their `AbortSignal`. The download stops when a cancellation brings it to 0.
-   */
+  /** The number of calls that asked for the file, without those that were aborted. */
   callers: number;
 }
 
@@ -95,31 +79,17 @@ export class Files {
   readonly #loads = new Map<string, Load>();
   /** The bytes that are being read from disk for each member. */
   readonly #servingBytes = new Map<PeerId, number>();
-  /**
-   * For each file attached since the node started, the encryption key of its latest attachment. Each attachment has a
-   * new key. So when a message is taken back, a key here that differs from the one in the message shows that the user
-   * has attached the same file again, and that the file must not be deleted.
-   */
+  /** The key of the last attachment that this run made of each file. */
   readonly #attached = new Map<string, string>();
-  /**
-   * The `reject` functions of the promises for files that are still being copied from the app into the file store.
-   * Closing this adapter calls them, since a stream that the app supplied may never end.
-   */
+  /** Rejects each call of `take` that is still reading its source. */
   readonly #taking = new Set<(error: Error) => void>();
-  /**
-   * The file that most recently finished downloading, or began to download automatically. When files are deleted to
-   * stay within the disk quota, this one is spared, however large it is.
-   */
+  /** The file whose download finished or began last. It is never evicted, however large it is. */
   #newest = '';
   /** True once the app was warned that not all automatic downloads fit the quota. */
   #isFull = false;
   readonly #deleting = new Set<string>();
   #isClosed = false;
-  /**
-   * An upper bound on the total size, in bytes, of the files from other members that this device stores for the group.
-   * It grows with each download, and is recomputed from the stored files only when it exceeds the disk quota for such
-   * files.
-   */
+  /** An upper bound on the bytes of others' files, so that they are counted only when the quota may be exceeded. */
   #takenBytes: number;
   #cancelTick: (() => void) | undefined;
 
@@ -157,8 +127,7 @@ export class Files {
   /** Stores content as a file of this device. @returns its content address */
   async take(source: FileSource): Promise<string> {
     if (this.#isClosed) throw closed();
-    // The app's stream may pause for ever. So `close` rejects this promise directly, instead of waiting for the file
-    // store to read the stream to its end.
+    // A stream may pause for ever, so a close does not wait for the store's answer.
     const file = await new Promise<string>((resolve, reject) => {
       this.#taking.add(reject);
       void this.#store
@@ -178,11 +147,9 @@ export class Files {
   }
 
   /**
-   * Whether to keep a file although the messages that it was attached to have been taken back. It is kept in two cases:
-   * the user has attached the file again, for a future message; or the file was originally added on this device, and
-   * only other people's messages with it were taken back (`isOurs` is false).
-   * @param keys the encryption keys of the attachments that were taken back. Attaching a file generates a new key each
-   *   time, so a key that is not in this list shows that the file was attached again
+   * Whether the user still needs a file that a take-back would delete: it was attached again, or this device attached
+   * it and only others took it back.
+   * @param keys of the taken-back attachments. Attaching again makes a new key
    */
   isHeld(file: string, keys: readonly string[], isOurs: boolean): boolean {
     const key = this.#attached.get(file);
@@ -263,10 +230,7 @@ export class Files {
     return (await this.whole(file, signal)).blob(file, type).catch(notRead);
   }
 
-  /**
-   * Returns a URL for the file, for the public `GroupFile.url`. Audio and video stream through the service worker if
-   * there is one. Otherwise it waits for the whole file.
-   */
+  /** Serves `GroupFile.url`. Audio and video stream through the service worker, if any. Others wait for the file. */
   async url(file: string, type: string, signal?: AbortSignal): Promise<string> {
     signal?.throwIfAborted();
     const isVideo = /^(audio|video)/.test(type);
@@ -310,9 +274,7 @@ export class Files {
     const request = readChunkRequest(payload);
     if (request === undefined || !this.#port.mayAsk(from, request)) return answer('forbidden');
     const { file, chunk, at, bytes, number, form, key } = request;
-    // A member starts each download by requesting the file's list of chunk hashes, so that is the moment to check that
-    // this device's copy is intact on disk. A disk error can be ignored here: reading the requested data will then fail
-    // too, and the member is told that this device lacks it.
+    // Each transfer begins with the hash list, so check the file then. If the disk fails, the read below does, too.
     if (chunk === HASHES) await this.#check(file).catch(() => undefined);
     const isComing = !this.#store.files.has(file) && (await this.#port.copy(file));
     if (!this.#has(file, chunk)) return answer(isComing ? BUSY : this.#lacks(file));
@@ -324,8 +286,7 @@ export class Files {
       if (found === undefined) return answer(LACKS);
       const [sealedAs, sealed] = await seal(form, key, found);
       giveBack(found.buffer);
-      // Acknowledge the member's request for a file chunk only after the chunk has been read and encrypted, so that the
-      // acknowledgement and the chunk's data can leave in the same network frame.
+      // The acknowledgement shares a frame with the transfer that follows.
       answer();
       this.#port.bulkTransfers.send(from, number, sealedAs, sealed);
     } catch {
@@ -355,8 +316,7 @@ export class Files {
   async #check(file: string): Promise<void> {
     const wasWhole = this.isWhole(file);
     await this.#store.check?.(file).catch(notRead);
-    // The group may have closed, or the file may have been deleted, while this method was waiting for the check that
-    // the stored file is intact. In that case throw, so that the caller does not start to download the file again.
+    // The file was deleted or the group closed meanwhile, so no download may begin.
     if (this.#isClosed || (wasWhole && this.#deleting.has(file))) throw gone(file);
   }
 
@@ -364,10 +324,7 @@ export class Files {
     return this.isWhole(file) || this.#scheduler.has(file, chunk);
   }
 
-  /**
-   * Returns the reason to give a peer that requests a chunk which this device does not have. If this device has stored
-   * part of the file, this method also resumes downloading the rest.
-   */
+  /** The refusal for a chunk that is not here. If the file is partial, this also resumes its download. */
   #lacks(file: string): string {
     if (!this.#store.files.has(file)) return LACKS;
     this.load(file);
@@ -397,8 +354,7 @@ export class Files {
   async #begin(load: Load): Promise<void> {
     const { file } = load;
     const found = this.#store.files.has(file) ? await this.#store.find(file) : undefined;
-    // While the stored chunks were being read, the download may have been stopped, or completed because the user
-    // attached the same file.
+    // The file may have been stopped or attached meanwhile.
     if (this.#loads.get(file) !== load) return;
     load.hashes = found?.hashes;
     load.keepersMs = monotonicMs() + KEEPERS_MS;
@@ -411,8 +367,7 @@ export class Files {
   #tick(): void {
     this.peersChanged();
     this.#scheduler.tick(monotonicMs());
-    // Report each download's progress again, even if no data have arrived. A report includes the number of members who
-    // supply the file, which changes when members go offline.
+    // Members may have gone offline, which changes the progress.
     for (const load of this.#loads.values()) {
       this.#reportProgress(load);
       this.#askKeepers(load).catch((cause: unknown) => this.#fail(load.file, cause));
@@ -497,17 +452,12 @@ export class Files {
       if (this.#loads.has(file)) this.#leaveOut(file);
       await this.#store.remove(file);
     }
-    // Recompute the upper bound on the total size of the files that other members have sent, which is checked against
-    // the disk quota. The full size of each running download is added, since a download that has just begun may not be
-    // listed among the stored files yet.
+    // Downloads that have just begun may not be in the store's list yet.
     this.#takenBytes =
       bytesOfOthers(this.#store.files) + [...this.#loads.keys()].reduce((sum, file) => sum + sizeOf(file), 0);
   }
 
-  /**
-   * Stops an automatic download that exceeds the quota. Otherwise a member could fill the disk by sending file after
-   * file.
-   */
+  /** Stops an automatic download that exceeds the quota, or a member could fill the disk with endless files. */
   #leaveOut(file: string): void {
     this.stop(file);
     if (!this.#isFull)
@@ -532,8 +482,7 @@ export class Files {
       );
     });
     const request = encodeChunkRequest({ ...part, number, key, form: preferredCipher() });
-    // If the chunk request is refused, tell the download scheduler a microtask later. The refusal may come
-    // synchronously, before this method has returned the request's number to the scheduler.
+    // A refusal may come synchronously, before the scheduler knows the request's number, so it is deferred.
     this.#port.tell(peer, request, (refused) => {
       if (refused !== undefined)
         void Promise.resolve().then(() => ended(![LACKS, 'forbidden'].includes(refused), refused === 'forbidden'));
@@ -550,8 +499,7 @@ export class Files {
         this.#port.warn('bad-file', 'sent something else than the file', from);
         return this.#scheduler.bad(file, chunk, from, monotonicMs());
       }
-      // While the chunk was hashed, the download may have been stopped, or completed because the user attached the same
-      // file.
+      // The file may have been stopped or attached while the chunk was hashed.
       if (this.#loads.get(file) === load) await this.#writeChunk(load, chunk, pieces);
     } catch (cause) {
       this.#fail(file, cause);
@@ -572,10 +520,7 @@ export class Files {
   }
 }
 
-/**
- * The clock for downloads. The wall clock is unsuitable: it may be set, and is too coarse for responses that take less
- * than 1 ms.
- */
+/** Responses take less than 1 ms, and the wall clock may be set, so downloads use a monotonic clock. */
 function monotonicMs(): number {
   return performance.now();
 }

@@ -20,29 +20,16 @@ import { sourceOf } from './attachment-source-validation.ts';
 /** A file to delete, because its messages were taken back. */
 export interface Erasure {
   readonly file: string;
-  /**
-   * The file is due for deletion because messages that attached it were taken back. These are the encryption keys of
-   * those attachments: each attachment has a key of its own.
-   */
+  /** The keys of the file's attachments in those messages. */
   readonly keys: readonly string[];
-  /**
-   * True if this device's user wrote at least one of the taken-back messages to which the file was attached. If it is
-   * false and the app on this device has itself added the same file with `attach`, the file is not deleted, so other
-   * people's take-backs cannot delete the user's own file.
-   */
+  /** True if this user took one of the messages back. Otherwise, a file that this device attached stays. */
   readonly isOurs: boolean;
 }
 
 export interface GroupFilesPort extends Omit<FilesPort, 'keptBytes'> {
-  /**
-   * The node's directory, below which it stores files. `undefined` if the app gave the node a database, and no
-   * directory.
-   */
+  /** The node's directory, below which it stores files. `undefined` if its database came without one. */
   readonly dir: string | undefined;
-  /**
-   * The name of the folder (in a browser, the IndexedDB database) that stores this group's files. It is a hash of the
-   * group's local name.
-   */
+  /** The name of the group's folder or database. */
   readonly group: string;
   /** Whether any stored message has an attachment. */
   hasFiles(): boolean;
@@ -66,9 +53,7 @@ export interface FilesLimits {
   readonly keep?: number;
 }
 
-/**
- * The default size up to which a file downloads automatically (our choice). A photo from a phone is smaller than that.
- */
+/** The default size up to which a file downloads automatically (our choice: a photo from a phone). */
 const LOADED_BYTES: number = 16 * 2 ** 20;
 
 const loadCode = /* @__PURE__ */ lazily(() => import('./file-transfer-io-adapter.ts'));
@@ -82,16 +67,9 @@ export class LazyGroupFiles {
   readonly #port: GroupFilesPort;
   #limits: FilesLimits = {};
   #files: Promise<Files> | undefined;
-  /**
-   * Resolves when all deletions of attachments of taken-back messages that have been started have succeeded or failed.
-   * Never rejects.
-   */
+  /** Resolves when the deletions so far are over. Never rejects. */
   #deletions: Promise<void> | undefined;
-  /**
-   * True from a call of {@link close} until the storage for the group's files is opened again. The local app can reopen
-   * that storage, for example by attaching a file, but another member's request for a file is refused while this is
-   * true.
-   */
+  /** True after {@link close}. Only a call of the app opens the files again, and no member's request does. */
   #isClosed = false;
   /** True if the app has opened the group, and the downloads of the last run have yet to be resumed. */
   #mayResume = false;
@@ -105,8 +83,7 @@ export class LazyGroupFiles {
   use({ keep, ...limits }: FilesLimits): void {
     this.#limits = { ...this.#limits, ...(keep !== undefined && { quota: keep }), ...limits };
     this.#mayResume = true;
-    // Resume unfinished file downloads in a microtask, when the group's messages have been loaded. The file store is
-    // opened for that only if one of those messages has an attachment.
+    // The group's messages, which show whether it has files, are there a microtask later.
     void Promise.resolve().then(() => this.peersChanged());
   }
 
@@ -119,17 +96,12 @@ export class LazyGroupFiles {
       if (value !== undefined && typeof value !== 'string')
         throw new HearsayError('HEARSAY_BAD_DATA', { field, rule: 'to be a string', value });
     const checked = sourceOf(source);
-    // Refuse to attach a file once the group has closed. If the app has reopened the group, a new instance of this
-    // class has its own in-memory index of the group's stored files, and would never see a file that this old instance
-    // adds.
+    // A reopened group has its own index of the folder, and would never see a file that this object adds.
     if (this.hasEnded) throw closed();
     return (await this.#open()).attach(checked, { name, type });
   }
 
-  /**
-   * Returns the object through which an app reads an attached file, for the public `Group.file`.
-   * @throws HearsayError `HEARSAY_BAD_DATA`
-   */
+  /** Serves `Group.file`. @throws HearsayError `HEARSAY_BAD_DATA` */
   file(data: Attachment): GroupFile {
     const attachment = attachmentOf(data);
     if (attachment === undefined)
@@ -137,8 +109,7 @@ export class LazyGroupFiles {
     const { file, size, name, type, key } = attachment;
     const open = async (): Promise<Files> => {
       const files = await this.#open();
-      // Never download a file whose message was taken back. The request could succeed, because a member that runs an
-      // earlier release may still serve the file.
+      // A member that runs an earlier release may still serve a taken-back file, so it is not requested.
       if (!files.isWhole(file) && this.#port.isTakenBack(attachment)) throw takenBack(file);
       return files;
     };
@@ -190,29 +161,19 @@ export class LazyGroupFiles {
     return this.#isClosed || this.hasEnded;
   }
 
-  /**
-   * Whether this device has no complete copy of the file in this group's file store. Always false if the file could not
-   * be stored there, because the node has no directory for files or the group is closed.
-   */
+  /** Whether this group could store the file, and does not have all of it. */
   async lacks(file: string): Promise<boolean> {
     return this.#port.dir !== undefined && !this.#isClosed && !(await this.#open()).isWhole(file);
   }
 
-  /**
-   * Returns one of this group's files, so that it can be copied into another group to which the user has forwarded it.
-   * @param mayLoad whether to download the file if this device does not have all of it. If false, the result for an
-   *   incomplete file is `undefined`
-   */
+  /** Reads a file for another group. @param mayLoad whether to download it if it is incomplete */
   async lend(file: string, mayLoad: boolean): Promise<Blob | undefined> {
     if (this.#isClosed) return undefined;
     const files = await this.#open();
     return mayLoad || files.isWhole(file) ? files.blob(file, '') : undefined;
   }
 
-  /**
-   * Stores a copy of a file from another group.
-   * @param isWanted checked before and after the write, since the file's message may be taken back meanwhile
-   */
+  /** Stores a file from another group. @param isWanted checked before and after, since a take-back may intervene */
   async take(blob: Blob, isWanted: () => boolean): Promise<void> {
     if (this.#isClosed || !isWanted()) return;
     const files = await this.#open();
@@ -220,10 +181,7 @@ export class LazyGroupFiles {
     if (!isWanted()) await files.delete(file, takenBack(file));
   }
 
-  /**
-   * Call it when this device has sent a message. If the message forwards attachments from another of the node's groups,
-   * their files are copied into this group now, before a member asks for them.
-   */
+  /** Call it when this device has sent a message. Files of other groups are copied now, before a member asks. */
   sent(data: unknown): void {
     if (this.#port.dir === undefined || this.#isClosed) return;
     this.#open().then(
@@ -239,16 +197,12 @@ export class LazyGroupFiles {
     if (this.#port.dir === undefined || this.#isClosed) return;
     const erasures = this.#port.erasures();
     if (erasures.files.length === 0) return erasures.done();
-    // If the group's file store is not open yet, just open it, because opening it also deletes the files that were
-    // attached to taken-back messages.
+    // Opening the files also runs the deletions.
     const erased = this.#files?.then((files) => this.#erase(files)) ?? this.#open();
     erased.catch((cause: unknown) => this.#warnNotErased(cause));
   }
 
-  /**
-   * Resolves once the deletions that {@link erase} has begun are over. A failure does not reject, and reaches the app
-   * as a `not-saved` event.
-   */
+  /** Resolves once the deletions that {@link erase} has begun are over. A failure is an event. */
   async erased(): Promise<void> {
     await this.#files?.catch(() => undefined);
     await this.#deletions;

@@ -12,15 +12,9 @@ import type { RunningGroups, RunningPort } from '../lifecycle/group-startup-and-
 
 /** The longest that `node.accept` waits for the group's history, in ms. */
 const HISTORY_MS = 5_000;
-/**
- * If a newcomer's grant fails to arrive, the newcomer asks the inviter again, to learn whether the inviter is still a
- * member. This is how long it waits for that answer, in ms (our choice).
- */
+/** How long a newcomer whose grant has not arrived waits for the inviter's second answer, in ms (our choice). */
 const RECHECK_MS = 2_000;
-/**
- * A device that rejoins a group must first finish delivering the goodbye (its removal of itself) by which it left that
- * group. This is the longest that it waits for the delivery, in ms (our choice).
- */
+/** How long a returning device waits for the delivery of its earlier goodbye, in ms (our choice). */
 const GOODBYE_WAIT_MS = 20_000;
 
 export class GroupJoiner {
@@ -51,9 +45,8 @@ export class GroupJoiner {
     try {
       return await this.#join(inviter, as, keep, wasHere);
     } catch (error) {
-      // The group may already be saved with the hash of this invite. Delete the hash, or a retry with the same link
-      // would skip asking the inviter, open the group that the failed join left on disk, and appear to succeed. If that
-      // write fails too, the caller still gets the reason why the join failed.
+      // Delete the invite's hash, or a retry would skip the inviter, open what is on disk and appear to succeed. If
+      // this write fails too, the caller still gets the first error.
       const name = this.#directory.nameOf(({ invite }) => invite === inviter.hash);
       if (name !== undefined) await this.#directory.change(name, { invite: undefined }).catch(() => undefined);
       throw error;
@@ -85,16 +78,10 @@ export class GroupJoiner {
     return handle;
   }
 
-  /**
-   * Asks the inviter to admit this device, and returns the inviter's reply, which has the group's credentials. If this
-   * device has left the group before, it must first finish delivering its goodbye to the group: an inviter who still
-   * takes the device for a member signs no new grant for it.
-   */
+  /** Asks for the welcome. An inviter who lacks this device's goodbye signs no new grant, so that goes first. */
   async #welcome(inviter: JoinRoute): Promise<GroupWelcome> {
     const { groupId } = inviter;
-    // If this device has left the group before and is still delivering its goodbye, wait until that is done. During the
-    // delivery, the device signs a goodbye for every grant that it gets. That would end the new grant at once, and
-    // waste the single-use link key that made it.
+    // A pending leave would also end the new grant, and with it the only use of a link key.
     if (groupId !== undefined && !(await this.#running.pendingLeaveEnded(groupId, GOODBYE_WAIT_MS)))
       throw goodbyePendingError();
     const isLeaving = this.#directory.pendingLeaves.map(({ group }) => idOfGroup(group));
@@ -104,11 +91,7 @@ export class GroupJoiner {
     throw goodbyePendingError();
   }
 
-  /**
-   * Retries joining a group that this device had left earlier. The first join request had no effect: the inviter had
-   * not yet received this device's goodbye (its removal of itself), so it took the device for a member and signed no
-   * new grant. This method waits until the goodbye is delivered, and then asks the inviter again.
-   */
+  /** Asks for a new grant, because the inviter took this device for a member and receives its goodbye only now. */
   async #return(handle: AnyHandle, inviter: JoinRoute, isRead: () => boolean): Promise<void> {
     await handle.departures.isGoodbyeDelivered(GOODBYE_WAIT_MS);
     await inviter.welcome();
@@ -117,10 +100,9 @@ export class GroupJoiner {
   }
 
   /**
-   * Checks that the inviter is still a member, after this device's grant has failed to arrive. If the inviter was
-   * removed by somebody who had not seen that grant, the grant does not count and will never arrive.
-   * @throws HearsayError `HEARSAY_NOT_A_MEMBER` if the inviter answers that it is no member. After any other outcome
-   *   the grant may still arrive
+   * Asks the inviter again, after this device's grant has failed to arrive. An inviter who learns of its own removal
+   * drops the grants that the remover had not seen, so this one would never come.
+   * @throws HearsayError `HEARSAY_NOT_A_MEMBER` in that case. After any other outcome the grant may still arrive
    */
   async #expectInviterIsMember(handle: AnyHandle, inviter: JoinRoute): Promise<void> {
     if (handle.shell!.topic.neighbours.length === 0) return;
@@ -131,19 +113,15 @@ export class GroupJoiner {
     }
   }
 
-  /**
-   * Whether another of the user's devices is already a member of the group, and has published its profile there. If so,
-   * joining does not mark the whole history as read, since that device has recorded which messages the user has read.
-   */
+  /** Whether the user has been in the group on another device, whose read marks then apply here. */
   #hasSiblingIn({ shell }: AnyHandle): boolean {
     const siblings = (this.#running.own?.inside ?? []).filter((device) => device !== this.#port.our);
     return siblings.some((device) => shell!.members.isIn(device) && shell!.members.hasProfile(device));
   }
 
   /**
-   * Saves and opens the group whose credentials the inviter has sent.
-   * @param as the local name that the app chose for the group, if any
-   * @param wasHere whether a local group already had that name when the app chose it
+   * Saves and opens the group of a welcome.
+   * @param wasHere whether a group had the name `as` when the user chose it
    */
   async #enter(
     welcome: GroupWelcome,
@@ -156,15 +134,11 @@ export class GroupJoiner {
     const known = this.#directory.nameOf((group) => idOfGroup(group) === idOfGroup(welcome));
     if (known !== undefined) {
       await this.#directory.change(known, { invite, ...asHost, isAwaited: true });
-      // A device that rejoins has missed any protocol upgrade since it left, and its new grant exists only in the
-      // upgraded topic.
+      // A device that was out has missed any upgrade, and its new grant is only in the upgraded topic.
       await this.#running.upgrade(known, versionOf(welcome));
       return this.#running.open(known, keep);
     }
-    // If the app chose a local name (`as`), and the user has a private group of that name, its content is copied into
-    // the joined group, where others can read it. The user agreed to that only for a group that had the name when the
-    // app called `node.accept`, or that this device created. A group that has arrived from another of the user's
-    // devices since that call must not be copied.
+    // A private group that another device of the user has brought here since then was not meant to be shared.
     if (as !== undefined)
       await this.#expectFreeName(as, wasHere || this.#directory.groups.get(as)?.creator === this.#port.our);
     const name = as ?? (await this.#freeName(welcome.name));
@@ -179,27 +153,20 @@ export class GroupJoiner {
     return this.#running.replace(name, group, keep);
   }
 
-  /**
-   * Checks that no other group on this device blocks the local name that the joined group would get, so that a name
-   * clash fails before the invite link is used up. That name is `as` or, without it, the one that the inviter reports.
-   * The inviter is asked which group the link is for only if a clash is possible.
-   */
+  /** Checks the local name before the link is used up. It asks the inviter only if a group here may have that name. */
   async #expectFreeNameFor(inviter: JoinRoute, as: string | undefined): Promise<void> {
     if (as === undefined ? this.#directory.groups.size === 0 : (await this.#whyTaken(as)) !== 'shared') return;
     const invitedTo = await inviter.group().catch((error: unknown) => {
       if (as === undefined) throw error;
     });
-    // Check whether this device already has the group that the invite link is for. The group's id normally comes from
-    // asking the inviter. An any-member invite link also contains the id, so the check works even if no member answered
-    // that question, or all of them refused to.
+    // An any-member link names its group itself, so the id is known even if no member answers, or all refuse.
     const known = this.#directory.nameOf((group) => idOfGroup(group) === (invitedTo?.id ?? inviter.groupId));
     if (known === undefined) await this.#expectFreeName(as ?? invitedTo?.name, as !== undefined);
   }
 
   /**
-   * Checks that a joined group can take this local name. A private group, in which the user wrote alone, is copied into
-   * the joined one only if the app itself chose the name. Otherwise an inviter could choose a name, and read what the
-   * user wrote alone under it.
+   * A private group is copied into the joined one only if the app itself chose the name. Otherwise an inviter could
+   * choose a name, and read what the user wrote alone under it.
    * @throws HearsayError `HEARSAY_GROUP_EXISTS` if an existing group has to keep the name
    */
   async #expectFreeName(name: string | undefined, isChosen: boolean): Promise<void> {
@@ -220,17 +187,11 @@ export class GroupJoiner {
     const isInviting = this.#port.invites.all.some(({ group, expiresMs }) => group === name && expiresMs > nowMs);
     const { our } = this.#port;
     if (!handle.isOnlyOf([our, ...(this.#running.own?.all ?? [])])) return 'shared';
-    // The user already has a group with the requested local name, and no other person is in it. The result `written`
-    // means that this group may have content, and must not be replaced without the user's consent. Return it in three
-    // cases: the group has an unexpired invite; the user has written in it; or another of the user's devices is a
-    // member, and so may have written in it while this device was offline.
+    // Another device of the user may have written there while this one was offline.
     return isInviting || handle.isWritten || !handle.isOnlyOf([our]) ? 'written' : undefined;
   }
 
-  /**
-   * Finds a free local name for a joined group, by appending a number if the name is taken. Failing instead would waste
-   * the invite: inviters of earlier releases reveal the group's name only once the invite link is used up.
-   */
+  /** Appends a number to a taken name. Inviters of earlier releases tell the name only once the link is used up. */
   async #freeName(name: string): Promise<string> {
     let [free, number] = [name, 1];
     while ((await this.#whyTaken(free)) !== undefined) {

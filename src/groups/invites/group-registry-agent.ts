@@ -23,10 +23,7 @@ export const ANSWERS_PATH = '/answers';
 const GROUP_PATH = '/group';
 const WELCOME_PATH = '/welcome';
 export const LINK_PATH = '/link';
-/**
- * The mark of the poke in which a newcomer with an any-member link sends a member its request to join. The newcomer
- * then subscribes to {@link LINK_PATH} for the answer.
- */
+/** The mark of the poke that precedes a question at {@link LINK_PATH}. */
 const LINK_REQUEST_MARK = 'link';
 const ATTEMPTS = 'attempts';
 const ASK_WIRE = '/ask';
@@ -37,8 +34,7 @@ export function groupPath(token: string): string {
 }
 
 /**
- * The path to which this device subscribes at an inviter, to be admitted and get the group's credentials. It ends in
- * the newest group protocol version that this device speaks, so that the inviter can refuse a device that is too old.
+ * The path at which an inviter admits this device, if it speaks the group's protocol version.
  * @param name the user's name
  */
 export function welcomePath(token: string, name: string): string {
@@ -57,40 +53,21 @@ export interface SavedGroup extends GroupCredentials {
   readonly person?: PeerId;
   /** The invite that admitted this device, as the hash of its token. */
   readonly invite?: string;
-  /**
-   * The id and addresses of the member who admitted this device. Set only if the invite link was of a kind that admits
-   * a newcomer to the group without also making the newcomer a friend of that member.
-   */
+  /** The member who admitted this device without becoming its friend. */
   readonly guestOf?: PeerContact;
   /** The maker of the any-member invite link, if another member admitted this device on the maker's behalf. */
   readonly invitedBy?: PeerContact;
-  /**
-   * The id of the succession that the member who admitted this device followed. Set only if the any-member invite link
-   * named an earlier or a rival owner.
-   */
+  /** The succession that the admitting member followed, if the any-member link named an earlier or a rival owner. */
   readonly reign?: string;
-  /**
-   * The group that this one replaces: the same group under the previous protocol version, or a private group of the
-   * same name that had only the user. The field is deleted once nobody needs the replaced group.
-   */
+  /** The group that this one replaces: its previous topic, or a merged private group. Deleted once nobody needs it. */
   readonly before?: Predecessor;
-  /**
-   * `true` if the user left the group on another device, so that this device omits it from the list of groups that the
-   * app sees. `false` if the app has opened the group on this device since then. Otherwise absent.
-   */
+  /** `true` if the user left the group on another device, and `false` once they have opened it here since. */
   readonly isHidden?: boolean | undefined;
   /** The id of a group in which the user wrote alone, and whose content the user chose to copy into this one. */
   readonly replaces?: string;
-  /**
-   * True if this device already knew the group when it accepted an invite link to it, as when it rejoins after a
-   * removal, and has not yet seen the statement that admits it through that link.
-   */
+  /** True if this device has accepted another link to the group, and has not seen the new grant arrive. */
   readonly isAwaited?: boolean | undefined;
-  /**
-   * Set if this device has been in the group before, and left. It has the signed statements by which the device left,
-   * and the sequence number and Lamport timestamp of its last message. These are saved separately on leaving, and
-   * copied here when the device joins again.
-   */
+  /** Set if this device has been in the group before, and left. Copied here when it joins again. */
   readonly past?: PastMembership;
   /** True if the node has started from a copy of its data directory since the group was last opened. */
   readonly isRestored?: boolean;
@@ -101,11 +78,7 @@ export interface SavedGroup extends GroupCredentials {
 }
 
 export interface Predecessor extends GroupCredentials {
-  /**
-   * True if this replaced group's content has already been copied into the group that replaces it, and must not be
-   * copied again. Only earlier releases of hearsay wrote this flag. The current one just reads it from their saved
-   * data.
-   */
+  /** Set by earlier releases once the successor had all the content. */
   readonly isCopied?: boolean;
   readonly before?: Predecessor;
 }
@@ -121,10 +94,7 @@ export function withPreviousVersions(group: SavedGroup | Predecessor): Predecess
 export interface SavedPendingLeave {
   readonly group: SavedGroup;
   readonly sinceMs: number;
-  /**
-   * True if this device gives up delivering its goodbye and deletes the group's data, because too many groups that it
-   * left later are waiting to deliver theirs ({@link MAX_PENDING_LEAVES}).
-   */
+  /** True if there are {@link MAX_PENDING_LEAVES} newer pending leaves, so this group's data are to be deleted. */
   readonly isGivenUp: boolean;
 }
 
@@ -135,36 +105,22 @@ export type GroupChange = { readonly [Field in keyof SavedGroup]?: SavedGroup[Fi
 export interface InvitedTo {
   /** The inviter's local name for the group. */
   readonly name: string;
-  /**
-   * The group id: a hash that stays the same across protocol upgrades, and reveals neither the group's secret nor its
-   * topic.
-   */
+  /** The group id: see {@link idOfGroup}. */
   readonly id: string;
 }
 
-/**
- * The answer that admits a newcomer: the group's credentials, a suggested name for the group, and the id of the person
- * that the newcomer's device belongs to in the group.
- */
+/** The answer that admits a newcomer: the credentials, a suggested name for the group, and the newcomer's person. */
 export interface GroupWelcome extends GroupCredentials {
   readonly name: string;
   readonly person: PeerId;
 }
 
-/**
- * This device's latest attempt to join a group through each any-member invite link, keyed by the hash of the invite's
- * token. An attempt records which link key the device used, and the values that it put in the `add` statement for its
- * own admission, such as the user's display name. A retry reuses them, so it signs identical statements even if the
- * node has crashed or the user has changed their display name in between.
- */
+/** The latest attempt at each any-member link, by token hash. A retry after a crash or rename signs the same bytes. */
 export type Attempts = Readonly<
   Record<string, { readonly key: PeerId; readonly name: string; readonly after?: number; readonly atMs: number }>
 >;
 
-/**
- * The answer of another peer's `groups` agent to a request at `path`: its data in `said`, or the reason for its refusal
- * in `refused`.
- */
+/** A peer's answer to an `ask` command: its fact in `said`, or the reason in `refused`. */
 export interface DirectoryAnswer {
   readonly peer: PeerId;
   readonly path: string;
@@ -173,52 +129,33 @@ export interface DirectoryAnswer {
 }
 
 export type DirectoryCommand =
-  /**
-   * Asks a peer's `groups` agent a question, by subscribing to a path until the first answer. `shown` has any data that
-   * the peer needs in order to answer, and is sent first, in a poke.
-   */
+  /** Subscribes to a path of a peer's directory until the first answer. `shown` is sent ahead, in a poke. */
   | { readonly type: 'ask'; readonly peer: PeerId; readonly path: string; readonly shown?: object | undefined }
-  /**
-   * Cancels an unanswered request to a peer's `groups` agent. The request was made by subscribing to `path`, so this
-   * ends that subscription.
-   */
+  /** Leaves the subscription of an `ask` that got no answer. */
   | { readonly type: 'cancel'; readonly peer: PeerId; readonly path: string }
   | { readonly type: 'attempts'; readonly attempts: Attempts }
   | { readonly type: 'group'; readonly name: string; readonly group: SavedGroup | undefined }
   | { readonly type: 'change'; readonly name: string; readonly change: GroupChange }
-  /**
-   * Frees the local name of a group that this device has left. The group's record stays saved under another key until a
-   * member has received this device's goodbye.
-   */
+  /** Frees the name of a group that was left, and saves the group as a pending leave. */
   | { readonly type: 'farewell'; readonly name: string }
-  /**
-   * After this device has left a group, saves the statements by which it removed itself, and the sequence number and
-   * Lamport timestamp of its last message there. They are needed if the device joins that group again.
-   */
+  /** Saves what this device needs if it returns to the group that it has just left. */
   | { readonly type: 'past'; readonly name: string; readonly past: PastMembership }
   | { readonly type: 'farewell-over'; readonly id: string }
   /** Records the id of the data directory in which the node runs. A copy of the directory has another id. */
   | { readonly type: 'folder'; readonly id: string }
-  /**
-   * Deletes the invites that release 8aa7245 kept among this agent's saved values. It is sent once they have been
-   * copied to the node-wide store of invites, which newer releases use instead.
-   */
+  /** Deletes the legacy invites, which the node's table of invites now has. */
   | { readonly type: 'moved' };
 
 export interface DirectoryPort {
   /** Finds this node's invite by its token, in hex. */
   invite(token: string): SavedInvite | undefined;
   /**
-   * Admits the device to the group. Rejects with the reason if the device cannot be admitted, as when the group is
-   * full.
-   * @param siblings the shortened peer ids of the other devices of the joining user, separated by commas, as the device
-   *   sent them in its request. They let this node refuse a removed user who returns with a new device
+   * Admits the device, or rejects with the reason.
+   * @param siblings the path segment that names the user's other devices, so that a removed user cannot return with a
+   * new one
    */
   admit(group: string, token: string, device: PeerId, name: string, siblings?: string): Promise<GroupWelcome>;
-  /**
-   * Loads, on demand, the handlers by which this device, as a member of a group, answers and admits a newcomer who has
-   * an any-member invite link.
-   */
+  /** Loads the member's side of links that any member can honour. */
   admission(): Promise<{
     receive(from: PeerId, shown: unknown): Promise<void>;
     answer(from: PeerId, path: string): Promise<Effect>;
@@ -227,20 +164,11 @@ export interface DirectoryPort {
 
 /** The prefix of the storage keys of saved groups. */
 export const GROUP = 'group/';
-/**
- * The prefix of the storage keys of groups that this device has left, but whose members have yet to receive its goodbye
- * (the statement by which it removed itself).
- */
+/** The prefix of the keys of pending leaves. */
 export const PENDING_LEAVE = 'farewell/';
-/**
- * The most groups that keep running after they were left, to deliver the goodbye (our choice). A user is unlikely to
- * leave more groups than this while offline.
- */
+/** The most groups that run on after they were left (our choice: more than somebody leaves while offline). */
 export const MAX_PENDING_LEAVES = 32;
-/**
- * The prefix of the storage keys of what this device remembers about groups that it has left: its goodbyes and its last
- * sequence number. Only the newest `MAX_PASTS` records stay (our choice). Each record takes a few hundred bytes.
- */
+/** The key prefix of past memberships, and how many stay (our choice: the newest, of some hundred bytes each). */
 const PAST = 'past/';
 const MAX_PASTS = 256;
 /** The storage key under which the agent saves the id of the node's data directory, to detect a start from a copy. */
@@ -307,19 +235,14 @@ export function directoryAgent(port: DirectoryPort): Agent {
       const group = to === null ? undefined : groupsIn(saved).get(to);
       if (to === null || group === undefined) return refuse('not-a-member');
       if (`/${asked}` === GROUP_PATH) return fact([], 'group', { name: to, id: idOfGroup(group) } satisfies InvitedTo);
-      // Refuse a newcomer that does not speak the group's protocol version. That can happen if the invite link was made
-      // before the group was upgraded.
+      // A link from before an upgrade can bring a node that does not speak the group's version.
       if (!isSpoken(group, Number(rules))) return refuse('update-hearsay');
       return port.admit(to, token, src, name, siblings).then((welcome) => fact([], 'welcome', welcome), refusalFor);
     },
   };
 }
 
-/**
- * Turns an error into a refusal for a newcomer. A `HearsayError` may have a short reason, such as `full`, in its field
- * `value`, and the newcomer gets that. Any other error, as from a group that is closed or too busy, gives the reason
- * `failed`.
- */
+/** Turns an error into a refusal. That of a closed or overloaded group has no reason, and becomes `failed`. */
 function refusalFor(error: unknown): Effect {
   return refuse(error instanceof HearsayError && typeof error.value === 'string' ? error.value : 'failed');
 }
@@ -368,10 +291,7 @@ function remember(
   return [save(key, past), ...oldest.map((one) => forget(one))];
 }
 
-/**
- * Saves the id of the node's data directory. If the id changed, marks all groups as restored: the copy may lack
- * messages that this device has sent.
- */
+/** Saves the data directory's id. If it changed, marks all groups as restored: a copy may lack sent messages. */
 function moveTo(folder: string, saved: ReadonlyMap<string, unknown>): readonly Effect[] {
   const before = saved.get(FOLDER);
   if (before === folder) return [];
@@ -379,10 +299,7 @@ function moveTo(folder: string, saved: ReadonlyMap<string, unknown>): readonly E
   return [save(FOLDER, folder), ...groups.map(([name, group]) => save(GROUP + name, { ...group, isRestored: true }))];
 }
 
-/**
- * Decodes the name of a person or a device from a URL-encoded segment of a subscription path.
- * @returns `undefined` if the encoding is malformed, or the result is not a valid name
- */
+/** Decodes a name from a URL-encoded path segment. `undefined` if it is malformed or invalid. */
 export function decodeName(encoded: string): string | undefined {
   try {
     const name = decodeURIComponent(encoded);

@@ -118,8 +118,7 @@ export class Handoff {
 
   #checkFiles(): void {
     const members = this.#members.slice(0, MAX_PROBED);
-    // Members may lose touch with a keeper that is only this user's friend. So as long as a member is online, it gets
-    // the chance to download a file even if a keeper has it.
+    // Members may lose touch with this user's keeper, so an online member gets a chance even if a keeper has a file.
     if (members.length === 0) this.#confirmKeptFiles();
     if (this.#files.size === 0) return;
     if (this.#group.files.keeperFiles?.isBusy === true) this.#idleMs = 0;
@@ -153,8 +152,8 @@ export class Handoff {
   }
 
   /**
-   * Compares each unconfirmed replica with the summaries of the members that have it open, and of the stores at keepers
-   * and members. If none covers it, the replica is announced and uploaded now, instead of at the next tick.
+   * Checks each unconfirmed replica against the summaries of members and stores. If none covers it, it is announced and
+   * uploaded now.
    */
   #checkReplicas(core: GroupCore): void {
     const members = this.#members;

@@ -46,10 +46,7 @@ export class PendingLeaves {
     this.#port = port;
   }
 
-  /**
-   * Starts each saved group that this device has left and that has yet to deliver its goodbye, unless it runs already.
-   * If there are more than `MAX_PENDING_LEAVES`, the oldest are given up and deleted.
-   */
+  /** Starts the saved pending leaves that do not run yet, and deletes those that the directory has given up. */
   resume(): void {
     for (const { group, isGivenUp } of this.#port.directory.pendingLeaves) {
       const id = idOfGroup(group);
@@ -58,10 +55,7 @@ export class PendingLeaves {
     }
   }
 
-  /**
-   * Waits until a member of the group with this id has this device's goodbye, and the group's data are deleted.
-   * @returns `false` if the leave is still pending after `withinMs`
-   */
+  /** Waits until a member has the goodbye and the data are deleted. `false` if that takes longer than `withinMs`. */
   async ended(id: string, withinMs: number): Promise<boolean> {
     const pending = this.#running.get(id);
     this.#rejoining.add(id);
@@ -70,10 +64,7 @@ export class PendingLeaves {
     return !this.#port.directory.pendingLeaves.some(({ group }) => idOfGroup(group) === id);
   }
 
-  /**
-   * Stops the groups that run only to deliver this device's goodbye. Call it when the node closes. They resume at its
-   * next start.
-   */
+  /** Stops all pending leaves when the node closes. They resume at its next start. */
   close(): void {
     for (const { giveUp } of this.#running.values()) giveUp.next(false);
   }
@@ -81,8 +72,7 @@ export class PendingLeaves {
   #begin(id: string, group: SavedGroup): PendingLeave {
     const giveUp = new ReplaySubject<boolean>(1);
     const forget = (): void => void this.#running.delete(id);
-    // Errors are ignored here. If telling the members that this device has left fails, the group stays saved on disk.
-    // So the next call of this class's `resume` method, for example when the node starts again, retries.
+    // After a failure the entry stays on disk, and the next `resume` tries again.
     const pending = { giveUp, over: this.#run(id, group, giveUp).then(forget, forget) };
     this.#running.set(id, pending);
     return pending;
@@ -108,8 +98,7 @@ export class PendingLeaves {
         firstValueFrom(merge(giveUp$, goodbyeDelivered$(shell, clock).pipe(filter((taker) => takers.includes(taker)))));
       let end = await endOf('member', 'keeper');
       if (end === 'keeper') {
-        // A keeper has this device's goodbye and all its messages, so the local messages can be deleted. Members may
-        // never ask that keeper, so go on offering the goodbye until a member has it.
+        // The members may never ask that keeper, so the goodbye stays.
         await shell.command((core) => core.setRetention({ messages: 0, bytes: 0 }));
         end = await endOf('member');
       }

@@ -16,10 +16,8 @@ import type { MemberAndSyncState } from '../api/member-and-sync-state.ts';
 import type { EphemeralMessage } from '../messages/wire-format-codecs.ts';
 
 /**
- * The kinds of ephemeral messages that affect which devices are shown as online. A device broadcasts `here` as its
- * heartbeat, and `gone` when it goes offline. The other two kinds are created locally, by the receiver. `hello` carries
- * the user status that a neighbour included in its anti-entropy `hello`. `told` is another device's last heartbeat,
- * which a neighbour forwarded when this device came online.
+ * The kinds that affect presence. A device broadcasts `here` and `gone`. The receiver makes `hello` from a neighbour's
+ * greeting, and `told` from a forwarded heartbeat.
  */
 export const PRESENCE_KINDS: ReadonlySet<string> = new Set(['here', 'gone', 'hello', 'told']);
 
@@ -53,10 +51,7 @@ export class PresenceDriver {
     });
   }
 
-  /**
-   * Sends a heartbeat, and ignores a failure.
-   * @param isNew true if this device has yet to learn which devices are online
-   */
+  /** Sends a heartbeat, and ignores a failure. @param isNew true if this device has yet to learn which are online */
   beat(isNew: boolean = false): void {
     // Members before 0.4 download only from a device that is online.
     if (this.isHidden && this.#group.shell?.outbox.files.all.size === 0) return;
@@ -73,16 +68,11 @@ export class PresenceDriver {
     return this.#reported.hasNeighbours && this.presence.isDue(nowMs);
   }
 
-  /**
-   * Updates which devices are online, and their users' statuses, from one message. The message is a heartbeat (received
-   * from its author, or passed on by a neighbour), the status in a neighbour's anti-entropy `hello`, or a device's
-   * notice that it is going offline.
-   */
+  /** Notes a heartbeat, a greeting or a goodbye: one of {@link PRESENCE_KINDS}. */
   receive({ author, kind, data }: EphemeralMessage, nowMs: number): void {
     const { presence } = this;
     if (kind === 'here') {
-      // The heartbeat's sender has restarted, or had lost all links. Listing it as offline for a moment makes shared
-      // documents reset that device's text cursors.
+      // The author has restarted, or had lost all links. Listing it as offline for a moment resets its cursors.
       if (isArrival(data)) this.#listOnline(author);
       if (presence.receive(author, data, nowMs)) this.beat();
     } else if (kind === 'hello') presence.met(author, (data as { readonly status: unknown }).status, nowMs);
@@ -106,8 +96,7 @@ export class PresenceDriver {
   #send(isNew: boolean): Promise<void> {
     const plan = this.presence.next(isNew, this.#port.clock.now());
     const sent = this.#group.command((core) => core.sendHeartbeat(this.status.current, plan));
-    // When a heartbeat says that this device has just come online, members forget its ephemeral state, such as cursors.
-    // Listing this device as offline for a moment makes its Yjs documents send that state again.
+    // Members now forget this device's ephemeral state. Listing it as offline for a moment makes documents resend it.
     if (plan.isNew) for (const but of [this.#port.our, undefined]) this.#listOnline(but);
     return sent;
   }

@@ -36,8 +36,7 @@ export class AppReplicas {
       keepers.add(SHARED + name, replica);
     }
     sync.changed(names);
-    // Neighbours may have announced their summaries of these replicas before the local app opened them, so request the
-    // replicas now instead of waiting for another announcement.
+    // The neighbours may have announced these replicas before they were shared here.
     sync.missed(names, event.nowMs);
     keepers.run((keeperSync) => names.forEach((name) => keeperSync.hurry(event.nowMs, name)));
   }
@@ -54,10 +53,7 @@ export class AppReplicas {
     return this.#replicas.get(name)?.summary();
   }
 
-  /**
-   * Tells neighbours and keepers that the app has changed a replica.
-   * @param name the replica that changed. With `undefined`, the neighbours get every summary that has changed
-   */
+  /** Announces a local change. @param name of the replica that changed. `undefined` checks all */
   changed(name: string | undefined): void {
     const { sync, keepers, membership } = this.#port;
     membership.rotateIfStale();
@@ -65,11 +61,7 @@ export class AppReplicas {
     if (name !== undefined) keepers.run((keeperSync) => keeperSync.changed(SHARED + name));
   }
 
-  /**
-   * Call it for each ephemeral message that this device sends. An app sends live updates of its shared data, such as a
-   * Yjs document, as ephemeral messages whose `kind` is that replica's name. Keepers get no ephemeral messages, so for
-   * such a message this schedules an upload of the replica's changes to the keepers.
-   */
+  /** An ephemeral message whose kind names a replica carries a change of it, which keepers do not get that way. */
   sentEphemeral(kind: string): void {
     if (this.names.has(SHARED + kind)) this.#port.keepers.run((keeperSync) => keeperSync.changed(SHARED + kind));
   }

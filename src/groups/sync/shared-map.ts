@@ -17,28 +17,16 @@ import { listOf } from '../messages/wire-format-codecs.ts';
 export interface MapEntry {
   readonly id: string;
   readonly by: PeerId;
-  /**
-   * Identifies the numbered sequence of writes that this map entry belongs to. It is the id of the writing device,
-   * followed by the time of that device's last restore from a backup, if any. A restored device may have lost some of
-   * its own writes, so it starts a new sequence instead of continuing the old one.
-   */
+  /** The author, and the time of its last restore. A restored device may lack entries, so it starts a new row. */
   readonly row: string;
   readonly key: string;
   /** The value that this entry assigns to `key`, or `null` if the entry deletes the key. */
   readonly value: unknown;
-  /**
-   * This entry's logical clock, which orders the writes to one key of the shared map: the entry with the highest value
-   * wins. A writer takes the value in the key's current entry, and adds one.
-   */
+  /** The key's logical clock: one more than the count of the entry that this one replaces. */
   readonly count: number;
-  /**
-   * The entry's sequence number among its author's writes to the map. A restore from a backup starts a new sequence.
-   */
+  /** The entry's sequence number in its row. */
   readonly number: number;
-  /**
-   * A hash of the author's latest entries for all other keys of the map, so that this entry's signature authenticates
-   * them, too. Of several entries that were written together, only the last has this hash.
-   */
+  /** The hash of the ids of the row's other entries. Of several that were written together, only the last has it. */
   readonly others: unknown;
   readonly signed: Uint8Array;
 }
@@ -49,41 +37,29 @@ export interface MapPort {
   isGenuine(signed: Uint8Array): boolean;
   /** Whether the device may write to the group's shared map, which every current member may. */
   mayWrite(device: PeerId): boolean;
-  /**
-   * Called after a change of the map, to save it. Each added entry replaces the one with the same key in the same row
-   * (one device's sequence of writes). Dropped entries must be deleted from the disk.
-   */
+  /** Called after a change. Each added entry replaces that of its row and key. Dropped ones must leave the disk. */
   changed(added: readonly MapEntry[], dropped: readonly MapEntry[]): void;
 }
 
 /**
- * The highest allowed value of a shared map entry's logical clock (`count`). For each key, the entry with the highest
- * clock wins, and among equal clocks the one whose author has the lowest id. So if a malicious member writes an entry
- * with this clock value, no device with a higher id can overwrite that key until the entry's author is removed from the
- * group.
+ * The highest `count`. Ties go to the lowest id, so a modified client that signs this value holds the key against all
+ * devices with higher ids, until it is removed.
  */
 const MAX_COUNT: number = 2 ** 40;
 
 export class SharedMap implements Replica {
   readonly #port: MapPort;
   readonly #maxBytes: number;
-  /**
-   * The shared map's entries, by writer and then by key. A writer is identified by its device id, followed by the time
-   * of that device's last restore from a backup, if any.
-   */
+  /** All entries, by row and key. */
   readonly #written = new Map<string, ReadonlyMap<string, MapEntry>>();
-  /**
-   * The map's version vector: for each writing device's sequence of entries (its row), the sequence number up to which
-   * this device has them all.
-   */
+  /** The version vector: for each row, the number up to which this device has every entry. */
   readonly #known = new Map<string, number>();
   #best: ReadonlyMap<string, MapEntry> | undefined;
   #values: ReadonlyMap<string, unknown> | undefined;
 
   /**
-   * @param maxBytes the most bytes that one device's entries may take in the shared map. All members of the group must
-   *   use the same limit
-   * @param saved the shared map's signed entries, as read from disk
+   * @param maxBytes the quota of one device. All members must use the same
+   * @param saved the signed entries on disk
    */
   constructor(port: MapPort, maxBytes: number, saved: readonly Uint8Array[]) {
     this.#port = port;
@@ -91,30 +67,21 @@ export class SharedMap implements Replica {
     for (const [row, entries] of inRows(saved)) this.#store(row, new Map(entries.map((entry) => [entry.key, entry])));
   }
 
-  /**
-   * The shared map's current values by key, without the deleted keys. The result is cached, so the same `Map` instance
-   * is returned until an entry is written or dropped.
-   */
+  /** The winning values by key, without deleted ones. It is the same object until something changes. */
   get values(): ReadonlyMap<string, unknown> {
     const found = (): ReadonlyMap<string, unknown> =>
       new Map([...this.#newest].flatMap(([key, { value }]) => (value === null ? [] : [[key, value]])));
     return (this.#values ??= found());
   }
 
-  /**
-   * The map's current values that the given device wrote. They disappear when that device is removed from the group.
-   */
+  /** The winning values that the given device wrote. They disappear when it is removed. */
   valuesBy(device: PeerId): Readonly<Record<string, unknown>> {
     return Object.fromEntries(
       [...this.#newest].flatMap(([key, { by, value }]) => (by === device ? [[key, value]] : [])),
     );
   }
 
-  /**
-   * The value that this device last wrote for a key of the shared map, even if another device's write to that key now
-   * takes precedence.
-   * @param restored when this device was restored from a backup, if ever
-   */
+  /** The value that this device last wrote for a key, even if another device's entry wins. */
   ownValue(key: string, restored?: number): unknown {
     return this.#written.get(rowOf(this.#port.our, restored))?.get(key)?.value;
   }
@@ -180,11 +147,7 @@ export class SharedMap implements Replica {
     return isRecord(theirs) && Object.entries(theirs).some(isNew);
   }
 
-  /**
-   * Returns the map entries that a member with the version vector `theirs` lacks. The entries of one writing device are
-   * never split between two deltas. A device's newest entry contains a hash of that device's entries for all other
-   * keys, so the receiver can authenticate them all by verifying that one entry's signature.
-   */
+  /** A delta has all new entries of a row or none, so that the row's last entry proves the others. */
   missing(theirs: unknown, maxBytes: number): Uint8Array | undefined {
     const known = isRecord(theirs) ? theirs : {};
     const list: Uint8Array[] = [];
@@ -206,12 +169,7 @@ export class SharedMap implements Replica {
     return isChanged;
   }
 
-  /**
-   * Verifies writes to the shared map that were received from a peer, and merges those that are new and authentic.
-   * @param row identifies the numbered sequence of writes, by one device, to which they all belong
-   * @param given the writes, sorted by sequence number
-   * @returns whether any write was merged
-   */
+  /** Verifies and merges entries of one row. @param given sorted by number */
   #learn(row: string, given: readonly MapEntry[]): boolean {
     const before = this.#written.get(row) ?? new Map<string, MapEntry>();
     const isNew = ({ key, number }: MapEntry): boolean => number > (before.get(key)?.number ?? 0);
@@ -219,10 +177,7 @@ export class SharedMap implements Replica {
     const after = (entries: readonly MapEntry[]): ReadonlyMap<string, MapEntry> =>
       new Map([...before, ...entries.map((entry) => [entry.key, entry] as const)]);
     let added = given.filter(isNew);
-    // Each entry that a device writes to the shared map includes a hash of that device's other entries. So if the hash
-    // in the entry with the highest sequence number matches the others, verifying that one entry's signature
-    // authenticates them all. Otherwise each new entry's signature is verified. Two entries may tie for the highest
-    // sequence number, so the hash check and the signature check must pick the same entry.
+    // Only the signature of the entry that commits to the others proves them, and two entries may claim to be last.
     const all = after(added);
     const isProven = added.length > 0 && isWhole(all) && isGenuine(lastOf(all)!.signed);
     if (!isProven) added = added.filter(({ signed }) => isGenuine(signed));
@@ -271,11 +226,7 @@ function authorIn(row: string): PeerId {
   return row.slice(0, 2 * ID_BYTES) as PeerId;
 }
 
-/**
- * Whether `entries`, the shared map's entries by one device, include that device's latest entry for every key that it
- * has written. The device's newest entry carries a hash of its latest entries for all other keys, so recomputing that
- * hash shows whether any is missing.
- */
+/** Whether these are all current entries of their row, according to the hash in the last one. */
 function isWhole(entries: ReadonlyMap<string, MapEntry>): boolean {
   const last = lastOf(entries);
   return last !== undefined && last.others === hashOf([...entries.values()].filter((entry) => entry !== last));
@@ -302,10 +253,7 @@ function sizeOf(entries: ReadonlyMap<string, MapEntry>): number {
   return bytes;
 }
 
-/**
- * Decodes entries, and groups them by row (one device's sequence of writes), sorted by number. Malformed ones are
- * skipped.
- */
+/** Decodes entries, and groups them by row, sorted by number. Malformed ones are skipped. */
 function inRows(list: readonly Uint8Array[]): ReadonlyMap<string, readonly MapEntry[]> {
   const found = new Map<string, MapEntry[]>();
   for (const entry of list.flatMap((signed) => entryOf(signed) ?? [])) {

@@ -13,32 +13,19 @@ export interface DocumentPort {
   /** Encodes the whole document as one update. */
   snapshot(): Uint8Array;
   merged(changes: readonly Uint8Array[]): Uint8Array;
-  /**
-   * Called with the Yjs updates that are saved on disk, when they have been read again because the group's saved data
-   * were replaced or reloaded. The document in memory may lack some of them.
-   */
+  /** Receives updates from the disk that the document may be missing. */
   found(changes: readonly Uint8Array[]): void;
 }
 
-/**
- * The longest name of a Yjs document, in bytes, that is used in storage keys as it is, apart from escaping. A longer
- * name is replaced by its hash. A storage key has at most 256 bytes, and besides the name it must hold the hash that
- * identifies one saved update of the document.
- */
+/** The longest document name in a key, in bytes. A key has at most 256, which include an item's hash. */
 const MAX_KEY_BYTES = 160;
-/**
- * The document's update log is compacted into a snapshot once it has at least this many items (our choice), provided
- * that the updates since the last snapshot take at least as many bytes as that snapshot.
- */
+/** The log is compacted from this many items on, if its updates are as large as the snapshot (our choice). */
 const MIN_ITEMS = 200;
 /** The document's update log is always compacted at this many items, which take 50 ms to load (our choice). */
 const MAX_ITEMS = 2_000;
 /** The approximate bytes that one item of the document's update log takes on disk in addition to its content. */
 const ITEM_OVERHEAD_BYTES = 100;
-/**
- * How long to wait, in ms, before trying again to save a snapshot of a Yjs document that was refused as too large (our
- * choice). A smaller snapshot is tried without waiting.
- */
+/** A snapshot that was too large to save is retried after this time, or once it has shrunk (our choice). */
 const FULL_RETRY_MS = 10_000;
 /** The key suffix with which release 8aa7245 stored updates: `doc/<name>/000000001`. A name may contain slashes. */
 const LEGACY_PIECE = /^\d{9}$/;
@@ -74,34 +61,20 @@ export class DocumentOnDisk {
   readonly #group: DocumentGroup;
   readonly #name: string;
   readonly #port: DocumentPort;
-  /**
-   * The prefix of this document's storage keys. Slashes in the name are escaped, so no other document's keys share it.
-   */
+  /** The prefix of this document's keys. Slashes in the name are escaped, so no other document's keys share it. */
   readonly #prefix: string;
   readonly #keys = new Set<string>();
-  /**
-   * A Yjs document is saved as a hash chain of updates and snapshots. This is the hash of the last one saved, which the
-   * next one will name as its predecessor.
-   */
+  /** The hash of the log's last item. */
   #head: string | undefined;
-  /**
-   * The size in bytes of the last full snapshot of the Yjs document that was saved to disk. The next field is the total
-   * size of the incremental updates that were saved after that snapshot.
-   */
+  /** The size of the last snapshot. `#changedBytes` is the size of the updates after it. */
   #snapshotBytes = 0;
   #changedBytes = 0;
   #changes: Uint8Array[] = [];
   /** How many of the unsaved updates this device has made. */
   #ownChanges = 0;
-  /**
-   * Set when only saving a snapshot of the whole document can repair its update log on disk: an update is missing from
-   * the log, the log's hash chain branches or has gaps, or the log is in the format of release 8aa7245.
-   */
+  /** Set when an update is not on disk, or the disk has a legacy or forked log. Only a snapshot repairs that. */
   #needsSnapshot = false;
-  /**
-   * True if the Yjs updates that are saved for this document may have changed since this instance read them, as when
-   * the group has reloaded its state from disk after a failure. The next write then reads them again first.
-   */
+  /** Set when the store may have been replaced, so that the next write reads it first. */
   #isStale = false;
   #next: Promise<void> | undefined;
   #latest: Promise<void> = Promise.resolve();
@@ -132,11 +105,7 @@ export class DocumentOnDisk {
     await this.#group.command((core) => core.save({ [SUMMARIES + keyOf(this.#name)]: saved })).catch(() => undefined);
   }
 
-  /**
-   * Reads the Yjs document's updates from disk.
-   * @returns all stored updates, in order. The list is empty if the disk holds exactly the updates that this
-   *   `DocumentOnDisk` has already read or written
-   */
+  /** @returns all updates on disk, in order; none if this instance has already read or written them all */
   read(): readonly Uint8Array[] {
     const pieces = Object.entries(this.#group.saved(`${this.#name}/`)).filter(([key]) =>
       LEGACY_PIECE.test(key.slice(this.#name.length + 1)),
@@ -175,19 +144,13 @@ export class DocumentOnDisk {
     return this.#changes.length > 0 || this.#needsSnapshot ? this.#queue() : this.#latest;
   }
 
-  /**
-   * Schedules a reread of this Yjs document's saved updates. Call it when the group's saved values, which include those
-   * updates, have been replaced, or reloaded from disk after a failure.
-   */
+  /** Rereads the log, because the store was replaced or reloaded. */
   restored(): void {
     this.#isStale = true;
     this.#queue().catch(() => undefined);
   }
 
-  /**
-   * Schedules a write of the document's unsaved changes, to start after the write in progress. If a write is already
-   * waiting to start, returns its promise instead of scheduling another.
-   */
+  /** Schedules a write after the running one. Calls until it starts share it. */
   #queue(): Promise<void> {
     this.#next ??= this.#latest = this.#latest
       .catch(() => undefined)
@@ -211,8 +174,7 @@ export class DocumentOnDisk {
       try {
         return await this.#add({ before: this.#head, isWhole: false, content: this.#port.merged(changes) });
       } catch {
-        // Saving the latest Yjs updates failed. Later updates depend on them and would be unusable alone, so fall
-        // through and save a snapshot of the whole document.
+        // Later updates depend on the one that failed, so only a snapshot can follow.
       }
     }
     this.#needsSnapshot = true;
@@ -260,10 +222,7 @@ export class DocumentOnDisk {
     else this.#changedBytes += content.length + ITEM_OVERHEAD_BYTES;
   }
 
-  /**
-   * Warns the app, by the group event `not-saved`, that the document cannot be saved. It does not warn again until a
-   * snapshot has been saved.
-   */
+  /** Emits `not-saved` once, and not again until a snapshot has been saved. */
   #warn({ message, cause }: Error): void {
     if (!this.#isWarned)
       this.#group.warn({
@@ -278,10 +237,7 @@ function hashOf(keys: readonly string[]): string {
   return shortHash(new TextEncoder().encode(keys.toSorted().join()));
 }
 
-/**
- * Turns a document name into part of a storage key, by escaping its slashes. A name that is too long becomes `%` and
- * its hash, which no escaped name equals.
- */
+/** Escapes a name's slashes. A name too long for a key becomes `%` and its hash, which no escaped name equals. */
 function keyOf(name: string): string {
   const escaped = name.replace(/[%/]/g, encodeURIComponent);
   const bytes = new TextEncoder().encode(escaped);

@@ -24,62 +24,31 @@ import { isReadOnly, ReadOnlyReplica } from './read-only-replica.ts';
 import { StoredDocument } from './stored-document.ts';
 import type { LoadedDocument, Summary } from './stored-document.ts';
 
-/**
- * An update of this size or more is left to anti-entropy instead of broadcast (our choice). That is half of the 64 KiB
- * that a message may have by default.
- */
+/** An update of this size or more is left to anti-entropy instead of broadcast (our choice: half a payload). */
 const MAX_LIVE_BYTES = 32_768;
-/**
- * The largest single value in a Yjs document that can sync. Members accept up to 4 MiB in one part of an anti-entropy
- * delta, and a part holds other updates too.
- */
+/** The largest value that syncs. Members accept deltas of up to 4 MiB, and a part holds other updates, too. */
 const MAX_VALUE_BYTES: number = 3.5 * 2 ** 20;
-/**
- * The timeout for the next part of a Yjs document to arrive from other members, while the app awaits the initial sync
- * (the Yjs provider's `whenSynced` promise). `MAX_SYNC_MS` is the timeout for that sync as a whole.
- */
+/** How long `whenSynced` waits for the next part of a delta. `MAX_SYNC_MS` bounds the whole wait. */
 const SYNC_MS = 5_000;
 const MAX_SYNC_MS = 60_000;
-/**
- * The minimum interval between two extra rounds of anti-entropy, which an update with missing dependencies triggers
- * (our choice).
- */
+/** The minimum interval between the resyncs that updates with missing dependencies trigger (our choice). */
 const RESYNC_MS = 1_000;
 /** How long a closed document stays in memory after its last use (our choice). */
 const LINGER_MS = 5_000;
-/**
- * The property of a `Y.Doc` that lists the {@link DocumentReplica}s to which it was attached. A global symbol, so that
- * a second copy of this module finds it.
- */
+/** Lists the {@link DocumentReplica}s of a `Y.Doc`. Global, so that a second copy of this module finds it. */
 const SHARED_AS = Symbol.for('hearsay/yjs');
 
 interface Attached {
-  /**
-   * The `Y.Doc` that is synced with the group: the app's own or, if the user is a reader, a copy without that user's
-   * edits.
-   */
+  /** The app's document, or the read-only replica's document that stands in for it. */
   doc: Y.Doc;
-  /**
-   * A copy of the app's document without the edits that the user made in the reader role, which must not reach the
-   * group. The group syncs this copy instead. Set once the app attaches or changes the document while the user is a
-   * reader.
-   */
+  /** Set once the app has attached or changed the document as a reader. */
   copy?: ReadOnlyReplica;
-  /**
-   * Stops watching the app's Yjs document for local edits that the user makes while having the group's read-only role
-   * (`reader`). The document is watched so that such edits are not sent to the group.
-   */
+  /** Removes the listener that watches for a reader's edits. */
   unguard?: () => void;
   readonly yjs: Yjs;
-  /**
-   * The Yjs providers that connect this document to the group. An update from another member is applied with the first
-   * provider as its Yjs transaction origin, which distinguishes it from a local edit.
-   */
+  /** The attached providers. The first is the transaction origin of remote updates. */
   readonly origins: Set<unknown>;
-  /**
-   * Stops listening to the `update` events of this `Y.Doc`. `undefined` until listening begins, which is after this
-   * device's existing copy of the document has been merged into it.
-   */
+  /** Stops observing the document. `undefined` until the document has joined, and so has the local state. */
   stop: (() => void) | undefined;
 }
 
@@ -93,11 +62,7 @@ export class DocumentReplica implements Companion {
   readonly #disk: DocumentOnDisk;
   readonly #attached = new Map<Y.Doc, Attached>();
   readonly #subscription: { unsubscribe(): void };
-  /**
-   * The attached `Y.Doc` from which snapshots, anti-entropy summaries and deltas are computed. All other attached
-   * documents are kept equal to it. If no `Y.Doc` is attached any more, this field still holds the one that detached
-   * last.
-   */
+  /** The attached document that represents all that are in sync. The last one keeps this role after it detaches. */
   #primary: Attached | undefined;
   #stored: StoredDocument | undefined;
   /** Local updates that have not been broadcast yet. */
@@ -105,19 +70,13 @@ export class DocumentReplica implements Companion {
   #summary: Summary | undefined;
   /** Counts the updates applied to the document, which shows whether a received update has changed anything. */
   #revision = 0;
-  /**
-   * How many times anti-entropy has delivered data for this document from other members. Code that waits for the
-   * document to sync keeps waiting while this number grows, up to a time limit.
-   */
+  /** Counts the parts of anti-entropy deltas received from members, which shows whether a sync is still progressing. */
   #parts = 0;
   #resyncedMs = -Infinity;
   #isTooLarge = false;
   #isForwarding = false;
   #cancelEnd: () => void = () => undefined;
-  /**
-   * The hash of each `Y.Doc`'s content at the moment when it was disconnected from this replica. Edits after that are
-   * not saved. The method `whenSaved` detects them by comparing the document with this hash, and then rejects.
-   */
+  /** The state hash of each `Y.Doc` when it detached. Its later edits are not saved. */
   readonly #left = new WeakMap<Y.Doc, string>();
   readonly #replica: LoadedDocument = {
     summary: () => this.#currentSummary,
@@ -177,11 +136,10 @@ export class DocumentReplica implements Companion {
   }
 
   /**
-   * Syncs a `Y.Doc` from the next microtask on, so that an observer added right after `attach` sees every update.
-   * @param origin the Yjs transaction origin with which updates from other members are applied to the document
-   * @returns resolves when the document has the updates stored on this device, and those of the members who are online
-   * @throws HearsayError if the app has loaded several copies of the Yjs library, and hearsay cannot find the one that
-   *   created the document
+   * Syncs a `Y.Doc` from the next microtask on, so that an observer added right after the call sees every update.
+   * @param origin the transaction origin for remote updates
+   * @returns resolves when the document has the stored updates, and those of the members who are online
+   * @throws HearsayError if an unknown instance of Yjs created the document
    */
   attach(doc: Y.Doc, origin: unknown): Promise<void> {
     const attached = this.#attached.get(doc) ?? {
@@ -212,10 +170,7 @@ export class DocumentReplica implements Companion {
     });
   }
 
-  /**
-   * Detaches a provider from its `Y.Doc`. Once the `Y.Doc` has no provider left, its edits so far are kept, but later
-   * ones are neither saved nor shared.
-   */
+  /** Detaches a provider. The document's current state is retained; its later edits are not. */
   detach(doc: Y.Doc, origin: unknown): void {
     const attached = this.#attached.get(doc);
     if (attached?.origins.delete(origin) !== true || attached.origins.size > 0) return;
@@ -230,13 +185,10 @@ export class DocumentReplica implements Companion {
 
   /**
    * Resolves when all updates so far are on disk. Rejects if they cannot be saved.
-   * @param doc if given, the promise also rejects if this document has edits that were withheld because the user is a
-   *   reader, or that were made after it detached
+   * @param doc if given, the call also rejects if this document has edits that were withheld, or made after it detached
    */
   async whenSaved(doc?: Y.Doc): Promise<void> {
-    // When the app connects a `Y.Doc` to the group, its content is merged into the group's stored copy of the document
-    // only in the next microtask. Let that merge run before waiting for the pending disk writes, so that they include
-    // this content.
+    // A document that was just attached joins in the next microtask.
     await Promise.resolve();
     await this.#disk.whenSaved();
     if (doc === undefined) return;
@@ -291,11 +243,7 @@ export class DocumentReplica implements Companion {
     this.#stored = DocumentReplica.#share(this.#group, this.#name, this.#replica);
   }
 
-  /**
-   * Waits until this device has caught up with its neighbours by anti-entropy, or a timeout passes. A large Yjs
-   * document arrives in several parts, so the wait is renewed for as long as new parts arrive, for about a minute in
-   * all.
-   */
+  /** Waits for anti-entropy to finish, and keeps waiting while parts of a large document arrive. */
   async #caughtUp(): Promise<void> {
     const endMs = performance.now() + MAX_SYNC_MS;
     let parts: number;
@@ -305,11 +253,7 @@ export class DocumentReplica implements Companion {
     } while (parts !== this.#parts && this.#isOpen && performance.now() < endMs);
   }
 
-  /**
-   * Merges a `Y.Doc` that the app has just connected to the group with the document's existing state, and starts to
-   * listen for its updates. That state comes from another connected `Y.Doc` of the same name on this device, or from
-   * disk if this is the first.
-   */
+  /** Merges a newly attached document with the stored state and the other attached documents. */
   #join(attached: Attached): void {
     if (attached.stop !== undefined) return;
     const { doc, yjs } = attached;
@@ -334,10 +278,7 @@ export class DocumentReplica implements Companion {
     if (before !== undefined) this.#mergeDrafts(attached);
   }
 
-  /**
-   * Merges the edits that disconnected providers have saved since this replica read the disk, and lets anti-entropy
-   * deliver them. Such providers write to the disk directly, so the document in memory lacks their edits.
-   */
+  /** Merges and announces the edits that disconnected providers have written straight to the disk. */
   #mergeDrafts(attached: Attached): void {
     const [updates, before] = [this.#disk.read(), this.#revision];
     if (updates.length > 0) applyAll(attached, updates);
@@ -356,10 +297,7 @@ export class DocumentReplica implements Companion {
     attached.stop = () => doc.off('update', changed);
   }
 
-  /**
-   * Keeps the edits of a user in the reader role from reaching the group: just before the first such edit, the group
-   * switches to syncing a read-only copy of the app's document.
-   */
+  /** Swaps in a read-only replica for the app's document before a reader's first edit applies. */
   #guard(attached: Attached): void {
     const [group, { doc, yjs, origins }] = [this.#group, attached];
     const replace = (): void => {
@@ -376,18 +314,14 @@ export class DocumentReplica implements Companion {
     attached.unguard = () => doc.off('beforeTransaction', look);
   }
 
-  /**
-   * Saves the content of a `Y.Doc` that the app detached right after attaching it. Attaching merges a `Y.Doc` into the
-   * stored document only in the next microtask, so its edits would otherwise be lost.
-   */
+  /** Takes the edits of a document that detaches before it has joined. */
   #takeFrom(attached: Attached): void {
     if (attached.doc.store.clients.size === 0) return;
     const copy = copyOf(attached);
     try {
       this.#join(copy);
     } catch {
-      // Ignore the error. It means that the group is closed, so the edits in the `Y.Doc` that the app has just detached
-      // can no longer be saved.
+      // The group is closed.
     }
     copy.stop?.();
   }
@@ -400,10 +334,7 @@ export class DocumentReplica implements Companion {
     return this.#primary !== undefined && [...this.#attached.values()].includes(this.#primary);
   }
 
-  /**
-   * After the app has disconnected its last `Y.Doc` from the group, members may still fetch that document's content.
-   * The app may go on editing it, and those edits must not be shared, so it is copied before its next transaction.
-   */
+  /** The app may go on editing a detached document, so its state is copied before its next transaction. */
   #frozen(attached: Attached): Attached {
     attached.doc.once('beforeTransaction', () => {
       if (this.#primary === attached && !this.#isOpen) this.#primary = copyOf(attached);
@@ -424,8 +355,7 @@ export class DocumentReplica implements Companion {
       try {
         applyAll(other, [update]);
       } catch {
-        // A listener that the app registered on this `Y.Doc` threw an exception. Ignore it, because Yjs has applied the
-        // update to the document nevertheless.
+        // One of the app's observers threw. The update was applied nevertheless.
       }
     }
     this.#isForwarding = wasForwarding;
@@ -433,10 +363,7 @@ export class DocumentReplica implements Companion {
     if (isOurs && this.#unsent.push(update) === 1) void this.#broadcast();
   }
 
-  /**
-   * Broadcasts the unsent local updates as one ephemeral message, once the attempt to save them has ended. If they are
-   * too large, anti-entropy delivers them instead.
-   */
+  /** Broadcasts small updates once their save has ended. Larger ones are left to anti-entropy. */
   async #broadcast(): Promise<void> {
     await this.#disk.whenSaved().catch(() => undefined);
     const unsent = this.#unsent.splice(0);
@@ -463,11 +390,7 @@ export class DocumentReplica implements Companion {
     }
   }
 
-  /**
-   * Applies a member's Yjs update to the document.
-   * @returns whether the update changed the document
-   * @throws Error if the update is malformed
-   */
+  /** @returns whether the update changed the document @throws Error if the update is malformed */
   #apply(update: Uint8Array): boolean {
     const { store } = this.#primary!.doc;
     const before = this.#revision;
@@ -504,10 +427,7 @@ export class DocumentReplica implements Companion {
     this.#sync();
   }
 
-  /**
-   * Merges Yjs updates from the disk into the document in memory, which may lack them. Called when the document's saved
-   * updates have been read again, because the group's saved data was replaced or reloaded.
-   */
+  /** Merges updates that were found on disk after the store was replaced. */
   #found(changes: readonly Uint8Array[]): void {
     this.#summary = undefined;
     if (!this.#isOpen) this.#primary = copyOf(this.#primary!, changes);
@@ -517,8 +437,7 @@ export class DocumentReplica implements Companion {
   /** Returns the next part of the anti-entropy delta for a peer whose summary of the document is `theirs`. */
   #missing(theirs: unknown, maxBytes: number): Uint8Array | undefined {
     const [vector] = Array.isArray(theirs) ? (theirs as readonly unknown[]) : [];
-    // If the app no longer has a `Y.Doc` connected to this document, a timer soon unloads the document from memory.
-    // Restart that timer, so that the peer can fetch the remaining parts of the delta.
+    // Restart the linger timer, so that the peer has time to fetch the remaining parts.
     if (!this.#isOpen) void this.#endSoon();
     const { doc, yjs } = this.#primary!;
     if (doc.store.clients.size === 0) return undefined;
@@ -539,11 +458,7 @@ export class DocumentReplica implements Companion {
     return (this.#summary ??= summaryOf(this.#primary!));
   }
 
-  /**
-   * Waits until the Yjs document's changes are on disk, and then starts or restarts a timer that unloads the document
-   * from memory after `LINGER_MS` milliseconds. The timer is not started if saving fails, or if the app has connected a
-   * `Y.Doc` to the document again.
-   */
+  /** Releases the document once it is saved and `LINGER_MS` has passed. If it cannot be saved, it stays in memory. */
   async #endSoon(): Promise<void> {
     try {
       await this.#disk.whenSaved();

@@ -8,11 +8,7 @@ import { DocumentOnDisk } from './document-persistence.ts';
 import { mergeChanges } from './batched-update-merger.ts';
 import { ReadOnlyReplica } from './read-only-replica.ts';
 
-/**
- * Returns the key under which the object that saves a Yjs document's edits while its provider is disconnected
- * ({@link DisconnectedEditSaver}) registers with the group. Before the group closes, it waits until every object
- * registered in its map `companions` has saved its changes.
- */
+/** The key of a document's {@link DisconnectedEditSaver} in `group.companions`. */
 export function draftKey({ guid }: Y.Doc, name: string): string {
   return `draft/${guid}/${name}`;
 }
@@ -46,20 +42,13 @@ export class DisconnectedEditSaver implements Companion {
     this.draftOf = name;
     this.#key = draftKey(doc, name);
     this.#yjs = yjs;
-    // This class saves a copy of the app's Yjs document, not the document itself. The copy starts empty, because the
-    // document may contain edits that the user made in the reader role, which must not be saved while the user is a
-    // reader. At the user's first edit in a role that may write, the copy gets the whole document, including those
-    // earlier edits.
+    // The replica starts empty, since the document may hold withheld edits. The first permitted edit fills it.
     this.#replica = new ReadOnlyReplica(doc, false, { yjs, origins: new Set(), group, name });
     this.#replica.doc.on('update', this.#changed);
     group.companions.set(this.#key, this);
   }
 
-  /**
-   * Whether the copy of the Yjs document that this class saves may lack some of the app's edits. The copy starts empty,
-   * and is brought up to date at each edit that the user's role permits. So this is true if there has been no edit
-   * since the Yjs provider disconnected, or if the user made the latest edit in the reader role, which may not write.
-   */
+  /** Whether the draft may lack some of the document: there was no edit yet, or the last one was a reader's. */
   get isBehind(): boolean {
     return this.#replica.isBehind;
   }
@@ -82,8 +71,7 @@ export class DisconnectedEditSaver implements Companion {
   }
 
   async finish(): Promise<void> {
-    // Ignore a failure to save the document: the app has already been warned of it by a `not-saved` event on the
-    // group's `events$`.
+    // The group has emitted `not-saved` for a failed save.
     await this.whenSaved().catch(() => undefined);
   }
 
@@ -93,11 +81,7 @@ export class DisconnectedEditSaver implements Companion {
     this.#changed();
   }
 
-  /**
-   * Saves an edit made while the provider is disconnected. For the first such edit, it adds a snapshot of the whole
-   * document to the updates on disk. A snapshot depends on no earlier update, so the stored ones need not be read, and
-   * they stay as they are.
-   */
+  /** The first edit saves a snapshot beside the existing log, so nothing has to be read and nothing is overwritten. */
   readonly #changed = (update?: Uint8Array): void => {
     if (this.#disk !== undefined) return this.#disk.save(update, true);
     const yjs = this.#yjs;

@@ -60,10 +60,7 @@ import { TopicNames } from './wire/blinded-topic-names.ts';
 
 const loadRelayServer = /* @__PURE__ */ lazily(() => import('../relay/relay-server.ts'));
 
-/**
- * The most peers for which to remember address hints: unsigned addresses that other peers gave for them (our choice).
- * That is enough for a hundred groups of ten members.
- */
+/** The most peers with address hints from {@link NetworkLayer.told} (our choice: the members of a hundred groups). */
 const MAX_HINTED_PEERS = 1_000;
 
 /** The node's network options, already validated. */
@@ -86,10 +83,7 @@ export interface NetworkLayerConfig extends DirectAddressesConfig {
 export interface NetworkLayerOptions {
   readonly identity: Identity;
   readonly config: NetworkLayerConfig;
-  /**
-   * The transports over which the node dials and listens.
-   * @defaultValue WebSockets and WebRTC
-   */
+  /** @defaultValue WebSockets and WebRTC */
   readonly transports: readonly Transport[] | undefined;
   readonly clock: Clock;
   readonly store: Store;
@@ -119,16 +113,11 @@ export class NetworkLayer {
   /** The circuit relay server. In a browser, its code is loaded only if the node listens for connections. */
   #relayServer: RelayServer | undefined;
   readonly #holePuncher: HolePuncher;
-  /**
-   * Opens a hole-punched connection. Undefined if none of the user's transports can hole-punch, which the user may have
-   * chosen to hide the node's IP address.
-   */
+  /** Hole-punches. Undefined if the user chose no transport that can, perhaps to hide the address. */
   readonly #meet: Transport['meet'];
   readonly #directAddresses: DirectAddresses;
   readonly #brokerAddresses: BrokerAddresses;
-  /**
-   * Addresses that other peers gave for a peer without its signature, by that peer's id. They are only hints for dials.
-   */
+  /** Unsigned addresses that others gave for a peer. See {@link told}. */
   readonly #addressHints = new Map<PeerId, readonly string[]>();
   readonly #fairTopics = new Map<string | undefined, FairRequests>();
   #discovers: boolean;
@@ -225,9 +214,8 @@ export class NetworkLayer {
   }
 
   /**
-   * Resolves with the addresses at which peers can dial this node. It first waits up to 10 s for an address at a
-   * circuit relay, in two cases: a reservation at a relay is being opened or will soon be retried; or this node has no
-   * address yet, but has a pal or a bootstrap node that might act as its relay.
+   * Resolves with this node's addresses. First waits up to 10 s for a relay reservation that is opening, or that a pal
+   * or bootstrap node may grant when there is no other address.
    */
   async reachableAt(): Promise<readonly string[]> {
     const hasFriends = (): boolean =>
@@ -240,10 +228,7 @@ export class NetworkLayer {
     return this.addresses;
   }
 
-  /**
-   * The built-in sources of facts that this node's agents can watch by name: link changes, and the neighbours in
-   * overlays.
-   */
+  /** The local sources that agents of this node can watch, besides each other. */
   get sources(): ReadonlyMap<string, LocalSource> {
     return new Map<string, LocalSource>([
       [LINKS, this.#linkChanges],
@@ -251,10 +236,7 @@ export class NetworkLayer {
     ]);
   }
 
-  /**
-   * The callbacks for the built-in agent through which nodes ask each other for relay reservations. One handles a
-   * peer's request to this node, and the other a relay's answer to this node's own request.
-   */
+  /** The callbacks of the reservation agent, by which nodes request relay reservations. */
   get reservationPort(): ReservationPort {
     return {
       reserve: (peer, call) =>
@@ -327,8 +309,7 @@ export class NetworkLayer {
     } = this.#options;
     await this.#directAddresses.listen(this.#links, store);
     await this.#brokerAddresses.listen(this.#links, () => this.#driver.dispatch({ type: 'Woken' }));
-    // A browser usually cannot listen, so it has not loaded the relay server yet. It does so now if the app supplied a
-    // transport that has opened a listener after all.
+    // A page loads the relay server only if a transport of its app has opened a listener.
     if (this.#relayServer === undefined && this.#directAddresses.listening.length > 0) await this.#openRelayServer();
     if (this.#meet !== undefined && carry !== false) this.#stopStun = serveStunAt(this.#directAddresses.listening);
     // A relay reservation may have opened while the listeners were starting, so relay addresses are included.
@@ -337,10 +318,7 @@ export class NetworkLayer {
     for (const address of bootstrap) this.need(address, 'bootstrap');
   }
 
-  /**
-   * Leaves all topics and ignores what peers send from now on. Remote subscribers are not kicked, because a kick ends a
-   * subscription for good. They only see the link go down when the node closes, and resubscribe on the next link.
-   */
+  /** Leaves all topics, and ignores peers from now on. Subscribers are not kicked, since a kick is final. */
   leave(): void {
     this.#directAddresses.leave();
     this.overlays.close();
@@ -363,9 +341,7 @@ export class NetworkLayer {
     } catch (error) {
       throw (await this.bootstrapFailures.explainNoAnswer(addresses)) ?? error;
     }
-    // Addresses that come from strangers are dialled only if they are public, or on a private IP network that this node
-    // trusts. Trust the host and the network of the address that just worked, which is now first in the address book,
-    // because other peers may be on that network, too.
+    // The address that worked comes first. Trust its host and network, where other peers may be, too.
     this.#guard.named(this.#addresses.of(peer).slice(0, 1));
   }
 
@@ -374,10 +350,7 @@ export class NetworkLayer {
     return [...this.#connections.all].flatMap(({ isPal, link, peer }) => (isPal && link === undefined ? peer : []));
   }
 
-  /**
-   * Opens a LAN listener that accepts a connection only if its URL ends in `/near/<access key>`, and `admits` approves
-   * that key.
-   */
+  /** Opens a LAN listener that accepts only URLs ending in `/near/<access key>`, if `admits` approves the key. */
   openGate(address: string, admits: (key: string) => boolean): Promise<Listening> {
     return this.#links.openGate(address, admits);
   }
@@ -397,9 +370,8 @@ export class NetworkLayer {
   }
 
   /**
-   * Records addresses that other peers gave for `peer`, without its signature. If this node later needs a link to
-   * `peer`, it first checks these addresses as it does any from an untrusted source, to prevent request forgery (SSRF)
-   * and flooding. The dial succeeds only if the node that answers authenticates as `peer`.
+   * Records unsigned address hints for a peer. If a link is needed, they are vetted like a stranger's addresses, and
+   * only the peer with that id is accepted there.
    */
   told(peer: PeerId, addresses: readonly string[]): void {
     this.#addressHints.delete(peer);
@@ -410,24 +382,19 @@ export class NetworkLayer {
 
   /**
    * Joins a topic through a member that LAN discovery found at this address. A failure is reported only as an event.
-   * The option `nearby` permits this dial, so neither the option `discover` nor the checks on strangers' addresses
-   * (untrusted-address-guard.ts) apply. LAN discovery limits these dials itself, and accepts only hosts on the local
-   * link.
+   * The option `nearby` permits this dial, so neither `discover` nor the address guard applies. LAN discovery limits
+   * these dials itself, and accepts only hosts on the local link.
    */
   visit(topic: string, address: string): void {
     const joined = ({ peer, release }: { readonly peer: PeerId; release(): void }): void => {
-      // Ask the peer to become a neighbour in the topic's overlay. The overlay keeps the link open for that request, so
-      // the reference that has kept the link open since the dial can then be released.
+      // The overlay holds the link while its request is pending, so it can be released here.
       this.overlays.memberAt(topic, peer);
       release();
     };
     this.greet(address).then(joined, () => undefined);
   }
 
-  /**
-   * Keeps links to the nodes at these addresses, which the user named.
-   * @returns a function that releases the links
-   */
+  /** Keeps links to the nodes at these addresses, which the user named, until the result is called. */
   contact(addresses: readonly string[]): () => void {
     this.#guard.named(addresses);
     const releases = addresses.map((address) => this.need(address, Symbol('contact')));
@@ -455,11 +422,8 @@ export class NetworkLayer {
   }
 
   /**
-   * Adds a peer's signed address record to this node's address book. Unless the peer is a pal, the record must have an
-   * address that has worked before, or that passes the filter which keeps strangers from directing dials into private
-   * networks.
-   * @returns the peer that the record describes, or `undefined` if the record is invalid, has no address that this node
-   *   may dial, or is this node's own
+   * Notes a signed address record. Its addresses get the same checks as any stranger's.
+   * @returns the record's peer, or `undefined` if the record is invalid or this node's own
    */
   learnRecord(record: Uint8Array): PeerId | undefined {
     const checked = this.#addresses.checkContact(record);
@@ -522,8 +486,7 @@ export class NetworkLayer {
     const meet = config.direct ? this.#meet : undefined;
     return new HolePuncher({
       meet: (meeting) => meet?.(meeting) ?? Promise.reject(new Error('Nobody meets us.')),
-      // Hole punching is meant for mutuals, but it is enough here that this node has added the peer as a pal. The
-      // peer's WebRTC offer may arrive before this node has learnt that the peer has added it in return.
+      // An offer comes only from a mutual pal, but this node may not know yet that the peer added it.
       admits: (peer) => meet !== undefined && this.isPal(peer) && this.#links.isUp(peer),
       stun: () => [
         ...config.stun,
@@ -584,8 +547,7 @@ export class NetworkLayer {
       onUp: (peer, { dialled, host, isRelayed }) => {
         if (dialled === undefined && !isRelayed) this.#directAddresses.inboundFrom(host);
         const at = dialled === undefined ? undefined : parseAddress(dialled).url;
-        // Do not save the dialled address for later dials if it came from LAN discovery. A peer opens a new listener
-        // for LAN discovery every 15 minutes, so the address would soon be stale.
+        // The address of a LAN listener rotates, so it is not remembered.
         const address = at === undefined || isNearbyAddress(at) ? undefined : at;
         if (address !== undefined) this.#addresses.worked(peer, address);
         if (dialled !== undefined && this.isPal(peer)) this.#guard.named([dialled]);
@@ -594,10 +556,8 @@ export class NetworkLayer {
         this.#driver.dispatch({ type: 'Linked', peer, address, isRelayed });
         const link = this.#connections.get(peer)?.link;
         this.#deliverLink({ type: 'up', peer }, () => {
-          // By now the agent that manages the friend graph has sent its `hello`, which tells the peer whether this node
-          // has added it as a pal. This node may subscribe to the peer's agents only after that message. If a new link
-          // to the peer has replaced this one meanwhile, stop: this callback runs again after the `hello` on the new
-          // link, and subscribes then.
+          // The pals agent has sent its hello by now, and watches must come after it. If the link was replaced
+          // meanwhile, the `onUp` of the new link does this.
           if (this.#connections.get(peer)?.link !== link) return;
           this.router.linkUp(peer);
           this.overlays.linkUp(peer);
@@ -651,9 +611,7 @@ export class NetworkLayer {
       misbehaved: (peer, reason) => this.#misbehaved(peer, reason),
       watched: (topic, subscriber, answer) => {
         subscriber.onEnd(() => this.#driver.dispatch({ type: 'Unused', peer: subscriber.peer }));
-        // Handle this subscription request only after the agent that manages the friend graph has processed its queued
-        // events. The peer may have just sent a `hey` that makes it a mutual pal, and only then may it be allowed to
-        // subscribe.
+        // Wait for the pals agent: an earlier `hey` on the link may make the peer a mutual pal.
         host.after('pals', () => {
           const read = topic();
           this.#handlerOf(read).watched(read, subscriber, answer);
@@ -687,10 +645,7 @@ export class NetworkLayer {
     else if (learnt.changed) this.#driver.dispatch({ type: 'AddressesChanged', peer: learnt.id });
   }
 
-  /**
-   * Answers a Find with the sought peer's address record, but only if the asker and the sought peer both are mutual
-   * pals of this node.
-   */
+  /** Answers a Find with the sought peer's address record, but only if both peers are mutual pals of this node. */
   #onFind(peer: PeerId, sought: PeerId): void {
     const isFriend = this.#connections.isMutual(peer) && this.#connections.isMutual(sought);
     const { record } = this.#addresses.contact(sought);

@@ -9,17 +9,11 @@ import type { PeerId } from '../../../base/ids.ts';
 export const ANNOUNCED_KEEPERS = 'keeper/';
 /** The prefix of the keys by which a device says that it uses a keeper whose addresses it has not published. */
 const USED_KEEPERS = 'uses/';
-/**
- * The most keepers that this device uses among those whose addresses other members have published (our choice). That is
- * twice the four keepers at which a device stores a group.
- */
+/** The most announced keepers in use, which are friends of other members (our choice: twice a group's keepers). */
 export const MAX_ANNOUNCED = 8;
 /** The most addresses of one keeper: as many as a node announces. */
 const MAX_ADDRESSES = 8;
-/**
- * The length limit for a keeper's network address that a member has published in the group's shared map. Longer
- * addresses are ignored. The limit is well above the length of real addresses.
- */
+/** Longer than any address in use. */
 const MAX_CHARACTERS = 256;
 
 /** The group's shared map. */
@@ -31,16 +25,10 @@ interface Notes {
 
 export class AnnouncedKeepers {
   readonly #map: () => Notes | undefined;
-  /**
-   * For each friend that may act as a keeper, the network addresses that it has reported for itself, and that this
-   * device has not yet published in the group's shared map.
-   */
+  /** The addresses that friends have reported for themselves, and that are not in the shared map yet. */
   readonly #pending = new Map<PeerId, readonly string[]>();
 
-  /**
-   * @param map a function that returns the group's shared key-value map, in which members publish the addresses of
-   *   their keepers. It returns `undefined` if the group has no such map
-   */
+  /** `map` returns `undefined` in a group without a shared map. */
   constructor(map: () => Notes | undefined) {
     this.#map = map;
   }
@@ -54,10 +42,7 @@ export class AnnouncedKeepers {
     return new Map(told);
   }
 
-  /**
-   * Whether any friend has sent this device its own addresses, and they have not yet been written to the group's shared
-   * map. They are written once that friend is a keeper for the group, so that other members can dial it.
-   */
+  /** Whether there is anything to {@link announce}. */
   get hasPending(): boolean {
     return this.#pending.size > 0;
   }
@@ -69,11 +54,8 @@ export class AnnouncedKeepers {
   }
 
   /**
-   * Writes the addresses that these keepers have reported to the group's shared map, so that other members can dial
-   * them. Every member who is a friend of the keeper writes its own copy, since a member's map entries vanish when it
-   * leaves the group. With a single copy, the group could lose the keeper's addresses, and with them the messages that
-   * offline members have left at that keeper.
-   * @param keepers the user's friends that are keepers for the group
+   * Publishes the pending addresses of these keepers. Every friend of a keeper does so, since a member's entries vanish
+   * when it leaves, and the group would lose the keeper and the messages there.
    */
   announce(keepers: readonly PeerId[]): void {
     for (const keeper of keepers) {

@@ -4,10 +4,7 @@
  */
 import type { Group, Keeper } from '../../group-types.ts';
 
-/**
- * The sentence that tells the user whether keepers will deliver their messages while this device is offline.
- * @returns `undefined` if nobody else is in these groups
- */
+/** Tells the user whether keepers deliver while this device is offline. `undefined` if nobody else is in the groups. */
 export function offlineText(...groups: readonly Pick<Group, 'keepers' | 'people'>[]): string | undefined {
   const shared = groups.filter(({ people }) => people.some(({ me }) => !me));
   const best = shared.map(({ keepers }) => bestOf(keepers));
@@ -43,10 +40,7 @@ function unreachedIn({ keepers, people }: Pick<Group, 'keepers' | 'people'>): re
   return people.filter(({ id }) => complete.every(({ unusedBy }) => unusedBy?.includes(id))).map(({ name }) => name);
 }
 
-/**
- * Picks the keeper whose status is shown to the user. Among the keepers that store all of the group's messages, it is
- * the one that is missing the fewest attached files. If no keeper stores all messages, it is the first in the list.
- */
+/** Of the keepers that have all messages, the one that lacks the fewest files. Otherwise the first. */
 function bestOf(keepers: readonly Keeper[]): Keeper | undefined {
   const lacking = ({ notKept = [] }: Keeper): number => notKept.length;
   return keepers.filter(({ hasAll }) => hasAll).sort((a, b) => lacking(a) - lacking(b))[0] ?? keepers[0];

@@ -68,32 +68,18 @@ import type { RemoteChain, ChainJob, ChainCursor, RemoteStore } from './remote-s
 import type { Replica } from '../../sync/anti-entropy.ts';
 import { SHARED } from '../../sync/replica-names.ts';
 
-/**
- * The most keepers at which this device stores one group (our choice). It uses several, because any one of them may be
- * offline for days.
- */
+/** The most keepers for one group (our choice: any one may be offline for days). */
 const MAX_KEEPERS = 4;
-/**
- * Each key rotation starts a new store at a keeper, and this device still reads the earlier stores to their end. This
- * is the most earlier stores that it reads at one keeper (our choice). Usually there is only one.
- */
+/** The most stores of earlier keys that are read at one keeper (our choice: one is usual). */
 const MAX_OLD = 4;
 /** The most bytes accepted for one read: twice the 1 MiB after which a correct keeper ends its answer. */
 const MAX_READ_BYTES: number = 2 * 2 ** 20;
 /** The timeout for a keeper's answer, and for the next part of another member's delta, in ms. */
 const TIMEOUT_MS = 10_000;
-/**
- * Two timeouts, in ticks (our choice). `MAX_IDLE` applies to a member-hosted store: if its host is silent for longer,
- * this device stops waiting for its data, and may consider itself caught up without them. `MAX_OLD_IDLE` applies after
- * a key rotation, while this device finishes reading a keeper's store for the old group key: if the keeper is silent
- * for longer, this device abandons that store, and goes on with the store for the new key.
- */
+/** Ticks of silence after which a member-hosted store is no longer awaited, and an old store abandoned (our choice). */
 const MAX_IDLE = 2;
 const MAX_OLD_IDLE = 24;
-/**
- * The most chains in one of a keeper's stores for which this device remembers the state that the keeper reports, such
- * as the number and hash of the last item. It is twice the 512 chains that a correct keeper allows in a store.
- */
+/** The most chains of one store whose state is remembered: twice as many as a correct keeper allows. */
 const MAX_STATES = 1_024;
 
 const NOTHING = new Uint8Array(0);
@@ -120,9 +106,8 @@ export class KeeperSync {
   isReportDue = false;
 
   /**
-   * @param first the replicas of the membership log. They are read before all others, since a message is discarded if
-   *   its author is not yet known as a member
-   * @param cursors this device's saved read positions in the chains
+   * @param first the replicas that are read first, since messages of unknown authors would be discarded
+   * @param cursors the saved read positions
    */
   constructor(
     port: KeeperSyncPort,
@@ -144,10 +129,7 @@ export class KeeperSync {
     );
   }
 
-  /**
-   * The keepers that this device uploads to and that have answered on their current link, whether or not they hold any
-   * of the group's data yet. Keepers that are themselves members of the group are left out.
-   */
+  /** The outside keepers in use that have answered on their current link, whether or not they hold any data. */
   get answering(): readonly PeerId[] {
     return this.#inUse.flatMap(({ keeper, states }) => (states ? keeper : []));
   }
@@ -161,44 +143,28 @@ export class KeeperSync {
     });
   }
 
-  /**
-   * The keepers that are connected now and have answered this device's subscription to one of the group's stores. The
-   * list includes members that act as keepers, and keepers that the group no longer uploads to.
-   */
+  /** All keepers and members that have answered on their current link, also those that get no uploads. */
   get reachable(): readonly PeerId[] {
     const others = [...this.#stores.values()].flatMap(({ keeper, states, isOld }) => (states && !isOld ? keeper : []));
     return [...new Set([...this.answering, ...others])];
   }
 
-  /**
-   * The keepers' stores to which this device currently uploads the group's data. Stores at keepers that are themselves
-   * members of the group are left out.
-   */
+  /** The stores outside the group to which this device uploads. */
   get #inUse(): readonly RemoteStore[] {
     return this.#current.filter(({ keeper, isInside }) => !isInside && !this.#port.isFormer?.(keeper));
   }
 
-  /**
-   * The group's current stores at keepers and members. This leaves out the older stores that this device still reads:
-   * those from before a key rotation, and those from before an upgrade of the group's protocol version.
-   */
+  /** The stores that neither a key rotation nor an upgrade has replaced. */
   get #current(): readonly RemoteStore[] {
     return [...this.#stores.values()].filter(({ isOld, isArchive }) => !isOld && !isArchive);
   }
 
-  /**
-   * Whether a member has made read-only the keeper's store that belongs to this device's group key. Members do that
-   * after a key rotation, so it shows that this device lacks the newest epoch secret.
-   */
+  /** Whether a member has closed the store of this device's key, which shows that a newer secret exists. */
   get isClosed(): boolean {
     return this.#current.some(({ isClosed, isInside }) => isClosed && !isInside);
   }
 
-  /**
-   * Whether this device is still waiting for data from a member-hosted store: an encrypted store that a member of the
-   * group, possibly this device itself, holds in the role of a keeper. A store is not waited for if its host has left
-   * this device's subscription unanswered for more than `MAX_IDLE` ticks.
-   */
+  /** Whether data are awaited from a member-hosted store, also this device's own. A host gets `MAX_IDLE` ticks. */
   get isReading(): boolean {
     return [...this.#stores.values()].some((store) => {
       if (!store.isInside || store.idle > MAX_IDLE) return false;
@@ -233,10 +199,7 @@ export class KeeperSync {
     this.#followArchives();
   }
 
-  /**
-   * Stops synchronising a replica. The store that this device hosts for members gets the replica's last changes, so
-   * that members can still fetch them.
-   */
+  /** Stops syncing a replica. This device's hosted store gets its last changes, for members to fetch. */
   remove(name: string, nowMs: number): void {
     for (const store of this.#stores.values()) {
       const chain = store.chains.get(name);
@@ -244,8 +207,7 @@ export class KeeperSync {
         chain.isLeaving = true;
         this.#advance(store, chain, nowMs, true);
       }
-      // A keeper stores each replica as a chain of items, and one delta of the replica may take several items. If such
-      // an upload is in progress, keep this device's record of the chain, so that the upload can finish.
+      // Keep the chain while an upload of several items is in progress.
       if (chain?.job?.type !== 'put') store.chains.delete(name);
     }
     this.#replicas.delete(name);
@@ -253,8 +215,7 @@ export class KeeperSync {
 
   /** Sets the friends and members to use as keepers, best first. Call it again after a key rotation. */
   use(keepers: readonly PeerId[], nowMs: number): void {
-    // A keeper that was a member knows the keys of its earlier stores. Once its membership ends, it could forge items
-    // there, so this device stops reading those stores at once, and trusts only its pins.
+    // A former member could forge items in its earlier stores, so stop reading them at once, and trust only the pins.
     const gone = this.#joined.filter((keeper) => !this.#port.isInside(keeper));
     for (const store of [...this.#stores.values()])
       if (store.isOld && gone.includes(store.keeper)) this.#finish(Object.assign(store, { idle: Infinity }), nowMs);
@@ -264,10 +225,7 @@ export class KeeperSync {
     this.#joined = joinedKeepers(this.#port, keepers);
   }
 
-  /**
-   * Uploads local changes at once, so that they reach the keepers before the app ends.
-   * @param name of the replica. By default all are uploaded, as when the group closes
-   */
+  /** Uploads the changes of one replica, or of all, at once, so that they reach the keepers before the app ends. */
   hurry(nowMs: number, name?: string): void {
     for (const [store, chain] of this.#all()) {
       if (store.isOld || (name !== undefined && chain.name !== name)) continue;
@@ -276,23 +234,16 @@ export class KeeperSync {
     }
   }
 
-  /**
-   * Notes a local change of an app's replica. The change is uploaded at the next tick, since more changes may follow.
-   */
+  /** Notes a local change. It is uploaded at the next tick, since more may follow. */
   changed(name: string): void {
     for (const [store, chain] of this.#all()) if (chain.name === name && !store.isOld) chain.isDone = false;
   }
 
-  /**
-   * Times out requests, and uploads what keepers still lack, including the data of other members who have not uploaded
-   * it themselves. Call it every few seconds.
-   */
+  /** Times out requests, and uploads what keepers still lack, also of other authors. Call it every few seconds. */
   tick(nowMs: number): void {
     for (const [store, chain] of this.#all()) {
       const { job } = chain;
-      // Time out the request to the keeper that is in progress for this chain. No request has a longer timeout than an
-      // upload (`PUT_TIMEOUT_MS`), so a deadline that is further in the future than that means that the clock was set
-      // back. Such a request is timed out, too.
+      // No timeout exceeds `PUT_TIMEOUT_MS`, so a later deadline means that the clock was set back.
       if (job !== undefined && (nowMs >= job.untilMs || nowMs < job.untilMs - PUT_TIMEOUT_MS)) {
         chain.job = undefined;
         if (job.type === 'put') markIncomplete(chain);
@@ -301,8 +252,7 @@ export class KeeperSync {
       this.#advance(store, chain, nowMs, true);
     }
     for (const store of [...this.#stores.values()]) {
-      // The wait for an old store counts only while its keeper answers: for the next store, or for this one if the
-      // keeper has joined the group and so has no next store.
+      // The wait counts only while the keeper answers: for the next store, or for this one if the keeper has joined.
       const witness = this.#port.isInside(store.keeper) ? store : this.#successorOf(store);
       const isWaitedFor = store.isOld ? witness?.states !== undefined : store.states === undefined;
       if (isWaitedFor) store.idle += 1;
@@ -313,10 +263,7 @@ export class KeeperSync {
 
   // The following methods handle the answers and notifications that keepers send.
 
-  /**
-   * Called when this device has connected or reconnected to the keeper that holds the store `id`. The keeper's next
-   * update will list the state of all chains in that store, not only of those that have changed.
-   */
+  /** Called at each new link to the store's keeper, whose next update lists all chains. */
   linked(id: string): void {
     const store = this.#stores.get(id);
     if (store === undefined) return;
@@ -353,14 +300,11 @@ export class KeeperSync {
       const chain = chainOf(store, name);
       if (chain === undefined) continue;
       if (tip !== state[1]) chain.changedMs = isFresh ? -Infinity : nowMs;
-      // This device caches a summary of the data in each of the keeper's chains. If the keeper reports that a chain has
-      // changed, drop the cached summary, so that it is fetched again. The exception is a store from before a key
-      // rotation: a removed member can still write to that store, so a newer summary there cannot be trusted.
+      // Refetch a changed chain's summary, except in an old store, where a removed member could have written it.
       if ((tip !== state[1] || mark !== state[2]) && !store.isOld) chain.summary = undefined;
     }
     for (const chain of [...store.chains.values()]) {
-      // If the chain ends before this device's read position, report that the keeper has lost items. A store from
-      // before a key rotation is exempt, since a keeper is allowed to delete it.
+      // A keeper may delete a store from before a key rotation, which is no fault.
       if (!store.isOld && chain.read[0] > stateOf(store, chain)[0]) this.#accuse(store, chain, 'lost', nowMs);
       chain.isUrgent ||= isFresh;
       if (isFresh || chain.sealed.id in chains) this.#advance(store, chain, nowMs);
@@ -405,11 +349,10 @@ export class KeeperSync {
   }
 
   /**
-   * Called when a keeper's answer to a request for a chain's items is complete. If the answer stopped short of the
-   * chain's end, the remaining items still have to be requested.
-   * @param on the id of the store at the keeper
-   * @param id the id of the chain
-   * @param number the position in the chain of the last item received
+   * Called when the answer to a read is complete. It may stop short of the chain's end.
+   * @param on the store's id
+   * @param id the chain's id
+   * @param number that of the last item received
    */
   ended(on: string, id: string, number: number, nowMs: number): void {
     const store = this.#stores.get(on);
@@ -422,8 +365,7 @@ export class KeeperSync {
     const isMore = job.after < number && number < last;
     chain.read = isMore ? [number, job.tip] : [last, tip];
     if (!isMore && (chain.isBroken || job.tip !== tip)) {
-      // The keeper's answer had missing or altered items. The whole chain is read again after a backoff, in case the
-      // fault was temporary. Until then, this device proceeds as if it had read the chain to its end.
+      // Items were missing or altered. Read again after a backoff, and proceed meanwhile as if the chain were read.
       if (job.tip !== tip) this.#accuse(store, chain, 'changed', nowMs);
       chain.againMs = nowMs + nextBackoffMs(chain, nowMs);
     } else if (!isMore && chain.againMs === 0) chain.againMs = Infinity;
@@ -432,10 +374,7 @@ export class KeeperSync {
     this.#finish(store, nowMs);
   }
 
-  /**
-   * Handles a keeper's acceptance or refusal of an upload to a chain. An upload appends an item to the chain, or
-   * replaces the anti-entropy summary (such as a version vector) that describes the chain's content, or does both.
-   */
+  /** Handles the keeper's answer to an upload. */
   answered(on: string, id: string, refused: string | undefined, nowMs: number): void {
     const store = this.#stores.get(on);
     const chain = chainOf(store, id);
@@ -447,18 +386,14 @@ export class KeeperSync {
       markIncomplete(chain);
       if (refused === 'forbidden') this.#port.sponsors?.set(store.keeper, undefined);
       if (refused === 'closed') store.isClosed = true;
-      // An upload is a compare-and-swap on the chain's last item, and the keeper answers `behind` if that comparison
-      // fails. If the last item has indeed changed, another member appended first, and this device can carry on at
-      // once. Otherwise, or on any other refusal here, assume that the keeper is at fault, and back off.
+      // `behind` is a failed compare-and-swap. If the tip has changed, another member was faster. Otherwise back off.
       else if (refused !== 'behind' || tip === job.after) backOff(chain, nowMs);
       this.#advance(store, chain, nowMs);
       return this.#finish(store, nowMs);
     }
     const isLast = job.sent === partsIn(job.bytes);
     chain.read = job.cursor;
-    // While this upload was in flight, the keeper may have reported that another member has appended a later item to
-    // the chain. In that case, this device's record of the chain's last item must not be set back to the item just
-    // uploaded.
+    // The keeper may already have reported a later item by another member, which must not be overwritten.
     const isNewest = last <= job.cursor[0];
     const mark = isLast && job.isSure ? markOf(this.#port, chain, job.summary) : '';
     if (isNewest) store.states.set(id, [...job.cursor, mark, bytes, isCut]);
@@ -466,8 +401,7 @@ export class KeeperSync {
     Object.assign(chain, { job: undefined, claimed: job.summary });
     if (isNewest) Object.assign(chain, { summary: job.isSure ? job.summary : undefined, isOpen: !job.isSure });
     this.#cursors.remember(store, chain);
-    // The replica may have changed during the upload, so check whether the keeper's chain needs a further upload. Also
-    // resume syncing any other chains that were waiting for this upload to end.
+    // The replica may have changed during the upload, and other chains may have waited for it.
     this.#advanceDependents(store, chain, nowMs);
     this.#finish(store, nowMs);
   }
@@ -477,9 +411,7 @@ export class KeeperSync {
     for (const keeper of this.#keepers) {
       const sealed = this.#port.storeAt(keeper);
       if (sealed === undefined) continue;
-      // The group can return to an earlier key, which makes that key's store the current one again. If this device is
-      // subscribed to that store only to download leftover documents, unsubscribe, so that it is set up afresh below
-      // for both reading and writing.
+      // The group can return to an earlier key, whose store is then no archive any more.
       if (this.#stores.get(sealed.id)?.pins) this.#leave(this.#stores.get(sealed.id)!);
       now.set(sealed.id, this.#stores.get(sealed.id) ?? remoteStoreOf(keeper, sealed, this.#port.isInside(keeper)));
     }
@@ -502,10 +434,8 @@ export class KeeperSync {
   }
 
   /**
-   * A protocol upgrade or a key rotation starts a new store at each keeper. But an earlier store, here called an
-   * archive, may hold the only copy of a Yjs document, or of other shared data, that this device can get. This method
-   * subscribes to each archive that this device has to read or to pin. It unsubscribes from all other archives,
-   * including those at keepers that this device no longer uses.
+   * Subscribes to the archives that this device has to read or to pin, and unsubscribes from the others. An archive is
+   * a store from before an upgrade or a rotation, and may hold the only copy of a document.
    */
   #followArchives(): void {
     const needed = archivesAt(this.#port, this.#keepers, [...this.#replicas.keys()]);
@@ -522,8 +452,8 @@ export class KeeperSync {
   }
 
   /**
-   * Stops uploading to a keeper's store after a key rotation, or once the keeper has joined the group. It asks the
-   * keeper to make the store read-only, so that no removed member can change it. This device still reads it to its end.
+   * Stops uploading to a store after a rotation, or once its keeper has joined. It is closed against removed members,
+   * and still read to its end.
    */
   #retire(store: RemoteStore, nowMs: number): void {
     Object.assign(store, { isOld: true, idle: 0 });
@@ -537,12 +467,9 @@ export class KeeperSync {
   }
 
   /**
-   * After a key rotation, the group has an old and a new store at each keeper. This unsubscribes from the old store
-   * once this device has read the chains of all its open replicas there, or the keeper has been silent for too long.
-   * For each chain that was read to its end, the summary of its content (such as a version vector) is remembered, so
-   * that this device uploads to the new store only the data that the old one lacks. For each replica that the app does
-   * not have open, the hash of its chain's last item is saved, so that the chain can be downloaded and verified later.
-   * Before that, any earlier store is noted as one that lets this device begin the new store (`sponsor-stores.ts`).
+   * Leaves an old store once its open replicas are read, or its keeper has been silent for too long. It keeps the
+   * summaries of the finished chains, so that the new store gets only what the old one lacks, and pins the chains of
+   * unopened replicas. Before that, any earlier store is noted as a sponsor of the new one.
    */
   #finish(store: RemoteStore, nowMs: number): void {
     const sponsored = updateSponsor(this.#port, store, this.#current);
@@ -562,10 +489,7 @@ export class KeeperSync {
     for (const chain of [...next.chains.values()]) this.#advance(next, chain, nowMs);
   }
 
-  /**
-   * Given a store that the group used before a key rotation, returns the store that the group now uses at the same
-   * keeper. `undefined` if there is none, or if the given store is the current one.
-   */
+  /** The current store at the keeper of an old one, if any. */
   #successorOf({ keeper, isOld }: RemoteStore): RemoteStore | undefined {
     return isOld ? this.#current.find((other) => other.keeper === keeper && !other.isInside) : undefined;
   }
@@ -573,16 +497,11 @@ export class KeeperSync {
   #leave({ keeper, sealed, chains, isInside }: RemoteStore): void {
     this.#stores.delete(sealed.id);
     this.#port.unfollow(keeper, sealed.id);
-    // Delete this device's read positions in the store, unless a member of the group hosts it. That member may come
-    // back online, and its store, unlike that of an outside keeper, stays the same across key rotations.
+    // Keep the cursors of a member-hosted store: its host may return, and the store never changes.
     if (!isInside) for (const chain of chains.values()) this.#cursors.forget(sealed.id, chain.sealed.id);
   }
 
-  /**
-   * Updates which chains this device reads and writes in one store at a keeper. For each replica in `names`, it adds
-   * the replica's chain to `store.chains` if the replica should be synchronised through that keeper, and removes the
-   * chain if not.
-   */
+  /** Adds or removes the chains of the replicas in `names`, as they should be synced through this store. */
   #fill(store: RemoteStore, names: Iterable<string> = this.#replicas.keys()): void {
     if (store.states === undefined) return;
     for (const name of names) {
@@ -601,10 +520,8 @@ export class KeeperSync {
   }
 
   /**
-   * Call it when a download from a keeper's chain, or an upload to it, has ended. It starts that chain's next request,
-   * if one is needed, and then does the same for the chains that may have been waiting for it. Those are the chains
-   * that hold the same replica at other keepers. If the chain holds the membership log, which is downloaded before the
-   * other replicas, they also include all other chains in the same store.
+   * Advances a chain whose job has ended, and then those that may have waited for it: the same replica at other keepers
+   * and, after the membership log, all chains of the store.
    */
   #advanceDependents(store: RemoteStore, chain: RemoteChain, nowMs: number): void {
     this.#advance(store, chain, nowMs);
@@ -614,11 +531,8 @@ export class KeeperSync {
   }
 
   /**
-   * Starts the next request to the keeper for one chain, unless one is already in flight. The request fetches the
-   * chain's anti-entropy summary, reads its items, or uploads new data.
-   * @param isDue true to send the request now, false to leave it for the next tick. It defaults to true only if the
-   *   store is from before a key rotation, or the chain is flagged as urgent, as it is after this device has connected
-   *   to the keeper and when the group is closing
+   * Starts a chain's next request, unless one is in flight.
+   * @param isDue false leaves it for the next tick. By default true only for an old store or an urgent chain
    */
   #advance(
     store: RemoteStore,
@@ -634,8 +548,7 @@ export class KeeperSync {
     if (nowMs >= chain.againMs) Object.assign(chain, { read: START, againMs: 0, isBroken: false });
     const isSame = mark !== '' && mark === markOf(this.#port, chain, ours);
     const isRead = !isBehind(store, chain) || (isSame && chain.againMs !== 0);
-    // Data that the keeper has just received are often on their way from a neighbour to this device, too. So reading
-    // them from the keeper waits for the next timer tick.
+    // New data at the keeper are often on their way from a neighbour, too, so reading waits for the next tick.
     if (!isDue && !(isRead && isSame)) return;
     if (!isRead && !this.#maySkipReading(store, chain, replica, nowMs)) return;
     if (isBehind(store, chain)) {
@@ -657,13 +570,7 @@ export class KeeperSync {
     return chain.name.startsWith(SHARED) && chain.summary === null && !this.#mayPut(store);
   }
 
-  /**
-   * Decides whether this device can skip downloading a chain from a keeper. It can if it has read none of the chain
-   * yet, and its local replica already has all the data that the chain holds, according to the chain's anti-entropy
-   * summary. Otherwise this method asks the keeper for the chain's next items, or first for that summary if it is
-   * needed and still unknown.
-   * @returns whether the chain can be skipped
-   */
+  /** True if the chain is unread and the replica covers its summary. Otherwise requests the summary or more items. */
   #maySkipReading(store: RemoteStore, chain: RemoteChain, replica: Replica, nowMs: number): boolean {
     const isNew = chain.read === START && chain.againMs !== 0 && stateOf(store, chain)[0] > 0;
     if (isNew && chain.summary === undefined) this.#ask(store, chain, nowMs);
@@ -674,15 +581,12 @@ export class KeeperSync {
 
   #isBusy(store: RemoteStore, chain: RemoteChain, nowMs: number): boolean {
     if (store.states === undefined || chain.job !== undefined || nowMs < chain.restUntilMs) return true;
-    // After a key rotation, the group's new store at a keeper is not used until this device has read the old one there.
-    // The new store gets only the data that the old one lacks.
+    // The new store waits until the old one is read, and then gets only what that lacks.
     const all = [...this.#stores.values()];
     const hasOld = all.some((old) => old.isOld && old.keeper === store.keeper);
     if (hasOld && !store.isOld && !store.isInside) return true;
     const [, tip, mark] = stateOf(store, chain);
-    // A large delta is uploaded as several chain items. If the chain is not empty (`tip`) but the keeper reports no
-    // hash that summarises its content (`mark`), another member is in the middle of such an upload. Wait for the next
-    // item, for at most `TIMEOUT_MS` after the chain last changed.
+    // A tip without a `mark` means that another member is uploading in parts. Wait up to `TIMEOUT_MS` for the next.
     if (tip !== '' && mark === '' && nowMs < chain.changedMs + TIMEOUT_MS && nowMs >= chain.changedMs) return true;
     // Wait while this device is downloading the same replica from another store, since that download may bring the
     // same data as this store has.
@@ -697,10 +601,7 @@ export class KeeperSync {
 
   #read(store: RemoteStore, chain: RemoteChain, nowMs: number): void {
     const [last] = stateOf(store, chain);
-    // A keeper numbers a chain's items consecutively, and this device's cursor holds the number and the hash of the
-    // last item that it read. Here that hash differs from the hash of the keeper's newest item, so the cursor's number
-    // should be lower than that item's. If it is not, the keeper has lost items, and other members may have appended
-    // new ones under the same numbers. Then read the chain again from the start.
+    // The hashes differ although the cursor is not behind, so the keeper lost items and reused their numbers.
     if (chain.read[0] >= last) chain.read = START;
     const [after, tip] = chain.read;
     if (after === 0) Object.assign(chain, { parts: [], isBroken: false });
@@ -708,39 +609,27 @@ export class KeeperSync {
     this.#port.read(store.keeper, store.sealed.id, chain.sealed.id, after);
   }
 
-  /**
-   * Uploads the data that this device has and a chain lacks, along with the summary that the chain will then have. Call
-   * it only once this device has read the whole chain.
-   */
+  /** Uploads what the chain lacks, with its new summary. Call it only once the whole chain is read. */
   #add(store: RemoteStore, chain: RemoteChain, replica: Replica, ours: unknown, nowMs: number): void {
     if (!this.#isForOthers(store, chain)) return markDone(chain);
     if (this.#refusesDocument(store, chain)) return markIncomplete(chain);
     const { summary, claimed, isOpen } = chain;
     const delta = replica.missing(summary, MAX_DELTA_BYTES);
-    // Decide whether this upload may replace the summary that the keeper stores to describe the chain's contents. If
-    // items were missing or altered when this device read the chain, it may lack some of those contents, so it first
-    // waits until it has read the chain intact. It gives up waiting once the chain has had more than one recent failure
-    // (a corrupt read, a timeout, or a request that the keeper refused).
+    // After a corrupt read this device may lack data, so it replaces no summary, unless the chain keeps failing.
     const isSure = chain.againMs === Infinity || chain.faults > 1;
-    // A keeper stores each replica as a chain of items, with an anti-entropy summary of their data. A key rotation
-    // starts a new, empty chain, for which this device carries over the old chain's summary. Upload that summary even
-    // if there are no new data, or other members would conclude that the keeper has none of the replica's data.
+    // Upload the summary carried over from the old store even without data, or members would take the chain for empty.
     const isFirst = summary !== null && !hasBegun(stateOf(store, chain));
     const hasChanges = delta !== undefined || isFirst || (isSure && (isOpen || replica.lacks(summary)));
     if (!hasChanges) return markDone(chain);
     if (!this.#takesUploads(store)) return markIncomplete(chain);
     const bytes = delta ?? NOTHING;
-    // Detect whether the keeper has lost an earlier upload, by comparing two deltas. `bytes` has the data that the
-    // keeper's chain lacks now. `unclaimed` has the data that the chain would lack if it still had `claimed`, its
-    // summary after this device's last upload. If `bytes` is larger, the chain has lost data. Usually the summary has
-    // not changed since that upload, so the two deltas are equal, and the second need not be computed.
+    // The chain has lost data if it lacks more now (`bytes`) than after this device's last upload (`unclaimed`).
+    // Usually the summary is unchanged, and the second delta is not needed.
     const isKnown = claimed === undefined || claimed === summary;
     const unclaimed = isKnown ? bytes : (replica.missing(claimed, MAX_DELTA_BYTES) ?? NOTHING);
     if (!isSure && unclaimed.length === 0) return;
     if (unclaimed.length < bytes.length) {
-      // The keeper stores a summary of the replica's data that it holds, such as a version vector, and that summary
-      // omits data that this device has uploaded before. Either the keeper has lost those data or pretends to, or a
-      // member who lacks them has overwritten the summary. Upload them again after a backoff.
+      // The summary omits an earlier upload: the keeper lost it, or a member overwrote the summary. Retry later.
       chain.claimed = undefined;
       markIncomplete(chain);
       return backOff(chain, nowMs);
@@ -763,21 +652,16 @@ export class KeeperSync {
   }
 
   /**
-   * Whether this device should upload a replica to a keeper's store. It uploads nothing to a store from before a key
-   * rotation or a protocol upgrade, nor to a keeper that the group has stopped using, such as one whose address only a
-   * former member had published. This device also hosts a store itself, as a keeper for the other members. It copies a
-   * replica into that store only when the app closes the replica or the group: until then, members sync directly with
-   * the open replica.
+   * Whether to upload a replica to a store. Old stores, archives and former keepers get nothing. This device's hosted
+   * store gets a replica only when the app closes it, since members sync with the open one directly.
    */
   #isForOthers({ isOld, isArchive, keeper }: RemoteStore, { isLeaving }: RemoteChain): boolean {
     return !isOld && !isArchive && !this.#port.isFormer?.(keeper) && (isLeaving || keeper !== this.#port.our);
   }
 
   /**
-   * Whether this device may upload to a store at a keeper. It may if the store already has data of the group. If the
-   * store is empty, it may in two cases: the keeper is a member of the group; or fewer than {@link MAX_KEEPERS}
-   * reachable keepers have data of the group so far, and the keeper is a friend of the user or has an earlier store of
-   * the group (`sponsor-stores.ts`).
+   * A store that has data may always get more. An empty one may if its keeper is a member, or if fewer than {@link
+   * MAX_KEEPERS} reachable keepers have data and this one is a friend or has a sponsor store.
    */
   #mayPut(store: RemoteStore): boolean {
     if (hasSomething(store)) return true;
@@ -786,10 +670,8 @@ export class KeeperSync {
   }
 
   /**
-   * Warns the app that a keeper has lost or altered data that members uploaded to it, at most once an hour for each
-   * store. There is no warning if the keeper has itself reported that it evicted the chain's oldest items, or if the
-   * keeper is a member of the group. Nor is there one if the store belongs to an earlier protocol version or group key
-   * and is consulted only for leftover documents, since keepers delete stores that have gone unused for a month.
+   * Warns the app of lost or altered data, at most once an hour for each store. Exempt are evictions that the keeper
+   * reported, members, and archives, which keepers delete after a month without use.
    */
   #accuse(store: RemoteStore, chain: RemoteChain, what: 'lost' | 'changed', nowMs: number): void {
     const [, , , , isCut] = stateOf(store, chain);

@@ -10,17 +10,11 @@ import type { PartialReplica, Replica } from '../../sync/anti-entropy.ts';
 /** The largest delta that is uploaded to a keeper: 4 MiB, the same limit as in anti-entropy between members. */
 export const MAX_DELTA_BYTES: number = 4 * 2 ** 20;
 const MAX_PARTS: number = MAX_DELTA_BYTES / PART_BYTES;
-/**
- * How long this device first pauses its requests for a chain after a failure (a timeout, a refusal, or missing or
- * altered items), in ms. The pause doubles with each failure, and resets after an hour without one.
- */
+/** The first backoff of a chain after a fault, in ms. It doubles each time, and resets after an hour without one. */
 const REST_MS = 1_000;
 const MAX_REST_MS: number = 24 * 60 * 60 * 1000;
 export const WELL_MS: number = 60 * 60 * 1000;
-/**
- * Compaction: at every 64th item of a chain of at least 64 KiB, a snapshot of the replica replaces the items, if it has
- * less than a quarter of their size. All three numbers are our choice.
- */
+/** Every 64th item, a chain of 64 KiB or more is replaced by a snapshot under a quarter its size (our choice). */
 const COMPACT_EVERY = 64;
 const MIN_CHAIN_BYTES: number = 64 * 1024;
 const MUCH_SMALLER = 4;
@@ -29,10 +23,7 @@ const MUCH_SMALLER = 4;
 export interface KeeperStoreKeys {
   /** The store's id, in 32 hex digits. It is a capability: any peer that knows it may use the store. */
   readonly id: string;
-  /**
-   * The root secret of the group's store at one keeper. The store's id is derived from it, and so are the id and the
-   * encryption key of each chain in the store.
-   */
+  /** The secret from which the id and the keys of all chains are derived. */
   readonly key: Uint8Array;
   chain(name: string): ChainKeys;
 }
@@ -41,36 +32,18 @@ export interface ChainKeys {
   /** The chain's id, in 16 hex digits. It does not reveal the name of the replica. */
   readonly id: string;
   readonly key: Uint8Array;
-  /**
-   * Returns a keyed hash, in 16 hex digits, of a replica's encoded anti-entropy summary. Only members can compute it.
-   * If the hash of a member's own summary equals the one that the keeper holds for the chain, both have the same data,
-   * so the member need not read the chain.
-   */
+  /** A keyed hash of a summary, in 16 hex digits. A member whose own summary has the same hash need not read. */
   mark(content: Uint8Array): string;
-  /**
-   * Encrypts data for upload to a keeper: either an item of this chain, or a summary of the state of the replica that
-   * the chain stores.
-   * @param nonce random by default
-   */
+  /** Encrypts an item or a summary. The nonce is random by default. */
   seal(content: Uint8Array, nonce?: Uint8Array): Uint8Array;
-  /**
-   * Decrypts an item of this chain, or the replica's summary that the keeper stores with the chain.
-   * @returns `undefined` if the ciphertext was altered, or was encrypted with another chain's key
-   */
+  /** `undefined` for altered bytes, and for those of another chain. */
   open(bytes: Uint8Array): Uint8Array | undefined;
 }
 
-/**
- * This device's read position in a chain at a keeper: the number and hash of the item after which reading resumes. The
- * device has read the items up to that one, uploaded them itself, or skipped them as unnecessary.
- */
+/** The last item of a chain that this device has read, uploaded or skipped. */
 export type ChainCursor = readonly [number: number, tip: string];
 
-/**
- * Describes one upload to a keeper. A replica's new data (a delta) are split into one or more parts, and each part is
- * appended as one item to the replica's chain at the keeper. This names the keeper, the store and the chain, and says
- * which part is being uploaded.
- */
+/** The destination of one part of a delta. */
 export interface Upload {
   readonly keeper: PeerId;
   readonly shelf: string;
@@ -97,26 +70,13 @@ export type ChainJob =
       readonly type: 'put';
       untilMs: number;
       readonly bytes: Uint8Array;
-      /**
-       * The anti-entropy summary, such as a version vector, of the data that the keeper's chain will hold once this
-       * upload is complete.
-       */
+      /** The chain's summary once this upload is complete. */
       readonly summary: unknown;
-      /**
-       * Whether this upload may also overwrite the summary that the keeper stores with the chain, which tells members
-       * what data the chain holds. False if this device found items missing or invalid when it read the chain, since a
-       * summary that it computes could then omit data that the chain has.
-       */
+      /** Whether the upload may replace the chain's summary. False after a corrupt read: this device may lack data. */
       readonly isSure: boolean;
-      /**
-       * True if this upload to the keeper is a full snapshot of the replica, and not only its latest changes. A
-       * snapshot supersedes all earlier uploads of that replica.
-       */
+      /** True for a snapshot of the whole replica, which supersedes all earlier items. */
       readonly isWhole: boolean;
-      /**
-       * How many parts of the delta have been uploaded to the keeper so far. Each part becomes one item of the
-       * replica's chain there.
-       */
+      /** How many parts of the delta have been uploaded. */
       sent: number;
       after: string;
       /** The number and hash of the last item that this upload has sent to the keeper. */
@@ -128,54 +88,28 @@ export interface RemoteStore {
   readonly sealed: KeeperStoreKeys;
   /** True if a member hosts the store for the group. False for a store from before its keeper joined the group. */
   readonly isInside: boolean;
-  /**
-   * True if the store belongs to a group key that a rotation has replaced, or if its keeper has joined the group. This
-   * device stays subscribed to such a store only to download the items that it has not read yet.
-   */
+  /** True if a rotation has replaced the store, or its keeper has joined the group. It is only read to its end. */
   isOld: boolean;
-  /**
-   * True if the group was upgraded to a newer protocol version before this device had finished reading this old store
-   * (`isOld`). Only shared data, such as Yjs documents, are then read from it, and none of its data count as uploaded.
-   */
+  /** True if an upgrade overtook this old store. Only shared data are read from it, and none counts as uploaded. */
   readonly isBeforeUpgrade?: boolean;
   /**
-   * True if the group no longer uses this store, and this device subscribes to it only to download shared data, such as
-   * Yjs documents. The store belongs either to an earlier group key, in which case the field `pins` is set, or to the
-   * current key under an earlier protocol version. This device does not ask the keeper to make the second kind
-   * read-only, because members who have not upgraded still exchange messages through it.
+   * True if the store is followed only for shared data. It belongs to an earlier key, and then has `pins`, or to an
+   * earlier protocol version, and then stays open for members who have not upgraded.
    */
   readonly isArchive?: true;
-  /**
-   * Set if this store belongs to an earlier group key, and is consulted only for documents that this device has yet to
-   * download. Maps the id of each such chain to the hash of its last item, as saved after the key rotation. Later items
-   * are not merged, since a removed member who knows the old key could have appended them.
-   */
+  /** For an archive of an earlier key: by chain id, the last item to merge. A removed member could add later ones. */
   readonly pins?: Map<string, string> | undefined;
   /** True if a member has made the store at the keeper read-only, as after a key rotation. */
   isClosed: boolean;
-  /**
-   * True from the moment that this device connects or reconnects to the keeper, until the keeper has reported the state
-   * of all chains in this store.
-   */
+  /** True from a new link until the keeper has reported all chains. */
   isFresh: boolean;
-  /**
-   * The state of each chain in this store, as the keeper has reported it, by chain id. `undefined` while this device is
-   * not connected to the keeper.
-   */
+  /** The reported state of each chain, by its id. `undefined` without a link. */
   states: Map<string, ChainState> | undefined;
   /** The chains, by replica name. */
   readonly chains: Map<string, RemoteChain>;
-  /**
-   * After a key rotation, a new store replaces the old one at the keeper. This has, by replica name, the old store's
-   * last anti-entropy summary, which describes the data of that replica that it held. Those data count as uploaded
-   * already, so only newer data are uploaded to the new store.
-   */
+  /** The old store's last summaries, by replica. Those data count as uploaded already. */
   readonly before: Map<string, unknown>;
-  /**
-   * How many ticks this device has waited for the keeper to report which chains this store has, and where each ends.
-   * For a store from before a key rotation, it instead counts the wait for the items that this device has not read yet.
-   * `Infinity` if the keeper has refused this device's subscription to the store.
-   */
+  /** Ticks spent waiting for the store's state, or for an old store's items. `Infinity` after a refusal. */
   idle: number;
   /** When this device last told the app that the keeper has lost or altered items of this store, in ms. */
   accusedMs: number;
@@ -184,75 +118,33 @@ export interface RemoteStore {
 export interface RemoteChain {
   readonly name: string;
   readonly sealed: ChainKeys;
-  /**
-   * When the keeper last reported that this chain has a different last item, in ms. `-Infinity` if the time is unknown,
-   * because the item was already there when this device connected to the keeper.
-   */
+  /** When the tip last changed, in ms. `-Infinity` if that was before the link. */
   changedMs: number;
-  /**
-   * The anti-entropy summary, such as a version vector, of the data in this chain at the keeper. `null` means that the
-   * chain is empty, and `undefined` that the summary has to be fetched from the keeper.
-   */
+  /** The summary of the chain's data. `null` if it is empty, and `undefined` if it has to be fetched. */
   summary: unknown;
-  /**
-   * A keeper stores an anti-entropy summary of a chain's content beside the chain. True if the chain has items that
-   * this summary does not describe yet, because a member is still uploading a delta as several items, or stopped
-   * partway through.
-   */
+  /** True if items came after the summary: a member is uploading a delta in parts, or stopped midway. */
   isOpen: boolean;
   read: ChainCursor;
-  /**
-   * A large delta of a replica is stored at the keeper in several parts. These are the parts downloaded so far. They
-   * are joined and merged into the replica once the last one arrives.
-   */
+  /** The parts of a delta that is not complete yet. */
   parts: Uint8Array[];
-  /**
-   * Buffers the items downloaded from a store of an earlier group key, which a removed member could have forged. They
-   * are merged only once the chain's last item arrives and matches the hash that this device saved for it. `tip` is the
-   * hash of the newest buffered item, and `bytes` is the size of the buffer.
-   */
+  /** For a pinned chain: the hash-linked items that wait for the pinned one, the hash of the last, and their size. */
   held?: { readonly items: ChainItem[]; tip: string; bytes: number };
-  /**
-   * True if this device has found an item missing, altered or malformed while downloading the chain from the keeper. It
-   * is reset when the device starts to download the chain from the beginning again.
-   */
+  /** True if an item was missing, altered or malformed since the read began at the start. */
   isBroken: boolean;
-  /**
-   * When to read the whole chain again, after a read has found items missing or altered, in ms. 0 while it is being
-   * read again, and `Infinity` if there is no need to.
-   */
+  /** When to read a broken chain again, in ms. 0 during that read, and `Infinity` if there is no need. */
   againMs: number;
   job: ChainJob | undefined;
-  /**
-   * Caches the most recently hashed summary of a replica's content, with its keyed hash (`mark`). The keeper stores
-   * such a hash for each chain. If it equals the hash of this device's own summary, the device need not read the chain.
-   */
+  /** Caches the last summary's keyed hash. */
   marked: { readonly summary: unknown; readonly mark: string } | undefined;
-  /**
-   * The summary of the chain's content just after this device's last upload to it. If the keeper later reports a
-   * summary that lacks data which this one covers, the upload may have been lost, and is repeated.
-   */
+  /** The summary after this device's last upload. If the keeper reports less later, the upload is repeated. */
   claimed: unknown;
-  /**
-   * True if this device should read this chain from the keeper, or upload to it, as soon as possible, instead of
-   * waiting for the group's periodic timer.
-   */
+  /** True if the chain must not wait for the next tick. */
   isUrgent: boolean;
-  /**
-   * True if nothing is left to upload for this replica: the keeper already stores all of the replica's data that this
-   * device has.
-   */
+  /** True if the keeper has all of this device's data for the replica. */
   isDone: boolean;
-  /**
-   * True once the app stops sharing this replica, as when it closes a Yjs document or the group. Members can then no
-   * longer fetch the replica from the app. So its last changes must be written to this device's member-hosted store, in
-   * which this device acts as a keeper for the other members.
-   */
+  /** True once the app closes the replica, whose last changes then go to this device's hosted store. */
   isLeaving: boolean;
-  /**
-   * The number of recent timeouts, refusals and corrupt reads on this chain, which sets its backoff. `faultMs` is the
-   * time of the last one.
-   */
+  /** The number of recent faults, which sets the backoff, and the time of the last one. */
   faults: number;
   faultMs: number;
   restUntilMs: number;
@@ -277,12 +169,7 @@ export function remoteStoreOf(keeper: PeerId, sealed: KeeperStoreKeys, isInside:
   };
 }
 
-/**
- * Creates the state in which this device tracks one chain of items at a keeper.
- * @param read the saved position up to which this device has read the chain
- * @param isAgain true if the chain must be read again from its start, because an earlier read found items missing or
- *   altered
- */
+/** `read` is the saved cursor. `isAgain`: an earlier read was corrupt, so the whole chain must be read again. */
 export function chainIn(sealed: ChainKeys, name: string, read: ChainCursor, isAgain: boolean): RemoteChain {
   return {
     name,
@@ -311,10 +198,7 @@ export function chainOf(store: RemoteStore | undefined, id: string): RemoteChain
   return undefined;
 }
 
-/**
- * Returns what a keeper last reported about one of its chains (hash-linked lists of uploaded items), such as the number
- * and hash of the last item. If the keeper has reported nothing about that chain, returns the state of an empty chain.
- */
+/** The keeper's last report on a chain, or else the state of an empty one. */
 export function stateOf({ states }: RemoteStore, { sealed }: { readonly sealed: Pick<ChainKeys, 'id'> }): ChainState {
   return states?.get(sealed.id) ?? EMPTY;
 }
@@ -323,10 +207,7 @@ export function isBehind(store: RemoteStore, chain: RemoteChain): boolean {
   return chain.read[1] !== stateOf(store, chain)[1];
 }
 
-/**
- * Whether a chain must wait until this device has read the membership log in the same store.
- * @param first the names of the membership log's replicas
- */
+/** Whether a chain must wait until the membership log, the replicas in `first`, is read in the same store. */
 export function awaitsMembership(
   store: RemoteStore,
   chain: RemoteChain,
@@ -340,27 +221,18 @@ export function awaitsMembership(
   });
 }
 
-/**
- * Whether this device has finished syncing a chain with the keeper: it has read the chain to its end, has nothing left
- * to upload or in progress, and knows the anti-entropy summary that describes the chain's content.
- */
+/** Whether the chain is read to its end, has no upload due or running, and has a known summary. */
 export function isFinished(store: RemoteStore, chain: RemoteChain): boolean {
   return chain.isDone && chain.summary !== undefined && chain.job === undefined && !isBehind(store, chain);
 }
 
-/**
- * Whether there is nothing more to read from a keeper's store: either this device has read all of the store's chains,
- * or the keeper has refused to let it subscribe to the store.
- */
+/** Whether all chains of a store are read, or its keeper has refused the subscription. */
 export function isExhausted(store: RemoteStore): boolean {
   const { states, chains, idle } = store;
   return states === undefined ? idle === Infinity : [...chains.values()].every((chain) => isFinished(store, chain));
 }
 
-/**
- * Whether any member of the group has uploaded an item or a summary to a chain, which is a keeper's log for one
- * replica. The argument is the chain's state as the keeper reports it.
- */
+/** Whether any member has uploaded an item or a summary to the chain. */
 export function hasBegun([number, , mark]: ChainState): boolean {
   return number > 0 || mark !== '';
 }
@@ -369,20 +241,12 @@ export function hasSomething({ states }: RemoteStore): boolean {
   return [...(states?.values() ?? [])].some(hasBegun);
 }
 
-/**
- * The number of requests that it takes to upload a delta to a keeper, one for each {@link PART_BYTES}. An empty delta
- * takes one, which carries only the chain's new summary.
- */
+/** The requests that a delta takes. An empty one takes one, for the new summary. */
 export function partsIn(bytes: Uint8Array): number {
   return Math.max(1, Math.ceil(bytes.length / PART_BYTES));
 }
 
-/**
- * Computes the anti-entropy summary, such as a version vector, of a keeper's copy of a replica after this device has
- * uploaded `delta` to it. If the delta has everything that the keeper lacked, the result is this device's own summary,
- * `ours`. It differs if the delta was truncated to the maximum size of a delta.
- * @returns `undefined` if the delta was truncated, and this type of replica cannot compute the summary for that case
- */
+/** The chain's summary after this delta: `ours`, unless it was truncated. `undefined` if the replica cannot say. */
 export function summaryAfter(
   replica: Replica | PartialReplica,
   before: unknown,
@@ -395,9 +259,8 @@ export function summaryAfter(
 }
 
 /**
- * Whether an item read from a keeper continues the hash chain, that is, carries the hash of the item read before it.
- * Two items are exempt: the very first that this device reads, since the keeper may have evicted earlier ones, and the
- * first item of a snapshot, which is a full copy of the replica and supersedes all earlier items.
+ * Whether an item continues the hash chain. Exempt are the first one read, since the keeper may have evicted earlier
+ * ones, and the start of a snapshot.
  */
 export function comesNext(
   { before = '', isWhole, content }: ChainItem,
@@ -406,29 +269,17 @@ export function comesNext(
   return before === tip || (tip === '' && after === 0) || (isWhole && content[0] === 0);
 }
 
-/**
- * Whether a delta (the data of a replica that a keeper lacks) can be uploaded to that keeper. It must be within the
- * size limit. It must also come with an anti-entropy summary of all that the keeper's chain will hold after the upload,
- * which the replica cannot always compute for a delta that was truncated.
- */
+/** Whether a delta is within the size limit, and the resulting summary is known. */
 export function isPuttable({ bytes, summary }: Extract<ChainJob, { type: 'put' }>): boolean {
   return summary !== undefined && partsIn(bytes) <= MAX_PARTS;
 }
 
-/**
- * Whether a chain at a keeper may hold data that this device's replica lacks, judging by the chain's summary (for the
- * message log, a version vector). Messages count even if the member who uploaded the summary had already pruned them
- * from its own log, since the chain may still hold them.
- */
+/** Whether a chain may hold data that the replica lacks. That includes what the summary's author has pruned since. */
 export function mayLack(replica: Replica | PartialReplica, summary: unknown): boolean {
   return 'everLacks' in replica ? replica.everLacks(summary) : replica.lacks(summary);
 }
 
-/**
- * A delta of a replica is stored at a keeper in one or more parts, one in each item of the chain. This adds the given
- * item's part to the parts downloaded so far, and ignores a part that is out of order.
- * @returns the reassembled delta if this item completes it, and otherwise `undefined`
- */
+/** Collects the part of a delta that an item carries. @returns the delta, if that was its last part */
 export function deltaEndingWith(chain: RemoteChain, { content }: ChainItem): Uint8Array | undefined {
   if (content.length < 2) return undefined;
   const [part, of] = content;
@@ -443,10 +294,7 @@ export function markDone(chain: RemoteChain, summary: unknown = chain.summary): 
   Object.assign(chain, { summary, isOpen: false, isUrgent: false, isDone: true });
 }
 
-/**
- * Records that the keeper's copy of a replica (`chain`) may lack data that this device has, for example because an
- * upload timed out, was refused, or is not possible at the moment.
- */
+/** Notes that the keeper may lack data that this device has, and does not get them now. */
 export function markIncomplete(chain: RemoteChain): void {
   chain.isDone = false;
 }
@@ -456,10 +304,7 @@ export function backOff(chain: RemoteChain, nowMs: number): void {
   chain.restUntilMs = nowMs + nextBackoffMs(chain, nowMs);
 }
 
-/**
- * Counts a failure on the chain: a timeout, a refusal, or missing or altered items.
- * @returns how long to wait before trying again, in ms, which doubles with each recent failure
- */
+/** Counts a fault of the chain. @returns the exponential backoff that follows it, in ms */
 export function nextBackoffMs(chain: RemoteChain, nowMs: number): number {
   chain.faults = nowMs > chain.faultMs + WELL_MS ? 1 : chain.faults + 1;
   chain.faultMs = nowMs;
@@ -467,11 +312,8 @@ export function nextBackoffMs(chain: RemoteChain, nowMs: number): number {
 }
 
 /**
- * Avoids uploading a whole replica again after a key rotation, which starts a new store at the keeper. Each chain has
- * a summary, such as a version vector, that says which of the replica's data are already uploaded. While the chain in
- * the new store is empty, it is given the last summary of the same replica's chain in the old store, so only newer
- * data are uploaded. Once a member has written to the new chain, the old summary is discarded: if the chain is ever
- * empty again, the keeper has lost its data, and everything must be uploaded.
+ * An empty chain takes over its summary from the old store, so that only newer data are uploaded. Once it has begun,
+ * that summary is discarded: if it is ever empty again, the keeper has lost everything.
  */
 export function beginChain(store: RemoteStore, chain: RemoteChain): void {
   if (hasBegun(stateOf(store, chain))) store.before.delete(chain.name);
@@ -479,8 +321,7 @@ export function beginChain(store: RemoteStore, chain: RemoteChain): void {
 }
 
 /**
- * A snapshot of the whole replica, to upload in place of a delta so that the chain's earlier items can be dropped. It
- * is tried every {@link COMPACT_EVERY} items, and returned only if it is much smaller than the chain.
+ * A snapshot to upload in place of a delta. Tried every {@link COMPACT_EVERY} items, if much smaller than the chain.
  */
 export function snapshotFor(
   store: RemoteStore,
@@ -492,17 +333,12 @@ export function snapshotFor(
   // A log's delta can be cut well below the limit, at the end of a block or before a large entry.
   if ('summaryAfter' in replica && replica.summaryAfter(null, MAX_DELTA_BYTES) !== undefined) return undefined;
   const whole = replica.missing(null, MAX_DELTA_BYTES);
-  // The snapshot of the replica was encoded with a size limit, `MAX_DELTA_BYTES`, and data that do not fit may be
-  // left out. So a snapshot near that limit may be incomplete, and must not replace the items that the keeper stores
-  // for this replica.
+  // A snapshot near `MAX_DELTA_BYTES` may be truncated, and must not replace the items.
   const isSmall = whole !== undefined && whole.length < MAX_DELTA_BYTES / 2 && whole.length * MUCH_SMALLER < bytes;
   return isSmall ? whole : undefined;
 }
 
-/**
- * The keyed hash of a replica's anti-entropy summary, which a keeper stores with the replica's chain. It is cached, and
- * computed again only for a different summary object.
- */
+/** The keyed hash of a summary, cached by the summary's identity. */
 export function markOf(codec: { encode(value: unknown): Uint8Array }, chain: RemoteChain, summary: unknown): string {
   if (chain.marked?.summary !== summary) chain.marked = { summary, mark: chain.sealed.mark(codec.encode(summary)) };
   return chain.marked!.mark;

@@ -21,11 +21,7 @@ interface ClientParts {
 export class KeeperFollowUp {
   readonly #port: GroupKeepersPort;
   readonly #parts: ClientParts;
-  /**
-   * The keepers' ids and the epoch secrets' hashes, joined into one string to detect a change of either. After a
-   * change, the id of the group's current store at each keeper is recorded anew for sending sealed boxes: a keeper
-   * accepts a sealed box from a non-friend only with the id of an existing store.
-   */
+  /** The keepers and secrets for which the store ids were last noted. A non-friend needs such an id to post a box. */
   #notedStores = '';
   /** The list of keepers that was last reported to the app, as JSON, so that only changes are reported. */
   #reported = '[]';
@@ -35,10 +31,7 @@ export class KeeperFollowUp {
     this.#parts = parts;
   }
 
-  /**
-   * Posts queued sealed boxes to the keepers' mailboxes, starts any pending erasure of taken-back messages at the
-   * keepers, and tells the app if the list of keepers or their status has changed.
-   */
+  /** Posts queued boxes, starts due redactions, and reports changes of the keepers. */
   run(): void {
     const { sync, mail, poster, uploads, isFriend } = this.#parts;
     const ids = [...sync.keepers.keys()];
@@ -75,10 +68,8 @@ export class KeeperFollowUp {
   }
 
   /**
-   * The list of keepers that is reported to the app. A keeper's `hasAll` flag means that it has all of this device's
-   * data. The flag stays false while taken-back content is being erased at that keeper, and while this device has
-   * sealed boxes left to upload to it. Those boxes matter after a key rotation: they carry the new secret, without
-   * which members cannot find the group's new store at the keeper.
+   * The keepers as the app sees them. `hasAll` stays false during a redaction, and while sealed boxes are due: without
+   * the new secret, members cannot find the new store.
    */
   get keepers(): readonly Keeper[] {
     const { sync, poster, uploads } = this.#parts;

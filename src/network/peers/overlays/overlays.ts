@@ -51,10 +51,7 @@ export interface OverlaysPort {
   readonly overlay?: OverlayChoice | undefined;
   readonly addresses: AddressManager;
   readonly links: AnyLinks;
-  /**
-   * The peers that have a link to this node, and that it reached by dialling an address which was explicitly given to
-   * it, such as that of a bootstrap node.
-   */
+  /** Linked peers at addresses that the user named, such as bootstrap nodes. */
   hosts(): readonly PeerId[];
   /** A topic no longer needs the link to the peer. */
   released(peer: PeerId): void;
@@ -70,23 +67,14 @@ export interface OverlaysPort {
 
 /** The window of the per-peer rate limit on overlay messages. */
 const WINDOW_MS = 10_000;
-/**
- * The most topic names to remember for one link, from requests that were declined because the topic was not open here
- * (our choice). A node is not expected to run more topics than this.
- */
+/** The most declined topic names to remember for one link (our choice: more than anybody runs topics). */
 const MAX_DECLINED = 256;
-/**
- * The rate limit on a peer's overlay messages grows with the number of topics that are open on this node: each time
- * this many are added, it rises by `limits.maxOverlayMessages` (our choice).
- */
+/** The rate limit grows by `maxOverlayMessages` for each this many topics (our choice). */
 const TOPICS_PER_BUDGET = 100;
 /** A peer that exceeds the rate limit on overlay messages by this factor is disconnected (our choice). */
 const DISCONNECT_FACTOR = 10;
 
-/**
- * The name under which this node's agents can subscribe to the HyParView overlays, as if to another agent. Subscribing
- * joins the overlay of the agent's topic, and the subscription then reports each neighbour that comes or goes.
- */
+/** The name under which agents watch the overlays. */
 export const OVERLAY = 'overlay';
 const EFFECT = 'overlay-effect';
 
@@ -104,10 +92,7 @@ export class Overlays implements LocalSource {
   readonly #running = new Map<string, RunningOverlay>();
   readonly #rendezvous: Rendezvous;
   readonly #timers: SharedTimers;
-  /**
-   * For each linked peer, the blinded names of the topics that it asked to join while they were not open here. If such
-   * a topic opens, this node asks that peer in turn.
-   */
+  /** For each linked peer, its names for the topics that it asked to join and that were not open here. */
   readonly #declined = new Map<PeerId, Set<string>>();
   /** Each linked peer's message count in its current rate-limit window. */
   readonly #counts = new Map<PeerId, { sinceMs: number; count: number }>();
@@ -127,18 +112,12 @@ export class Overlays implements LocalSource {
     this.#timers = new SharedTimers(port.clock, port.random);
   }
 
-  /**
-   * Loads the HyParView code on demand. Peers that ask to join a topic meanwhile are declined. Once this node has
-   * joined that topic, it asks those peers to become its neighbours.
-   */
+  /** Loads HyParView on demand. Peers who ask for a topic meanwhile are declined, and asked once this node joins it. */
   async load(): Promise<void> {
     this.#TopicOverlay ??= (await loadOverlay()).TopicOverlay;
   }
 
-  /**
-   * Starts loading the HyParView code early, so that a browser downloads it in parallel with the code for groups. A
-   * failure is ignored here, and reported by the caller that later awaits {@link load}.
-   */
+  /** Starts {@link load} in parallel with other downloads. The caller that needs the code reports a failure. */
   preload(): void {
     this.load().catch(() => undefined);
   }
@@ -173,10 +152,8 @@ export class Overlays implements LocalSource {
   }
 
   /**
-   * Handles a local agent's subscription to the path `/member/<topic>` or `/leaf/<topic>`. While the subscription
-   * lasts, the node is in that topic's HyParView overlay, as a full member or as a leaf respectively. `withGossip`
-   * joins overlays in this way. The agent gets a fact whenever a neighbour comes or goes. A browser loads the HyParView
-   * code on demand, so there the subscription is accepted only once that code has loaded, and is refused if loading
+   * Joins the overlay of an agent's topic while the agent watches `/member/<name>` or `/leaf/<name>`. It gets each
+   * change as a fact. `withGossip` uses it. In a page, the answer waits for {@link load}, and is a refusal if that
    * fails.
    */
   watch(path: string, watcher: LocalWatcher): () => void {
@@ -205,10 +182,7 @@ export class Overlays implements LocalSource {
     return Array.from(this.#running, ([topic, { overlay }]) => ({ topic, isAlone: overlay.isAlone }));
   }
 
-  /**
-   * Asks a peer that seems to be a member of a topic to become a neighbour in its overlay, and dials it if needed.
-   * @param topic the topic's name on the wire
-   */
+  /** Joins or probes a topic through a linked peer that seems to be a member. @param topic its name on the wire */
   memberAt(topic: string, peer: PeerId): void {
     this.#running.get(topic)?.overlay.hostUp(peer);
   }
@@ -241,8 +215,7 @@ export class Overlays implements LocalSource {
   }
 
   /**
-   * Counts a message against the peer's rate limit on overlay and other control messages. Disconnects a peer that is
-   * far above the limit.
+   * Counts a message against the peer's rate limit. Disconnects a peer that is far above the limit.
    * @param bytes the size of a message that may be longer than an overlay message, and then counts as several
    * @returns whether to process the message
    */
@@ -259,10 +232,7 @@ export class Overlays implements LocalSource {
     return false;
   }
 
-  /**
-   * Handles an overlay message from a peer. Never throws.
-   * @param name the blinded topic name that the peer sent
-   */
+  /** Handles an overlay message. Never throws. @param name the peer's name for the topic */
   received(peer: PeerId, name: string, payload: Uint8Array): void {
     if (!this.admits(peer)) return;
     if (name === NO_TOPIC) return this.#onStrangers(peer, decodeStrangers(payload));
@@ -279,18 +249,13 @@ export class Overlays implements LocalSource {
     if (message !== undefined) running.overlay.received(peer, message);
   }
 
-  /**
-   * Tells all overlays and the rendezvous of a new link. Called after the pals agent has sent the friend graph's
-   * `hello` on that link.
-   */
+  /** A link is up, and the pals agent has sent its hello on it. */
   linkUp(peer: PeerId): void {
     for (const { overlay } of this.#running.values()) overlay.linkUp(peer);
     this.#rendezvous.linkUp();
   }
 
-  /**
-   * Handles a new link to a bootstrap node: asks that node to become a neighbour in the overlay of every running topic.
-   */
+  /** There is a link to a bootstrap node. */
   hostUp(peer: PeerId): void {
     for (const { overlay } of this.#running.values()) overlay.hostUp(peer);
   }
@@ -303,9 +268,8 @@ export class Overlays implements LocalSource {
   }
 
   recordChanged(record: Uint8Array): void {
-    // A node without an address joins overlays as a leaf, and is promoted here once it has one. Leaves cannot be each
-    // other's neighbours, so nodes must not stay leaves only because they joined before they listened. That happens at
-    // the start of a node whose user has several devices, which opens its groups first.
+    // A leaf becomes a member once it has an address: a node with several devices opens its groups before it listens,
+    // and two leaves would never become neighbours.
     const isDialable = this.#port.addresses.own.length > 0;
     for (const { overlay, wantedRole } of this.#running.values())
       overlay.recordChanged(record, isDialable && wantedRole === 'member');
@@ -313,9 +277,8 @@ export class Overlays implements LocalSource {
   }
 
   /**
-   * Declines a peer's request to join a topic that is not open here, so that the peer need not wait for a timeout. The
-   * reply echoes the hashed (blinded) topic name from the request. If the topic opens here while the link lasts, this
-   * node asks that peer to become its neighbour.
+   * Declines a request for an unknown topic at once, so that the peer need not wait. The reply echoes the peer's name
+   * for the topic. If the topic opens here while the link lasts, this node asks the peer in turn.
    */
   #decline(peer: PeerId, name: string, { type, ...message }: WireOverlayMessage): void {
     const generation = 'generation' in message ? message.generation : 0;
