@@ -4,6 +4,7 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, expect, test } from '@jest/globals';
+import { filter, firstValueFrom } from 'rxjs';
 import { CallsAwaitingAdmission } from '../../../../src/groups/api/calls-awaiting-admission.ts';
 import { idOf } from '../../../../src/groups/messages/message-log.ts';
 import { createNode, MemoryNetwork } from '../../../../src/index.ts';
@@ -187,6 +188,8 @@ test('an author edits and takes back messages beyond `latest`, and takes back pr
   await shows(hers, ...texts, 'his');
   const [pruned, stored, typo, , ofBob] = hers.history.map(({ id }) => id) as [string, string, string, string, string];
   await hers.send('latest');
+  // Retention evicts only a message that Bob has confirmed.
+  await firstValueFrom(hers.history$.pipe(filter(([first]) => first?.reached?.length === 1)));
   await ann.close();
   ann = await devices.start('ann');
   hers = await ann.group('trip', { latest: 1 });
