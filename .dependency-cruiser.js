@@ -1,4 +1,4 @@
-// Enforces the two tables under "Layers" in ARCHITECTURE.md, and forbids import cycles.
+// Enforces the three tables under "Layers" in ARCHITECTURE.md, and forbids import cycles.
 import { readFileSync } from 'node:fs';
 
 const text = readFileSync(new URL('ARCHITECTURE.md', import.meta.url), 'utf8');
@@ -9,9 +9,15 @@ const modules = Array.from(text.matchAll(/^\| `src\/([\w/-]+)` \|[^|]*\|([^|]*)\
   module,
   Array.from(imports.matchAll(/`([\w/-]+)`/g), ([, folder]) => folder),
 ]);
-if (layers.length === 0 || modules.length === 0) throw new Error('ARCHITECTURE.md lacks a table under "Layers".');
+/** The folders and files of `src/groups`, by tier, from the top down. */
+const tiers = Array.from(text.matchAll(/^\| \d\. [^|]*\|([^|]*)\|$/gm), ([, parts]) =>
+  Array.from(parts.matchAll(/`([\w.-]+)`/g), ([, part]) => part),
+);
+if ([layers, modules, tiers].some((table) => table.length === 0))
+  throw new Error('ARCHITECTURE.md lacks a table under "Layers".');
 
 const within = (folders) => `^src/(${folders.join('|')})/`;
+const inGroups = (parts) => `^src/groups/(${parts.join('|')})(/|$)`;
 const importsOnly = (name, folder, allowed) => ({
   name,
   severity: 'error',
@@ -31,6 +37,18 @@ export default {
     },
     ...layers.map((layer, at) => importsOnly(`upward-from-${layer}`, layer, layers.slice(at))),
     ...modules.map(([module, imports]) => importsOnly(`not-for-${module}`, module, [module, 'base', ...imports])),
+    {
+      name: 'outside-the-tiers',
+      severity: 'error',
+      from: { path: '^src/groups/', pathNot: inGroups(tiers.flat()) },
+      to: {},
+    },
+    ...tiers.map((tier, at) => ({
+      name: `upward-from-tier-${tiers.length - at}`,
+      severity: 'error',
+      from: { path: inGroups(tier) },
+      to: { path: '^src/groups/', pathNot: inGroups(tiers.slice(at).flat()) },
+    })),
   ],
   options: {
     tsPreCompilationDeps: true,

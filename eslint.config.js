@@ -36,6 +36,7 @@ export default tseslint.config(
       'max-lines-per-function': ['error', { max: 80, skipComments: true, skipBlankLines: true }],
       complexity: ['error', 20],
       eqeqeq: 'error',
+      'no-duplicate-imports': 'error',
       'no-console': 'error',
     },
   },

@@ -3,10 +3,8 @@ import { HearsayError } from '../src/base/errors.ts';
 import { startNode } from '../src/node/node.ts';
 import { withGossip } from '../src/wrapper/with-gossip.ts';
 import { serveCommands, say } from './commands.ts';
-import { GroupNumbers } from './group-numbers.ts';
-import type { Numbered } from './group-numbers.ts';
-import { APPS, marks, numbersAgent, OFFERS } from './numbers.ts';
-import type { NodeState } from './numbers.ts';
+import { GroupNumbers, type Numbered } from './group-numbers.ts';
+import { APPS, marks, numbersAgent, OFFERS, type NodeState } from './numbers.ts';
 
 /**
  * `let-in` invites to the group, and `join` accepts. `publish` replaces the count of numbers still to publish. `stop`

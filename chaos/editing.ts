@@ -4,11 +4,9 @@
  */
 import type * as Y from 'yjs';
 import type { Group } from '../src/groups/group-types.ts';
-import { seededRandom } from '../src/base/random.ts';
-import type { Random } from '../src/base/random.ts';
+import { seededRandom, type Random } from '../src/base/random.ts';
 import { openDoc, whenSaved } from '../src/integrations/yjs/index.ts';
-import { check, NAMES } from './edits.ts';
-import type { Check, Note } from './edits.ts';
+import { check, NAMES, type Check, type Note } from './edits.ts';
 
 /** Between two edits, at most. Some come in one turn. */
 const MAX_PAUSE_MS = 8;

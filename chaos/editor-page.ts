@@ -1,8 +1,7 @@
 /** The page of an editor of documents. Its notes are in `localStorage`, which is no part of the node's database. */
 import { createNode } from '../src/node/create-node.ts';
 import { Editing } from './editing.ts';
-import { linesOf, notesIn } from './edits.ts';
-import type { Check } from './edits.ts';
+import { linesOf, notesIn, type Check } from './edits.ts';
 
 interface OpenDatabase {
   close(): void;

@@ -1,7 +1,6 @@
 /** Stands before a node, as the proxy of a hosting company does: hands on what both sides send, late or not at all. */
 import { once } from 'node:events';
-import { connect, createServer } from 'node:net';
-import type { AddressInfo, Server, Socket } from 'node:net';
+import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 
 export interface GatewayOptions {
   /** How long bytes take, in each direction. @defaultValue 0 */

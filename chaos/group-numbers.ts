@@ -4,8 +4,7 @@
  */
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import type { Group } from '../src/groups/group-types.ts';
-import { hear } from './numbers.ts';
-import type { Heard, NodeState } from './numbers.ts';
+import { hear, type Heard, type NodeState } from './numbers.ts';
 
 export interface Numbered {
   readonly from: number;

@@ -8,8 +8,7 @@ import { join } from 'node:path';
 import { createNode, wsTransport } from '../src/index.ts';
 import { findChromium, openBrowser } from '../test/browser/chromium.ts';
 import { serve } from '../test/browser/web-server.ts';
-import { noteVisits } from './hidden-page.ts';
-import type { friend as inPage, Visits } from './hidden-page.ts';
+import { noteVisits, type friend as inPage, type Visits } from './hidden-page.ts';
 import { after } from './verdict.ts';
 
 export interface HiddenVerdict {

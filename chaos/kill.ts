@@ -6,13 +6,11 @@
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { seededRandom } from '../src/base/random.ts';
-import type { Random } from '../src/base/random.ts';
+import { seededRandom, type Random } from '../src/base/random.ts';
 import type { Verb } from './child.ts';
 import { NodeProcess } from './node-process.ts';
 import type { NodeState } from './numbers.ts';
-import { after, settled, verdictOf } from './verdict.ts';
-import type { Groups, RunOptions, Verdict } from './verdict.ts';
+import { after, settled, verdictOf, type Groups, type RunOptions, type Verdict } from './verdict.ts';
 
 const NODES = 4;
 /**

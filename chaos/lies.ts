@@ -15,8 +15,7 @@ import { seededRandom } from '../src/base/random.ts';
 import type { AnyLevel } from '../src/store/database/abstract-level-operations.ts';
 import { createIdentity } from '../src/transport/identity.ts';
 import { MemoryNetwork } from '../src/transport/memory-transport.ts';
-import { lyingKeeper } from './lying-keeper.ts';
-import type { Conduct, Lie } from './lying-keeper.ts';
+import { lyingKeeper, type Conduct, type Lie } from './lying-keeper.ts';
 
 export interface LiesOptions {
   /** Number of visits during which the keeper lies at random. */

@@ -1,8 +1,6 @@
 /** The agent of a friend who claims to be a keeper, and misbehaves at random. */
-import { fact, refuse } from '../src/base/agent.ts';
-import type { Agent, Effect, FactEffect } from '../src/base/agent.ts';
-import { keeperAgent } from '../src/groups/keepers/server/keeper-agent.ts';
-import type { KeeperDisk } from '../src/groups/keepers/server/keeper-agent.ts';
+import { fact, refuse, type Agent, type Effect, type FactEffect } from '../src/base/agent.ts';
+import { keeperAgent, type KeeperDisk } from '../src/groups/keepers/server/keeper-agent.ts';
 import type { KeeperWrite } from '../src/groups/keepers/server/keeper-stores.ts';
 import type { Random } from '../src/base/random.ts';
 import { after } from './verdict.ts';

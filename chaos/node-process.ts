@@ -1,6 +1,5 @@
 /** Starts a node as a process and sends it commands. The node's side is commands.ts. */
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import type { Command, Output } from './commands.ts';

@@ -7,8 +7,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { FriendOptions, Seen, Verb } from './friend.ts';
-import { startGateway } from './gateway.ts';
-import type { Gateway, GatewayOptions } from './gateway.ts';
+import { startGateway, type Gateway, type GatewayOptions } from './gateway.ts';
 import { NodeProcess } from './node-process.ts';
 import { after } from './verdict.ts';
 

@@ -1,6 +1,5 @@
 /** Options and verdicts of the runs `kill` and `links`. */
-import { faultsOf, isSettled } from './numbers.ts';
-import type { NodeState } from './numbers.ts';
+import { faultsOf, isSettled, type NodeState } from './numbers.ts';
 
 export interface RunOptions {
   /** Number of kills or faults. */

@@ -4,8 +4,7 @@
  */
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
-import { wsTransport } from 'hearsay';
-import type { Group, HearsayNode, NodeOptions, WsTransportOptions } from 'hearsay';
+import { wsTransport, type Group, type HearsayNode, type NodeOptions, type WsTransportOptions } from 'hearsay';
 
 const HTML = `<!doctype html>
 <meta charset="utf-8">

@@ -14,10 +14,10 @@ const ELSEWHERE = {
     'The data of one message, in CBOR': 'base/limits.ts HARD_MAX_PAYLOAD_BYTES',
     'One ephemeral message, with its signature and encryption, by default (`maxPayloadBytes`)':
       'base/limits.ts DEFAULT_LIMITS.maxPayloadBytes',
-    'Overhead of a status of `show`, within that size': 'groups/presence/own-presence-state.ts HEARTBEAT_BYTES',
+    'Overhead of a status of `show`, within that size': 'groups/presence/own-status.ts HEARTBEAT_BYTES',
     'Ephemeral messages of one device in a burst, including heartbeats and live changes of documents':
-      'groups/presence/ephemeral-message-rate-limiter.ts BURST',
-    'Ephemeral messages a second, after that': 'groups/presence/ephemeral-message-rate-limiter.ts PER_SECOND',
+      'groups/presence/ephemeral-limiter.ts BURST',
+    'Ephemeral messages a second, after that': 'groups/presence/ephemeral-limiter.ts PER_SECOND',
     'Take-backs that members remember after the history has evicted them':
       'groups/messages/tombstones.ts MAX_TOMBSTONES',
     'Headers without content that wait in RAM for their take-back': 'groups/messages/erasure/eraser.ts MAX_BLANKS',
@@ -32,10 +32,10 @@ const ELSEWHERE = {
     'Requests for the last messages of a device that has left, in one run of the group':
       'groups/membership/non-member-sync-gate.ts MAX_LATE_REQUESTS',
     'Unused backups of one device that `me.revoke` can end in every group': 'groups/devices/revocation.ts MAX_DETAILED',
-    'Wait of `leave` for copies of files and documents': 'groups/lifecycle/handoff-before-leaving.ts HANDOFF_MS',
-    'The same wait, while no transfer is under way': 'groups/lifecycle/handoff-before-leaving.ts IDLE_MS',
-    'Your latest files for which `leave` waits': 'groups/lifecycle/handoff-before-leaving.ts MAX_FILES',
-    'Devices that `leave` asks for those files': 'groups/lifecycle/handoff-before-leaving.ts MAX_PROBED',
+    'Wait of `leave` for copies of files and documents': 'groups/api/leave/handoff.ts HANDOFF_MS',
+    'The same wait, while no transfer is under way': 'groups/api/leave/handoff.ts IDLE_MS',
+    'Your latest files for which `leave` waits': 'groups/api/leave/handoff.ts MAX_FILES',
+    'Devices that `leave` asks for those files': 'groups/api/leave/handoff.ts MAX_PROBED',
     'One value in a document. A larger one stays on its device.':
       'integrations/yjs/document-replica.ts MAX_VALUE_BYTES',
     'One difference of a `Replica`': 'groups/sync/anti-entropy.ts MAX_DELTA_BYTES',
@@ -43,24 +43,18 @@ const ELSEWHERE = {
   'Groups with roles': {
     'Devices and unused link keys': 'groups/membership/v3/v3-roster.ts MAX_OPEN',
     'Admissions on record, including ended ones, up to which a node admits more':
-      'groups/membership/v3/members-from-statements.ts MAX_GRANTS / 2',
-    'Admissions on record that members count': 'groups/membership/v3/members-from-statements.ts MAX_GRANTS',
-    'Admissions of other people that one device has on record':
-      'groups/membership/v3/per-person-statement-validity.ts QUOTAS.add',
-    'Own devices and backups that one device admits':
-      'groups/membership/v3/per-person-statement-validity.ts QUOTAS.claim / 2',
+      'groups/membership/v3/v3-state.ts MAX_GRANTS / 2',
+    'Admissions on record that members count': 'groups/membership/v3/v3-state.ts MAX_GRANTS',
+    'Admissions of other people that one device has on record': 'groups/membership/v3/standing.ts QUOTAS.add',
+    'Own devices and backups that one device admits': 'groups/membership/v3/standing.ts QUOTAS.claim / 2',
     'Devices and backups of one person on record, up to which a node links more':
-      'groups/membership/v3/members-from-statements.ts MAX_CLAIMS / 2',
-    'Devices and backups of one person on record that members count':
-      'groups/membership/v3/members-from-statements.ts MAX_CLAIMS',
-    'Removals that one device has on record. Leaving needs none.':
-      'groups/membership/v3/per-person-statement-validity.ts QUOTAS.remove',
-    'Demotions to reader that one device has on record':
-      'groups/membership/v3/per-person-statement-validity.ts QUOTAS.restrict',
-    'Promotions from reader that one device has on record':
-      'groups/membership/v3/per-person-statement-validity.ts QUOTAS.release',
-    'Void messages of all readers': 'groups/roles/void-entry-quota.ts MAX_VOID_MESSAGES',
-    'Bytes of void messages, and of void app entries, each': 'groups/roles/void-entry-quota.ts MAX_VOID_BYTES',
+      'groups/membership/v3/v3-state.ts MAX_CLAIMS / 2',
+    'Devices and backups of one person on record that members count': 'groups/membership/v3/v3-state.ts MAX_CLAIMS',
+    'Removals that one device has on record. Leaving needs none.': 'groups/membership/v3/standing.ts QUOTAS.remove',
+    'Demotions to reader that one device has on record': 'groups/membership/v3/standing.ts QUOTAS.restrict',
+    'Promotions from reader that one device has on record': 'groups/membership/v3/standing.ts QUOTAS.release',
+    'Void messages of all readers': 'groups/roles/void-quota.ts MAX_VOID_MESSAGES',
+    'Bytes of void messages, and of void app entries, each': 'groups/roles/void-quota.ts MAX_VOID_BYTES',
     'Former members of one inviter whose messages stay, at least':
       'groups/membership/v3/garbage-collection.ts MAX_FORMER_AUTHORS',
     'Former members of one inviter whose messages stay, at least, from 1,024 admissions on':
@@ -68,24 +62,23 @@ const ELSEWHERE = {
   },
   'Groups without roles': {
     Devices: 'groups/membership/v1/v1-roster.ts MAX_DEVICES',
-    'Admissions, including those of departed devices': 'groups/membership/v2/members-from-statements.ts MAX_GRANTS',
+    'Admissions, including those of departed devices': 'groups/membership/v2/evaluate-v2.ts MAX_GRANTS',
     'Devices that one person has let in and that are still members': 'groups/membership/v1/v1-roster.ts MAX_ADMITTED',
     'Invites, and removals, that one device can ever sign. The last removal is for leaving.':
       'groups/membership/statement-types.ts MAX_PER_GRANT',
   },
   'Apps in a group': {
-    'Share of `maxLogBytes` up to which the apps of a device write':
-      'groups/messages/app-entry-quota-and-fetching.ts WRITE_SHARE',
+    'Share of `maxLogBytes` up to which the apps of a device write': 'groups/messages/app-entry-manager.ts WRITE_SHARE',
     'Share of `maxLogBytes` up to which it stores the app messages of others':
-      'groups/messages/app-entry-quota-and-fetching.ts STORE_SHARE',
+      'groups/messages/app-entry-manager.ts STORE_SHARE',
     'Share of the quota for writing at which apps get `nearly-full`':
-      'node/in-group/app-log-completeness-and-quota.ts NEARLY_FULL_SHARE',
+      'node/in-group/app-log-status.ts NEARLY_FULL_SHARE',
     "Overhead of an app's data, within the size of one message":
       'node/in-group/app-message-codec.ts ENTRY_OVERHEAD_BYTES',
     'Content of revoked messages that a device retains for agents':
-      'groups/messages/app-entry-quota-and-fetching.ts MAX_REVOKED_BYTES',
+      'groups/messages/app-entry-manager.ts MAX_REVOKED_BYTES',
     "Gaps in one author's app messages that a device tracks": 'groups/messages/app-entry-log.ts MAX_HOLES',
-    'Gaps in one request': 'groups/messages/app-entry-quota-and-fetching.ts MAX_ASKED',
+    'Gaps in one request': 'groups/messages/app-entry-manager.ts MAX_ASKED',
   },
   'Names and data': {
     'The name of a person, a group, a topic, an agent, a mark or a label': 'marks/name-validation.ts MAX_NAME_BYTES',
@@ -111,12 +104,12 @@ const ELSEWHERE = {
   },
   Files: {
     'One file': 'groups/files/attachment.ts MAX_FILE_BYTES',
-    'Largest file that loads by itself, by default': 'groups/files/group-files-lazy-import.ts LOADED_BYTES',
+    'Largest file that loads by itself, by default': 'groups/files/lazy-group-files.ts LOADED_BYTES',
     'Files of one message that load by themselves': 'groups/files/attachment.ts MAX_IN_MESSAGE',
     'Characters of a file name': 'groups/files/attachment.ts MAX_NAME_CHARACTERS',
     'Size of a file name': 'groups/files/attachment.ts MAX_NAME_BYTES',
     'Members from which a file loads at once': 'groups/files/download-scheduler.ts MAX_SOURCES',
-    'Your files in one backup': 'groups/attachments/file-backup-and-restore.ts MAX_BACKUP_BYTES',
+    'Your files in one backup': 'groups/attachments/file-backup.ts MAX_BACKUP_BYTES',
     'The latest taken-back attachments of a group that `send` still refuses':
       'groups/attachments/file-garbage-collector.ts MAX_SPENT',
   },
@@ -137,10 +130,8 @@ const ELSEWHERE = {
     'Messages of one app in RAM': 'runtime/host/rumors/agent-rumors.ts MAX_BYTES',
     'Messages of one app that wait for the disk. A peer that sends more loses its link.':
       'runtime/exchange/rumor-log.ts MAX_UNWRITTEN_BYTES',
-    'Flow-control window: messages that a subscriber may leave unacknowledged':
-      'runtime/exchange/peer-cursor-and-windows.ts WINDOW',
-    'That window, including the messages that the subscriber requested':
-      'runtime/exchange/peer-cursor-and-windows.ts MAX_IN_FLIGHT',
+    'Flow-control window: messages that a subscriber may leave unacknowledged': 'runtime/exchange/peer.ts WINDOW',
+    'That window, including the messages that the subscriber requested': 'runtime/exchange/peer.ts MAX_IN_FLIGHT',
     'Offered messages that an app is missing. Past it, the peer that offered most loses its link.':
       'runtime/exchange/wanted-rumors.ts MAX_WANTED',
     'New messages from which an app writes a checkpoint when it starts or closes':
@@ -165,11 +156,10 @@ const ELSEWHERE = {
     'Chains in one store, one for each replica such as a document':
       'groups/keepers/server/keeper-agent.ts KEEPER_STORE_LIMITS.maxChains',
     'Time after which an unused store is deleted': 'groups/keepers/server/keeper-agent.ts KEEPER_STORE_LIMITS.unusedMs',
-    'The latest files of one person that keepers hold, for each group':
-      'groups/attachments/keeper-file-transfer.ts MAX_KEPT',
-    'Total size of those files, for each group': 'groups/attachments/keeper-file-transfer.ts KEPT_BYTES',
-    'Further files that `notKept` lists': 'groups/attachments/keeper-file-transfer.ts MAX_RECENT',
-    'Age up to which `notKept` lists them': 'groups/attachments/keeper-file-transfer.ts RECENT_MS',
+    'The latest files of one person that keepers hold, for each group': 'groups/attachments/keeper-files.ts MAX_KEPT',
+    'Total size of those files, for each group': 'groups/attachments/keeper-files.ts KEPT_BYTES',
+    'Further files that `notKept` lists': 'groups/attachments/keeper-files.ts MAX_RECENT',
+    'Age up to which `notKept` lists them': 'groups/attachments/keeper-files.ts RECENT_MS',
     'Sealed boxes that wait for one device': 'groups/keepers/server/keeper-agent.ts MAILBOX_LIMITS.maxWaiting',
     'Sealed boxes of one writer': 'groups/keepers/server/keeper-agent.ts MAILBOX_LIMITS.maxWritten',
     'One sealed box. Larger content is split.': 'groups/keepers/server/wire.ts MAX_MAILBOX_ITEM_BYTES',
@@ -192,9 +182,9 @@ const ELSEWHERE = {
     'Keepers for one group. A device uploads to no further one that lacks data of the group.':
       'groups/keepers/client/keeper-sync.ts MAX_KEEPERS',
     'Stores from before key rotations that a device still has to read':
-      'groups/keepers/client/earlier-stores/previous-epoch-store-keys.ts MAX_RETIRED',
+      'groups/keepers/client/earlier-stores/retired-stores.ts MAX_RETIRED',
     'Stores of earlier keys at one keeper from which a device can still read unopened documents':
-      'groups/keepers/client/earlier-stores/previous-epoch-store-keys.ts MAX_PINNED',
+      'groups/keepers/client/earlier-stores/retired-stores.ts MAX_PINNED',
     'Size of a document that is read from such a store':
       'groups/keepers/client/earlier-stores/pinned-chains.ts MAX_HELD_BYTES',
     'Keepers that are friends of other members only': 'groups/keepers/client/keeper-selection.ts MAX_ANNOUNCED',
@@ -205,14 +195,14 @@ const ELSEWHERE = {
     'Documents of other members that a device holds without opening them':
       'groups/keepers/server/keeper-agent.ts KEEPER_STORE_LIMITS.maxBytes',
     'Traffic for the redactions of one group at one keeper, in a burst':
-      'groups/keepers/redaction/uploaded-message-index.ts BURST_BYTES',
-    'Traffic for redactions an hour, after that': 'groups/keepers/redaction/uploaded-message-index.ts HOURLY_BYTES',
+      'groups/keepers/redaction/uploads.ts BURST_BYTES',
+    'Traffic for redactions an hour, after that': 'groups/keepers/redaction/uploads.ts HOURLY_BYTES',
     'Spans of its uploads that a device can redact. Past it, it forgets the oldest.':
-      'groups/keepers/redaction/uploaded-message-index.ts MAX_SPANS',
-    'Items in one such span': 'groups/keepers/redaction/uploaded-message-index.ts SPAN_ITEMS',
+      'groups/keepers/redaction/uploads.ts MAX_SPANS',
+    'Items in one such span': 'groups/keepers/redaction/uploads.ts SPAN_ITEMS',
     'Time after an upload for which a device dials an unused keeper to redact it':
-      'groups/keepers/redaction/uploaded-message-index.ts DIAL_MS',
-    'Wait of `leave` for redactions': 'groups/membership/remove-and-leave-operations.ts REDACTION_MS',
+      'groups/keepers/redaction/uploads.ts DIAL_MS',
+    'Wait of `leave` for redactions': 'groups/api/leave/remove-and-leave-operations.ts REDACTION_MS',
   },
   'Node, command and page': {
     'Difference between the clocks of two nodes that a handshake always accepts':
@@ -220,9 +210,9 @@ const ELSEWHERE = {
     'Sockets at one listening address, by default': 'transport/ws/ws.ts DEFAULT_MAX_SOCKETS',
     'Time slice of one peer when many keep the node busy. Strangers share one.':
       'transport/links/read-scheduler.ts TURN_MS',
-    'Delay before a [purge](storage.md#erased-content)': 'store/purge/deleted-data-eraser.ts PURGE_DELAY_MS',
-    'Purges in a burst': 'store/purge/deleted-data-eraser.ts PURGE_BURST',
-    'Time between two purges, after that': 'store/purge/deleted-data-eraser.ts PURGE_INTERVAL_MS',
+    'Delay before a [purge](storage.md#erased-content)': 'store/purge/purger.ts PURGE_DELAY_MS',
+    'Purges in a burst': 'store/purge/purger.ts PURGE_BURST',
+    'Time between two purges, after that': 'store/purge/purger.ts PURGE_INTERVAL_MS',
     'Commands that are connected to a node at once': 'node/control/server.ts MAX_CONNECTIONS',
     'One request of a command': 'node/control/control-channel.ts MAX_REQUEST_BYTES',
     'Characters of a line on standard input': 'tools/cli/input-text-decoding.ts MAX_LINE_CHARACTERS',
@@ -234,7 +224,7 @@ const ELSEWHERE = {
     'Characters of a message that you write in the page': 'tools/web/command-schema.ts MAX_TEXT',
     'Files of a message that you write in the page': 'tools/web/command-schema.ts MAX_FILES',
     'The latest messages of a group that the page shows': 'tools/web/group-observer.ts MAX_STORED',
-    'Characters of one message that the page shows': 'tools/web/render-payload-as-text.ts MAX_SHOWN',
+    'Characters of one message that the page shows': 'tools/web/text-of.ts MAX_SHOWN',
     'Files of one message that the page shows': 'tools/web/group-observer.ts MAX_FILES',
     'Browsers that show the page at once': 'tools/web/server/page-server.ts MAX_PAGES',
     'Data that one of those browsers may leave unread': 'tools/web/server/page-server.ts MAX_UNREAD_BYTES',

@@ -14,7 +14,7 @@ const NODE = 'src/node/node.ts';
 const GROUPS = 'src/groups/group-chunk.ts';
 /** Small files that `withGossip` and groups both need. In the core's chunk they cost less than in one each. */
 export const WITH_NODE = [
-  'src/base/util/earliest-deadline-timer.ts',
+  'src/base/util/alarm.ts',
   'src/runtime/exchange/rumor-frame-format.ts',
   'src/marks/rumor-format.ts',
   'src/marks/strip-undeclared-fields.ts',

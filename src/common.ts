@@ -69,16 +69,16 @@ export type {
   ObjectApp,
   PublishedRumor,
   StateApp,
-} from './node/app-handle.ts';
+} from './node/running-app.ts';
 export type { Clock } from './base/clock.ts';
 export type { Greeted, NearbyPerson } from './network/nearby/nearby-types.ts';
 export type { LogFields, Logger } from './node/logger.ts';
 export type { Reach } from './network/peers/addresses/own-node-reachability.ts';
-export type { NodeEvent } from './network/peers/diagnostic-events-for-apps.ts';
+export type { NodeEvent } from './network/peers/node-events.ts';
 export type { LevelDatabase, OverlayOptions } from './node/options.ts';
 export type { NodeReach } from './node/offline-delivery-status.ts';
 export type { AppStatus, OnlineStatus, StatusSource } from './node/status/status-stream.ts';
-export type { SeenHandle } from './node/seen-set-migration-api.ts';
+export type { SeenHandle } from './node/seen-handle.ts';
 export type { DownReason } from './network/hyparview/messages.ts';
 export type { PalsEvent } from './pals/core/types.ts';
 export type { Friend, PalsHandle } from './pals/pals-handle.ts';

@@ -30,11 +30,11 @@ const { Host } = /** @type {typeof import('../../src/runtime/host/host.ts')} */ 
 const { decodeMessage, encodeMessage } = /** @type {typeof import('../../src/network/peers/wire/messages.ts')} */ (
   await built('network/peers/wire/messages')
 );
-const { MessageRouter } = /** @type {typeof import('../../src/network/peers/wire/router.ts')} */ (
-  await built('network/peers/wire/router')
+const { MessageRouter } = /** @type {typeof import('../../src/network/peers/wire/message-router.ts')} */ (
+  await built('network/peers/wire/message-router')
 );
-const { TopicNames } = /** @type {typeof import('../../src/network/peers/wire/blinded-topic-names.ts')} */ (
-  await built('network/peers/wire/blinded-topic-names')
+const { TopicNames } = /** @type {typeof import('../../src/network/peers/wire/topic-names.ts')} */ (
+  await built('network/peers/wire/topic-names')
 );
 const { seededRandom } = /** @type {typeof import('../../src/base/random.ts')} */ (await built('base/random'));
 const { openStore } = /** @type {typeof import('../../src/store/open-store.ts')} */ (await built('store/open-store'));

@@ -8,11 +8,9 @@ import { identify } from '@libp2p/identify';
 import { noise } from '@libp2p/noise';
 import { tcp } from '@libp2p/tcp';
 import { yamux } from '@libp2p/yamux';
-import { createNode } from 'hearsay';
-import type { HearsayNode } from 'hearsay';
+import { createNode, type HearsayNode } from 'hearsay';
 import { libp2pTransport } from 'hearsay/libp2p';
-import { createLibp2p } from 'libp2p';
-import type { Libp2p } from 'libp2p';
+import { createLibp2p, type Libp2p } from 'libp2p';
 import { firstValueFrom } from 'rxjs';
 import { inScratchDir } from '../scratch-dir.ts';
 

@@ -7,8 +7,7 @@ import process from 'node:process';
 import { fileURLToPath } from 'node:url';
 import { inScratchDir } from '../scratch-dir.ts';
 import { Friend } from './friends.ts';
-import { verdict } from './verdict.ts';
-import type { Row } from './verdict.ts';
+import { verdict, type Row } from './verdict.ts';
 
 const NAMES = ['ann', 'bob', 'cat', 'dan', 'eve'] as const;
 type Name = (typeof NAMES)[number];

@@ -1,7 +1,6 @@
 /** The process of one friend. It runs the rumors app, takes requests from the demo, and reports what happens. */
 import process from 'node:process';
-import { createNode, peerId, withGossip } from 'hearsay';
-import type { Agent } from 'hearsay';
+import { createNode, peerId, withGossip, type Agent } from 'hearsay';
 import { marks, rumors } from '../rumors/rumors.ts';
 import type { Report, Request } from './friends.ts';
 

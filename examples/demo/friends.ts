@@ -1,6 +1,5 @@
 /** The demo's handle on the process of a friend. */
-import { fork } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 
 export interface Request {

@@ -8,8 +8,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { createInterface } from 'node:readline';
 import { createNode } from 'hearsay';
-import { faces } from './face.ts';
-import type { Face } from './face.ts';
+import { faces, type Face } from './face.ts';
 
 export async function main(
   print: (line: string) => void,

@@ -3,8 +3,7 @@
  * app gets only the new one. Then Bob moves his seen-set to another machine, where the same is true.
  */
 import { join } from 'node:path';
-import { createNode, defineMarks, save, withGossip } from 'hearsay';
-import type { Agent, Bowl, Effect, SeenEntry } from 'hearsay';
+import { createNode, defineMarks, save, withGossip, type Agent, type Bowl, type Effect, type SeenEntry } from 'hearsay';
 import { filter, firstValueFrom, from, lastValueFrom, toArray } from 'rxjs';
 import * as z from 'zod';
 import { inScratchDir } from '../scratch-dir.ts';

@@ -5,10 +5,8 @@
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { parseArgs } from 'node:util';
-import { createNode, HearsayError, withGossip } from 'hearsay';
-import type { App, HearsayNode } from 'hearsay';
-import { marks, rumors } from './rumors.ts';
-import type { Rumor } from './rumors.ts';
+import { createNode, HearsayError, withGossip, type App, type HearsayNode } from 'hearsay';
+import { marks, rumors, type Rumor } from './rumors.ts';
 
 const HELP = `Type a line to spread it, or:
   /invite         print an invite for one friend

@@ -1,6 +1,5 @@
 /** Short anonymous texts that travel from pal to pal, as in Urbit's %rumors. */
-import { defineMarks, refuse, save } from 'hearsay';
-import type { Agent, Bowl, Effect } from 'hearsay';
+import { defineMarks, refuse, save, type Agent, type Bowl, type Effect } from 'hearsay';
 import * as z from 'zod';
 
 /** A text, and when its author sent it, in ms since 1970. */

@@ -1,6 +1,5 @@
 /** A shopping list with a chat beside it, in Node and in a browser tab. */
-import { createNode } from 'hearsay';
-import type { NodeOptions } from 'hearsay';
+import { createNode, type NodeOptions } from 'hearsay';
 import { openDoc } from 'hearsay/yjs';
 
 export async function share(options: NodeOptions, link?: string) {

@@ -3,8 +3,7 @@
  * Zoe has added Ann as a pal, but Ann has not added Zoe.
  */
 import { join } from 'node:path';
-import { configure, createNode, defineMarks, save, withGossip } from 'hearsay';
-import type { Agent, GossipConfig } from 'hearsay';
+import { configure, createNode, defineMarks, save, withGossip, type Agent, type GossipConfig } from 'hearsay';
 import { filter, firstValueFrom } from 'rxjs';
 import * as z from 'zod';
 import { inScratchDir } from '../scratch-dir.ts';

@@ -1,7 +1,6 @@
 /** Adds gossip to two apps that stay as they are: an ordinary class, `Tips`, and then an agent, `notes`. */
 import { join } from 'node:path';
-import { createNode, withGossip } from 'hearsay';
-import type { HearsayNode, ObjectApp } from 'hearsay';
+import { createNode, withGossip, type HearsayNode, type ObjectApp } from 'hearsay';
 import { firstValueFrom } from 'rxjs';
 import * as z from 'zod';
 import { inScratchDir } from '../scratch-dir.ts';

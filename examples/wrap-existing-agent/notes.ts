@@ -1,6 +1,5 @@
 /** A list of notes. This app knows nothing about gossip. */
-import { fact, save } from 'hearsay';
-import type { Agent, Bowl } from 'hearsay';
+import { fact, save, type Agent, type Bowl } from 'hearsay';
 
 export interface Note {
   readonly by: string;

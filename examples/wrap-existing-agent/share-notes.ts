@@ -3,12 +3,10 @@
  * notes.
  */
 import { join } from 'node:path';
-import { createNode, defineMarks, withGossip } from 'hearsay';
-import type { Agent, App } from 'hearsay';
+import { createNode, defineMarks, withGossip, type Agent, type App } from 'hearsay';
 import { filter, firstValueFrom } from 'rxjs';
 import * as z from 'zod';
-import { notes } from './notes.ts';
-import type { Note } from './notes.ts';
+import { notes, type Note } from './notes.ts';
 
 const marks = defineMarks({ note: z.object({ by: z.string(), text: z.string() }) });
 

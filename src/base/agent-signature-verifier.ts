@@ -4,8 +4,7 @@
  */
 import { signedBytes } from './agent-ed25519-signatures.ts';
 import { primitives } from './crypto/index.ts';
-import { ID_BYTES, isPeerId, writeHex } from './ids.ts';
-import type { PeerId } from './ids.ts';
+import { ID_BYTES, isPeerId, writeHex, type PeerId } from './ids.ts';
 import { isBytes } from './util/is-bytes.ts';
 
 /**

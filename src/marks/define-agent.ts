@@ -1,11 +1,9 @@
 /** `defineAgent`: an agent that declares its pokes and peeks, so that both its handlers and its app are typed. */
-import { refuse } from '../base/agent.ts';
-import type { Agent, Bowl, Effects, Mark, MarkedData, Path } from '../base/agent.ts';
+import { refuse, type Agent, type Bowl, type Effects, type Mark, type MarkedData, type Path } from '../base/agent.ts';
 import { expectObject } from '../base/argument-checks.ts';
 import { expect, HearsayError } from '../base/errors.ts';
 import { isMark } from './name-validation.ts';
-import { isSchema, validate } from './schema-validation.ts';
-import type { InputOf, OutputOf, Schema } from './schema-validation.ts';
+import { isSchema, validate, type InputOf, type OutputOf, type Schema } from './schema-validation.ts';
 
 /** The schema of each poke's data, by mark. */
 export type PokeSchemas = Readonly<Record<Mark, Schema>>;

@@ -9,7 +9,7 @@ import { giveBack, lend } from '../base/util/buffer-pool.ts';
 import { HARD_MAX_PAYLOAD_BYTES } from '../base/limits.ts';
 import { toHalf } from './half-precision-float.ts';
 import { MAJOR, MAX_DEPTH, SIMPLE } from './payload-cbor-constants.ts';
-import { MAX_SHARED_BYTES, Slab } from '../base/util/slab-allocator.ts';
+import { MAX_SHARED_BYTES, Slab } from '../base/util/slab.ts';
 
 /** Size of the buffer that a writer reuses. Larger payloads are written into a pooled buffer. */
 const REUSED_BYTES = 32 * 1024;

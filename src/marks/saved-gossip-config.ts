@@ -1,7 +1,6 @@
 /** The saved form of the gossip config that a user chose, which both the wrapper and `node.me` read. Sans-I/O. */
 import type { PeerId } from '../base/ids.ts';
-import { nextVersion } from '../base/trust-settings-crdt.ts';
-import type { Permissiveness, Registers, RegisterVersion } from '../base/trust-settings-crdt.ts';
+import { nextVersion, type Permissiveness, type Registers, type RegisterVersion } from '../base/trust-settings-crdt.ts';
 import { CONFIG_PATH } from './reserved-paths.ts';
 
 /** The key under which the version vectors of the fields in {@link CONFIG_PATH} are saved. */

@@ -10,13 +10,11 @@
  */
 import { HearsayError } from '../base/errors.ts';
 import { HARD_MAX_PAYLOAD_BYTES } from '../base/limits.ts';
-import { compareOutputs } from './deep-equality-of-parsed-values.ts';
-import type { Comparison } from './deep-equality-of-parsed-values.ts';
+import { compareOutputs, type Comparison } from './compare-outputs.ts';
 import { oneLine } from './name-validation.ts';
 import { isPlain } from './payload-cbor-encoder.ts';
 import { MAX_DEPTH } from './payload-cbor-constants.ts';
-import { validate } from './schema-validation.ts';
-import type { Schema } from './schema-validation.ts';
+import { validate, type Schema } from './schema-validation.ts';
 
 /** The schema's output and the data to send, or why they are invalid. */
 export type CheckedToSend =

@@ -1,12 +1,10 @@
 /** The node of `hearsay/gossip`: the core alone. It has no groups, is no keeper, and takes each device for a person. */
-import { refuse } from '../base/agent.ts';
-import type { Agent } from '../base/agent.ts';
+import { refuse, type Agent } from '../base/agent.ts';
 import { HearsayError } from '../base/errors.ts';
 import { facadeOf } from '../base/util/public-api-facade.ts';
-import type { Answer } from './control/control-socket-node-interface.ts';
+import type { Answer } from './control/controlled-node.ts';
 import type { CorePort, GroupsPart, NodeSetup } from './groups-part.ts';
-import { GOSSIP_NODE } from './hearsay-node.ts';
-import type { GossipNode } from './hearsay-node.ts';
+import { GOSSIP_NODE, type GossipNode } from './hearsay-node.ts';
 import { NodeCore, startCore } from './node-core.ts';
 import type { Prepare } from './open-storage.ts';
 import type { GossipNodeOptions, GroupsOption, NodeOptions } from './options.ts';

@@ -2,14 +2,14 @@
 import type { Agent, Trust } from '../base/agent.ts';
 import type { Clock } from '../base/clock.ts';
 import type { PeerId } from '../base/ids.ts';
-import type { NodeEvents } from '../network/peers/diagnostic-events-for-apps.ts';
-import type { NetworkLayer } from '../network/peers/network-stack-assembly.ts';
+import type { NodeEvents } from '../network/peers/node-events.ts';
+import type { NetworkLayer } from '../network/peers/network-layer.ts';
 import type { PalsEvent } from '../pals/core/types.ts';
 import type { Invites } from '../pals/invites.ts';
 import type { PalsAgentOptions } from '../pals/pals-agent.ts';
 import type { BlockChange, PalsHandle, PeopleLookup } from '../pals/pals-handle.ts';
 import type { Host } from '../runtime/host/host.ts';
-import type { App, RunningApp } from './app-handle.ts';
+import type { App, RunningApp } from './running-app.ts';
 import type { InGroupPort } from './in-group/run-in-group.ts';
 import type { InjectedDependencies } from './injected-dependencies.ts';
 import type { Storage } from './open-storage.ts';

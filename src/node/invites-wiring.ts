@@ -2,8 +2,8 @@
 import type { Clock } from '../base/clock.ts';
 import type { NodeLimits } from '../base/limits.ts';
 import { Invites } from '../pals/invites.ts';
-import type { PalsCommandPort } from '../pals/send-poke-to-pals-agent.ts';
-import type { NetworkLayer } from '../network/peers/network-stack-assembly.ts';
+import type { PalsCommandPort } from '../pals/command-pals.ts';
+import type { NetworkLayer } from '../network/peers/network-layer.ts';
 import type { Identity } from '../transport/identity.ts';
 
 /**

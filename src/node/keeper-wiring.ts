@@ -2,11 +2,11 @@
 import type { Agent } from '../base/agent.ts';
 import type { PeerId } from '../base/ids.ts';
 import { lazily } from '../base/util/lazy-import.ts';
-import type { KeeperRegistry } from '../groups/keepers/client/node-wide-keeper-state.ts';
+import type { KeeperRegistry } from '../groups/keepers/client/keeper-registry.ts';
 import type { MemberHostedStores } from '../groups/keepers/server/member-hosted-stores.ts';
 import { KEEPER, MEMBERS } from '../groups/keepers/server/wire.ts';
-import type { NodeEvents } from '../network/peers/diagnostic-events-for-apps.ts';
-import type { NetworkLayer } from '../network/peers/network-stack-assembly.ts';
+import type { NodeEvents } from '../network/peers/node-events.ts';
+import type { NetworkLayer } from '../network/peers/network-layer.ts';
 import type { Store } from '../store/store.ts';
 import { followNamedKeepers } from './named-keepers.ts';
 import type { CheckedOptions } from './options.ts';

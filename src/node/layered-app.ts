@@ -7,10 +7,8 @@ import { copyPlain } from '../marks/deep-copy.ts';
 import { GOSSIP_CONFIG_MARK } from '../marks/reserved-paths.ts';
 import type { LayeredObject } from '../wrapper/layer/layered-object.ts';
 import type { Session, SessionPort } from '../wrapper/layer/session.ts';
-import { MAX_START_EVENTS } from './app-handle.ts';
-import type { GossipApp } from './app-handle.ts';
-import { StatusStream } from './status/status-stream.ts';
-import type { StatusSource } from './status/status-stream.ts';
+import { MAX_START_EVENTS, type GossipApp } from './running-app.ts';
+import { StatusStream, type StatusSource } from './status/status-stream.ts';
 
 /** Emissions that wait for a rollback. Beyond this they go out before the app shows their calls. */
 const MAX_HELD = 16_384;

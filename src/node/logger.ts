@@ -8,8 +8,8 @@ import { TokenBucket } from '../base/util/token-bucket.ts';
 import type { Rumor } from '../base/agent.ts';
 import type { Clock } from '../base/clock.ts';
 import { HearsayError } from '../base/errors.ts';
-import type { NodeEvent } from '../network/peers/diagnostic-events-for-apps.ts';
-import type { RunningApp } from './app-handle.ts';
+import type { NodeEvent } from '../network/peers/node-events.ts';
+import type { RunningApp } from './running-app.ts';
 
 export type LogFields = Readonly<Record<string, string | number | boolean>>;
 

@@ -1,8 +1,8 @@
 /** Collects the figures of `node.metrics`. */
 import type { NodeMetrics } from '../base/metrics-types.ts';
-import type { NodeEvent, NodeEvents } from '../network/peers/diagnostic-events-for-apps.ts';
-import type { NetworkLayer } from '../network/peers/network-stack-assembly.ts';
-import type { RunningApp } from './app-handle.ts';
+import type { NodeEvent, NodeEvents } from '../network/peers/node-events.ts';
+import type { NetworkLayer } from '../network/peers/network-layer.ts';
+import type { RunningApp } from './running-app.ts';
 
 export function metricsOf(
   peers: NetworkLayer,

@@ -1,9 +1,8 @@
 /** Implements the option `keepers`: finds the peer at each of its addresses, and offers it to the node's groups. */
-import { isPeerId } from '../base/ids.ts';
-import type { PeerId } from '../base/ids.ts';
-import type { KeeperRegistry } from '../groups/keepers/client/node-wide-keeper-state.ts';
+import { isPeerId, type PeerId } from '../base/ids.ts';
+import type { KeeperRegistry } from '../groups/keepers/client/keeper-registry.ts';
 import { dataIn, encodePayload } from '../marks/payload-cbor-codec.ts';
-import type { NodeEvents } from '../network/peers/diagnostic-events-for-apps.ts';
+import type { NodeEvents } from '../network/peers/node-events.ts';
 import type { Store } from '../store/store.ts';
 import { parseAddress } from '../transport/address/address.ts';
 

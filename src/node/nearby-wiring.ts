@@ -2,8 +2,8 @@
 import { makeNearby } from '#nearby';
 import type { Clock } from '../base/clock.ts';
 import type { Nearby } from '../network/nearby/nearby-types.ts';
-import type { NodeEvents } from '../network/peers/diagnostic-events-for-apps.ts';
-import type { NetworkLayer } from '../network/peers/network-stack-assembly.ts';
+import type { NodeEvents } from '../network/peers/node-events.ts';
+import type { NetworkLayer } from '../network/peers/network-layer.ts';
 import { parseAddress, privateNetworkOf } from '../transport/address/address.ts';
 import type { CheckedOptions } from './options.ts';
 

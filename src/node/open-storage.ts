@@ -6,8 +6,7 @@ import { readName } from '../pals/user-name.ts';
 import type { AnyLevel } from '../store/database/abstract-level-operations.ts';
 import { openStore } from '../store/open-store.ts';
 import type { Store } from '../store/store.ts';
-import { openIdentity } from '../transport/identity.ts';
-import type { Identity } from '../transport/identity.ts';
+import { openIdentity, type Identity } from '../transport/identity.ts';
 import type { NodeOptions } from './options.ts';
 
 export interface Storage {

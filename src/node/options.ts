@@ -2,14 +2,11 @@
 import { Buffer, hasDurableStorage } from '#platform';
 import { expectMethods, expectObject, nameInUse } from '../base/argument-checks.ts';
 import type { Carry } from '../network/relay/relay-server.ts';
-import type { Clock } from '../base/clock.ts';
 import { primitives } from '../base/crypto/index.ts';
-import { systemClock } from '../base/clock.ts';
+import { systemClock, type Clock } from '../base/clock.ts';
 import { expect, HearsayError } from '../base/errors.ts';
-import { peerId } from '../base/ids.ts';
-import type { PeerId } from '../base/ids.ts';
-import { limits, nodeLimits } from '../base/limits.ts';
-import type { Limits, NodeLimits } from '../base/limits.ts';
+import { peerId, type PeerId } from '../base/ids.ts';
+import { limits, nodeLimits, type Limits, type NodeLimits } from '../base/limits.ts';
 import { isPersonName } from '../marks/name-validation.ts';
 import { readsSynchronously } from '../store/cold-values.ts';
 import { formatAddress, isDialable, parseAddress, readAddress } from '../transport/address/address.ts';

@@ -5,7 +5,7 @@
 import type { Clock } from '../base/clock.ts';
 import type { Host } from '../runtime/host/host.ts';
 import type { PeerId } from '../base/ids.ts';
-import type { RunningApp } from './app-handle.ts';
+import type { RunningApp } from './running-app.ts';
 
 /** How many rumors each connected peer has not acknowledged. */
 type Unacknowledged = ReadonlyMap<PeerId, number>;

@@ -3,13 +3,11 @@ import type { Observable } from 'rxjs';
 import type { Agent, AgentEvent } from '../base/agent.ts';
 import type { Host } from '../runtime/host/host.ts';
 import type { LayeredWrappedObject } from '../wrapper/layer/layered-object.ts';
-import type { App, GossipApp, RunningApp } from './app-handle.ts';
+import type { App, GossipApp, RunningApp } from './running-app.ts';
 import type { GroupsPart } from './groups-part.ts';
 import type { InGroupPort } from './in-group/run-in-group.ts';
-import { LayeredApp } from './layered-app.ts';
-import type { LayeredPort } from './layered-app.ts';
-import { checkRun } from './run-agent-options.ts';
-import type { RunOptions } from './run-agent-options.ts';
+import { LayeredApp, type LayeredPort } from './layered-app.ts';
+import { checkRun, type RunOptions } from './run-agent-options.ts';
 import { FriendsStatus } from './status/friends-status.ts';
 
 type StatusPort = ConstructorParameters<typeof FriendsStatus>[3];

@@ -2,8 +2,7 @@
  * The block list: the devices that the user has blocked, as saved values of the pals agent. Peers are never told of a
  * block.
  */
-import { forget, refuse, save } from '../base/agent.ts';
-import type { Bowl, Effect } from '../base/agent.ts';
+import { forget, refuse, save, type Bowl, type Effect } from '../base/agent.ts';
 import type { PeerId } from '../base/ids.ts';
 
 /** `forgotten` has the devices whose calls are also taken out of objects, as long as they are blocked. */

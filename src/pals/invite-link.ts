@@ -15,10 +15,9 @@ import { isBytes } from '../base/util/is-bytes.ts';
 import type { PeerId } from '../base/ids.ts';
 import { isPersonName } from '../marks/name-validation.ts';
 import { decodePayload, encodePayload } from '../marks/payload-cbor-codec.ts';
-import { orElse } from '../base/util/zod-default-on-error.ts';
+import { orElse } from '../base/util/or-else.ts';
 import { isAddress, isDialable, parseAddress } from '../transport/address/address.ts';
-import { peerIdOf, verify } from '../transport/identity.ts';
-import type { Identity } from '../transport/identity.ts';
+import { peerIdOf, verify, type Identity } from '../transport/identity.ts';
 import { TOKEN_BYTES } from './messages.ts';
 import { findLinks } from './pasted-invite-parser.ts';
 

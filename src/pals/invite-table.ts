@@ -2,11 +2,9 @@
  * The table of this node's invites: for friends, for groups, and for the user's own devices. The pals agent saves them
  * under the hashes of their tokens, so a copy of the disk does not let anybody redeem one. Sans-I/O.
  */
-import { forget, save } from '../base/agent.ts';
-import type { Effect } from '../base/agent.ts';
+import { forget, save, type Effect } from '../base/agent.ts';
 import { primitives } from '../base/crypto/index.ts';
-import { readHex } from '../base/ids.ts';
-import type { PeerId } from '../base/ids.ts';
+import { readHex, type PeerId } from '../base/ids.ts';
 
 export type TokenRefusal = 'bad-invite' | 'invite-used' | 'invite-expired';
 

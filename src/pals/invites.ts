@@ -2,22 +2,23 @@
 import { defer, filter, firstValueFrom, ignoreElements, map, merge, Observable, takeUntil, throwIfEmpty } from 'rxjs';
 import { systemClock } from '../base/clock.ts';
 import { primitives } from '../base/crypto/index.ts';
-import { expect, HearsayError } from '../base/errors.ts';
-import type { ErrorCode } from '../base/errors.ts';
-import { readHex } from '../base/ids.ts';
-import type { PeerId } from '../base/ids.ts';
+import { expect, HearsayError, type ErrorCode } from '../base/errors.ts';
+import { readHex, type PeerId } from '../base/ids.ts';
 import type { NodeLimits } from '../base/limits.ts';
 import type { Identity } from '../transport/identity.ts';
-import { RETRY_FOR_MS } from './core/add-and-drop-messages.ts';
+import { RETRY_FOR_MS } from './core/friend-messages.ts';
 import type { PalsEvent } from './core/types.ts';
-import { createInvite, INVITE_LIFE_MS, isDeviceLink, parseInvite } from './invite-link.ts';
-import { MAX_PEOPLE, tokenHash } from './invite-table.ts';
-import type { SavedInvite, InviteFilter } from './invite-table.ts';
-import type { InviteContent, InvitePurpose } from './invite-link.ts';
-import { TOKEN_BYTES } from './messages.ts';
-import type { PalsCommand, RedeemAnswer } from './messages.ts';
-import { commandPals } from './send-poke-to-pals-agent.ts';
-import type { PalsCommandPort } from './send-poke-to-pals-agent.ts';
+import {
+  createInvite,
+  INVITE_LIFE_MS,
+  isDeviceLink,
+  parseInvite,
+  type InviteContent,
+  type InvitePurpose,
+} from './invite-link.ts';
+import { MAX_PEOPLE, tokenHash, type SavedInvite, type InviteFilter } from './invite-table.ts';
+import { TOKEN_BYTES, type PalsCommand, type RedeemAnswer } from './messages.ts';
+import { commandPals, type PalsCommandPort } from './command-pals.ts';
 
 /** The parts of the node that invites need. */
 export interface InvitePort {

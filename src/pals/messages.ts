@@ -3,11 +3,10 @@
  * invites from peers, and commands from the local process.
  */
 import * as z from 'zod/mini';
-import { isPeerId } from '../base/ids.ts';
+import { isPeerId, type PeerId } from '../base/ids.ts';
 import { isBytes } from '../base/util/is-bytes.ts';
-import type { PeerId } from '../base/ids.ts';
 import { isPersonName } from '../marks/name-validation.ts';
-import type { Gesture, Hello, SentGesture } from './core/add-and-drop-messages.ts';
+import type { Gesture, Hello, SentGesture } from './core/friend-messages.ts';
 import type { SavedInvite, InviteFilter } from './invite-table.ts';
 
 /** The name under which the pals agent runs on every node. */

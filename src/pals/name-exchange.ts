@@ -1,6 +1,5 @@
 /** Exchanges display names between mutual pals: docs/protocol/friends.md#names. */
-import { forget, poke, refuse, save } from '../base/agent.ts';
-import type { Bowl, Effect } from '../base/agent.ts';
+import { forget, poke, refuse, save, type Bowl, type Effect } from '../base/agent.ts';
 import type { PeerId } from '../base/ids.ts';
 import { NAME, PALS, readName } from './messages.ts';
 

@@ -4,18 +4,37 @@
  * it. The wire format is in docs/protocol/friends.md.
  */
 import { Buffer } from '#platform';
-import { fact, leave, poke, refuse, wait, watch } from '../base/agent.ts';
-import type { Agent, Bowl, MarkedData, Effect, Sign } from '../base/agent.ts';
+import {
+  fact,
+  leave,
+  poke,
+  refuse,
+  wait,
+  watch,
+  type Agent,
+  type Bowl,
+  type MarkedData,
+  type Effect,
+  type Sign,
+} from '../base/agent.ts';
 import { assertNever } from '../base/errors.ts';
-import { isPeerId } from '../base/ids.ts';
-import type { PeerId } from '../base/ids.ts';
+import { isPeerId, type PeerId } from '../base/ids.ts';
 import type { NodeLimits } from '../base/limits.ts';
 import type { Random } from '../base/random.ts';
 import { block, blockedIn, isBlockedIn, unblock } from './block-list.ts';
 import { PalsCore } from './core/pals-core.ts';
 import type { PalsEvent, PalsInput } from './core/types.ts';
-import { addInvites, endInvites, inviteOf, invitesIn, refusalOf, tokenHash, useInvite } from './invite-table.ts';
-import type { SavedInvite, Verdict } from './invite-table.ts';
+import {
+  addInvites,
+  endInvites,
+  inviteOf,
+  invitesIn,
+  refusalOf,
+  tokenHash,
+  useInvite,
+  type SavedInvite,
+  type Verdict,
+} from './invite-table.ts';
 import {
   COMMAND,
   EFFECT,
@@ -29,10 +48,12 @@ import {
   readRedeem,
   REDEEM,
   REDEEM_ANSWER,
+  type PalsCommand,
+  type RedeemAnswer,
+  type Redemption,
 } from './messages.ts';
-import type { PalsCommand, RedeemAnswer, Redemption } from './messages.ts';
 import { forgetName, NameExchange, nameIn } from './name-exchange.ts';
-import { savedPals, toEffect } from './core-to-agent-effects.ts';
+import { savedPals, toEffect } from './agent-effects.ts';
 
 export interface PalsAgentOptions {
   /** The random id of the node's database, in 32 hex digits: `store.incarnation`. */

@@ -2,13 +2,12 @@
 import { concat, map, merge, Observable, Subject } from 'rxjs';
 import { expectText, optionsOf, flagsOf } from '../base/argument-checks.ts';
 import { HearsayError } from '../base/errors.ts';
-import { peerId } from '../base/ids.ts';
-import type { PeerId } from '../base/ids.ts';
+import { peerId, type PeerId } from '../base/ids.ts';
 import { MAX_NAME_BYTES } from '../marks/name-validation.ts';
 import { badList } from './core/labels.ts';
 import type { PalsEvent } from './core/types.ts';
 import type { InviteOptions, Invites } from './invites.ts';
-import type { PalsCommandPort } from './send-poke-to-pals-agent.ts';
+import type { PalsCommandPort } from './command-pals.ts';
 
 /** A friend: one person, with all their devices. */
 export interface Friend {

@@ -2,8 +2,15 @@
  * Key-value separation for logs. A large value of a log is cold: the database has it in a key range of its own, and a
  * stub with its length among the agent's values, so a start reads only the stub. The journal has plain values.
  */
-import { checkedValue, damage, put, readChecked, VIEW } from './database/abstract-level-operations.ts';
-import type { Database, Operation } from './database/abstract-level-operations.ts';
+import {
+  checkedValue,
+  damage,
+  put,
+  readChecked,
+  VIEW,
+  type Database,
+  type Operation,
+} from './database/abstract-level-operations.ts';
 import { CHECKSUM_BYTES, withoutChecksum } from './database/checksum.ts';
 import { agentOf, AgentPart, agentPart, coldKey, kindOf, writeUint32 } from './database/key-layout.ts';
 

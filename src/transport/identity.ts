@@ -5,8 +5,7 @@
 import { absoluteDir, Buffer, readSeed, writeSeed } from '#platform';
 import { primitives } from '../base/crypto/index.ts';
 import { expect, HearsayError } from '../base/errors.ts';
-import { readHex } from '../base/ids.ts';
-import type { PeerId } from '../base/ids.ts';
+import { readHex, type PeerId } from '../base/ids.ts';
 import { isBytes } from '../base/util/is-bytes.ts';
 
 /** The key pair of a node. Anybody who has it can act as that peer, so keep it secret and backed up. */

@@ -6,10 +6,17 @@ import { nextTurn } from '#platform';
 import { expectFunction, expectKey, optionsOf } from '../base/argument-checks.ts';
 import { assert, HearsayError } from '../base/errors.ts';
 import { parseAddress } from './address/address.ts';
-import { pathSuffixIn } from './address/relay-and-lan-url-paths.ts';
+import { pathSuffixIn } from './address/url-paths.ts';
 import type { HolePunchOptions } from './rtc/ice-dtls-parameters.ts';
-import { MAX_MESSAGE_BYTES, unreachable } from './transport.ts';
-import type { Connection, ConnectionListener, Listening, Transport, Visitor } from './transport.ts';
+import {
+  MAX_MESSAGE_BYTES,
+  unreachable,
+  type Connection,
+  type ConnectionListener,
+  type Listening,
+  type Transport,
+  type Visitor,
+} from './transport.ts';
 
 /** Runs a function later, never at once. Messages keep their order even if the delays differ. */
 export type Schedule = (run: () => void) => void;

@@ -1,6 +1,6 @@
 /** The hook through which the node runs a wrapped app in a group, instead of gossiping it among friends. */
 import type { Agent, Bowl, Effects, MarkedData, Path, Sign, Wire } from '../base/agent.ts';
-import type { StaticSettings } from './effects/wrapped-agent-effect-router.ts';
+import type { StaticSettings } from './effects/route-effects.ts';
 import type { CheckedObject } from './object/options.ts';
 
 /**

@@ -1,8 +1,7 @@
 /**
  * Lets an agent under `withGossip` read and change its config.
  */
-import { fact } from '../base/agent.ts';
-import type { Bowl, Effect } from '../base/agent.ts';
+import { fact, type Bowl, type Effect } from '../base/agent.ts';
 import { expectObject } from '../base/argument-checks.ts';
 import { HearsayError } from '../base/errors.ts';
 import { CONFIG_PATH, GOSSIP_CONFIG_MARK } from '../marks/reserved-paths.ts';

@@ -4,8 +4,7 @@
  */
 import { MemoryLevel } from 'memory-level';
 import { createElement } from 'react';
-import { act, create } from 'react-test-renderer';
-import type { ReactTestRenderer } from 'react-test-renderer';
+import { act, create, type ReactTestRenderer } from 'react-test-renderer';
 import { EMPTY } from 'rxjs';
 import * as z from 'zod';
 import * as Y from 'yjs';
@@ -20,8 +19,7 @@ import * as sim from '../../src/tools/sim/index.ts';
 import * as testing from '../../src/tools/testing/index.ts';
 import * as web from '../../src/tools/web/index.ts';
 import * as yjs from '../../src/integrations/yjs/index.ts';
-import { anything, flag, openOptions, optional, options, payload, required } from './parameters.ts';
-import type { Parameter } from './parameters.ts';
+import { anything, flag, openOptions, optional, options, payload, required, type Parameter } from './parameters.ts';
 
 /** Ann's node with a `dir`, in a group with Bob. It has sent one message. */
 export interface World {

@@ -10,8 +10,7 @@ import { firstValueFrom, isObservable } from 'rxjs';
 import { HearsayError } from '../../src/index.ts';
 import { Friends, people } from '../groups/support/friends.ts';
 import { methodsOf, wrongCalls } from './parameters.ts';
-import { ENTRY_POINTS, OBJECTS } from './subjects.ts';
-import type { Method, World } from './subjects.ts';
+import { ENTRY_POINTS, OBJECTS, type Method, type World } from './subjects.ts';
 
 const closers: (() => unknown)[] = [];
 afterEach(async () => {

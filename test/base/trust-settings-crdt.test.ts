@@ -1,8 +1,7 @@
 /** The CRDT of trust settings. */
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { mergeRegisters, nextVersion } from '../../src/base/trust-settings-crdt.ts';
-import type { Register, Registers } from '../../src/base/trust-settings-crdt.ts';
+import { mergeRegisters, nextVersion, type Register, type Registers } from '../../src/base/trust-settings-crdt.ts';
 import { configPermissiveness } from '../../src/marks/saved-gossip-config.ts';
 
 const merge = (a: Registers, b: Registers): Registers => mergeRegisters(a, b, configPermissiveness);

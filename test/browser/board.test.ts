@@ -6,8 +6,7 @@ import { expect, test } from '@jest/globals';
 import { build } from 'esbuild';
 import { end, newDir } from '../tools/cli/processes.ts';
 import { startRelay } from '../tools/cli/relay-process.ts';
-import { findChromium, openBrowser } from './chromium.ts';
-import type { Browser, Tab } from './chromium.ts';
+import { findChromium, openBrowser, type Browser, type Tab } from './chromium.ts';
 import { serve } from './web-server.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));

@@ -1,7 +1,6 @@
 /** A test whose browser breaks down fails at once. */
 import { afterEach, describe, expect, test } from '@jest/globals';
-import { findChromium, openBrowser } from './chromium.ts';
-import type { Browser } from './chromium.ts';
+import { findChromium, openBrowser, type Browser } from './chromium.ts';
 
 const chromium = await findChromium();
 let browser: Browser;

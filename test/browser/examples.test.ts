@@ -3,10 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { spawnModule } from '../support/child.ts';
-import type { Running } from '../support/child.ts';
-import { findChromium, openBrowser } from './chromium.ts';
-import type { Browser, Tab } from './chromium.ts';
+import { spawnModule, type Running } from '../support/child.ts';
+import { findChromium, openBrowser, type Browser, type Tab } from './chromium.ts';
 
 // In the pages.
 interface Element {

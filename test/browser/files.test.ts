@@ -5,12 +5,16 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { build } from 'esbuild';
-import { createNode, wsTransport } from '../../src/index.ts';
-import type { Attachment, Group, GroupFile, HearsayNode } from '../../src/index.ts';
-import { findChromium, openBrowser } from './chromium.ts';
-import type { Browser, Tab } from './chromium.ts';
-import { bundle, serve } from './web-server.ts';
-import type { WebServer } from './web-server.ts';
+import {
+  createNode,
+  wsTransport,
+  type Attachment,
+  type Group,
+  type GroupFile,
+  type HearsayNode,
+} from '../../src/index.ts';
+import { findChromium, openBrowser, type Browser, type Tab } from './chromium.ts';
+import { bundle, serve, type WebServer } from './web-server.ts';
 
 // In the page.
 interface Media {

@@ -7,16 +7,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { filter, firstValueFrom, take, toArray } from 'rxjs';
-import { createNode } from '../../src/index.ts';
-import type { AppOf, HearsayNode } from '../../src/index.ts';
+import { createNode, type AppOf, type HearsayNode } from '../../src/index.ts';
 import { certificateFrom } from '../../src/transport/rtc/certificate.ts';
 import { builtFile, spawnModule } from '../support/child.ts';
-import { findChromium, hasIceCandidates, openBrowser } from './chromium.ts';
-import type { Browser, Tab } from './chromium.ts';
-import { talk } from './page.ts';
-import type { page as inPage } from './page.ts';
-import { bundle, serve } from './web-server.ts';
-import type { WebServer } from './web-server.ts';
+import { findChromium, hasIceCandidates, openBrowser, type Browser, type Tab } from './chromium.ts';
+import { talk, type page as inPage } from './page.ts';
+import { bundle, serve, type WebServer } from './web-server.ts';
 
 // In the page.
 declare const page: typeof inPage;

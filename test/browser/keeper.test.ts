@@ -2,8 +2,7 @@
 import { expect, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
 import { createIdentity, createNode, wsTransport } from '../../src/index.ts';
-import { findChromium, openBrowser } from './chromium.ts';
-import type { Tab } from './chromium.ts';
+import { findChromium, openBrowser, type Tab } from './chromium.ts';
 import { bundle, serve } from './web-server.ts';
 
 const PAGE = `

@@ -2,11 +2,9 @@ import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { libp2pTransport } from '../../src/integrations/libp2p/index.ts';
 import { startLibp2p } from '../integrations/libp2p/libp2p-nodes.ts';
 import { TestNetwork } from '../support/nodes.ts';
-import { findChromium, openBrowser } from './chromium.ts';
-import type { Browser } from './chromium.ts';
+import { findChromium, openBrowser, type Browser } from './chromium.ts';
 import type { join as joinInPage } from './libp2p-page.ts';
-import { bundle, serve } from './web-server.ts';
-import type { WebServer } from './web-server.ts';
+import { bundle, serve, type WebServer } from './web-server.ts';
 
 // In the page.
 declare const join: typeof joinInPage;

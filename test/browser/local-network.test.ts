@@ -6,13 +6,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { createNode, wsTransport } from '../../src/index.ts';
-import type { HearsayNode } from '../../src/index.ts';
-import { findChromium, openBrowser } from './chromium.ts';
-import type { Browser } from './chromium.ts';
+import { createNode, wsTransport, type HearsayNode } from '../../src/index.ts';
+import { findChromium, openBrowser, type Browser } from './chromium.ts';
 import type { page as inPage } from './page.ts';
-import { bundle, serve } from './web-server.ts';
-import type { WebServer } from './web-server.ts';
+import { bundle, serve, type WebServer } from './web-server.ts';
 
 // In the page.
 declare const page: typeof inPage;

@@ -5,10 +5,8 @@ import { createIdentity, createNode, defineMarks, withGossip } from '../../src/i
 import type * as library from '../../src/index.ts';
 import { history } from '../groups/support/friends.ts';
 import { next } from '../support/nodes.ts';
-import { findChromium, openBrowser } from './chromium.ts';
-import type { Browser } from './chromium.ts';
-import { bundleInChunks, serve } from './web-server.ts';
-import type { WebServer } from './web-server.ts';
+import { findChromium, openBrowser, type Browser } from './chromium.ts';
+import { bundleInChunks, serve, type WebServer } from './web-server.ts';
 
 // In the page.
 declare const hearsay: typeof library;

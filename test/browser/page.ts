@@ -2,8 +2,19 @@
 import { Level } from 'level';
 import { filter, firstValueFrom, ReplaySubject, scan } from 'rxjs';
 import * as z from 'zod';
-import { createNode, defineMarks, save, withGossip } from '../../src/index.ts';
-import type { Agent, AppOf, Bowl, HearsayError, HearsayNode, NodeEvent, NodeOptions } from '../../src/index.ts';
+import {
+  createNode,
+  defineMarks,
+  save,
+  withGossip,
+  type Agent,
+  type AppOf,
+  type Bowl,
+  type HearsayError,
+  type HearsayNode,
+  type NodeEvent,
+  type NodeOptions,
+} from '../../src/index.ts';
 
 const marks = defineMarks({ line: z.string() });
 const linesIn = ({ saved }: Bowl): readonly string[] => (saved.get('lines') ?? []) as readonly string[];

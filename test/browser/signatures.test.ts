@@ -1,7 +1,7 @@
 /** A browser's WebCrypto must agree with Node on every signature, or tabs and nodes would diverge. */
 import { afterAll, expect, test } from '@jest/globals';
 import * as ed25519 from '@noble/ed25519';
-import type { SignaturePreverifier } from '../../src/base/crypto/async-signature-verifier.ts';
+import type { SignaturePreverifier } from '../../src/base/crypto/signature-preverifier.ts';
 import { makePrimitives as noblePrimitives } from '../../src/base/crypto/noble.ts';
 import { makePrimitives as nodePrimitives } from '../../src/base/crypto/node.ts';
 import { littleEndian } from '../../src/base/crypto/weak-keys.ts';
@@ -37,7 +37,7 @@ function edgeCases(): Signed[] {
 }
 
 (chromium === undefined ? test.skip : test)('WebCrypto accepts exactly the edge cases that Node accepts', async () => {
-  const script = `import { SignaturePreverifier } from './src/base/crypto/async-signature-verifier.ts';
+  const script = `import { SignaturePreverifier } from './src/base/crypto/signature-preverifier.ts';
     globalThis.preverifier = new SignaturePreverifier();`;
   const [browser, server] = [await openBrowser(chromium!), await serve({ '/page.js': await bundle(script) })];
   closers.push(

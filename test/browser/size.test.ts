@@ -3,11 +3,9 @@ import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
-import { createIdentity, createNode, defineMarks, withGossip } from '../../src/index.ts';
-import type { HearsayNode } from '../../src/index.ts';
+import { createIdentity, createNode, defineMarks, withGossip, type HearsayNode } from '../../src/index.ts';
 import { next } from '../support/nodes.ts';
-import { findChromium, openBrowser } from './chromium.ts';
-import type { Browser } from './chromium.ts';
+import { findChromium, openBrowser, type Browser } from './chromium.ts';
 import { serve } from './web-server.ts';
 
 interface Chunk {

@@ -1,10 +1,8 @@
 /** A browser deletes databases, and keeps pages for later. Nobody loses a message by that. */
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import { findChromium, openBrowser } from './chromium.ts';
-import type { Browser, Tab } from './chromium.ts';
+import { findChromium, openBrowser, type Browser, type Tab } from './chromium.ts';
 import type { page as inPage } from './page.ts';
-import { bundle, serve } from './web-server.ts';
-import type { WebServer } from './web-server.ts';
+import { bundle, serve, type WebServer } from './web-server.ts';
 
 // In the pages.
 declare const page: typeof inPage;

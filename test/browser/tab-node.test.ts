@@ -2,13 +2,19 @@
 import { afterAll, afterEach, describe, expect, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
 import { createStore } from 'zustand/vanilla';
-import { createNode, withGossip, wsTransport } from '../../src/index.ts';
-import type { Agent, HearsayNode, TabApp, TabNode } from '../../src/index.ts';
+import {
+  createNode,
+  withGossip,
+  wsTransport,
+  type Agent,
+  type HearsayNode,
+  type TabApp,
+  type TabNode,
+} from '../../src/index.ts';
 import { zustandState } from '../../src/integrations/stores/index.ts';
 import { createIdentity } from '../../src/transport/identity.ts';
 import { until } from '../wrapper/object/shared.ts';
-import { findChromium, openBrowser } from './chromium.ts';
-import type { Tab } from './chromium.ts';
+import { findChromium, openBrowser, type Tab } from './chromium.ts';
 import { bundle, serve } from './web-server.ts';
 
 interface Setup {

@@ -4,14 +4,10 @@ import { networkInterfaces, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 import { filter, firstValueFrom } from 'rxjs';
-import { createNode, defineMarks, withGossip, wsTransport } from '../../src/index.ts';
-import type { AppOf, HearsayNode } from '../../src/index.ts';
-import { findChromium, openBrowser } from './chromium.ts';
-import type { Browser, Tab } from './chromium.ts';
-import { talk } from './page.ts';
-import type { page as inPage } from './page.ts';
-import { bundle, serve } from './web-server.ts';
-import type { WebServer } from './web-server.ts';
+import { createNode, defineMarks, withGossip, wsTransport, type AppOf, type HearsayNode } from '../../src/index.ts';
+import { findChromium, openBrowser, type Browser, type Tab } from './chromium.ts';
+import { talk, type page as inPage } from './page.ts';
+import { bundle, serve, type WebServer } from './web-server.ts';
 
 // In the pages.
 declare const page: typeof inPage;

@@ -3,8 +3,7 @@
  * HEARSAY_BROWSER=webkit xvfb-run -a npm test -- test/browser/tab.test.ts
  */
 import { spawn } from 'node:child_process';
-import { createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
+import { createServer, type AddressInfo } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Browser, Tab } from './chromium.ts';
 

@@ -1,17 +1,14 @@
 /** Short runs of `npm run chaos`. The kills need processes that run JavaScript, so a fixture starts them. */
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
+import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
 import { runDisk } from '../../chaos/disk.ts';
-import { runLinks } from '../../chaos/links.ts';
-import type { LinksOptions } from '../../chaos/links.ts';
-import { faultsOf, hear } from '../../chaos/numbers.ts';
-import type { NodeState } from '../../chaos/numbers.ts';
+import { runLinks, type LinksOptions } from '../../chaos/links.ts';
+import { faultsOf, hear, type NodeState } from '../../chaos/numbers.ts';
 import { spawnFixture, spawnModule } from '../support/child.ts';
 import { testWithTmpfs } from './mounts.ts';
 

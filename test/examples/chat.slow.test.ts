@@ -3,8 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { spawnModule } from '../support/child.ts';
-import type { Running } from '../support/child.ts';
+import { spawnModule, type Running } from '../support/child.ts';
 
 let dir: string;
 beforeAll(async () => {

@@ -6,8 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { parseInvite } from '../../src/pals/invite-link.ts';
-import { spawnModule } from '../support/child.ts';
-import type { Running } from '../support/child.ts';
+import { spawnModule, type Running } from '../support/child.ts';
 
 let dir: string;
 beforeAll(async () => {

@@ -5,8 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { main as bridgeBothWays } from '../../examples/bridge-both-ways/main.ts';
 import { main as bridgeOneWay } from '../../examples/bridge-one-way/main.ts';
 import { main as publishSubscribe } from '../../examples/publish-subscribe/main.ts';
-import { spawnModule } from '../support/child.ts';
-import type { Running } from '../support/child.ts';
+import { spawnModule, type Running } from '../support/child.ts';
 
 let dir: string;
 beforeAll(async () => {

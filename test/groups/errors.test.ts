@@ -3,8 +3,7 @@ import { expect, jest, test } from '@jest/globals';
 import type { PeerId } from '../../src/index.ts';
 import { Invites } from '../../src/pals/invites.ts';
 import { ManualClock } from '../support/clock.ts';
-import { Friends, history, linesOf } from './support/friends.ts';
-import type { Friend } from './support/friends.ts';
+import { Friends, history, linesOf, type Friend } from './support/friends.ts';
 
 test('a group that was opened before the link was there gives way, and the app keeps the same object', async () => {
   const friends = new Friends();

@@ -1,9 +1,7 @@
 /** Takes one promise at a time out of groups. The simulation must notice each, or it proves little. */
 import { expect, test } from '@jest/globals';
-import { mutantOf } from '../support/mutant.ts';
-import type { Mutation } from '../support/mutant.ts';
-import { simulate } from './support/world.ts';
-import type { Outcome } from './support/world.ts';
+import { mutantOf, type Mutation } from '../support/mutant.ts';
+import { simulate, type Outcome } from './support/world.ts';
 
 const SEEDS = Array.from({ length: 8 }, (_, seed) => `mutant ${seed}`);
 const EVERYTHING = {
@@ -48,7 +46,7 @@ test.each<Mutation & { readonly without: string }>([
   },
   {
     without: 'that messages are saved',
-    file: 'messages/on-disk-layout.ts',
+    file: 'messages/blocks.ts',
     code: 'save(messageKey(author, number)',
     changed: "save('nothing'",
   },
@@ -66,7 +64,7 @@ test.each<Mutation & { readonly without: string }>([
   },
   {
     without: 'that a new secret changes the key',
-    file: 'keys/group-crypto.ts',
+    file: 'keys/keyring.ts',
     code: 'this.#learn(secrets) : undefined',
     changed: 'this.#learn([]) : undefined',
   },

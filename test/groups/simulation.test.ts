@@ -1,8 +1,7 @@
 /** Two hundred members, half of them away at any time. */
 import { expect, test } from '@jest/globals';
 import type { Entry } from '../../src/groups/messages/message-log.ts';
-import { TIMEOUT_MS } from '../../src/groups/sync/anti-entropy.ts';
-import type { SyncMessage } from '../../src/groups/sync/anti-entropy.ts';
+import { TIMEOUT_MS, type SyncMessage } from '../../src/groups/sync/anti-entropy.ts';
 import { seededRandom } from '../../src/base/random.ts';
 import { idOf, TestMember } from './support/members.ts';
 

@@ -10,7 +10,7 @@ import type { Group } from '../../src/groups/group-types.ts';
 import type { PeerId } from '../../src/base/ids.ts';
 import type { NodeLimits } from '../../src/base/limits.ts';
 import { defineMarks } from '../../src/marks/define-marks.ts';
-import type { GossipApp } from '../../src/node/app-handle.ts';
+import type { GossipApp } from '../../src/node/running-app.ts';
 import type { HearsayNode } from '../../src/node/hearsay-node.ts';
 import type { LogFields } from '../../src/node/logger.ts';
 import { startNode } from '../../src/node/node.ts';

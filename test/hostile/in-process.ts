@@ -3,8 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach } from '@jest/globals';
-import { AttackedNode } from './attacked-node.ts';
-import type { Setup } from './attacked-node.ts';
+import { AttackedNode, type Setup } from './attacked-node.ts';
 
 const open: AttackedNode[] = [];
 let root = '';

@@ -1,7 +1,6 @@
 /** A flood of WebSocket pings whose answers nobody reads. */
 import { once } from 'node:events';
-import { connect } from 'node:net';
-import type { Socket } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import { afterEach, expect, test } from '@jest/globals';
 import { dialAll, hangUp } from './attacks/attack.ts';
 import { startAttacked } from './in-process.ts';

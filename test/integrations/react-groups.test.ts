@@ -1,12 +1,9 @@
 import { expect, test } from '@jest/globals';
-import { createElement } from 'react';
-import type { ReactElement } from 'react';
-import { act, create } from 'react-test-renderer';
-import type { ReactTestRenderer } from 'react-test-renderer';
+import { createElement, type ReactElement } from 'react';
+import { act, create, type ReactTestRenderer } from 'react-test-renderer';
 import * as Y from 'yjs';
 import type { Group } from '../../src/index.ts';
-import { useGroup, useShared } from '../../src/integrations/react.ts';
-import type { SharedValue } from '../../src/integrations/react.ts';
+import { useGroup, useShared, type SharedValue } from '../../src/integrations/react.ts';
 import { Friends, history } from '../groups/support/friends.ts';
 
 Object.assign(globalThis, { IS_REACT_ACT_ENVIRONMENT: true });

@@ -1,9 +1,7 @@
 /** The hooks for apps and for shared values. Those for groups and files are tested in their folders. */
 import { expect, test } from '@jest/globals';
-import { createElement, useLayoutEffect, useMemo } from 'react';
-import type { ReactElement } from 'react';
-import { act, create } from 'react-test-renderer';
-import type { ReactTestRenderer } from 'react-test-renderer';
+import { createElement, useLayoutEffect, useMemo, type ReactElement } from 'react';
+import { act, create, type ReactTestRenderer } from 'react-test-renderer';
 import * as Y from 'yjs';
 import { withGossip } from '../../src/index.ts';
 import { useApp, useShared, useStatus } from '../../src/integrations/react.ts';

@@ -4,11 +4,9 @@ import * as z from 'zod';
 import { signAs } from '../../src/base/agent-ed25519-signatures.ts';
 import type { Sign } from '../../src/base/agent.ts';
 import type { RumorId } from '../../src/base/ids.ts';
-import { defineMarks } from '../../src/marks/define-marks.ts';
-import type { Author, MarkSchemas } from '../../src/marks/define-marks.ts';
+import { defineMarks, type Author, type MarkSchemas } from '../../src/marks/define-marks.ts';
 import { decodePayload, encodePayload } from '../../src/marks/payload-cbor-codec.ts';
-import { createIdentity } from '../../src/transport/identity.ts';
-import type { Identity } from '../../src/transport/identity.ts';
+import { createIdentity, type Identity } from '../../src/transport/identity.ts';
 import { character } from '../support/character.ts';
 
 const ID = 'ab'.repeat(32) as RumorId;

@@ -2,8 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import * as z from 'zod';
 import * as z3 from 'zod/v3';
-import { isSchema, validate } from '../../src/marks/schema-validation.ts';
-import type { Schema } from '../../src/marks/schema-validation.ts';
+import { isSchema, validate, type Schema } from '../../src/marks/schema-validation.ts';
 
 function standard(check: (value: unknown) => unknown): StandardSchemaV1 {
   return { '~standard': { version: 1, vendor: 'test', validate: check as StandardSchemaV1.Props['validate'] } };

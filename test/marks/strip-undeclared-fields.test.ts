@@ -3,8 +3,7 @@ import fc from 'fast-check';
 import * as z from 'zod';
 import { checkToSend } from '../../src/marks/strip-undeclared-fields.ts';
 import { decodePayload, encodePayload } from '../../src/marks/payload-cbor-codec.ts';
-import { validate } from '../../src/marks/schema-validation.ts';
-import type { Schema } from '../../src/marks/schema-validation.ts';
+import { validate, type Schema } from '../../src/marks/schema-validation.ts';
 
 const secret = 'secret';
 const person = z.object({ name: z.string() });

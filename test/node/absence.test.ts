@@ -5,10 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, test } from '@jest/globals';
 import * as z from 'zod';
-import { defineMarks, withGossip } from '../../src/index.ts';
-import type { Agent, HearsayNode } from '../../src/index.ts';
-import { befriend, newRemains, next, TestNetwork } from '../support/nodes.ts';
-import type { Remains } from '../support/nodes.ts';
+import { defineMarks, withGossip, type Agent, type HearsayNode } from '../../src/index.ts';
+import { befriend, newRemains, next, TestNetwork, type Remains } from '../support/nodes.ts';
 
 const marks = defineMarks({ text: z.string() });
 const says: Agent = { onPoke: ({ data }) => marks.invent('text', data as string) };

@@ -2,8 +2,7 @@
 import { cpSync, rmSync } from 'node:fs';
 import { expect, test } from '@jest/globals';
 import { filter, firstValueFrom } from 'rxjs';
-import { createNode } from '../../src/index.ts';
-import type { Group, HearsayNode } from '../../src/index.ts';
+import { createNode, type Group, type HearsayNode } from '../../src/index.ts';
 import { newDir } from '../tools/cli/processes.ts';
 import { history } from '../groups/support/friends.ts';
 

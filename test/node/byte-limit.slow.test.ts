@@ -1,8 +1,7 @@
 /** A message that the journal drops at `limits.maxPayloadWindowBytes` is either delivered or counted in an event. */
 import { expect, test } from '@jest/globals';
 import * as z from 'zod';
-import { defineMarks, withGossip } from '../../src/index.ts';
-import type { Agent, AgentEvent } from '../../src/index.ts';
+import { defineMarks, withGossip, type Agent, type AgentEvent } from '../../src/index.ts';
 import { befriend, next, TestNetwork } from '../support/nodes.ts';
 import { eventsOf } from '../wrapper/object/shared.ts';
 

@@ -2,8 +2,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { SetClock } from '../support/clock.ts';
 import { befriend } from '../support/nodes.ts';
-import { OpenTopic } from '../support/open-topic.ts';
-import type { Member } from '../support/open-topic.ts';
+import { OpenTopic, type Member } from '../support/open-topic.ts';
 
 const DAY_MS = 24 * 3_600_000;
 const MINUTE = 60;

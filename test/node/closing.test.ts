@@ -1,8 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import type { Observable } from 'rxjs';
 import * as z from 'zod';
-import { defineMarks, fact, poke, save, withGossip } from '../../src/index.ts';
-import type { Agent } from '../../src/index.ts';
+import { defineMarks, fact, poke, save, withGossip, type Agent } from '../../src/index.ts';
 import { ManualClock } from '../support/clock.ts';
 import { TestNetwork, befriend, next } from '../support/nodes.ts';
 

@@ -2,8 +2,7 @@
 import { expect, test } from '@jest/globals';
 import { Subject } from 'rxjs';
 import * as z from 'zod';
-import { createNode, defineMarks, poke, withGossip } from '../../src/index.ts';
-import type { App } from '../../src/index.ts';
+import { createNode, defineMarks, poke, withGossip, type App } from '../../src/index.ts';
 import { run } from '../tools/cli/command.ts';
 import { newDir } from '../tools/cli/processes.ts';
 import { newRemains, next, TestNetwork } from '../support/nodes.ts';

@@ -2,8 +2,7 @@
 import { expect, test } from '@jest/globals';
 import { BehaviorSubject, NEVER, startWith, Subject, takeUntil } from 'rxjs';
 import type { HearsayNode, Me, NearbyPerson } from '../../src/index.ts';
-import { DeviceLinkPrompts } from '../../src/node/control/device-link-prompts.ts';
-import type { DeviceLinkUpdate } from '../../src/node/control/device-link-prompts.ts';
+import { DeviceLinkPrompts, type DeviceLinkUpdate } from '../../src/node/control/device-link-prompts.ts';
 import { NearbyPeopleSearch } from '../../src/node/control/nearby-people-search.ts';
 
 type Devices = Me['devices'];

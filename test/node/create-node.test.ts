@@ -1,14 +1,19 @@
 import { once } from 'node:events';
 import { chmod, mkdtemp, rm, stat, writeFile } from 'node:fs/promises';
-import { createServer } from 'node:net';
-import type { AddressInfo, Server } from 'node:net';
+import { createServer, type AddressInfo, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
 import { Level } from 'level';
 import { MemoryLevel } from 'memory-level';
-import { createIdentity, createNode, wsTransport } from '../../src/index.ts';
-import type { HearsayNode, NodeEvent, NodeOptions } from '../../src/index.ts';
+import {
+  createIdentity,
+  createNode,
+  wsTransport,
+  type HearsayNode,
+  type NodeEvent,
+  type NodeOptions,
+} from '../../src/index.ts';
 import { next } from '../support/nodes.ts';
 
 let root = '';

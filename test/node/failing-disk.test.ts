@@ -1,8 +1,15 @@
 /** Lets the disk of a node fail while it publishes, relays and changes its pals. */
 import { afterEach, expect, test } from '@jest/globals';
 import * as z from 'zod';
-import { defineMarks, save, withGossip } from '../../src/index.ts';
-import type { Agent, AgentEvent, GossipApp, HearsayNode } from '../../src/index.ts';
+import {
+  defineMarks,
+  save,
+  withGossip,
+  type Agent,
+  type AgentEvent,
+  type GossipApp,
+  type HearsayNode,
+} from '../../src/index.ts';
 import { ManualClock } from '../support/clock.ts';
 import { TestNetwork, befriend, next } from '../support/nodes.ts';
 

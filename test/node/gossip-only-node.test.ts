@@ -3,11 +3,9 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, test } from '@jest/globals';
-import { createNode, defineMarks, withGossip } from '../../src/gossip.ts';
-import type { GossipNode, GossipNodeOptions } from '../../src/gossip.ts';
+import { createNode, defineMarks, withGossip, type GossipNode, type GossipNodeOptions } from '../../src/gossip.ts';
 import * as hearsay from '../../src/index.ts';
-import { Friends } from '../groups/support/friends.ts';
-import type { Friend } from '../groups/support/friends.ts';
+import { Friends, type Friend } from '../groups/support/friends.ts';
 import { newRemains, next } from '../support/nodes.ts';
 import { run } from '../tools/cli/command.ts';
 

@@ -1,7 +1,20 @@
 import { describe, expect, test } from '@jest/globals';
 import * as z from 'zod';
-import { configure, defineMarks, fact, poke, save, watch, withGossip } from '../../src/index.ts';
-import type { Agent, AgentEvent, GossipAgent, GossipApp, GossipOptions, HearsayNode } from '../../src/index.ts';
+import {
+  configure,
+  defineMarks,
+  fact,
+  poke,
+  save,
+  watch,
+  withGossip,
+  type Agent,
+  type AgentEvent,
+  type GossipAgent,
+  type GossipApp,
+  type GossipOptions,
+  type HearsayNode,
+} from '../../src/index.ts';
 import { TestNetwork, befriend, next } from '../support/nodes.ts';
 
 const marks = defineMarks({ line: z.string().max(100) });

@@ -6,8 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
 import { createIdentity, createNode, withGossip } from '../../src/index.ts';
 import { seededRandom } from '../../src/base/random.ts';
-import { spawnFixture } from '../support/child.ts';
-import type { Fixture } from '../support/child.ts';
+import { spawnFixture, type Fixture } from '../support/child.ts';
 import type { Command, Start } from './fixtures/gossiper.ts';
 import { marks, numbers } from './fixtures/numbers.ts';
 

@@ -1,8 +1,16 @@
 import { describe, expect, test } from '@jest/globals';
 import { pino } from 'pino';
 import { EMPTY, of, Subject } from 'rxjs';
-import { defineMarks, withGossip } from '../../src/index.ts';
-import type { Agent, LogFields, Logger, NodeEvent, PeerId, Rumor } from '../../src/index.ts';
+import {
+  defineMarks,
+  withGossip,
+  type Agent,
+  type LogFields,
+  type Logger,
+  type NodeEvent,
+  type PeerId,
+  type Rumor,
+} from '../../src/index.ts';
 import { logApp, logNode } from '../../src/node/logger.ts';
 import { Paper } from '../tools/cli/command.ts';
 import { ManualClock } from '../support/clock.ts';

@@ -3,8 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, expect, test } from '@jest/globals';
-import { createIdentity, createNode } from '../../src/index.ts';
-import type { HearsayNode, NodeOptions } from '../../src/index.ts';
+import { createIdentity, createNode, type HearsayNode, type NodeOptions } from '../../src/index.ts';
 import { next } from '../support/nodes.ts';
 import { runList } from './status/lists.ts';
 

@@ -3,13 +3,18 @@ import { expect, test } from '@jest/globals';
 import type { MemoryLevel } from 'memory-level';
 import { lastValueFrom, toArray } from 'rxjs';
 import * as z from 'zod';
-import { defineMarks, withGossip } from '../../src/index.ts';
-import type { Agent, GossipApp, GossipConfig, HearsayNode } from '../../src/index.ts';
+import {
+  defineMarks,
+  withGossip,
+  type Agent,
+  type GossipApp,
+  type GossipConfig,
+  type HearsayNode,
+} from '../../src/index.ts';
 import { CHECKSUM_BYTES } from '../../src/store/database/checksum.ts';
 import { LOG_END, LOG_START, logKey } from '../../src/store/database/key-layout.ts';
 import { ID_RECORD_BYTES, readId, tagAt } from '../../src/store/seen/id-record.ts';
-import { TestNetwork, befriend, next } from '../support/nodes.ts';
-import type { Remains } from '../support/nodes.ts';
+import { TestNetwork, befriend, next, type Remains } from '../support/nodes.ts';
 
 const marks = defineMarks({ line: z.string() });
 const lines: Agent = { onPoke: ({ data }) => marks.invent('line', data as string) };

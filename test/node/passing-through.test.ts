@@ -1,8 +1,7 @@
 /** What agents can do besides: sign, hear that a neighbour left, and gossip without a trace. */
 import { expect, test } from '@jest/globals';
 import type { MemoryLevel } from 'memory-level';
-import { defineMarks, verifyAgent, withGossip } from '../../src/index.ts';
-import type { Agent, GossipAgent } from '../../src/index.ts';
+import { defineMarks, verifyAgent, withGossip, type Agent, type GossipAgent } from '../../src/index.ts';
 import { befriend, newRemains, next, TestNetwork } from '../support/nodes.ts';
 
 const marks = defineMarks({ text: (data) => String(data) });

@@ -1,8 +1,7 @@
 /** Tests passing among whole nodes, on a manual clock. */
 import { describe, expect, test } from '@jest/globals';
 import * as z from 'zod';
-import { defineMarks, withGossip } from '../../src/index.ts';
-import type { Agent, GossipApp, HearsayNode } from '../../src/index.ts';
+import { defineMarks, withGossip, type Agent, type GossipApp, type HearsayNode } from '../../src/index.ts';
 import { ManualClock } from '../support/clock.ts';
 import { TestNetwork, befriend } from '../support/nodes.ts';
 

@@ -1,9 +1,8 @@
 import { expect, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
 import { pino } from 'pino';
-import { defineMarks, withGossip } from '../../src/index.ts';
-import type { Agent, AgentEvent } from '../../src/index.ts';
-import { MAX_START_EVENTS } from '../../src/node/app-handle.ts';
+import { defineMarks, withGossip, type Agent, type AgentEvent } from '../../src/index.ts';
+import { MAX_START_EVENTS } from '../../src/node/running-app.ts';
 import { Paper } from '../tools/cli/command.ts';
 import { newRemains, TestNetwork } from '../support/nodes.ts';
 

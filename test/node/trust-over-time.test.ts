@@ -1,7 +1,6 @@
 /** An agent's messages keep their audience across absences, age and a removal of the wrapper. */
 import { expect, test } from '@jest/globals';
-import { defineMarks, save, withGossip } from '../../src/index.ts';
-import type { Agent, GossipApp, HearsayNode } from '../../src/index.ts';
+import { defineMarks, save, withGossip, type Agent, type GossipApp, type HearsayNode } from '../../src/index.ts';
 import { AnswerReach } from '../../src/wrapper/saved/answer-reach.ts';
 import { rumorId } from '../../src/marks/rumor-format.ts';
 import { befriend } from '../support/nodes.ts';

@@ -2,13 +2,19 @@
 import { describe, expect, test } from '@jest/globals';
 import { from, ignoreElements } from 'rxjs';
 import * as z from 'zod';
-import { defineMarks, withGossip } from '../../src/index.ts';
-import type { Agent, GossipApp, HearsayNode, PeerId, SharingOptions } from '../../src/index.ts';
+import {
+  defineMarks,
+  withGossip,
+  type Agent,
+  type GossipApp,
+  type HearsayNode,
+  type PeerId,
+  type SharingOptions,
+} from '../../src/index.ts';
 import { block, MAX_BLOCKED } from '../../src/pals/block-list.ts';
-import { trustOf } from '../../src/pals/block-and-label-lookup.ts';
+import { trustOf } from '../../src/pals/trust-of.ts';
 import { ManualClock } from '../support/clock.ts';
-import { befriend, newRemains, next, TestNetwork } from '../support/nodes.ts';
-import type { Remains } from '../support/nodes.ts';
+import { befriend, newRemains, next, TestNetwork, type Remains } from '../support/nodes.ts';
 import { SECOND, THIRD, versionOf } from '../support/version.ts';
 import { inTime } from '../wrapper/object/shared.ts';
 

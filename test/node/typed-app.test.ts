@@ -1,7 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import * as z from 'zod';
-import { defineAgent, defineMarks, poke, save, withGossip } from '../../src/index.ts';
-import type { Agent, Sign } from '../../src/index.ts';
+import { defineAgent, defineMarks, poke, save, withGossip, type Agent, type Sign } from '../../src/index.ts';
 import { befriend, next, TestNetwork } from '../support/nodes.ts';
 
 const marks = defineMarks({ at: z.object({ x: z.number() }) });

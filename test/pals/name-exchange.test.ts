@@ -1,6 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { poke } from '../../src/index.ts';
-import type { HearsayNode } from '../../src/index.ts';
+import { poke, type HearsayNode } from '../../src/index.ts';
 import { befriend, TestNetwork } from '../support/nodes.ts';
 
 const namesAt = ({ pals }: HearsayNode) => pals.people().map(({ name }) => name);

@@ -1,7 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { fact, poke, refuse, save, wait, watch } from '../../src/base/agent.ts';
-import type { Bowl, Effect } from '../../src/base/agent.ts';
+import { fact, poke, refuse, save, wait, watch, type Bowl, type Effect } from '../../src/base/agent.ts';
 import type { PeerId } from '../../src/base/ids.ts';
 import { nodeLimits } from '../../src/base/limits.ts';
 import { PalsAgent } from '../../src/pals/pals-agent.ts';

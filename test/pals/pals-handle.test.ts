@@ -5,8 +5,7 @@ import type { PeerId } from '../../src/base/ids.ts';
 import type { PalsEvent } from '../../src/pals/core/types.ts';
 import { parseInvite } from '../../src/pals/invite-link.ts';
 import { DAY } from './friends.ts';
-import { World } from './tiny-host.ts';
-import type { TinyNode } from './tiny-host.ts';
+import { World, type TinyNode } from './tiny-host.ts';
 
 function pair(): { world: World; ann: TinyNode; bob: TinyNode } {
   const world = new World();

@@ -6,15 +6,13 @@ import { Observable } from 'rxjs';
 import type { Bowl, MarkedData, Effect } from '../../src/base/agent.ts';
 import { HearsayError } from '../../src/base/errors.ts';
 import type { PeerId } from '../../src/base/ids.ts';
-import { nodeLimits } from '../../src/base/limits.ts';
-import type { NodeLimits } from '../../src/base/limits.ts';
+import { nodeLimits, type NodeLimits } from '../../src/base/limits.ts';
 import { decodePayload, encodePayload } from '../../src/marks/payload-cbor-codec.ts';
 import { Invites } from '../../src/pals/invites.ts';
 import { PalsAgent } from '../../src/pals/pals-agent.ts';
 import { PalsHandle } from '../../src/pals/pals-handle.ts';
 import { seededRandom } from '../../src/base/random.ts';
-import { identityFromSeed } from '../../src/transport/identity.ts';
-import type { Identity } from '../../src/transport/identity.ts';
+import { identityFromSeed, type Identity } from '../../src/transport/identity.ts';
 import { incarnationOf, NOW } from './friends.ts';
 
 /** The context for one call of a handler. */

@@ -16,8 +16,7 @@ import { afterAll, describe, expect, test } from '@jest/globals';
 import ts from 'typescript';
 import { spawnFixture } from '../support/child.ts';
 import { compileErrors, folderInPackage } from '../support/compile.ts';
-import { readPages } from '../support/markdown.ts';
-import type { CodeBlock } from '../support/markdown.ts';
+import { readPages, type CodeBlock } from '../support/markdown.ts';
 import { ROOT } from '../support/sources.ts';
 
 const pages = readPages();

@@ -4,8 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
 import { transformSync } from 'esbuild';
-import { builtFile, spawnModule } from '../support/child.ts';
-import type { Running } from '../support/child.ts';
+import { builtFile, spawnModule, type Running } from '../support/child.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'hearsay-guides-'));
 afterAll(() => rmSync(dir, { recursive: true, force: true }));

@@ -2,8 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
-import { parsePage, readPages } from '../support/markdown.ts';
-import type { Page } from '../support/markdown.ts';
+import { parsePage, readPages, type Page } from '../support/markdown.ts';
 import { ROOT } from '../support/sources.ts';
 
 const pages = readPages();

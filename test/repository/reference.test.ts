@@ -12,10 +12,8 @@ import { spawnSync } from 'node:child_process';
 import { describe, expect, test } from '@jest/globals';
 import { DEFAULT_SIMULATE_OPTIONS } from '../../src/tools/sim/index.ts';
 import { DEFAULT_GOSSIP_CONFIG } from '../../src/wrapper/config.ts';
-import { parsePage, readPages, spansIn } from '../support/markdown.ts';
-import type { Page, Table } from '../support/markdown.ts';
-import { entryPoints, publicExports } from '../support/public-api.ts';
-import type { PublicExport } from '../support/public-api.ts';
+import { parsePage, readPages, spansIn, type Page, type Table } from '../support/markdown.ts';
+import { entryPoints, publicExports, type PublicExport } from '../support/public-api.ts';
 import { ROOT, sources, stringsAssigned, stringsIn, stringsPassed } from '../support/sources.ts';
 
 /** The place that documents one export. */

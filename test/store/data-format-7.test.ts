@@ -8,8 +8,7 @@ import * as today from '../../src/index.ts';
 import type { Backup, HearsayNode, NodeOptions } from '../../src/index.ts';
 import { spawnFixture } from '../support/child.ts';
 import { THIRD, versionOf } from '../support/version.ts';
-import { runList, texts } from './fixtures/list.ts';
-import type { List } from './fixtures/list.ts';
+import { runList, texts, type List } from './fixtures/list.ts';
 
 /** 0.3 packs a segment after 1,100 calls. */
 const ALL = texts('old', 1_200);

@@ -2,8 +2,7 @@
 import { afterEach, describe, expect, jest, test } from '@jest/globals';
 import * as today from '../../src/index.ts';
 import { AppLogView } from '../../src/node/in-group/app-log-view.ts';
-import { Timed } from '../groups/support/timed.ts';
-import type { Device } from '../groups/support/timed.ts';
+import { Timed, type Device } from '../groups/support/timed.ts';
 import { TestNetwork } from '../support/nodes.ts';
 import { pairIn, PLACES } from '../wrapper/object/pair.ts';
 import { runList, texts } from './fixtures/list.ts';

@@ -10,7 +10,7 @@ import { nodeLimits } from '../../src/base/limits.ts';
 import { eraseAgent } from '../../src/store/agent-state-deletion.ts';
 import type { StoreLocation } from '../../src/store/database/open-database.ts';
 import { openStore } from '../../src/store/open-store.ts';
-import { PURGE_DELAY_MS, PURGE_INTERVAL_MS } from '../../src/store/purge/deleted-data-eraser.ts';
+import { PURGE_DELAY_MS, PURGE_INTERVAL_MS } from '../../src/store/purge/purger.ts';
 import type { Store } from '../../src/store/store.ts';
 import { spawnFixture } from '../support/child.ts';
 import { filesWith } from '../support/raw-files.ts';

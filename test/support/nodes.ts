@@ -1,8 +1,7 @@
 /** Nodes on a network in memory. They are closed after each test. */
 import { afterEach } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
-import { firstValueFrom, filter } from 'rxjs';
-import type { Observable } from 'rxjs';
+import { firstValueFrom, filter, type Observable } from 'rxjs';
 import type { HearsayNode, Identity, NodeOptions } from '../../src/index.ts';
 import type { NodeLimits } from '../../src/base/limits.ts';
 import { startNode } from '../../src/node/node.ts';

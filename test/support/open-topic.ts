@@ -1,19 +1,20 @@
 /** Nodes in memory that gossip with anybody. A test moves their clock, and can cut their network in two. */
 import * as z from 'zod';
-import { configure, defineMarks, withGossip } from '../../src/index.ts';
-import type {
-  Agent,
-  GossipAgent,
-  GossipApp,
-  GossipConfig,
-  HearsayNode,
-  NodeEvent,
-  PeerId,
-  Transport,
+import {
+  configure,
+  defineMarks,
+  withGossip,
+  type Agent,
+  type GossipAgent,
+  type GossipApp,
+  type GossipConfig,
+  type HearsayNode,
+  type NodeEvent,
+  type PeerId,
+  type Transport,
 } from '../../src/index.ts';
 import { ManualClock } from './clock.ts';
-import { newRemains, TestNetwork } from './nodes.ts';
-import type { Remains, TestOptions } from './nodes.ts';
+import { newRemains, TestNetwork, type Remains, type TestOptions } from './nodes.ts';
 
 const marks = defineMarks({ line: z.string().max(100) });
 type Schemas = typeof marks extends { readonly names: readonly (infer _)[] } ? { readonly line: z.ZodString } : never;

@@ -3,7 +3,7 @@ import type { Subscriber } from '../../src/runtime/host/subscriptions/incoming-s
 import type { Watcher } from '../../src/runtime/broadcast/remote-agent-interfaces.ts';
 import type { PeerId } from '../../src/base/ids.ts';
 import { nodeLimits } from '../../src/base/limits.ts';
-import { MessageRouter } from '../../src/network/peers/wire/router.ts';
+import { MessageRouter } from '../../src/network/peers/wire/message-router.ts';
 import { ManualClock } from './clock.ts';
 
 export const ANN = 'a'.repeat(64) as PeerId;

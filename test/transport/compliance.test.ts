@@ -1,7 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { WebSocket } from 'ws';
-import { transportCompliance } from '../../src/tools/testing/index.ts';
-import type { TransportUnderTest } from '../../src/tools/testing/index.ts';
+import { transportCompliance, type TransportUnderTest } from '../../src/tools/testing/index.ts';
 import { MemoryNetwork } from '../../src/transport/memory-transport.ts';
 import { rtcTransport } from '../../src/transport/rtc/rtc-transport.ts';
 import type { Connection, Listening, Transport } from '../../src/transport/transport.ts';

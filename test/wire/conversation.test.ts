@@ -9,23 +9,31 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { afterEach, describe, expect, jest, test } from '@jest/globals';
 import { concat } from '../../src/base/util/concat.ts';
 import { primitives } from '../../src/base/crypto/index.ts';
-import { contextOf } from '../../src/groups/keys/group-credentials.ts';
-import type { GroupCredentials } from '../../src/groups/keys/group-credentials.ts';
-import { authorOf, bodyOf, hasValidSignature, Keyring, signed } from '../../src/groups/keys/group-crypto.ts';
-import type { EnvelopeUse } from '../../src/groups/keys/group-crypto.ts';
+import { contextOf, type GroupCredentials } from '../../src/groups/keys/group-credentials.ts';
+import {
+  authorOf,
+  bodyOf,
+  hasValidSignature,
+  Keyring,
+  signed,
+  type EnvelopeUse,
+} from '../../src/groups/keys/keyring.ts';
 import { protocolOf } from '../../src/groups/protocol-versions.ts';
 import { ephemeralOf, syncMessagesOf } from '../../src/groups/messages/wire-format-codecs.ts';
 import { encodePayload } from '../../src/marks/payload-cbor-codec.ts';
 import { issueCertificate } from '../../src/transport/channel/static-key-certificate.ts';
 import { FrameCipher, REKEY_AFTER } from '../../src/transport/channel/channel.ts';
 import { ChannelFrameReader, ChannelFrameWriter } from '../../src/transport/channel/frames.ts';
-import { AnsweringSide, DiallingSide } from '../../src/transport/channel/handshake.ts';
+import {
+  AnsweringSide,
+  DiallingSide,
+  type HandshakeSide,
+  type HandshakeStep,
+  type Party,
+} from '../../src/transport/channel/handshake.ts';
 import { VERSION } from '../../src/transport/channel/version-negotiation.ts';
-import type { HandshakeSide, HandshakeStep, Party } from '../../src/transport/channel/handshake.ts';
-import { identityFromSeed } from '../../src/transport/identity.ts';
-import type { Identity } from '../../src/transport/identity.ts';
-import { fromJson, readMessage, toJson, writeMessage } from './meaning.ts';
-import type { Said } from './meaning.ts';
+import { identityFromSeed, type Identity } from '../../src/transport/identity.ts';
+import { fromJson, readMessage, toJson, writeMessage, type Said } from './meaning.ts';
 import type { Keys, Name, Sent } from './record.ts';
 
 interface Recorded {

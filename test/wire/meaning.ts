@@ -14,8 +14,7 @@ import { decodePayload, encodePayload } from '../../src/marks/payload-cbor-codec
 import { GESTURE, HELLO, readGesture, readHello, readRedeem, REDEEM } from '../../src/pals/messages.ts';
 import { makeAddressRecord, readAddressRecord } from '../../src/network/peers/addresses/address-record.ts';
 import { decodeOverlay } from '../../src/network/peers/overlays/overlay-codec.ts';
-import { decodeMessage, encodeMessage } from '../../src/network/peers/wire/messages.ts';
-import type { NodeMessage } from '../../src/network/peers/wire/messages.ts';
+import { decodeMessage, encodeMessage, type NodeMessage } from '../../src/network/peers/wire/messages.ts';
 import type { Identity } from '../../src/transport/identity.ts';
 import { encodeRumor, parseRumor } from '../../src/marks/rumor-format.ts';
 

@@ -6,8 +6,14 @@ import { jest } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
 import * as z from 'zod';
 import { primitives } from '../../src/base/crypto/index.ts';
-import { defineMarks, identityFromSeed, withGossip } from '../../src/index.ts';
-import type { HearsayNode, PeerId, Transport } from '../../src/index.ts';
+import {
+  defineMarks,
+  identityFromSeed,
+  withGossip,
+  type HearsayNode,
+  type PeerId,
+  type Transport,
+} from '../../src/index.ts';
 import { startNode } from '../../src/node/node.ts';
 import { VERSIONS } from '../../src/transport/channel/version-negotiation.ts';
 import { MemoryNetwork } from '../../src/transport/memory-transport.ts';

@@ -8,8 +8,7 @@ import { effectList } from '../../src/runtime/host/state/effect-validation.ts';
 import type { PeerId, RumorId } from '../../src/base/ids.ts';
 import { DEFAULT_NODE_LIMITS } from '../../src/base/limits.ts';
 import { decodePayload, encodePayload } from '../../src/marks/payload-cbor-codec.ts';
-import { seededRandom } from '../../src/base/random.ts';
-import type { Random } from '../../src/base/random.ts';
+import { seededRandom, type Random } from '../../src/base/random.ts';
 import { parseRumor, rumorId } from '../../src/marks/rumor-format.ts';
 import { ANN, NOW } from './core/names.ts';
 

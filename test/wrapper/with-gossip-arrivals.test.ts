@@ -4,8 +4,7 @@ import { of } from 'rxjs';
 import type { Effects } from '../../src/base/agent.ts';
 import { BOB } from './core/names.ts';
 import type { TestHost } from './test-host.ts';
-import { Echo, events, idOf, marks, ofType, started, tells, wireOf } from './wrapped.ts';
-import type { Options } from './wrapped.ts';
+import { Echo, events, idOf, marks, ofType, started, tells, wireOf, type Options } from './wrapped.ts';
 
 async function hearing(options: Options = {}): Promise<{ host: TestHost; echo: Echo }> {
   const echo = new Echo();

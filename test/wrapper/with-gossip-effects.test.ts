@@ -1,8 +1,22 @@
 /** Effects that an agent under the wrapper returns: see test/rules.md#what-the-inner-agent-returns. */
 import { describe, expect, test } from '@jest/globals';
 import { of, Subject } from 'rxjs';
-import { fact, forget, kick, leave, poke, refuse, rest, save, wait, watch } from '../../src/base/agent.ts';
-import type { Agent, Effect, Effects, Emission } from '../../src/base/agent.ts';
+import {
+  fact,
+  forget,
+  kick,
+  leave,
+  poke,
+  refuse,
+  rest,
+  save,
+  wait,
+  watch,
+  type Agent,
+  type Effect,
+  type Effects,
+  type Emission,
+} from '../../src/base/agent.ts';
 import { gossipConfig } from '../../src/wrapper/config.ts';
 import { configure, readConfig } from '../../src/wrapper/gossip-config-accessors.ts';
 import { loneHost } from '../support/lone-host.ts';

@@ -4,8 +4,7 @@
  */
 import { describe, expect, test } from '@jest/globals';
 import * as z from 'zod';
-import { defineMarks } from '../../src/marks/define-marks.ts';
-import type { MarkCodec } from '../../src/marks/define-marks.ts';
+import { defineMarks, type MarkCodec } from '../../src/marks/define-marks.ts';
 import { rumorId } from '../../src/marks/rumor-format.ts';
 import { withGossip } from '../../src/wrapper/with-gossip.ts';
 import { BOB } from './core/names.ts';

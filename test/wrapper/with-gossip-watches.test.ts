@@ -3,8 +3,19 @@
  */
 import { describe, expect, test } from '@jest/globals';
 import { of, Subject } from 'rxjs';
-import { fact, kick, leave, refuse, rest, save, wait, watch } from '../../src/base/agent.ts';
-import type { Effects, Emission, Sign } from '../../src/base/agent.ts';
+import {
+  fact,
+  kick,
+  leave,
+  refuse,
+  rest,
+  save,
+  wait,
+  watch,
+  type Effects,
+  type Emission,
+  type Sign,
+} from '../../src/base/agent.ts';
 import type { PeerId } from '../../src/base/ids.ts';
 import { configure, readConfig } from '../../src/wrapper/gossip-config-accessors.ts';
 import { ANN, BOB, CAT } from './core/names.ts';

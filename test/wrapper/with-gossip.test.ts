@@ -4,16 +4,26 @@
  */
 import { describe, expect, test } from '@jest/globals';
 import { of } from 'rxjs';
-import { save, watch } from '../../src/base/agent.ts';
-import type { Agent, Bowl, Effect, Effects, ReadRumor } from '../../src/base/agent.ts';
+import { save, watch, type Agent, type Bowl, type Effect, type Effects, type ReadRumor } from '../../src/base/agent.ts';
 import { gossipConfig } from '../../src/wrapper/config.ts';
 import { configure, readConfig } from '../../src/wrapper/gossip-config-accessors.ts';
-import { withGossip } from '../../src/wrapper/with-gossip.ts';
-import type { GossipOptions } from '../../src/wrapper/with-gossip.ts';
+import { withGossip, type GossipOptions } from '../../src/wrapper/with-gossip.ts';
 import { ANN, BOB, CAT, DAN } from './core/names.ts';
 import { TestHost } from './test-host.ts';
-import { answers, CONFIG, Echo, errorCode, GOSSIP, marks, ofType, started, tells, wireOf, wrap } from './wrapped.ts';
-import type { Options } from './wrapped.ts';
+import {
+  answers,
+  CONFIG,
+  Echo,
+  errorCode,
+  GOSSIP,
+  marks,
+  ofType,
+  started,
+  tells,
+  wireOf,
+  wrap,
+  type Options,
+} from './wrapped.ts';
 
 // test/rules.md#life-cycle
 describe('life cycle', () => {

@@ -3,13 +3,11 @@ import * as z from 'zod';
 import type { Agent, Bowl, Effect, Effects, MarkedData, PublishEffect, Report, Sign } from '../../src/base/agent.ts';
 import { HearsayError } from '../../src/base/errors.ts';
 import type { PeerId, RumorId } from '../../src/base/ids.ts';
-import { defineMarks } from '../../src/marks/define-marks.ts';
-import type { Marks } from '../../src/marks/define-marks.ts';
+import { defineMarks, type Marks } from '../../src/marks/define-marks.ts';
 import { encodePayload } from '../../src/marks/payload-cbor-codec.ts';
 import { encodeRumor, rumorId } from '../../src/marks/rumor-format.ts';
 import { passedRumor } from '../../src/wrapper/rumor/proxy-passing-format.ts';
-import { withGossip } from '../../src/wrapper/with-gossip.ts';
-import type { GossipOptions } from '../../src/wrapper/with-gossip.ts';
+import { withGossip, type GossipOptions } from '../../src/wrapper/with-gossip.ts';
 import { TestHost } from './test-host.ts';
 
 const schemas = { say: z.string().max(20) };

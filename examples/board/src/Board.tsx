@@ -1,6 +1,5 @@
 import type { ReactNode } from 'react';
-import { COLUMNS, useBoard } from './store.ts';
-import type { Card, Column } from './store.ts';
+import { COLUMNS, useBoard, type Card, type Column } from './store.ts';
 
 export function Board(): ReactNode {
   return (

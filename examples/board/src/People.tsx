@@ -1,6 +1,5 @@
 import { useStatus } from 'hearsay/react';
-import { useEffect, useState } from 'react';
-import type { ReactNode } from 'react';
+import { useEffect, useState, type ReactNode } from 'react';
 import { app, hasOthers, invite, join } from './share.ts';
 
 export function People(): ReactNode {

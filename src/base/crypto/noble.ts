@@ -10,7 +10,7 @@ import { sha256, sha512 } from '@noble/hashes/sha2.js';
 import { bytesToHex, randomBytes } from '@noble/hashes/utils.js';
 import { assert } from '../errors.ts';
 import { lazily } from '../util/lazy-import.ts';
-import { SignaturePreverifier } from './async-signature-verifier.ts';
+import { SignaturePreverifier } from './signature-preverifier.ts';
 import { nobleAead } from './noble-aead.ts';
 import type { Primitives } from './primitives.ts';
 import { isWeakEd25519Key, isWeakSignature, isWeakX25519Key, littleEndian } from './weak-keys.ts';

@@ -1,6 +1,6 @@
 /** The platform layer for browsers, in a tab or a worker. It exports the same names as node.ts. */
 import { HearsayError } from '../errors.ts';
-import { IndexedDbLevel } from './leveldb-api-on-indexeddb.ts';
+import { IndexedDbLevel } from './indexed-db-level.ts';
 
 export { Buffer } from './browser-buffer.ts';
 

@@ -1,7 +1,6 @@
 /** A NAT-PMP client (RFC 6886): asks the home router to map a port to this computer, and renews the mapping. */
 import { createSocket } from 'node:dgram';
-import { addressRequest, mapRequest, readAddress, readMapped } from './nat-pmp-codec.ts';
-import type { Mapped, PortKind } from './nat-pmp-codec.ts';
+import { addressRequest, mapRequest, readAddress, readMapped, type Mapped, type PortKind } from './nat-pmp-codec.ts';
 import { ipv4ToNumber, ownAddresses } from './network-interfaces.ts';
 import { onWake } from './wake-detector.ts';
 

@@ -1,8 +1,7 @@
 /** Stores the seed of a node's Ed25519 identity in the file `identity` of its directory. */
 import { Buffer } from 'node:buffer';
 import { fsync } from 'node:fs';
-import { appendFile, readdir, readFile } from 'node:fs/promises';
-import type { FileHandle } from 'node:fs/promises';
+import { appendFile, readdir, readFile, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { makeDirectory } from '../util/mkdir.ts';

@@ -5,7 +5,7 @@
 import type { Clock } from '../../base/clock.ts';
 import type { FilesContext } from '../files/file-api-interfaces.ts';
 import type { PeerId } from '../../base/ids.ts';
-import type { KeeperRegistry } from '../keepers/client/node-wide-keeper-state.ts';
+import type { KeeperRegistry } from '../keepers/client/keeper-registry.ts';
 import type { Invites } from '../../pals/invites.ts';
 import type { PastMembership } from '../membership/membership-log.ts';
 

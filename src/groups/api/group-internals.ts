@@ -4,13 +4,13 @@
 import type { Observable } from 'rxjs';
 import { implementationOf } from '../../base/util/public-api-facade.ts';
 import type { PeerId } from '../../base/ids.ts';
-import type { RemoveAndLeaveOperations } from '../membership/remove-and-leave-operations.ts';
+import type { RemoveAndLeaveOperations } from './leave/remove-and-leave-operations.ts';
 import type { GroupCore } from '../core/group-core.ts';
 import type { GroupHandle } from './group-handle.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import type { Group, GroupEvent } from '../group-types.ts';
 import type { Companion } from './group-handle-ports.ts';
-import type { PersonalStore } from '../history/read-marks-and-mutes.ts';
+import type { PersonalStore } from '../history/personal-store.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
 import type { EphemeralMessage } from '../messages/wire-format-codecs.ts';
 import type { Replica } from '../sync/anti-entropy.ts';

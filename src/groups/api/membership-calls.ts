@@ -5,16 +5,16 @@
 import { flagsOf, optionsOf } from '../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
-import type { RemoveAndLeaveOperations } from '../membership/remove-and-leave-operations.ts';
+import type { RemoveAndLeaveOperations } from './leave/remove-and-leave-operations.ts';
 import type { GroupCore } from '../core/group-core.ts';
 import { INVITED } from '../sync/shared-map-wiring.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import type { Group } from '../group-types.ts';
 import type { HandlePort } from './group-handle-ports.ts';
-import { snapshotForInvite } from '../invites/refusal-to-admit.ts';
-import { UPGRADE_TEXT } from '../lifecycle/protocol-upgrade-chat-message.ts';
+import { snapshotForInvite } from '../membership/refusal-to-admit.ts';
+import { UPGRADE_TEXT } from '../messages/upgrade-notice.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
-import { closedError, refusalOf } from './rejected-command-errors.ts';
+import { closedError, refusalOf } from '../core/refusals.ts';
 import type { MemberAndSyncState } from './member-and-sync-state.ts';
 
 /** The part of a group's handle that `invite`, `remove` and the other membership calls need. */

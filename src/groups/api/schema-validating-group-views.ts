@@ -10,7 +10,7 @@ import type { StandardSchemaV1 as Schema } from '@standard-schema/spec';
 import { variantOf } from '../../base/util/public-api-facade.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import { checkToSend } from '../../marks/strip-undeclared-fields.ts';
-import { compareOutputs } from '../../marks/deep-equality-of-parsed-values.ts';
+import { compareOutputs } from '../../marks/compare-outputs.ts';
 import type { Group } from '../group-types.ts';
 
 /**

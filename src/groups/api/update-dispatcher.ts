@@ -2,23 +2,21 @@
  * Receives the updates that a group's I/O adapter reports, such as new messages, and passes them to the components
  * behind the app's `Group` object, such as its history, presence and attachments. It also runs their periodic work.
  */
-import { Subject } from 'rxjs';
-import type { Subscription } from 'rxjs';
+import { Subject, type Subscription } from 'rxjs';
 import type { Clock } from '../../base/clock.ts';
-import { pendingCopiesIn } from '../lifecycle/pending-copies.ts';
+import { pendingCopiesIn } from '../history/pending-copies.ts';
 import type { GroupCore } from '../core/group-core.ts';
 import type { AttachmentLifecycle } from '../attachments/attachment-lifecycle.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import type { GroupEvent } from '../group-types.ts';
 import { documentLibrary } from './document-library.ts';
 import type { Companion } from './group-handle-ports.ts';
-import { updatesForFiles } from '../attachments/app-entry-message-adapter.ts';
-import { PRESENCE_KINDS } from '../presence/heartbeat-sender-and-receiver.ts';
-import type { PresenceDriver } from '../presence/heartbeat-sender-and-receiver.ts';
-import type { HistoryView } from '../history/history-observables.ts';
+import { updatesForFiles } from '../attachments/updates-for-files.ts';
+import { PRESENCE_KINDS, type PresenceDriver } from './presence-driver.ts';
+import type { HistoryView } from '../history/history-view.ts';
 import type { CallsAwaitingAdmission } from './calls-awaiting-admission.ts';
 import type { GroupUpdate } from '../core/group-update-types.ts';
-import type { PersonalStore } from '../history/read-marks-and-mutes.ts';
+import type { PersonalStore } from '../history/personal-store.ts';
 import { TICK_MS } from '../presence/failure-detector.ts';
 import type { AppReplicaRegistry } from './app-replica-registry.ts';
 import type { MemberAndSyncState } from './member-and-sync-state.ts';

@@ -3,7 +3,7 @@
  * A file is copied into a group only if this device has sent a message with that file there. Otherwise a member who
  * knew a file's content address could request it, and so read a file from any of the user's other groups.
  */
-import type { LazyGroupFiles } from '../files/group-files-lazy-import.ts';
+import type { LazyGroupFiles } from '../files/lazy-group-files.ts';
 
 export interface CrossGroupFileCopierPort {
   readonly files: Pick<LazyGroupFiles, 'take'>;

@@ -1,9 +1,8 @@
 /** Takes a file out of the group's outbox once a member has shown a complete copy of it. I/O adapter. */
 import type { Clock } from '../../base/clock.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { FILE } from '../core/group-shell.ts';
-import type { GroupShell } from '../core/group-shell.ts';
-import { chunksOf } from '../files/chunk-layout-and-hashes.ts';
+import { FILE, type GroupShell } from '../core/group-shell.ts';
+import { chunksOf } from '../files/chunk-layout.ts';
 import { readChunkRequest } from '../files/chunk-request.ts';
 import type { FilesContext } from '../files/file-api-interfaces.ts';
 import { RemoteCopyProbe } from '../files/remote-copy-probe.ts';

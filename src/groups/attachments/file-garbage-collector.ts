@@ -8,14 +8,14 @@
  * Erasing a message's content also erases its references to files. So the hashes and encryption keys of those files are
  * saved separately, until the files are gone from this device and, if this user sent them, from the keepers. The same
  * collector deletes the files that are left unused when a private group is merged into another
- * (`files-orphaned-by-merge.ts`).
+ * (`discard-files.ts`).
  */
 import type { Attachment } from '../files/attachment.ts';
-import type { Erasure } from '../files/group-files-lazy-import.ts';
+import type { Erasure } from '../files/lazy-group-files.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import type { FileIndex, FileUse } from './file-index.ts';
-import { DISCARDED_FILES, ERASED_FILES } from '../core/storage-keys-and-loader.ts';
+import { DISCARDED_FILES, ERASED_FILES } from '../core/group-storage.ts';
 
 /** The key prefix of the notes. The id of the message follows it. */
 const ERASED = 'erased/';

@@ -2,8 +2,7 @@
  * An index between a group's messages and the files that they name. It covers all stored messages, whatever the app
  * shows. It is built at the first query, since that takes longer than all else in opening a group. Sans-I/O.
  */
-import { attachmentsIn } from '../files/attachment.ts';
-import type { Attachment } from '../files/attachment.ts';
+import { attachmentsIn, type Attachment } from '../files/attachment.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { isOfApp } from '../messages/app-entry-log.ts';
 import { isFinal } from '../messages/change-index.ts';

@@ -6,8 +6,7 @@ import type { PeerId } from '../../base/ids.ts';
 import type { Entry } from '../messages/message-log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import type { GossipMark } from './event-outcome.ts';
-import { authorOf, preverify } from '../keys/group-crypto.ts';
-import type { Keyring } from '../keys/group-crypto.ts';
+import { authorOf, preverify, type Keyring } from '../keys/keyring.ts';
 
 export interface BroadcastsPort {
   /** The signature contexts (domain-separation prefixes) of stored messages, and of ephemeral ones. */

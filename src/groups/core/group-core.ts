@@ -1,22 +1,21 @@
 /**
  * The state machine of one member's copy of a group (docs/protocol/groups.md). It runs one event at a time, hands it to
- * the part that it concerns (`core-component-wiring.ts`), and returns the effects: writes, broadcasts and updates for
+ * the part that it concerns (`core-components.ts`), and returns the effects: writes, broadcasts and updates for
  * the app. It is synchronous, and can be rebuilt from the saved values, so a failed event loses only its own changes.
  */
 import type { PeerId } from '../../base/ids.ts';
-import { APP_HOLES } from '../messages/app-entry-quota-and-fetching.ts';
-import type { AppEntryManager } from '../messages/app-entry-quota-and-fetching.ts';
+import { APP_HOLES, type AppEntryManager } from '../messages/app-entry-manager.ts';
 import type { BroadcastReceiver } from './broadcast-receiver.ts';
-import { CoreComponents } from './core-component-wiring.ts';
+import { CoreComponents } from './core-components.ts';
 import type { KeeperSelection } from '../keepers/client/keeper-selection.ts';
 import type { SharedMapWiring } from '../sync/shared-map-wiring.ts';
 import type { MembershipWriter } from '../membership/membership-writer.ts';
-import { directReceipt } from '../messages/receipts-from-version-vectors.ts';
+import { directReceipt } from '../messages/direct-receipts.ts';
 import type { Retention } from '../messages/message-store.ts';
 import type { Entry, MessageLog, MessageFields } from '../messages/message-log.ts';
 import type { Tombstones } from '../messages/tombstones.ts';
 import type { MembershipLog, PastMembership } from '../membership/membership-log.ts';
-import { UPGRADE_TEXT, UPGRADE_NOTICE } from '../lifecycle/protocol-upgrade-chat-message.ts';
+import { UPGRADE_TEXT, UPGRADE_NOTICE } from '../messages/upgrade-notice.ts';
 import type { LogProgress } from '../sync/log-progress.ts';
 import type { Outbox } from '../sync/outbox.ts';
 import type { NeighbourSync } from '../sync/neighbour-sync.ts';
@@ -26,7 +25,7 @@ import { peopleIn } from '../membership/devices-by-person.ts';
 import type { HeartbeatPlan } from '../presence/failure-detector.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
 import type { RoleEnforcement } from '../roles/role-enforcement.ts';
-import { APP_VALUES } from './storage-keys-and-loader.ts';
+import { APP_VALUES } from './group-storage.ts';
 import { SHARED } from '../sync/replica-names.ts';
 import type { Replica } from '../sync/anti-entropy.ts';
 

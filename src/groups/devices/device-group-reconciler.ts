@@ -3,29 +3,32 @@
  * (docs/protocol/devices.md). Each device runs a reconciliation loop: it applies the map locally, and writes its user's
  * actions there. So all devices join what one of them joins, and a member of this group is admitted to all others.
  */
-import { defaultIfEmpty, filter, firstValueFrom, merge, startWith } from 'rxjs';
-import type { Observable, Subscription } from 'rxjs';
+import { defaultIfEmpty, filter, firstValueFrom, merge, startWith, type Observable, type Subscription } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
 import { backoff } from '../../base/util/backoff.ts';
-import { after } from '../api/node-clock-rxjs-timer.ts';
-import { credentialsOf, idOfGroup, isSpoken, NEWEST_PROTOCOL } from '../keys/group-credentials.ts';
-import type { GroupCredentials } from '../keys/group-credentials.ts';
+import { after } from '../api/after.ts';
+import {
+  credentialsOf,
+  idOfGroup,
+  isSpoken,
+  NEWEST_PROTOCOL,
+  type GroupCredentials,
+} from '../keys/group-credentials.ts';
 import type { SavedGroup } from '../invites/group-registry-agent.ts';
 import type { GroupRegistry } from '../invites/group-registry.ts';
 import { GroupHandle } from '../api/group-handle.ts';
 import type { DeviceGroup } from '../api/group-internals.ts';
 import { runGroup } from '../core/group-shell.ts';
 import type { KnownPerson, GroupUpdate } from '../core/group-update-types.ts';
-import type { OwnDevices, RunningGroups, RunningPort } from '../lifecycle/group-startup-and-upgrade.ts';
+import type { OwnDevices, RunningGroups, RunningPort } from '../lifecycle/running-groups.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { isPersonName } from '../../marks/name-validation.ts';
 import { PalsHandle } from '../../pals/pals-handle.ts';
 import type { DeviceWelcome } from './device-linking-client.ts';
 import type { Device, StillThere } from './me-types.ts';
-import { FriendListSync } from './friend-list-sync.ts';
-import type { FriendListSyncPort } from './friend-list-sync.ts';
+import { FriendListSync, type FriendListSyncPort } from './friend-list-sync.ts';
 import { mergedKey, GroupListSync } from './group-list-sync.ts';
-import { missesGroups } from './device-map-group-entries.ts';
+import { missesGroups } from './group-entries.ts';
 import { DEVICE, FOLLOWS, leftKey, NAME, DeviceMap, SPEAKS, UPDATE_NOTICE } from './device-map.ts';
 import { Revocation } from './revocation.ts';
 import { returnedStatements, signedDeviceList } from './signed-device-lists.ts';

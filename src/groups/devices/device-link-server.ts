@@ -5,12 +5,10 @@
  */
 import { primitives } from '../../base/crypto/index.ts';
 import type { Clock } from '../../base/clock.ts';
-import { readHex } from '../../base/ids.ts';
-import type { PeerId } from '../../base/ids.ts';
+import { readHex, type PeerId } from '../../base/ids.ts';
 import type { Invites } from '../../pals/invites.ts';
 import { TOKEN_BYTES } from '../../pals/messages.ts';
-import { LINK_MS } from './device-linking-agent.ts';
-import type { DeviceLinkAnswer, DeviceLinkRequest } from './device-linking-agent.ts';
+import { LINK_MS, type DeviceLinkAnswer, type DeviceLinkRequest } from './device-linking-agent.ts';
 import type { Me, Newcomer } from './me-types.ts';
 
 export interface DeviceLinkServerPort {

@@ -2,8 +2,7 @@
  * The agent `hearsay/me`, which every node runs (docs/protocol/devices.md). It receives link requests from the user's
  * new devices, and device lists from friends. It also saves the values that `node.me` needs at its start.
  */
-import { fact, forget, refuse, save } from '../../base/agent.ts';
-import type { Agent, Bowl, Effect } from '../../base/agent.ts';
+import { fact, forget, refuse, save, type Agent, type Bowl, type Effect } from '../../base/agent.ts';
 import type { HearsayError } from '../../base/errors.ts';
 import { NEWEST_PROTOCOL, PROTOCOL_V2 } from '../keys/group-credentials.ts';
 import { decodeName } from '../invites/group-registry-agent.ts';

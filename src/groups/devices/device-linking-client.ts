@@ -3,19 +3,15 @@
  * answer (docs/protocol/devices.md, "Linking a device").
  */
 import type { Clock } from '../../base/clock.ts';
-import { HearsayError } from '../../base/errors.ts';
-import type { ErrorCode } from '../../base/errors.ts';
-import { PROTOCOL_V2 } from '../keys/group-credentials.ts';
-import { isPeerId, readHex } from '../../base/ids.ts';
-import type { PeerId } from '../../base/ids.ts';
+import { HearsayError, type ErrorCode } from '../../base/errors.ts';
+import { PROTOCOL_V2, type GroupCredentials } from '../keys/group-credentials.ts';
+import { isPeerId, readHex, type PeerId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import { isPersonName } from '../../marks/name-validation.ts';
 import { dataIn } from '../../marks/payload-cbor-codec.ts';
 import { parseInvite } from '../../pals/invite-link.ts';
 import type { RemoteAgents } from '../../runtime/broadcast/remote-agent-interfaces.ts';
-import type { GroupCredentials } from '../keys/group-credentials.ts';
-import { LINK_MS, linkPath } from './device-linking-agent.ts';
-import type { DeviceLinkAnswer } from './device-linking-agent.ts';
+import { LINK_MS, linkPath, type DeviceLinkAnswer } from './device-linking-agent.ts';
 
 export interface DeviceLinkClientPort {
   readonly our: PeerId;

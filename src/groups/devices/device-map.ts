@@ -3,7 +3,7 @@
  * docs/protocol/devices.md lists its keys.
  */
 import type { DeviceGroup } from '../api/group-internals.ts';
-import { shortHash } from '../keys/group-crypto.ts';
+import { shortHash } from '../keys/keyring.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload-cbor-codec.ts';
 import type { BackupGrants } from './backup/backup.ts';

@@ -5,8 +5,8 @@
 import { peopleWith } from '../membership/grants.ts';
 import { idOfGroup } from '../keys/group-credentials.ts';
 import type { GroupRegistry } from '../invites/group-registry.ts';
-import type { RunningGroups } from '../lifecycle/group-startup-and-upgrade.ts';
-import { shortHash } from '../keys/group-crypto.ts';
+import type { RunningGroups } from '../lifecycle/running-groups.ts';
+import { shortHash } from '../keys/keyring.ts';
 import type { PeerId } from '../../base/ids.ts';
 
 /** A friend's report that some of that friend's own devices are lost, and should be removed from groups. */

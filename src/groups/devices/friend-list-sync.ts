@@ -1,19 +1,16 @@
 /** Reconciles the user's friends and their labels with the device map, and sends friends the signed device list. */
 import type { Subscription } from 'rxjs';
-import { shortHash } from '../keys/group-crypto.ts';
+import { shortHash } from '../keys/keyring.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import { encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { PalsHandle } from '../../pals/pals-handle.ts';
 import type { RemoteAgents } from '../../runtime/broadcast/remote-agent-interfaces.ts';
-import { takeCause } from './manual-or-automatic-pal-changes.ts';
-import type { FriendChangeCause } from './manual-or-automatic-pal-changes.ts';
+import { takeCause, type FriendChangeCause } from './pal-change-cause.ts';
 import { groupTag } from './friend-device-revocation.ts';
 import { DEVICES } from './device-linking-agent.ts';
-import { endedKey, PAL, VIA } from './device-map.ts';
-import type { DeviceMap } from './device-map.ts';
-import { isRemoval, MAX_COVERED } from './signed-device-lists.ts';
-import type { SignedDeviceList } from './signed-device-lists.ts';
+import { endedKey, PAL, VIA, type DeviceMap } from './device-map.ts';
+import { isRemoval, MAX_COVERED, type SignedDeviceList } from './signed-device-lists.ts';
 
 export interface FriendListSyncPort {
   readonly our: PeerId;

@@ -6,7 +6,7 @@
 import { filter, firstValueFrom, map, merge, ReplaySubject, takeUntil } from 'rxjs';
 import type { Clock } from '../../base/clock.ts';
 import type { HearsayError } from '../../base/errors.ts';
-import { after } from '../api/node-clock-rxjs-timer.ts';
+import { after } from '../api/after.ts';
 import { credentialsOf, idOfGroup, isBelow, isAboveV2, isSpoken, versionOf } from '../keys/group-credentials.ts';
 import type { SavedGroup } from '../invites/group-registry-agent.ts';
 import type { GroupRegistry } from '../invites/group-registry.ts';
@@ -15,14 +15,12 @@ import { INVITED } from '../sync/shared-map-wiring.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import type { DeviceGroup } from '../api/group-internals.ts';
-import type { RunningGroups } from '../lifecycle/group-startup-and-upgrade.ts';
+import type { RunningGroups } from '../lifecycle/running-groups.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
-import { groupKey, isTooOld, groupEntries, speaks, withoutGroup } from './device-map-group-entries.ts';
-import type { GroupEntry } from './device-map-group-entries.ts';
-import { DEVICE, leftKey, STATE, stateKey } from './device-map.ts';
-import type { DeviceMap } from './device-map.ts';
-import { differencesIn, withDependentDevices } from './own-devices-to-add-or-remove.ts';
+import { groupKey, isTooOld, groupEntries, speaks, withoutGroup, type GroupEntry } from './group-entries.ts';
+import { DEVICE, leftKey, STATE, stateKey, type DeviceMap } from './device-map.ts';
+import { differencesIn, withDependentDevices } from './device-differences.ts';
 
 export interface GroupListSyncPort {
   readonly our: PeerId;

@@ -3,25 +3,21 @@
  * one, or uses a backup.
  */
 import { deviceName } from '#platform';
-import { BehaviorSubject, concat, defer, mergeMap } from 'rxjs';
-import type { Observable } from 'rxjs';
-import { save } from '../../base/agent.ts';
-import type { AgentEvent } from '../../base/agent.ts';
+import { BehaviorSubject, concat, defer, mergeMap, type Observable } from 'rxjs';
+import { save, type AgentEvent } from '../../base/agent.ts';
 import { optionsOf } from '../../base/argument-checks.ts';
-import { expect, HearsayError } from '../../base/errors.ts';
-import type { ErrorCode } from '../../base/errors.ts';
+import { expect, HearsayError, type ErrorCode } from '../../base/errors.ts';
 import { facadeOf } from '../../base/util/public-api-facade.ts';
 import type { SavedGroup } from '../invites/group-registry-agent.ts';
 import type { RunningAgent } from '../invites/running-agent-interface.ts';
-import type { GroupManagerPort } from '../open-and-join-groups.ts';
+import type { GroupManagerPort } from '../group-manager.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
 import type { BlockChange } from '../../pals/pals-handle.ts';
-import type { NodeEvent } from '../../network/peers/diagnostic-events-for-apps.ts';
+import type { NodeEvent } from '../../network/peers/node-events.ts';
 import type { Backup } from './backup/backup.ts';
 import type { DevicePort, DeviceLinking, LinkingPort } from './device-linking.ts';
-import { FRIEND, ME, meAgent, OUR_GROUP } from './device-linking-agent.ts';
-import type { DeviceLinkRequest, MeCommand } from './device-linking-agent.ts';
+import { FRIEND, ME, meAgent, OUR_GROUP, type DeviceLinkRequest, type MeCommand } from './device-linking-agent.ts';
 import type { Device, Me, SavedBackup, StillThere } from './me-types.ts';
 import type { DeviceGroupReconciler, DeviceGroupReconcilerPort } from './device-group-reconciler.ts';
 import type { KnownDevices } from './signed-device-lists.ts';

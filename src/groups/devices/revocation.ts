@@ -5,9 +5,8 @@ import type { PeerId } from '../../base/ids.ts';
 import type { BackupGrants } from './backup/backup.ts';
 import type { SavedBackup, StillThere } from './me-types.ts';
 import type { GroupListSync, OpenedGroup } from './group-list-sync.ts';
-import { BACKUP, BACKUPS, ENDED, GROUP, NEWER_GROUP, PAL, VIA } from './device-map.ts';
-import type { DeviceMap } from './device-map.ts';
-import { withDependentDevices } from './own-devices-to-add-or-remove.ts';
+import { BACKUP, BACKUPS, ENDED, GROUP, NEWER_GROUP, PAL, VIA, type DeviceMap } from './device-map.ts';
+import { withDependentDevices } from './device-differences.ts';
 
 export interface RevocationPort {
   readonly our: PeerId;

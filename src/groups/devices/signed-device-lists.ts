@@ -5,18 +5,16 @@
  */
 import * as z from 'zod/mini';
 import { concat } from '../../base/util/concat.ts';
-import { contextOf, PROTOCOL_V2, tagOf } from '../keys/group-credentials.ts';
-import type { GroupCredentials } from '../keys/group-credentials.ts';
+import { contextOf, PROTOCOL_V2, tagOf, type GroupCredentials } from '../keys/group-credentials.ts';
 import { V2Roster } from '../membership/v2/v2-roster.ts';
-import { authorOf, hasValidSignature, shortHash } from '../keys/group-crypto.ts';
+import { authorOf, hasValidSignature, shortHash } from '../keys/keyring.ts';
 import { decodeV2Statement } from '../membership/v2/statement-wire.ts';
-import { isPeerId, readHex } from '../../base/ids.ts';
-import type { PeerId } from '../../base/ids.ts';
+import { isPeerId, readHex, type PeerId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import { encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { PalsHandle } from '../../pals/pals-handle.ts';
 import type { RemoteAgents } from '../../runtime/broadcast/remote-agent-interfaces.ts';
-import { noteCause } from './manual-or-automatic-pal-changes.ts';
+import { noteCause } from './pal-change-cause.ts';
 import type { DeviceLoss } from './friend-device-revocation.ts';
 import { FRIEND, YOUR_DEVICES } from './device-linking-agent.ts';
 

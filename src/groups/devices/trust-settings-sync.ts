@@ -7,21 +7,18 @@
 import type { AgentEvent } from '../../base/agent.ts';
 import type { Clock } from '../../base/clock.ts';
 import { isRecord } from '../group-chunk.ts';
-import { isPeerId } from '../../base/ids.ts';
-import type { PeerId } from '../../base/ids.ts';
+import { isPeerId, type PeerId } from '../../base/ids.ts';
 import { choicesIn, configPermissiveness, VERSIONS_KEY } from '../../marks/saved-gossip-config.ts';
 import { CONFIG_PATH } from '../../marks/reserved-paths.ts';
 import { dataIn, encodePayload } from '../../marks/payload-cbor-codec.ts';
 import type { BlockList } from '../../pals/block-list.ts';
 import type { Invites } from '../../pals/invites.ts';
 import type { BlockChange, PalsHandle } from '../../pals/pals-handle.ts';
-import { mergeRegisters, nextVersion } from '../../base/trust-settings-crdt.ts';
-import type { Register, Registers } from '../../base/trust-settings-crdt.ts';
+import { mergeRegisters, nextVersion, type Register, type Registers } from '../../base/trust-settings-crdt.ts';
 import type { Store } from '../../store/store.ts';
-import { mayBeApp } from './internal-agent-name-check.ts';
+import { mayBeApp } from './may-be-app.ts';
 import { APP_TRUST, TRUST } from './device-linking-agent.ts';
-import { isEqual } from './device-map.ts';
-import type { DeviceMap } from './device-map.ts';
+import { isEqual, type DeviceMap } from './device-map.ts';
 
 export interface MyTrustPort {
   readonly our: PeerId;

@@ -2,8 +2,7 @@
 import { isBytes } from '../../base/util/is-bytes.ts';
 import { decodePayload, encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { isFile } from './attachment.ts';
-import { CHUNK_BYTES, chunksOf, HASHES, lengthOf } from './chunk-layout-and-hashes.ts';
-import type { ChunkRange } from './chunk-layout-and-hashes.ts';
+import { CHUNK_BYTES, chunksOf, HASHES, lengthOf, type ChunkRange } from './chunk-layout.ts';
 import { KEY_BYTES } from './transfer-encryption.ts';
 
 export interface ChunkRequest extends ChunkRange {

@@ -7,8 +7,7 @@
  *     finish wins.
  */
 import type { PeerId } from '../../base/ids.ts';
-import { chunksOf, HASHES, lengthOf } from './chunk-layout-and-hashes.ts';
-import type { ChunkRange } from './chunk-layout-and-hashes.ts';
+import { chunksOf, HASHES, lengthOf, type ChunkRange } from './chunk-layout.ts';
 import { RequestWindow } from './request-window.ts';
 
 export interface DownloadSchedulerPort {

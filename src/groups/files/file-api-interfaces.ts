@@ -3,7 +3,7 @@ import type { Observable } from 'rxjs';
 import type { Clock } from '../../base/clock.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { Attachment } from './attachment.ts';
-import type { ChunkRange } from './chunk-layout-and-hashes.ts';
+import type { ChunkRange } from './chunk-layout.ts';
 
 /** The progress of a file's download. */
 export interface FileProgress {

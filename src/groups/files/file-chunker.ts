@@ -4,7 +4,7 @@ import { concat } from '../../base/util/concat.ts';
 import { HearsayError } from '../../base/errors.ts';
 import { readHex } from '../../base/ids.ts';
 import { MAX_FILE_BYTES } from './attachment.ts';
-import { CHUNK_BYTES } from './chunk-layout-and-hashes.ts';
+import { CHUNK_BYTES } from './chunk-layout.ts';
 import type { FileSource } from './storage/file-store.ts';
 import { unreadable } from './io-errors.ts';
 import { badSource, viewOf } from './attachment-source-validation.ts';

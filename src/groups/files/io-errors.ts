@@ -1,6 +1,6 @@
 /**
  * The errors of loading, reading and writing files. They are apart from `file-errors.ts`, so that a page loads them
- * only with `file-transfer-io-adapter.ts`.
+ * only with `files.ts`.
  */
 import { HearsayError } from '../../base/errors.ts';
 

@@ -4,7 +4,7 @@
  */
 import { primitives } from '../../base/crypto/index.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { chunksOf } from './chunk-layout-and-hashes.ts';
+import { chunksOf } from './chunk-layout.ts';
 import { BUSY, encodeChunkRequest } from './chunk-request.ts';
 import type { FilesPort } from './file-api-interfaces.ts';
 import { KEY_BYTES, preferredCipher } from './transfer-encryption.ts';

@@ -7,8 +7,8 @@ import type { GroupWelcome } from './group-registry-agent.ts';
 import type { GroupRegistry } from './group-registry.ts';
 import type { Retention } from '../messages/message-store.ts';
 import type { JoinRoute } from './invite-redemption-client.ts';
-import type { AnyHandle } from '../lifecycle/group-handle-registry.ts';
-import type { RunningGroups, RunningPort } from '../lifecycle/group-startup-and-upgrade.ts';
+import type { AnyHandle } from '../lifecycle/open-group-registry.ts';
+import type { RunningGroups, RunningPort } from '../lifecycle/running-groups.ts';
 
 /** The longest that `node.accept` waits for the group's history, in ms. */
 const HISTORY_MS = 5_000;

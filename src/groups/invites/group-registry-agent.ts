@@ -3,16 +3,30 @@
  * invite (docs/protocol/joining.md). A newcomer subscribes to `/group/<token>` to learn which group the invite is for,
  * and then to `/welcome/<token>/<name>` to get the credentials. `any-member/admission.ts` serves any-member links.
  */
-import { fact, forget, leave, poke, refuse, save, watch } from '../../base/agent.ts';
-import type { Agent, Bowl, Effect } from '../../base/agent.ts';
+import {
+  fact,
+  forget,
+  leave,
+  poke,
+  refuse,
+  save,
+  watch,
+  type Agent,
+  type Bowl,
+  type Effect,
+} from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { isPersonName } from '../../marks/name-validation.ts';
-import { refusalOf } from '../../pals/invite-table.ts';
-import type { SavedInvite } from '../../pals/invite-table.ts';
-import { credentialsOf, idOfGroup, isSpoken, NEWEST_PROTOCOL } from '../keys/group-credentials.ts';
-import type { GroupCredentials } from '../keys/group-credentials.ts';
-import { legacyInvites, forgetLegacyInvites } from './migrate-v1-saved-invites.ts';
+import { refusalOf, type SavedInvite } from '../../pals/invite-table.ts';
+import {
+  credentialsOf,
+  idOfGroup,
+  isSpoken,
+  NEWEST_PROTOCOL,
+  type GroupCredentials,
+} from '../keys/group-credentials.ts';
+import { legacyInvites, forgetLegacyInvites } from './legacy-invites.ts';
 import type { Retention } from '../messages/message-store.ts';
 import type { PastMembership } from '../membership/membership-log.ts';
 

@@ -9,15 +9,17 @@ import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { SavedInvite } from '../../pals/invite-table.ts';
 import type { Invites } from '../../pals/invites.ts';
-import { ANSWERS_PATH, directoryAgent, GROUPS } from './group-registry-agent.ts';
-import type {
-  DirectoryAnswer,
-  Attempts,
-  DirectoryCommand,
-  DirectoryPort,
-  GroupChange,
-  SavedPendingLeave,
-  SavedGroup,
+import {
+  ANSWERS_PATH,
+  directoryAgent,
+  GROUPS,
+  type DirectoryAnswer,
+  type Attempts,
+  type DirectoryCommand,
+  type DirectoryPort,
+  type GroupChange,
+  type SavedPendingLeave,
+  type SavedGroup,
 } from './group-registry-agent.ts';
 import type { RunningAgent } from './running-agent-interface.ts';
 

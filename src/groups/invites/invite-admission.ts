@@ -4,8 +4,7 @@ import type { PeerId } from '../../base/ids.ts';
 import type { SavedInvite, Verdict } from '../../pals/invite-table.ts';
 import type { GroupCore } from '../core/group-core.ts';
 import type { GroupShell } from '../core/group-shell.ts';
-import { isActive, refusalToAdmit } from './refusal-to-admit.ts';
-import type { Applicant } from './refusal-to-admit.ts';
+import { isActive, refusalToAdmit, type Applicant } from '../membership/refusal-to-admit.ts';
 
 /** The longest that a group which has just opened waits to hear of removals and demotions, in ms (our choice). */
 const CATCH_UP_MS = 2_000;

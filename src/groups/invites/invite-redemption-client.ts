@@ -3,29 +3,30 @@
  * invite's token at the inviter, and then requests the group's credentials (docs/protocol/joining.md, "At the
  * inviter").
  */
-import { filter, firstValueFrom, map, merge } from 'rxjs';
-import type { Observable } from 'rxjs';
+import { filter, firstValueFrom, map, merge, type Observable } from 'rxjs';
 import type { Clock } from '../../base/clock.ts';
-import { HearsayError } from '../../base/errors.ts';
-import type { ErrorCode } from '../../base/errors.ts';
-import { isPeerId, readHex } from '../../base/ids.ts';
-import type { PeerId } from '../../base/ids.ts';
+import { HearsayError, type ErrorCode } from '../../base/errors.ts';
+import { isPeerId, readHex, type PeerId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import { isName } from '../../marks/name-validation.ts';
-import { parseInvite } from '../../pals/invite-link.ts';
-import type { Invite } from '../../pals/invite-link.ts';
+import { parseInvite, type Invite } from '../../pals/invite-link.ts';
 import { memberHash } from '../../pals/invite-table.ts';
-import { refusalError } from '../../pals/invites.ts';
-import type { Invites } from '../../pals/invites.ts';
+import { refusalError, type Invites } from '../../pals/invites.ts';
 import type { PalsHandle } from '../../pals/pals-handle.ts';
-import { after } from '../api/node-clock-rxjs-timer.ts';
+import { after } from '../api/after.ts';
 import { isSpoken } from '../keys/group-credentials.ts';
-import { groupPath, welcomePath } from './group-registry-agent.ts';
-import type { DirectoryAnswer, InvitedTo, SavedGroup, GroupWelcome } from './group-registry-agent.ts';
+import {
+  groupPath,
+  welcomePath,
+  type DirectoryAnswer,
+  type InvitedTo,
+  type SavedGroup,
+  type GroupWelcome,
+} from './group-registry-agent.ts';
 import type { GroupRegistry } from './group-registry.ts';
-import { siblingsOf, withSiblings } from './sibling-devices.ts';
-import type { OwnDevices } from '../lifecycle/group-startup-and-upgrade.ts';
-import { SECRET_BYTES } from '../keys/group-crypto.ts';
+import { siblingsOf, withSiblings } from '../membership/sibling-devices.ts';
+import type { OwnDevices } from '../lifecycle/running-groups.ts';
+import { SECRET_BYTES } from '../keys/keyring.ts';
 
 export interface InviterPort {
   readonly our: PeerId;

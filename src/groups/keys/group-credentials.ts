@@ -5,8 +5,7 @@
 import { signaturePrefix } from '../../base/agent-ed25519-signatures.ts';
 import { concat } from '../../base/util/concat.ts';
 import { primitives } from '../../base/crypto/index.ts';
-import { ID_BYTES, readHex, writeHex } from '../../base/ids.ts';
-import type { PeerId } from '../../base/ids.ts';
+import { ID_BYTES, readHex, writeHex, type PeerId } from '../../base/ids.ts';
 
 /** The values that a device needs to take part in a group. They travel on an encrypted link, never in an invite. */
 export interface GroupCredentials {

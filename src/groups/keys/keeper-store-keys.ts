@@ -5,8 +5,7 @@
  */
 import { concat } from '../../base/util/concat.ts';
 import { primitives } from '../../base/crypto/index.ts';
-import { readHex } from '../../base/ids.ts';
-import type { PeerId } from '../../base/ids.ts';
+import { readHex, type PeerId } from '../../base/ids.ts';
 import type { ChainKeys, KeeperStoreKeys } from '../keepers/client/remote-store-state.ts';
 
 const NONCE_BYTES = 12;

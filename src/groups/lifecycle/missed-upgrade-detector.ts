@@ -7,8 +7,8 @@ import type { Clock } from '../../base/clock.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import type { GroupUpdate } from '../core/group-update-types.ts';
-import { isDetached } from '../keys/group-crypto.ts';
-import type { AnyHandle } from './group-handle-registry.ts';
+import { isDetached } from '../keys/keyring.ts';
+import type { AnyHandle } from './open-group-registry.ts';
 
 /**
  * How long a neighbour in the previous topic may take to follow an upgrade, in ms, before it is taken for an earlier

@@ -2,13 +2,13 @@
  * Runs the predecessors of a group (the groups or earlier topics that it replaces) until the group has all their
  * content, and then deletes them.
  */
-import { copyGroup } from './data-copy-for-upgrade-or-merge.ts';
+import { copyGroup } from './copy-group.ts';
 import { topicOf } from '../keys/group-credentials.ts';
 import type { Predecessor } from '../invites/group-registry-agent.ts';
 import type { GroupRegistry } from '../invites/group-registry.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import { bridgeToSuccessor } from './previous-topic-bridge.ts';
-import type { AnyHandle } from './group-handle-registry.ts';
+import type { AnyHandle } from './open-group-registry.ts';
 
 export class PredecessorGroups {
   readonly #name: string;

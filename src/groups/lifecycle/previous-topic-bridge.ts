@@ -10,7 +10,7 @@ import type { GroupShell } from '../core/group-shell.ts';
 import type { Entry } from '../messages/message-log.ts';
 import type { GroupUpdate } from '../core/group-update-types.ts';
 import { protocolOf } from '../protocol-versions.ts';
-import { APP_VALUES } from '../core/storage-keys-and-loader.ts';
+import { APP_VALUES } from '../core/group-storage.ts';
 
 /**
  * Stays in the previous topic for members who are offline or have yet to update, and forwards their statements and

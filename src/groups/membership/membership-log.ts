@@ -150,7 +150,7 @@ export interface MembershipLog {
   readonly isKeyStale: boolean;
   /**
    * Devices that were removed, but whose removal no longer counts, as when its signer was itself removed concurrently
-   * (see `access-and-rotation-policy.ts`). They are formally members again, but are sent no keys or messages. A member
+   * (see `key-access.ts`). They are formally members again, but are sent no keys or messages. A member
    * with the right to remove them is expected to sign a new removal.
    */
   readonly suspended: readonly PeerId[];

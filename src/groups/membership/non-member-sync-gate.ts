@@ -11,8 +11,7 @@ import { encodePayload } from '../../marks/payload-cbor-codec.ts';
 import type { MessageLog } from '../messages/message-log.ts';
 import type { MembershipLog } from './membership-log.ts';
 import { idsOf } from '../sync/built-in-replicas.ts';
-import { partsOf } from '../sync/anti-entropy.ts';
-import type { SyncMessage } from '../sync/anti-entropy.ts';
+import { partsOf, type SyncMessage } from '../sync/anti-entropy.ts';
 
 /** The replica that holds the membership log. It is the only one that non-members can exchange. */
 export const MEMBERSHIP_REPLICA = 'roll';

@@ -128,7 +128,7 @@ export interface NewSecret extends Origin {
    * Lists the grants whose devices must not get the new epoch secret: the first 8 bytes of the id of each grant that
    * this statement's author knew a removal had ended. A member can receive the secret before it receives those
    * removals, and this list keeps it from passing the secret on to the removed devices
-   * (`access-and-rotation-policy.ts`).
+   * (`key-access.ts`).
    */
   readonly out?: Uint8Array | undefined;
   /**

@@ -5,20 +5,17 @@
  * device therefore includes the hash of the last message that the member has from that device. If the hash does not
  * match the device's own log, the device fetches the messages that other members hold under the reused numbers. It
  * signs both those and its own conflicting messages again under new numbers, and the new messages replace the originals
- * (`re-signed-copy-deduplication.ts`).
+ * (`duplicate-messages.ts`).
  */
-import { isPeerId } from '../../base/ids.ts';
-import type { PeerId } from '../../base/ids.ts';
+import { isPeerId, type PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload-cbor-codec.ts';
-import { forkedIdOf, forkOrigin, partsOfOrigin } from './re-signed-copy-deduplication.ts';
+import { forkedIdOf, forkOrigin, partsOfOrigin } from './duplicate-messages.ts';
 import { isOfApp } from './app-entry-log.ts';
-import { idOf } from './message-log.ts';
-import type { Entry, MessageLog, MessageFields } from './message-log.ts';
-import { isLinkTo, shortHashOfMessage } from '../keys/group-crypto.ts';
+import { idOf, type Entry, type MessageLog, type MessageFields } from './message-log.ts';
+import { isLinkTo, shortHashOfMessage } from '../keys/keyring.ts';
 import { isRecord } from '../sync/summaries.ts';
 import type { AskedReplica } from '../sync/anti-entropy.ts';
-import { listOf } from './wire-format-codecs.ts';
-import type { MessageCodec } from './wire-format-codecs.ts';
+import { listOf, type MessageCodec } from './wire-format-codecs.ts';
 
 /** The name of the replica through which a device fetches the members' versions of its forked messages. */
 export const FORK = 'fork';

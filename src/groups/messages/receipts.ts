@@ -2,8 +2,7 @@
  * Tracks delivery receipts for this user's messages. For each person in the group and each of this user's devices, it
  * records the sequence number up to which that person has received that device's messages. Sans-I/O.
  */
-import { isPeerId } from '../../base/ids.ts';
-import type { PeerId } from '../../base/ids.ts';
+import { isPeerId, type PeerId } from '../../base/ids.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import { isRecord } from '../sync/summaries.ts';
 

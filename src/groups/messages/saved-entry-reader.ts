@@ -2,8 +2,7 @@
 import type { PeerId } from '../../base/ids.ts';
 import type { SavedRun } from './lazily-decoded-entry.ts';
 import type { Entry } from './message-log.ts';
-import { BLOCK, savedBlock, savedMessage } from './on-disk-layout.ts';
-import type { SavedMessage } from './on-disk-layout.ts';
+import { BLOCK, savedBlock, savedMessage, type SavedMessage } from './blocks.ts';
 import type { MessageCodec } from './wire-format-codecs.ts';
 
 interface OpenRun {

@@ -6,7 +6,7 @@ import type { PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload-cbor-codec.ts';
 import type { Entry } from './message-log.ts';
 import { idsOf, wantedBy } from '../sync/built-in-replicas.ts';
-import { isDetached, shortHashOfMessage } from '../keys/group-crypto.ts';
+import { isDetached, shortHashOfMessage } from '../keys/keyring.ts';
 import type { SetReplica } from '../sync/anti-entropy.ts';
 import { listOf } from './wire-format-codecs.ts';
 

@@ -6,13 +6,11 @@
  * is stricter, and refuses an unknown field. {@link Entry.isExtended} marks the messages that it cannot read.
  */
 import * as z from 'zod/mini';
-import { readHex } from '../../base/ids.ts';
-import type { PeerId } from '../../base/ids.ts';
+import { readHex, type PeerId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import { dataIn, encodePayload } from '../../marks/payload-cbor-codec.ts';
-import { bodyOf as messageBody, messageFieldsIn } from './message-log.ts';
-import type { Entry, MessageFields } from './message-log.ts';
-import { authorOf, bodyOf, hasValidSignature, isLinkTo, LINK_BYTES, linkTo } from '../keys/group-crypto.ts';
+import { bodyOf as messageBody, messageFieldsIn, type Entry, type MessageFields } from './message-log.ts';
+import { authorOf, bodyOf, hasValidSignature, isLinkTo, LINK_BYTES, linkTo } from '../keys/keyring.ts';
 import { isRecord } from '../sync/summaries.ts';
 import type { SyncMessage } from '../sync/anti-entropy.ts';
 

@@ -6,21 +6,19 @@
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload-cbor-codec.ts';
-import { EphemeralLimiter } from './ephemeral-message-rate-limiter.ts';
+import { EphemeralLimiter } from './ephemeral-limiter.ts';
 import type { MessageLog } from '../messages/message-log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import type { GroupUpdate } from '../core/group-update-types.ts';
 import type { EventOutcome } from '../core/event-outcome.ts';
-import { EphemeralSequenceNumbers } from './ephemeral-message-sequence-numbers.ts';
+import { EphemeralSequenceNumbers } from './ephemeral-sequence-numbers.ts';
 import type { HeartbeatPlan } from './failure-detector.ts';
-import { LAST_EPHEMERAL } from '../core/storage-keys-and-loader.ts';
-import type { Keyring } from '../keys/group-crypto.ts';
-import { authorOf } from '../keys/group-crypto.ts';
+import { LAST_EPHEMERAL } from '../core/group-storage.ts';
+import { authorOf, type Keyring } from '../keys/keyring.ts';
 import { HeartbeatPayloads } from './heartbeat-payloads.ts';
 import { isSame } from '../sync/summaries.ts';
 import type { AntiEntropy, SyncMessage } from '../sync/anti-entropy.ts';
-import { MAX_KIND_CHARACTERS, ephemeralOf } from '../messages/wire-format-codecs.ts';
-import type { EphemeralMessage } from '../messages/wire-format-codecs.ts';
+import { MAX_KIND_CHARACTERS, ephemeralOf, type EphemeralMessage } from '../messages/wire-format-codecs.ts';
 
 /** The limiter's key for all unknown authors, who share one rate limit. */
 const SOMEBODY = 'somebody';

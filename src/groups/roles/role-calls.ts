@@ -4,8 +4,7 @@
  */
 import { flagsOf } from '../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
-import { peerId } from '../../base/ids.ts';
-import type { PeerId } from '../../base/ids.ts';
+import { peerId, type PeerId } from '../../base/ids.ts';
 import type { Group, GroupEvent } from '../group-types.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
 import type { RoleEnforcement } from './role-enforcement.ts';

@@ -7,15 +7,15 @@ import type { Inviters } from '../group-types.ts';
 import type { MemberRole, Roles } from '../membership/membership-log.ts';
 import type { KnownPerson } from '../core/group-update-types.ts';
 import { peopleIn } from '../membership/devices-by-person.ts';
-import type { Refusals } from '../api/rejected-command-errors.ts';
+import type { Refusals } from '../core/refusals.ts';
 import { RoleStatements } from '../membership/v3/role-statements.ts';
 import type { RoleEnforcement } from './role-enforcement.ts';
 import { openProposalsOf } from './owner-proposals.ts';
-import { voidRangesOf } from './void-entry-ranges.ts';
+import { voidRangesOf } from './void-ranges.ts';
 
 /**
  * Maps each reason for refusing a change of roles to the error code and message that the app gets. General reasons,
- * such as `not-a-member`, are in `api/rejected-command-errors.ts`. In a message, `$` is replaced with the group's name.
+ * such as `not-a-member`, are in `core/refusals.ts`. In a message, `$` is replaced with the group's name.
  */
 export const CHANGE_REFUSALS: Refusals = {
   'owner-only': [

@@ -7,11 +7,10 @@ import type { PeerId } from '../../base/ids.ts';
 import type { MessageLog, MessageFields } from '../messages/message-log.ts';
 import type { MembershipLog, Roles } from '../membership/membership-log.ts';
 import type { GroupUpdate } from '../core/group-update-types.ts';
-import { eventsBetween, stateOf } from './role-events.ts';
-import type { RoleState } from './role-events.ts';
+import { eventsBetween, stateOf, type RoleState } from './role-events.ts';
 import { VoidEntryFilter } from './void-entry-filter.ts';
-import { VoidQuota } from './void-entry-quota.ts';
-import { voidRangesOf } from './void-entry-ranges.ts';
+import { VoidQuota } from './void-quota.ts';
+import { voidRangesOf } from './void-ranges.ts';
 
 /**
  * The components of a group's core that roles need. `protocol-versions.ts` imports this file, so importing the core's

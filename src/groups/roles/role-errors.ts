@@ -2,7 +2,7 @@
  * The error codes and messages for calls that a group with roles refuses. They cover the reasons that only such groups
  * have, and those that need another explanation there.
  */
-import type { Refusals } from '../api/rejected-command-errors.ts';
+import type { Refusals } from '../core/refusals.ts';
 
 export const REFUSALS: Refusals = {
   reader: ['HEARSAY_REFUSED', 'You can only read in "$". Ask the owner or an admin to make you a member.'],

@@ -2,8 +2,7 @@
 import type { PeerId } from '../../base/ids.ts';
 import type { GroupEvent } from '../group-types.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
-import { openProposalsOf } from './owner-proposals.ts';
-import type { OpenProposal } from './owner-proposals.ts';
+import { openProposalsOf, type OpenProposal } from './owner-proposals.ts';
 
 /** A snapshot of the fields of a membership log from which the app's events about roles are derived. */
 export interface RoleState extends Pick<MembershipLog, 'members' | 'grants' | 'suspended'> {

@@ -2,7 +2,7 @@
 import { proposalsOf } from './owner-proposals.ts';
 import { RoleEnforcement } from './role-enforcement.ts';
 import { REFUSALS } from './role-errors.ts';
-import { voidRangesOf } from './void-entry-ranges.ts';
+import { voidRangesOf } from './void-ranges.ts';
 
 export interface RolesImplementation {
   readonly RoleEnforcement: typeof RoleEnforcement;

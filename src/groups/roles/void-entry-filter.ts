@@ -5,14 +5,12 @@
  * take-back can delete their files.
  */
 import type { PeerId } from '../../base/ids.ts';
-import { isUpgradeNotice } from '../lifecycle/protocol-upgrade-chat-message.ts';
+import { isUpgradeNotice } from '../messages/upgrade-notice.ts';
 import { isOfApp } from '../messages/app-entry-log.ts';
-import { loaded } from '../messages/message-log.ts';
-import type { Entry, MessageLog } from '../messages/message-log.ts';
+import { loaded, type Entry, type MessageLog } from '../messages/message-log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import type { GroupUpdate } from '../core/group-update-types.ts';
-import { voidRangesOf } from './void-entry-ranges.ts';
-import type { VoidRanges } from './void-entry-ranges.ts';
+import { voidRangesOf, type VoidRanges } from './void-ranges.ts';
 
 export class VoidEntryFilter {
   readonly #members: MembershipLog;

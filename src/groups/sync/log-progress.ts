@@ -3,7 +3,7 @@ import type { PeerId } from '../../base/ids.ts';
 import type { KeeperSelection } from '../keepers/client/keeper-selection.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import type { MessageLog } from '../messages/message-log.ts';
-import { receiptIn } from '../messages/receipts-from-version-vectors.ts';
+import { receiptIn } from '../messages/direct-receipts.ts';
 import type { AntiEntropy } from './anti-entropy.ts';
 
 interface LogProgressPort {

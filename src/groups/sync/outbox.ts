@@ -5,12 +5,12 @@
 import type { PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload-cbor-codec.ts';
 import type { EffectCollector } from '../core/effect-collector.ts';
-import { APP_VALUES } from '../core/storage-keys-and-loader.ts';
+import { APP_VALUES } from '../core/group-storage.ts';
 import type { KeeperSelection } from '../keepers/client/keeper-selection.ts';
 import { intactChainIn } from '../keepers/client/remote-store-state.ts';
-import { shortHash } from '../keys/group-crypto.ts';
+import { shortHash } from '../keys/keyring.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
-import type { AppEntryManager } from '../messages/app-entry-quota-and-fetching.ts';
+import type { AppEntryManager } from '../messages/app-entry-manager.ts';
 import type { MessageLog } from '../messages/message-log.ts';
 import { numbersOf } from '../messages/receipts.ts';
 import type { AntiEntropy } from './anti-entropy.ts';

@@ -4,8 +4,7 @@ import type { GroupCredentials } from '../keys/group-credentials.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import type { EventOutcome } from '../core/event-outcome.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
-import { SharedMap } from './shared-map.ts';
-import type { MapEntry, MapPort } from './shared-map.ts';
+import { SharedMap, type MapEntry, type MapPort } from './shared-map.ts';
 
 export interface GroupMapPort extends Pick<MapPort, 'our' | 'sign' | 'isGenuine'> {
   readonly credentials: GroupCredentials;

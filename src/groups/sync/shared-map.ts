@@ -6,10 +6,9 @@
  * hash. So one signature proves them all, and a receiver notices if some are missing. Entries count as long as their
  * author is a member.
  */
-import { ID_BYTES } from '../../base/ids.ts';
-import type { PeerId } from '../../base/ids.ts';
+import { ID_BYTES, type PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload-cbor-codec.ts';
-import { authorOf, bodyOf, shortHash } from '../keys/group-crypto.ts';
+import { authorOf, bodyOf, shortHash } from '../keys/keyring.ts';
 import { isRecord } from './summaries.ts';
 import type { Replica } from './anti-entropy.ts';
 import { listOf } from '../messages/wire-format-codecs.ts';

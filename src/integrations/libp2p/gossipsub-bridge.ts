@@ -6,12 +6,10 @@
 import { map, NEVER, share, tap } from 'rxjs';
 import { primitives } from '../../base/crypto/index.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
-import { uncheckedRumorId } from '../../base/ids.ts';
-import type { RumorId } from '../../base/ids.ts';
+import { uncheckedRumorId, type RumorId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
-import { endOf, expectOptions, TopicBridge } from '../../node/topics/bridge.ts';
-import type { Bridge, BridgeEnd } from '../../node/topics/bridge.ts';
-import type { TopicBacklog } from '../../node/topics/joined-topic.ts';
+import { endOf, expectOptions, TopicBridge, type Bridge, type BridgeEnd } from '../../node/topics/bridge.ts';
+import type { TopicBacklog } from '../../node/topics/shared-topic.ts';
 import type { Published, Topic } from '../../node/topics/topic-types.ts';
 import { MAX_HOPS } from '../../wrapper/config.ts';
 import type { Libp2pWithGossipsub } from './libp2p-types.ts';

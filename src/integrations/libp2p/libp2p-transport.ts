@@ -6,9 +6,14 @@
 import { multiaddr } from '@multiformats/multiaddr';
 import { expect, HearsayError } from '../../base/errors.ts';
 import { parseAddress } from '../../transport/address/address.ts';
-import { DataConnection } from '../../transport/rtc/data-channel-connection.ts';
-import { listenFailed, unreachable } from '../../transport/transport.ts';
-import type { Connection, Listening, Transport } from '../../transport/transport.ts';
+import { DataConnection } from '../../transport/rtc/data-connection.ts';
+import {
+  listenFailed,
+  unreachable,
+  type Connection,
+  type Listening,
+  type Transport,
+} from '../../transport/transport.ts';
 import { frame, MessageReader } from './framing.ts';
 import { watchAddress, waitForAddress, ownAddress } from './own-address.ts';
 import type { Libp2pConnection, Libp2pNode, Libp2pStream, Libp2pStreamOptions } from './libp2p-types.ts';

@@ -1,6 +1,5 @@
 /** Derives a hearsay listen address from a libp2p node's multiaddrs, and watches it for changes. */
-import { isAddress, parseAddress, privateNetworkOf } from '../../transport/address/address.ts';
-import type { PrivateNetwork } from '../../transport/address/address.ts';
+import { isAddress, parseAddress, privateNetworkOf, type PrivateNetwork } from '../../transport/address/address.ts';
 import type { Libp2pNode } from './libp2p-types.ts';
 
 /** The libp2p events after which a node's addresses may have changed. */

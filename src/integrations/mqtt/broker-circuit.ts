@@ -4,10 +4,8 @@
  */
 import { nextTurn } from '#platform';
 import { assert } from '../../base/errors.ts';
-import { MAX_MESSAGE_BYTES } from '../../transport/transport.ts';
-import type { Connection, ConnectionListener } from '../../transport/transport.ts';
-import { CLOSE, CREDIT, DATA, joinMessages, RESET, splitMessages } from './circuit-packets.ts';
-import type { CircuitPacket } from './circuit-packets.ts';
+import { MAX_MESSAGE_BYTES, type Connection, type ConnectionListener } from '../../transport/transport.ts';
+import { CLOSE, CREDIT, DATA, joinMessages, RESET, splitMessages, type CircuitPacket } from './circuit-packets.ts';
 
 export interface CircuitPort {
   readonly remoteHost: string;

@@ -3,8 +3,7 @@ import { onWake } from '#platform';
 import type { Clock } from '../../base/clock.ts';
 import { backoff } from '../../base/util/backoff.ts';
 import { primitives } from '../../base/crypto/index.ts';
-import { MqttClient } from './mqtt-client.ts';
-import type { MqttBroker } from './mqtt-client.ts';
+import { MqttClient, type MqttBroker } from './mqtt-client.ts';
 
 export interface BrokerListener {
   /** The topics to subscribe to on a new connection. */

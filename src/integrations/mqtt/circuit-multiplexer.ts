@@ -5,8 +5,7 @@ import { primitives } from '../../base/crypto/index.ts';
 import { HearsayError } from '../../base/errors.ts';
 import { readHex } from '../../base/ids.ts';
 import { parseAddress } from '../../transport/address/address.ts';
-import { unreachable } from '../../transport/transport.ts';
-import type { Connection, Listening } from '../../transport/transport.ts';
+import { unreachable, type Connection, type Listening } from '../../transport/transport.ts';
 import { BrokerCircuit } from './broker-circuit.ts';
 import { BrokerConnection } from './broker-connection.ts';
 import {
@@ -19,8 +18,9 @@ import {
   sealPacket,
   TOPIC_ID_BYTES,
   topicOf,
+  type CircuitPacket,
+  type Route,
 } from './circuit-packets.ts';
-import type { CircuitPacket, Route } from './circuit-packets.ts';
 import type { MqttBroker } from './mqtt-client.ts';
 
 export interface Callee {

@@ -9,8 +9,7 @@ import { readHex } from '../../base/ids.ts';
 import { concat } from '../../base/util/concat.ts';
 import type { PlainWebSocket } from '../../transport/ws/plain-web-socket.ts';
 import { MAX_SEALED_BYTES } from './circuit-packets.ts';
-import { PacketReader } from './packet-reader.ts';
-import type { Packet } from './packet-reader.ts';
+import { PacketReader, type Packet } from './packet-reader.ts';
 
 /** A broker that needs a login. */
 export interface MqttBroker {

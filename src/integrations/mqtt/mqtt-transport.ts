@@ -7,7 +7,7 @@ import { systemClock } from '../../base/clock.ts';
 import { primitives } from '../../base/crypto/index.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
 import { parseAddress } from '../../transport/address/address.ts';
-import { BROKER_PREFIX, isBrokerAddress, relayAddress } from '../../transport/address/relay-and-lan-url-paths.ts';
+import { BROKER_PREFIX, isBrokerAddress, relayAddress } from '../../transport/address/url-paths.ts';
 import type { Transport } from '../../transport/transport.ts';
 import { CircuitMultiplexer } from './circuit-multiplexer.ts';
 import { callOf } from './circuit-packets.ts';

@@ -4,8 +4,7 @@ import { expect } from '../../base/errors.ts';
 import { kindOf } from '../../wrapper/layer/values.ts';
 import { identityOf } from '../../wrapper/state/matching.ts';
 import type { StateAccess } from '../../wrapper/state/shared-store.ts';
-import { Selection, valueAt } from './selection.ts';
-import type { Data, Fields } from './selection.ts';
+import { Selection, valueAt, type Data, type Fields } from './selection.ts';
 
 interface PiniaStore<State> {
   readonly $state: State;

@@ -3,8 +3,7 @@ import { expectFunction, expectMethods } from '../../base/argument-checks.ts';
 import { expect } from '../../base/errors.ts';
 import { kindOf } from '../../wrapper/layer/values.ts';
 import type { StateAccess } from '../../wrapper/state/shared-store.ts';
-import { Selection, valueAt, withValue } from './selection.ts';
-import type { Data, Fields } from './selection.ts';
+import { Selection, valueAt, withValue, type Data, type Fields } from './selection.ts';
 
 const SET = 'hearsay/set';
 const REHYDRATE = 'persist/REHYDRATE';

@@ -2,8 +2,7 @@
 import { expectMethods } from '../../base/argument-checks.ts';
 import { hydrationOf } from '../../wrapper/state/hydration.ts';
 import type { StateAccess } from '../../wrapper/state/shared-store.ts';
-import { Selection } from './selection.ts';
-import type { Data, Fields } from './selection.ts';
+import { Selection, type Data, type Fields } from './selection.ts';
 
 interface ZustandStore<State> {
   getState(): State;

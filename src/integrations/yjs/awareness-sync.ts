@@ -5,8 +5,12 @@
  * - A cursor disappears when its document closes, or when the group sees its device go offline. Yjs's own timeout, 30 s
  *   without an update, is disabled.
  */
-import { applyAwarenessUpdate, encodeAwarenessUpdate, removeAwarenessStates } from 'y-protocols/awareness';
-import type { Awareness } from 'y-protocols/awareness';
+import {
+  applyAwarenessUpdate,
+  encodeAwarenessUpdate,
+  removeAwarenessStates,
+  type Awareness,
+} from 'y-protocols/awareness';
 import { HearsayError } from '../../base/errors.ts';
 import type { DocumentGroup } from '../../groups/api/group-internals.ts';
 import type { GroupEvent, Person } from '../../groups/group-types.ts';
@@ -14,7 +18,7 @@ import type { Companion } from '../../groups/api/group-handle-ports.ts';
 import type { EphemeralMessage } from '../../groups/messages/wire-format-codecs.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
-import { kindOf } from './document-ephemeral-message-tag.ts';
+import { kindOf } from './ephemeral-kind.ts';
 
 /** The minimum interval between two broadcasts of this device's awareness state, such as its cursor, in ms. */
 const THROTTLE_MS = 50;

@@ -1,5 +1,5 @@
 /** Merges many Yjs updates into one, in a tree of small batches. */
-import type { Yjs } from './apps-copy-of-yjs.ts';
+import type { Yjs } from './imported-yjs.ts';
 
 /** Updates per batch (our choice: 200,000 edits then merge in 1 s instead of minutes). */
 const MERGED_AT_ONCE = 32;

@@ -9,20 +9,17 @@ import { HearsayError } from '../../base/errors.ts';
 import { documentLibrary } from '../../groups/api/document-library.ts';
 import type { DocumentGroup } from '../../groups/api/group-internals.ts';
 import type { Companion } from '../../groups/api/group-handle-ports.ts';
-import { shortHash } from '../../groups/keys/group-crypto.ts';
+import { shortHash } from '../../groups/keys/keyring.ts';
 import type { EphemeralMessage } from '../../groups/messages/wire-format-codecs.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
-import { importedYjs, yjsOf } from './apps-copy-of-yjs.ts';
-import type { Yjs } from './apps-copy-of-yjs.ts';
-import { DocumentOnDisk, documentsOnDisk } from './document-persistence.ts';
-import { MAX_KIND_CHARACTERS } from './document-ephemeral-message-tag.ts';
+import { importedYjs, yjsOf, type Yjs } from './imported-yjs.ts';
+import { DocumentOnDisk, documentsOnDisk } from './document-on-disk.ts';
+import { MAX_KIND_CHARACTERS } from './ephemeral-kind.ts';
 import { mergeChanges } from './batched-update-merger.ts';
 import { nextPart } from './update-splitter.ts';
-import { draftKey, draftsOf } from './save-edits-while-disconnected.ts';
-import type { DisconnectedEditSaver } from './save-edits-while-disconnected.ts';
+import { draftKey, draftsOf, type DisconnectedEditSaver } from './disconnected-edit-saver.ts';
 import { isReadOnly, ReadOnlyReplica } from './read-only-replica.ts';
-import { StoredDocument } from './stored-document.ts';
-import type { LoadedDocument, Summary } from './stored-document.ts';
+import { StoredDocument, type LoadedDocument, type Summary } from './stored-document.ts';
 
 /** An update of this size or more is left to anti-entropy instead of broadcast (our choice: half a payload). */
 const MAX_LIVE_BYTES = 32_768;

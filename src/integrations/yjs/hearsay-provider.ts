@@ -3,15 +3,14 @@ import type { Awareness } from 'y-protocols/awareness';
 import type * as Y from 'yjs';
 import { expectKey, expectMethods } from '../../base/argument-checks.ts';
 import { implementationOf } from '../../base/util/public-api-facade.ts';
-import { documentGroupOf } from '../../groups/api/group-internals.ts';
-import type { DocumentGroup } from '../../groups/api/group-internals.ts';
+import { documentGroupOf, type DocumentGroup } from '../../groups/api/group-internals.ts';
 import type { Group } from '../../groups/group-types.ts';
 import { AwarenessSync } from './awareness-sync.ts';
 import { DocumentReplica } from './document-replica.ts';
 import { awarenessOf } from './awareness-factory.ts';
-import { DisconnectedEditSaver } from './save-edits-while-disconnected.ts';
-import { ProviderEmitter } from './provider-events.ts';
-import { yjsOf } from './apps-copy-of-yjs.ts';
+import { DisconnectedEditSaver } from './disconnected-edit-saver.ts';
+import { ProviderEmitter } from './provider-emitter.ts';
+import { yjsOf } from './imported-yjs.ts';
 
 /** Any `Group`, whatever the type of its messages, on which `share` does not depend. */
 export type AnyGroup = Pick<Group, 'share'>;

@@ -7,11 +7,10 @@ import * as Y from 'yjs';
 import { expectObject } from '../../base/argument-checks.ts';
 import { HearsayError } from '../../base/errors.ts';
 import { DocumentReplica } from './document-replica.ts';
-import { expectGroup, HearsayProvider } from './hearsay-provider.ts';
-import type { AnyGroup } from './hearsay-provider.ts';
+import { expectGroup, HearsayProvider, type AnyGroup } from './hearsay-provider.ts';
 
 export { HearsayProvider } from './hearsay-provider.ts';
-export type { ProviderEvents } from './provider-events.ts';
+export type { ProviderEvents } from './provider-emitter.ts';
 
 /** The documents of {@link openDoc}, by group and name. */
 const opened = new WeakMap<AnyGroup, Map<string, Y.Doc>>();

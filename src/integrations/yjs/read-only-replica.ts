@@ -5,7 +5,7 @@
  */
 import type * as Y from 'yjs';
 import type { DocumentGroup } from '../../groups/api/group-internals.ts';
-import type { Yjs } from './apps-copy-of-yjs.ts';
+import type { Yjs } from './imported-yjs.ts';
 
 export interface ReadOnlyReplicaPort {
   readonly yjs: Yjs;

@@ -4,7 +4,7 @@
  */
 import type * as Y from 'yjs';
 import { concat } from '../../base/util/concat.ts';
-import type { Yjs } from './apps-copy-of-yjs.ts';
+import type { Yjs } from './imported-yjs.ts';
 
 type Struct = Y.Item | Y.GC;
 

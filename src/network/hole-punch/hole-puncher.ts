@@ -3,8 +3,11 @@
  * (docs/protocol/links.md#direct-links). I/O adapter.
  */
 import type { PeerId } from '../../base/ids.ts';
-import { withoutMdnsCandidates } from '../../transport/rtc/ice-dtls-parameters.ts';
-import type { EndpointDescription, Candidate } from '../../transport/rtc/ice-dtls-parameters.ts';
+import {
+  withoutMdnsCandidates,
+  type EndpointDescription,
+  type Candidate,
+} from '../../transport/rtc/ice-dtls-parameters.ts';
 import type { Connection, Transport } from '../../transport/transport.ts';
 import type { SignallingPort, SignallingMessage } from './signalling-agent.ts';
 

@@ -3,12 +3,10 @@
  * node runs it, and other nodes can only poke it.
  */
 import * as z from 'zod/mini';
-import { poke, refuse } from '../../base/agent.ts';
-import type { Agent } from '../../base/agent.ts';
+import { poke, refuse, type Agent } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { parseIp } from '../../transport/address/ip.ts';
-import { isMdnsName, MAX_CANDIDATES } from '../../transport/rtc/ice-dtls-parameters.ts';
-import type { EndpointDescription } from '../../transport/rtc/ice-dtls-parameters.ts';
+import { isMdnsName, MAX_CANDIDATES, type EndpointDescription } from '../../transport/rtc/ice-dtls-parameters.ts';
 
 /** The name of the agent that exchanges hole-punching offers and answers. It is the same on every node. */
 export const SIGNALLING_AGENT = 'direct';

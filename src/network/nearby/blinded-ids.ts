@@ -4,7 +4,7 @@
  */
 import { primitives } from '../../base/crypto/index.ts';
 import type { PeerId } from '../../base/ids.ts';
-import type { PairingHashes } from './numeric-comparison-pairing.ts';
+import type { PairingHashes } from './pairing.ts';
 
 const SALT_DIGITS = 16;
 const CODE_DIGITS = 6;

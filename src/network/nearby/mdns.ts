@@ -6,8 +6,7 @@ import type multicastDns from 'multicast-dns';
 import { HearsayError } from '../../base/errors.ts';
 import { isOnLink } from '../../base/platform/network-interfaces.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
-import { SERVICE } from './dns-sd-record.ts';
-import type { Service } from './dns-sd-record.ts';
+import { SERVICE, type Service } from './dns-sd-record.ts';
 
 /** The TTL of announced records, in seconds. */
 const TTL_S = 120;

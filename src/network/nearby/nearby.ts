@@ -4,20 +4,16 @@
  */
 import { isIPv4 } from 'node:net';
 import { localHosts, onWake } from '#platform';
-import { BehaviorSubject, filter, Observable, ReplaySubject, share, takeUntil } from 'rxjs';
-import type { Subscriber } from 'rxjs';
+import { BehaviorSubject, filter, Observable, ReplaySubject, share, takeUntil, type Subscriber } from 'rxjs';
 import { primitives } from '../../base/crypto/index.ts';
 import { assertNever, HearsayError } from '../../base/errors.ts';
 import { readHex } from '../../base/ids.ts';
-import { nearbyAddress } from '../../transport/address/relay-and-lan-url-paths.ts';
+import { nearbyAddress } from '../../transport/address/url-paths.ts';
 import type { Listening } from '../../transport/transport.ts';
-import { MAX_TAGS, readService, serviceOf } from './dns-sd-record.ts';
-import type { Announcement } from './dns-sd-record.ts';
-import { blindedIdOf, topicTag } from './blinded-ids.ts';
-import type { TopicTag } from './blinded-ids.ts';
+import { MAX_TAGS, readService, serviceOf, type Announcement } from './dns-sd-record.ts';
+import { blindedIdOf, topicTag, type TopicTag } from './blinded-ids.ts';
 import { loadMulticast, Mdns } from './mdns.ts';
-import { DiscoveryCore } from './discovery-core.ts';
-import type { NearbyEffect, NearbyInput } from './discovery-core.ts';
+import { DiscoveryCore, type NearbyEffect, type NearbyInput } from './discovery-core.ts';
 import type { Nearby, NearbyPerson, NearbyPort } from './nearby-types.ts';
 import { PalPairingSession } from './pal-pairing-session.ts';
 

@@ -1,14 +1,13 @@
 /**
  * The agent named `nearby`, which exchanges the messages of the pairing protocol with a peer, as pokes. In pairing, two
  * people authenticate each other by checking that their screens show the same six-digit code (see
- * numeric-comparison-pairing.ts). The agent runs only while the user is searching the local network for new people.
+ * pairing.ts). The agent runs only while the user is searching the local network for new people.
  */
 import * as z from 'zod/mini';
-import { poke, refuse } from '../../base/agent.ts';
-import type { Agent, Effect } from '../../base/agent.ts';
+import { poke, refuse, type Agent, type Effect } from '../../base/agent.ts';
 import { assertNever } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
-import type { PairingEffect, PairingInput, Pairing } from './numeric-comparison-pairing.ts';
+import type { PairingEffect, PairingInput, Pairing } from './pairing.ts';
 
 export const NEARBY = 'nearby';
 /** The mark of local pokes, whose data is a {@link PairingInput}. */

@@ -5,13 +5,11 @@
 import { filter, firstValueFrom, ReplaySubject, Subscription, takeUntil } from 'rxjs';
 import { primitives } from '../../base/crypto/index.ts';
 import { HearsayError } from '../../base/errors.ts';
-import { readHex } from '../../base/ids.ts';
-import type { PeerId } from '../../base/ids.ts';
-import { nearbyAddress } from '../../transport/address/relay-and-lan-url-paths.ts';
+import { readHex, type PeerId } from '../../base/ids.ts';
+import { nearbyAddress } from '../../transport/address/url-paths.ts';
 import { pairingHashes } from './blinded-ids.ts';
 import { COMMAND, pairingAgent, NEARBY } from './pairing-agent.ts';
-import { Pairing } from './numeric-comparison-pairing.ts';
-import type { PairingInput } from './numeric-comparison-pairing.ts';
+import { Pairing, type PairingInput } from './pairing.ts';
 import type { DiscoveredPerson } from './discovery-core.ts';
 import type { Greeted, NearbyPerson, NearbyPort } from './nearby-types.ts';
 

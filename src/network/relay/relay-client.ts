@@ -3,14 +3,13 @@
  * connections open at the relay, and each one becomes an inbound connection when a caller arrives. I/O adapter.
  */
 import { Buffer, onWake } from '#platform';
-import { systemClock } from '../../base/clock.ts';
-import type { Clock } from '../../base/clock.ts';
+import { systemClock, type Clock } from '../../base/clock.ts';
 import { HearsayError } from '../../base/errors.ts';
 import { readHex } from '../../base/ids.ts';
-import { relayAddress, standbyAddress } from '../../transport/address/relay-and-lan-url-paths.ts';
+import { relayAddress, standbyAddress } from '../../transport/address/url-paths.ts';
 import type { Connection, Listening, Transport } from '../../transport/transport.ts';
 import { reservationIdOf, KEEPALIVE_MS, TAG_BYTES } from './relay-protocol.ts';
-import { TransferableConnection, READY } from './connection-handover-to-circuit.ts';
+import { TransferableConnection, READY } from './transferable-connection.ts';
 
 /** Standby connections to hold open, so that a second caller need not wait for a new one. */
 const STANDBY_CONNECTIONS = 2;

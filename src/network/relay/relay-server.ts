@@ -9,7 +9,7 @@ import type { PeerId } from '../../base/ids.ts';
 import type { NodeLimits } from '../../base/limits.ts';
 import { BoundedCounters } from '../../base/util/bounded-counters.ts';
 import { hostPrefix } from '../../transport/address/address.ts';
-import { reservationIdIn } from '../../transport/address/relay-and-lan-url-paths.ts';
+import { reservationIdIn } from '../../transport/address/url-paths.ts';
 import type { Visitor } from '../../transport/transport.ts';
 import { reservationIdOf, KEEPALIVE_MS, TAG_BYTES } from './relay-protocol.ts';
 import { Circuit } from './circuit.ts';

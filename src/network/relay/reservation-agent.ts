@@ -3,8 +3,7 @@
  * `carrier`. Other nodes may send it requests (pokes), but may not subscribe to it.
  */
 import * as z from 'zod/mini';
-import { poke, refuse } from '../../base/agent.ts';
-import type { Agent } from '../../base/agent.ts';
+import { poke, refuse, type Agent } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
 
 /** The name of the agent that requests and grants relay reservations. It is the same on every node. */

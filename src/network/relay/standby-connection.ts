@@ -4,7 +4,7 @@
  * becomes one end of a circuit. I/O adapter.
  */
 import type { Connection } from '../../transport/transport.ts';
-import { TransferableConnection, READY } from './connection-handover-to-circuit.ts';
+import { TransferableConnection, READY } from './transferable-connection.ts';
 
 const KEEPALIVE = new Uint8Array(0);
 

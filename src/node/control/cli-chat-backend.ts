@@ -2,8 +2,19 @@
  * A group as `hearsay chat` uses it: in the command's own process, or through the control socket of a node that is
  * running already.
  */
-import { combineLatest, concatMap, defer, firstValueFrom, map, merge, pairwise, skip, takeUntil, timer } from 'rxjs';
-import type { Observable } from 'rxjs';
+import {
+  combineLatest,
+  concatMap,
+  defer,
+  firstValueFrom,
+  map,
+  merge,
+  pairwise,
+  skip,
+  takeUntil,
+  timer,
+  type Observable,
+} from 'rxjs';
 import type { Attachment } from '../../groups/files/attachment.ts';
 import { shownGroupOf } from '../../groups/api/group-internals.ts';
 import type { Group, GroupEvent, Message, Person } from '../../groups/group-types.ts';
@@ -12,8 +23,7 @@ import { peerId } from '../../base/ids.ts';
 import type { HearsayNode } from '../hearsay-node.ts';
 import { isMeantAsLink } from './control-channel.ts';
 import { removeMember } from './remove-member.ts';
-import { changeRole, leaveGroup, rolesOf } from './role-change-requests.ts';
-import type { RoleChange, ShownRoles } from './role-change-requests.ts';
+import { changeRole, leaveGroup, rolesOf, type RoleChange, type ShownRoles } from './role-change-requests.ts';
 
 /**
  * How many of the latest stored messages the `chat` command prints when it starts (our choice). They fill about one

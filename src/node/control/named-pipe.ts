@@ -5,8 +5,7 @@
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import { once } from 'node:events';
 import { readFile, realpath, writeFile } from 'node:fs/promises';
-import { connect } from 'node:net';
-import type { Server, Socket } from 'node:net';
+import { connect, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { retryWhileHeld } from '../../base/util/retry-while-held.ts';
 

@@ -2,8 +2,7 @@
  * Searches the local network for people to befriend, for `hearsay pals nearby`. The command polls every second, and the
  * search keeps running between its requests.
  */
-import { firstValueFrom } from 'rxjs';
-import type { Subscription } from 'rxjs';
+import { firstValueFrom, type Subscription } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
 import type { HearsayNode } from '../hearsay-node.ts';
 import type { Greeted, NearbyPerson } from '../../network/nearby/nearby-types.ts';

@@ -4,10 +4,8 @@
  * open the socket may send any request.
  */
 import * as z from 'zod';
-import { HearsayError } from '../../base/errors.ts';
-import type { ErrorCode } from '../../base/errors.ts';
-import { attachmentOf } from '../../groups/files/attachment.ts';
-import type { Attachment } from '../../groups/files/attachment.ts';
+import { HearsayError, type ErrorCode } from '../../base/errors.ts';
+import { attachmentOf, type Attachment } from '../../groups/files/attachment.ts';
 import type { LinkAnswer } from './device-link-prompts.ts';
 import { roleChange } from './role-change-schema.ts';
 import type { ChatChange } from './cli-chat-backend.ts';

@@ -1,28 +1,29 @@
 /** Executes the requests that arrive on the control socket. It is loaded on demand, with the first request. */
 import { pid } from 'node:process';
-import { catchError, isObservable, map, of } from 'rxjs';
-import type { Observable } from 'rxjs';
+import { catchError, isObservable, map, of, type Observable } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
 import { topicOf } from '../../groups/keys/group-credentials.ts';
-import { peerId } from '../../base/ids.ts';
-import type { PeerId } from '../../base/ids.ts';
+import { peerId, type PeerId } from '../../base/ids.ts';
 import type { KeeperUsage } from '../../groups/keepers/server/wire.ts';
 import type { Link, NodeMetrics } from '../../base/metrics-types.ts';
-import { jsonOf } from '../../base/util/format-payload-for-display.ts';
+import { jsonOf } from '../../base/util/payload-text.ts';
 import type { GossipConfig } from '../../wrapper/config.ts';
 import { CONFIG_PEEK } from '../../wrapper/saved/peek-paths.ts';
-import type { App } from '../app-handle.ts';
+import type { App } from '../running-app.ts';
 import type { HearsayNode } from '../hearsay-node.ts';
 import { friendName } from './friend-display-name.ts';
-import { DeviceLinkPrompts } from './device-link-prompts.ts';
-import type { LinkAnswer } from './device-link-prompts.ts';
+import { DeviceLinkPrompts, type LinkAnswer } from './device-link-prompts.ts';
 import { NearbyPeopleSearch } from './nearby-people-search.ts';
 import { MAX_REQUEST_BYTES } from './control-channel.ts';
-import { UP } from './control-socket-node-interface.ts';
-import type { ControlPort, PalOutlook } from './control-socket-node-interface.ts';
-import { controlRequest, toControlError } from './protocol.ts';
-import type { ConfigTarget, ControlReply, ControlRequest } from './protocol.ts';
-import { remoteConfig } from './remote-agent-config-client.ts';
+import { UP, type ControlPort, type PalOutlook } from './controlled-node.ts';
+import {
+  controlRequest,
+  toControlError,
+  type ConfigTarget,
+  type ControlReply,
+  type ControlRequest,
+} from './protocol.ts';
+import { remoteConfig } from './remote-config.ts';
 import { changeGroup, enter, isHere, updatesOf, sendFile } from './cli-chat-backend.ts';
 
 export interface NodeStatus {

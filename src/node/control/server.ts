@@ -3,14 +3,13 @@
  * `#control` in package.json picks this file on Node, and browser-stub.ts elsewhere.
  */
 import { stat } from 'node:fs/promises';
-import { createServer } from 'node:net';
-import type { Socket } from 'node:net';
+import { createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import type { Observable } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
 import { controlChannel, MAX_REQUEST_BYTES } from './control-channel.ts';
 import { recordNameOption } from './last-name-option.ts';
-import type { Answer, ControlServer } from './control-socket-node-interface.ts';
+import type { Answer, ControlServer } from './controlled-node.ts';
 import type { ControlReply } from './protocol.ts';
 
 /** The most concurrent clients (our choice: enough for a person with a few terminals). */

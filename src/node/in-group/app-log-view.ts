@@ -2,19 +2,18 @@
 import type { Bowl, Effects } from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
 import type { AppEntryLog } from '../../groups/messages/app-entry-log.ts';
-import { pendingCopiesIn } from '../../groups/lifecycle/pending-copies.ts';
+import { pendingCopiesIn } from '../../groups/history/pending-copies.ts';
 import type { GroupHandle } from '../../groups/api/group-handle.ts';
 import type { GroupShell } from '../../groups/core/group-shell.ts';
 import type { Entry } from '../../groups/messages/message-log.ts';
 import { protocolOf } from '../../groups/protocol-versions.ts';
-import { refusalOf } from '../../groups/api/rejected-command-errors.ts';
-import type { VoidRanges } from '../../groups/roles/void-entry-ranges.ts';
+import { refusalOf } from '../../groups/core/refusals.ts';
+import type { VoidRanges } from '../../groups/roles/void-ranges.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
 import { rumorId } from '../../marks/rumor-format.ts';
 import type { WrappedRun } from '../../wrapper/event-handlers-for-group-apps.ts';
-import { ENTRY_OVERHEAD_BYTES, messageIn, entryContentOf } from './app-message-codec.ts';
-import type { AppMessage } from './app-message-codec.ts';
-import { ownerOf } from './device-to-person-lookup.ts';
+import { ENTRY_OVERHEAD_BYTES, messageIn, entryContentOf, type AppMessage } from './app-message-codec.ts';
+import { ownerOf } from './owner-of.ts';
 
 /** An app's message as read from the group's log, with the device that signed it and that device's person. */
 export interface LoggedMessage extends AppMessage {

@@ -8,14 +8,13 @@ import type { Observable } from 'rxjs';
 import type { AgentEvent, WrappedObject } from '../../base/agent.ts';
 import type { GroupHandle } from '../../groups/api/group-handle.ts';
 import { GOSSIP_PUBLISH_MARK, SOURCE_PATH } from '../../marks/reserved-paths.ts';
-import type { App, RunningApp } from '../app-handle.ts';
+import type { App, RunningApp } from '../running-app.ts';
 import { callsOf } from '../replicated-method-stubs.ts';
 import { copyPlain } from '../../marks/deep-copy.ts';
 import type { InGroup } from '../run-agent-options.ts';
 import type { StatusSource } from '../status/status-stream.ts';
 import { noConfig } from './app-log-view.ts';
-import { Poke } from './in-group-app-host.ts';
-import type { InGroupAppHost } from './in-group-app-host.ts';
+import { Poke, type InGroupAppHost } from './in-group-app-host.ts';
 
 interface Parts {
   readonly name: string;

@@ -4,8 +4,7 @@ import type { Clock } from '../../base/clock.ts';
 import type { GroupHandle } from '../../groups/api/group-handle.ts';
 import type { GroupUpdate } from '../../groups/core/group-update-types.ts';
 import { TICK_MS } from '../../groups/presence/failure-detector.ts';
-import { StatusStream } from '../status/status-stream.ts';
-import type { AppStatus } from '../status/status-stream.ts';
+import { StatusStream, type AppStatus } from '../status/status-stream.ts';
 import type { InGroupAppHost } from './in-group-app-host.ts';
 import { UnconfirmedEntries } from './unconfirmed-entries.ts';
 

@@ -6,10 +6,9 @@ import type { Host } from '../../runtime/host/host.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { ruleOf } from '../../marks/define-marks.ts';
 import type { GroupBowl, Wrapped } from '../../wrapper/event-handlers-for-group-apps.ts';
-import { claim } from '../../wrapper/object/one-agent-per-object-guard.ts';
-import { GroupAgentRunner } from './agent-runner.ts';
-import { AppLogView, notInGroups, TASK_WIRE } from './app-log-view.ts';
-import type { GroupRun, Receipt, Task } from './app-log-view.ts';
+import { claim } from '../../wrapper/object/object-owners.ts';
+import { GroupAgentRunner } from './group-agent-runner.ts';
+import { AppLogView, notInGroups, TASK_WIRE, type GroupRun, type Receipt, type Task } from './app-log-view.ts';
 import { LoggedObjectRunner } from './logged-object-runner.ts';
 import { unloggedRun } from './object-without-replay.ts';
 

@@ -2,20 +2,17 @@
  * Runs an object under `withGossip` with `replay: false` in a group. Such an object stores its own state and is never
  * rebuilt from the log, so each method call is delivered to it exactly once, as messages are to an agent.
  */
-import { fact } from '../../base/agent.ts';
-import type { Agent, Bowl, Effect } from '../../base/agent.ts';
+import { fact, type Agent, type Bowl, type Effect } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { RUMORS_PATH, SOURCE_PATH } from '../../marks/reserved-paths.ts';
 import { dataIn } from '../../marks/payload-cbor-codec.ts';
-import type { StaticSettings } from '../../wrapper/effects/wrapped-agent-effect-router.ts';
+import type { StaticSettings } from '../../wrapper/effects/route-effects.ts';
 import { checked } from '../../wrapper/object/call-codec.ts';
 import type { CheckedObject } from '../../wrapper/object/options.ts';
 import { GeneratedValues } from '../../wrapper/object/generated-values.ts';
 import { errorOf, failure } from '../../wrapper/object/object-events.ts';
-import { andThen, attempt } from '../../wrapper/object/maybe-promise.ts';
-import type { MaybePromise } from '../../wrapper/object/maybe-promise.ts';
-import { GroupAgentRunner } from './agent-runner.ts';
-import type { RuleOf } from './agent-runner.ts';
+import { andThen, attempt, type MaybePromise } from '../../wrapper/object/maybe-promise.ts';
+import { GroupAgentRunner, type RuleOf } from './group-agent-runner.ts';
 import type { AppLogView } from './app-log-view.ts';
 import { payloadOf } from './app-message-codec.ts';
 

@@ -1,10 +1,8 @@
 /** The durable record of the group messages that an agent has handled or published, for exactly-once processing. */
-import { forget, save } from '../../base/agent.ts';
-import type { Bowl, Effect } from '../../base/agent.ts';
+import { forget, save, type Bowl, type Effect } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { LoggedMessage } from './app-log-view.ts';
-import { adding, has, numbersIn, without } from './processed-sequence-number-ranges.ts';
-import type { Ranges } from './processed-sequence-number-ranges.ts';
+import { adding, has, numbersIn, without, type Ranges } from './sequence-ranges.ts';
 
 /**
  * The key prefix of the saved values. An author's person id and a session (one start of the author's app) follow. The

@@ -8,20 +8,19 @@ import { expect, HearsayError } from '../../base/errors.ts';
 import { implementationOf } from '../../base/util/public-api-facade.ts';
 import { GroupHandle } from '../../groups/api/group-handle.ts';
 import { APP_AGENTS } from '../../groups/core/group-shell.ts';
-import { closedError, refusalOf } from '../../groups/api/rejected-command-errors.ts';
+import { closedError, refusalOf } from '../../groups/core/refusals.ts';
 import { notRunning } from '../../runtime/host/agent/errors.ts';
 import type { Host } from '../../runtime/host/host.ts';
 import { isName } from '../../marks/name-validation.ts';
 import type { Random } from '../../base/random.ts';
 import type { Identity } from '../../transport/identity.ts';
-import { MAX_START_EVENTS } from '../app-handle.ts';
-import type { App, RunningApp } from '../app-handle.ts';
+import { MAX_START_EVENTS, type App, type RunningApp } from '../running-app.ts';
 import type { InGroup } from '../run-agent-options.ts';
 import { notInGroups } from './app-log-view.ts';
 import { facadeInGroup } from './group-app-handle.ts';
 import { GroupStatus } from './group-status.ts';
 import { InGroupAppHost } from './in-group-app-host.ts';
-import { AppLogStatus } from './app-log-completeness-and-quota.ts';
+import { AppLogStatus } from './app-log-status.ts';
 import { newSession } from './app-message-codec.ts';
 
 export interface InGroupPort {

@@ -1,7 +1,7 @@
 /** Follows each subscription of an object among friends, until the object shows all that the sender had for it. */
 import type { PeerId } from '../../base/ids.ts';
 import type { ObjectProgress } from '../../base/object-exchange.ts';
-import type { Peer } from '../../runtime/exchange/peer-cursor-and-windows.ts';
+import type { Peer } from '../../runtime/exchange/peer.ts';
 import type { ExchangeProgress } from '../../runtime/host/rumors/exchange-progress.ts';
 
 /** A sender with a backlog fills its window in each round trip. Fewer records are live traffic (our choice). */

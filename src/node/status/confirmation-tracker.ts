@@ -2,7 +2,7 @@
 import type { ObjectTask } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { ObjectProgress } from '../../base/object-exchange.ts';
-import type { Peer } from '../../runtime/exchange/peer-cursor-and-windows.ts';
+import type { Peer } from '../../runtime/exchange/peer.ts';
 import type { ExchangeProgress } from '../../runtime/host/rumors/exchange-progress.ts';
 
 export interface ConfirmationPort {

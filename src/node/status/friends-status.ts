@@ -6,11 +6,9 @@ import { UNCONFIRMED_PATH } from '../../marks/reserved-paths.ts';
 import type { Host } from '../../runtime/host/host.ts';
 import type { ExchangeProgress } from '../../runtime/host/rumors/exchange-progress.ts';
 import { HOLDING_PEEK } from '../../wrapper/saved/peek-paths.ts';
-import { CatchUpTracker } from './catch-up-tracker.ts';
-import type { CatchUpPort } from './catch-up-tracker.ts';
+import { CatchUpTracker, type CatchUpPort } from './catch-up-tracker.ts';
 import { ConfirmationTracker } from './confirmation-tracker.ts';
-import { StatusStream } from './status-stream.ts';
-import type { AppStatus, OnlineStatus } from './status-stream.ts';
+import { StatusStream, type AppStatus, type OnlineStatus } from './status-stream.ts';
 
 export interface FriendsStatusPort extends Pick<CatchUpPort, 'barrier'> {
   readonly our: PeerId;

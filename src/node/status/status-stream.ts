@@ -1,6 +1,5 @@
 /** `app.status` and `app.status$`. The value is computed on demand, so an app that never reads it does not pay. */
-import { distinctUntilChanged, map, merge, of, Subject } from 'rxjs';
-import type { Observable } from 'rxjs';
+import { distinctUntilChanged, map, merge, of, Subject, type Observable } from 'rxjs';
 import type { PeerId } from '../../base/ids.ts';
 
 /** The part of the status that every app under `withGossip` has. */

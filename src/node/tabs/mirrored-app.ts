@@ -12,14 +12,12 @@ import { DEFAULT_LIMITS } from '../../base/limits.ts';
 import { seededRandom } from '../../base/random.ts';
 import type { LayeredObject, LayeredWrappedObject, LogStep } from '../../wrapper/layer/layered-object.ts';
 import type { Unsaved } from '../../wrapper/layer/replica.ts';
-import { appClosed } from '../../wrapper/layer/session.ts';
-import type { Session, SessionPort } from '../../wrapper/layer/session.ts';
-import { owners } from '../../wrapper/object/one-agent-per-object-guard.ts';
-import type { StateApp } from '../app-handle.ts';
+import { appClosed, type Session, type SessionPort } from '../../wrapper/layer/session.ts';
+import { owners } from '../../wrapper/object/object-owners.ts';
+import type { StateApp } from '../running-app.ts';
 import type { HearsayNode } from '../hearsay-node.ts';
 import { checkRun } from '../run-agent-options.ts';
-import { StatusStream } from '../status/status-stream.ts';
-import type { AppStatus } from '../status/status-stream.ts';
+import { StatusStream, type AppStatus } from '../status/status-stream.ts';
 import type { Stash, TabApp, TabNode, TabRunOptions } from './tab-types.ts';
 
 /** An update from the tab with the node to the others. */

@@ -11,8 +11,7 @@ import { createNode } from '../create-node.ts';
 import type { HearsayNode } from '../hearsay-node.ts';
 import type { Node } from '../node.ts';
 import type { NodeOptions } from '../options.ts';
-import { MirroredApp } from './mirrored-app.ts';
-import type { AppNews, Holder } from './mirrored-app.ts';
+import { MirroredApp, type AppNews, type Holder } from './mirrored-app.ts';
 import type { Stash, TabApp, TabNode, Tabs } from './tab-types.ts';
 
 /** How long running work may delay a hand-over (our choice). */

@@ -3,13 +3,12 @@
  * original, so each topic publishes it once. Each crossing also costs a hop, which ends the cycle even if the bridges
  * transform the message (the option `map`), so that each copy is new.
  */
-import { lastValueFrom, merge, ReplaySubject, Subject, Subscription, takeUntil, timer } from 'rxjs';
-import type { Observable } from 'rxjs';
+import { lastValueFrom, merge, ReplaySubject, Subject, Subscription, takeUntil, timer, type Observable } from 'rxjs';
 import { expectObject } from '../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import type { TopicMessage } from './topic-message-format.ts';
-import type { TopicBacklog } from './joined-topic.ts';
+import type { TopicBacklog } from './shared-topic.ts';
 import type { Published, Topic } from './topic-types.ts';
 import { TopicHandle } from './topic-handle.ts';
 

@@ -3,8 +3,7 @@
  * `/config`. The command `hearsay config get --peer` of release 9ff840f uses this path. In later releases, that command
  * first tries a different path, at which `withGossip` itself serves the config of every app.
  */
-import { fact, refuse } from '../../base/agent.ts';
-import type { Bowl, Effect, Path } from '../../base/agent.ts';
+import { fact, refuse, type Bowl, type Effect, type Path } from '../../base/agent.ts';
 import { readConfig } from '../../wrapper/gossip-config-accessors.ts';
 
 /**

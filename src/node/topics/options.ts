@@ -1,7 +1,6 @@
 /** Checks the options of `node.join`. */
 import { expect } from '../../base/errors.ts';
-import { MAX_HOPS } from '../../base/limits.ts';
-import type { NodeLimits } from '../../base/limits.ts';
+import { MAX_HOPS, type NodeLimits } from '../../base/limits.ts';
 import { isName, MAX_NAME_BYTES } from '../../marks/name-validation.ts';
 import { formatAddress, readAddress } from '../../transport/address/address.ts';
 import type { JoinOptions } from './topic-types.ts';

@@ -2,14 +2,11 @@
  * The agent behind a topic. It publishes the messages that it is poked with, and emits those that it receives.
  * `withGossip` does the rest.
  */
-import { fact, forget, refuse, save } from '../../base/agent.ts';
-import type { Agent, Bowl, Effect } from '../../base/agent.ts';
+import { fact, forget, refuse, save, type Agent, type Bowl, type Effect } from '../../base/agent.ts';
 import type { RumorId } from '../../base/ids.ts';
 import { MAX_HOPS } from '../../wrapper/config.ts';
-import { withGossip } from '../../wrapper/with-gossip.ts';
-import type { GossipAgent } from '../../wrapper/with-gossip.ts';
-import { contentOf, invent, topicMarks } from './topic-message-format.ts';
-import type { TopicMessage, TopicMarks } from './topic-message-format.ts';
+import { withGossip, type GossipAgent } from '../../wrapper/with-gossip.ts';
+import { contentOf, invent, topicMarks, type TopicMessage, type TopicMarks } from './topic-message-format.ts';
 import { CONFIG_PATH, shownConfig } from './legacy-config-endpoint.ts';
 
 /** The mark of the poke that asks the topic's agent to publish a message. Its data are a {@link PublishRequest}. */

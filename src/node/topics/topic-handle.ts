@@ -1,16 +1,26 @@
 /** The object that `node.join` returns. */
-import { concat, defer, filter, from, map, merge, mergeMap, ReplaySubject, Subject, takeUntil } from 'rxjs';
-import type { Observable, Subscription } from 'rxjs';
+import {
+  concat,
+  defer,
+  filter,
+  from,
+  map,
+  merge,
+  mergeMap,
+  ReplaySubject,
+  Subject,
+  takeUntil,
+  type Observable,
+  type Subscription,
+} from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import type { NodeLimits } from '../../base/limits.ts';
-import { withNonce, idOf } from './topic-message-format.ts';
-import type { TopicContent, TopicMessage } from './topic-message-format.ts';
+import { withNonce, idOf, type TopicContent, type TopicMessage } from './topic-message-format.ts';
 import type { CheckedJoin } from './options.ts';
-import { BufferedTopicSubscription } from './buffered-topic-subscription.ts';
-import type { TopicSubscription } from './buffered-topic-subscription.ts';
-import type { TopicBacklog, SharedEvent, SharedTopic } from './joined-topic.ts';
+import { BufferedTopicSubscription, type TopicSubscription } from './buffered-topic-subscription.ts';
+import type { TopicBacklog, SharedEvent, SharedTopic } from './shared-topic.ts';
 import type { Published, Topic, TopicEvent } from './topic-types.ts';
 
 export class TopicHandle implements Topic {

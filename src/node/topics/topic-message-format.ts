@@ -10,8 +10,7 @@ import { primitives } from '../../base/crypto/index.ts';
 import { HearsayError } from '../../base/errors.ts';
 import type { RumorId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
-import { defineMarks } from '../../marks/define-marks.ts';
-import type { Heard, Marks } from '../../marks/define-marks.ts';
+import { defineMarks, type Heard, type Marks } from '../../marks/define-marks.ts';
 import { rumorId } from '../../marks/rumor-format.ts';
 
 export interface TopicContent {

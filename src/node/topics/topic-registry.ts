@@ -2,7 +2,7 @@
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
-import type { SharedTopic, TopicsPort } from './joined-topic.ts';
+import type { SharedTopic, TopicsPort } from './shared-topic.ts';
 import type { JoinOptions, Topic } from './topic-types.ts';
 
 /** The topic code loads on demand, so an app without topics never pays for it. */

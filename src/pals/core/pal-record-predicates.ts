@@ -1,7 +1,6 @@
 /** Predicates on a peer's `PalRecord`, and the choice of a record to evict. Sans-I/O. */
 import type { PeerId } from '../../base/ids.ts';
-import { RETRY_FOR_MS } from './add-and-drop-messages.ts';
-import type { Gesture } from './add-and-drop-messages.ts';
+import { RETRY_FOR_MS, type Gesture } from './friend-messages.ts';
 import type { PalRecord } from './types.ts';
 
 /** The record of an unknown peer. */

@@ -10,10 +10,17 @@ import type { PeerId } from '../../base/ids.ts';
 import { SentHelloTracker } from './sent-hello-tracker.ts';
 import { badList, MAX_LISTS_PER_PAL, mergeLists } from './labels.ts';
 import { isGivenUp, hasAddedUs } from './pal-record-predicates.ts';
-import { compare, isCredible, nextSeq, retryDelayMs } from './add-and-drop-messages.ts';
-import type { Gesture, GestureRefusal, Hello, SentGesture } from './add-and-drop-messages.ts';
-import { PalTable } from './pal-table.ts';
-import type { Friends } from './pal-table.ts';
+import {
+  compare,
+  isCredible,
+  nextSeq,
+  retryDelayMs,
+  type Gesture,
+  type GestureRefusal,
+  type Hello,
+  type SentGesture,
+} from './friend-messages.ts';
+import { PalTable, type Friends } from './pal-table.ts';
 import type { PalRecord, PalsEffect, PalsEvent, PalsInput, PalsNotice, PalsOptions, PalsRefusal } from './types.ts';
 
 /** The share of `maxPals` that unknown peers may fill, so that a flood leaves room for the user's (our choice). */

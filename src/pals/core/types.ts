@@ -1,7 +1,7 @@
 /** The inputs, effects and records of the friend graph. Sans-I/O. */
 import type { PeerId } from '../../base/ids.ts';
 import type { Random } from '../../base/random.ts';
-import type { Gesture, GestureRefusal, Hello, SentGesture } from './add-and-drop-messages.ts';
+import type { Gesture, GestureRefusal, Hello, SentGesture } from './friend-messages.ts';
 
 /** The friendship state of one peer. Immutable: a change makes a new record. */
 export interface PalRecord {

@@ -23,11 +23,10 @@ import {
   RUMOR,
   WANT,
 } from '../exchange/rumor-frame-format.ts';
-import { HALF_ID_BYTES, readHex } from '../../base/ids.ts';
-import type { PeerId } from '../../base/ids.ts';
+import { HALF_ID_BYTES, readHex, type PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import type { PeerMetrics } from '../../base/metrics-types.ts';
-import { Slab } from '../../base/util/slab-allocator.ts';
+import { Slab } from '../../base/util/slab.ts';
 import {
   DELIVERED,
   deliveredBody,
@@ -38,8 +37,8 @@ import {
   READS_RECEIPTS,
   RECEIPT,
   receiptBody,
+  type RecordBody,
 } from './receipt-records.ts';
-import type { RecordBody } from './receipt-records.ts';
 
 /** The flooder's callbacks. All calls are synchronous, and byte arguments are valid only until the call returns. */
 export interface FlooderPort {

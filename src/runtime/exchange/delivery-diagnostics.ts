@@ -2,10 +2,9 @@
 import type { PeerExplanation, WhyNot } from '../../base/delivery-trace-types.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { PeerMetrics } from '../../base/metrics-types.ts';
-import type { Peer } from './peer-cursor-and-windows.ts';
+import type { Peer } from './peer.ts';
 import type { TopicPeers } from './topic-peers.ts';
-import { Hold } from './rumor-table.ts';
-import type { RumorTable } from './rumor-table.ts';
+import { Hold, type RumorTable } from './rumor-table.ts';
 
 export interface RumorRoute {
   /** This node published the rumor. */

@@ -15,23 +15,18 @@
  * `receiveReply` throw. Sans-I/O.
  */
 import { isBytes } from '../../base/util/is-bytes.ts';
-import { checkpointBytes } from './checkpoint.ts';
-import type { Span } from './checkpoint.ts';
+import { checkpointBytes, type Span } from './checkpoint.ts';
 import { readEntries } from './journal-entries.ts';
 import { SenderEraser } from './sender-eraser.ts';
 import { SpamDetector } from './spam-detector.ts';
-import { RumorLog } from './rumor-log.ts';
-import type { LogConfig } from './rumor-log.ts';
-import type { Peer } from './peer-cursor-and-windows.ts';
+import { RumorLog, type LogConfig } from './rumor-log.ts';
+import type { Peer } from './peer.ts';
 import { FRIEND, TopicPeers } from './topic-peers.ts';
-import { Hold } from './rumor-table.ts';
-import type { RumorHashKey, RumorTable } from './rumor-table.ts';
-import { FreeRiderDetector } from './free-riders.ts';
-import { RumorSender } from './rumor-sender.ts';
-import type { AppLog, SenderConfig, SenderPort, Tracer } from './rumor-sender.ts';
+import { Hold, type RumorHashKey, type RumorTable } from './rumor-table.ts';
+import { FreeRiderDetector } from './free-rider-detector.ts';
+import { RumorSender, type AppLog, type SenderConfig, type SenderPort, type Tracer } from './rumor-sender.ts';
 import { WantedRumors } from './wanted-rumors.ts';
-import { routeOf } from './delivery-diagnostics.ts';
-import type { RumorRoute } from './delivery-diagnostics.ts';
+import { routeOf, type RumorRoute } from './delivery-diagnostics.ts';
 import {
   ACK,
   ACK_DELAY_MS,

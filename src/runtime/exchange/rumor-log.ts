@@ -5,12 +5,10 @@
 import { assert } from '../../base/errors.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import { giveBack } from '../../base/util/buffer-pool.ts';
-import { decodeCheckpoint, encodeCheckpoint, isWithin } from './checkpoint.ts';
-import type { Span } from './checkpoint.ts';
+import { decodeCheckpoint, encodeCheckpoint, isWithin, type Span } from './checkpoint.ts';
 import { checkpointIn, JournalEntries, STAYS, withdraw } from './journal-entries.ts';
 import { FRIEND } from './topic-peers.ts';
-import { Hold, RumorTable } from './rumor-table.ts';
-import type { RumorHashKey } from './rumor-table.ts';
+import { Hold, RumorTable, type RumorHashKey } from './rumor-table.ts';
 import { HEAD_BYTES, ID_AT } from './rumor-frame-format.ts';
 
 export interface LogConfig {

@@ -3,10 +3,8 @@
  * their Wants, and processes their Acks. Sans-I/O.
  */
 import type { RumorLog } from './rumor-log.ts';
-import { MAX_IN_FLIGHT } from './peer-cursor-and-windows.ts';
-import type { Peer } from './peer-cursor-and-windows.ts';
-import { Hold } from './rumor-table.ts';
-import type { RumorTable } from './rumor-table.ts';
+import { MAX_IN_FLIGHT, type Peer } from './peer.ts';
+import { Hold, type RumorTable } from './rumor-table.ts';
 import {
   ACK,
   RumorFrameReader,

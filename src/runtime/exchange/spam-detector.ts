@@ -9,10 +9,9 @@
  * several other peers send, and so is unlikely to run the newer app. Sans-I/O.
  */
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
-import type { Peer } from './peer-cursor-and-windows.ts';
+import type { Peer } from './peer.ts';
 import type { TopicPeers } from './topic-peers.ts';
-import { Hold } from './rumor-table.ts';
-import type { RumorTable } from './rumor-table.ts';
+import { Hold, type RumorTable } from './rumor-table.ts';
 
 /**
  * A peer is checked for spam each time it has sent this many Rumors and Offers. This is also the least number of its

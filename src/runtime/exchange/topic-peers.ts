@@ -2,9 +2,8 @@
  * The peers of one topic. Gives each peer an index (its column) in the rumor table's matrix of which peer has which
  * rumor, and finds the rumors that peers are still missing. Sans-I/O.
  */
-import { Peer } from './peer-cursor-and-windows.ts';
-import { Hold } from './rumor-table.ts';
-import type { RumorTable } from './rumor-table.ts';
+import { Peer } from './peer.ts';
+import { Hold, type RumorTable } from './rumor-table.ts';
 
 /**
  * A placeholder for a rumor's sender in the rumor table (`RumorTable.source`). It says only that the rumor came from

@@ -2,9 +2,8 @@
  * The pull side of the exchange: tracks rumors that peers offered and this node is missing. It asks one peer at a time,
  * and the next after a timeout. Sans-I/O.
  */
-import type { Peer } from './peer-cursor-and-windows.ts';
-import { keyOf } from './rumor-frame-format.ts';
-import type { RumorFrameReader } from './rumor-frame-format.ts';
+import type { Peer } from './peer.ts';
+import { keyOf, type RumorFrameReader } from './rumor-frame-format.ts';
 
 /**
  * The timeout of a Want: one second for several round trips, plus transfer time in proportion to the rumor's size. The

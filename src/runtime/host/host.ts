@@ -15,10 +15,8 @@ import type { DurableValues, DurableValuesEvents } from '../broadcast/durable-va
 import { notRunning, refusal } from './agent/errors.ts';
 import type { EventCallback } from './agent/event.ts';
 import type { HostPort, LocalSource, LocalWatcher } from './host-port.ts';
-import { HostedAgent } from './hosted-agent.ts';
-import type { AgentHost } from './hosted-agent.ts';
-import { BroadcastRegistry, topicOf } from './broadcast-registry.ts';
-import type { BroadcastCode, OverlayMembership } from './broadcast-registry.ts';
+import { HostedAgent, type AgentHost } from './hosted-agent.ts';
+import { BroadcastRegistry, topicOf, type BroadcastCode, type OverlayMembership } from './broadcast-registry.ts';
 import type { AgentRumors } from './rumors/agent-rumors.ts';
 import type { OutgoingEffect } from './state/transaction.ts';
 import { visibleState } from './state/visible-state.ts';

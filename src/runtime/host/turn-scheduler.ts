@@ -3,7 +3,7 @@
  * events, then all their changes are written together, and then rumors are sent. I/O adapter.
  */
 import type { Store } from '../../store/store.ts';
-import { takeTurn } from '../../base/util/end-of-turn-callbacks.ts';
+import { takeTurn } from '../../base/util/turn-end.ts';
 
 /**
  * An object that the scheduler calls in a turn of the event loop. It is either an agent, or a group's in-memory

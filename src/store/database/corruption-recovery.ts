@@ -6,8 +6,7 @@ import { moveAside, moveBack, repairFiles } from '#database';
 import { stubbedLength } from '../cold-values.ts';
 import { CHECKPOINT_KEY } from '../journal/write-behind.ts';
 import { isPackedIds } from '../seen/id-record.ts';
-import { isDamage, storeError, VIEW } from './abstract-level-operations.ts';
-import type { Database } from './abstract-level-operations.ts';
+import { isDamage, storeError, VIEW, type Database } from './abstract-level-operations.ts';
 import {
   coldKey,
   hasChecksum,

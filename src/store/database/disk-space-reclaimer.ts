@@ -2,8 +2,7 @@
  * Reclaims the disk space of deleted entries by manual compaction. LevelDB compacts tables when new keys fall between
  * existing ones. The keys of the journal and of the seen-log only rise, so their tables would otherwise stay forever.
  */
-import { VIEW } from './abstract-level-operations.ts';
-import type { Database } from './abstract-level-operations.ts';
+import { VIEW, type Database } from './abstract-level-operations.ts';
 
 /** Methods of `classic-level` that are not part of `abstract-level`. */
 interface CompactableDatabase {

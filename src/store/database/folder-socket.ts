@@ -1,8 +1,7 @@
 /** The Unix socket in a database's folder. A node listens on it for as long as it may write there. */
 import { once } from 'node:events';
 import { chmod, mkdtemp, rm, stat, symlink } from 'node:fs/promises';
-import { connect } from 'node:net';
-import type { Server, Socket } from 'node:net';
+import { connect, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 

@@ -5,10 +5,9 @@
 import { systemClock } from '../../base/clock.ts';
 import { HearsayError } from '../../base/errors.ts';
 import { restoreSeed } from '../../base/platform/browser.ts';
-import { IndexedDbLevel } from '../../base/platform/leveldb-api-on-indexeddb.ts';
+import { IndexedDbLevel } from '../../base/platform/indexed-db-level.ts';
 import { JournalInDatabase } from '../journal/journal-in-database.ts';
-import { rootCause, VIEW } from './abstract-level-operations.ts';
-import type { Database } from './abstract-level-operations.ts';
+import { rootCause, VIEW, type Database } from './abstract-level-operations.ts';
 import type { DatabaseHandle, RepairedDatabase } from './database-handle.ts';
 import { isLockedHere, lockForTab } from './tab-lock.ts';
 

@@ -9,15 +9,14 @@ import { makeDirectory } from '../../base/util/mkdir.ts';
 import { isHeld, rename, retryWhileHeld, rm } from '../../base/util/retry-while-held.ts';
 import { HearsayError } from '../../base/errors.ts';
 import { JournalFile } from '../journal/journal-file.ts';
-import { damage, DATABASE_FOLDER, rootCause, storeError } from './abstract-level-operations.ts';
-import type { Database } from './abstract-level-operations.ts';
+import { damage, DATABASE_FOLDER, rootCause, storeError, type Database } from './abstract-level-operations.ts';
 import { findLogDamage } from './find-log-damage.ts';
 import { holdFolder, withLock } from './folder-lock.ts';
 import type { DatabaseHandle, RepairedDatabase } from './database-handle.ts';
 import { loadLevel } from './leveldb-module-loader.ts';
-import { expectFreeSpace, Reopener } from './write-failure-recovery.ts';
+import { expectFreeSpace, Reopener } from './reopener.ts';
 
-export { recoveryOf } from './write-failure-recovery.ts';
+export { recoveryOf } from './reopener.ts';
 
 const DATA_FILE: RegExp = /\.(ldb|sst|log)$/;
 const TABLE: RegExp = /\.(ldb|sst)$/;

@@ -6,8 +6,7 @@
 import { ID_BYTES } from '../../base/ids.ts';
 import { readsSynchronously, separated } from '../cold-values.ts';
 import { ID_RECORD_BYTES } from '../seen/id-record.ts';
-import { damage, VIEW } from './abstract-level-operations.ts';
-import type { Database, Operation } from './abstract-level-operations.ts';
+import { damage, VIEW, type Database, type Operation } from './abstract-level-operations.ts';
 import {
   hasChecksum,
   kindOf,
@@ -98,7 +97,7 @@ function changed(key: Uint8Array, before: Uint8Array, value: ReturnType<Step>): 
  * makes that release refuse the database.
  *
  * Schema 3 to 4: a group's documents are stored as hash-linked chains (src/groups/keepers/client/chain-format.ts).
- * Schema 4 to 5: a group's older messages are stored in blocks (src/groups/messages/on-disk-layout.ts).
+ * Schema 4 to 5: a group's older messages are stored in blocks (src/groups/messages/blocks.ts).
  * Schema 5 to 6: groups may have protocol v3.
  */
 function keepAll(_key: Uint8Array, value: Uint8Array): Uint8Array {

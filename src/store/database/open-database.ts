@@ -8,9 +8,17 @@ import { expect, HearsayError } from '../../base/errors.ts';
 import { readHex, writeHex } from '../../base/ids.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
 import { JournalInDatabase } from '../journal/journal-in-database.ts';
-import { SOURCES_SECRET_BYTES } from '../seen/sender-hashes-for-fair-eviction.ts';
-import { damage, readChecked, rootCause, put, storeError, VIEW } from './abstract-level-operations.ts';
-import type { AnyLevel, Database } from './abstract-level-operations.ts';
+import { SOURCES_SECRET_BYTES } from '../seen/sender-hash-tags.ts';
+import {
+  damage,
+  readChecked,
+  rootCause,
+  put,
+  storeError,
+  VIEW,
+  type AnyLevel,
+  type Database,
+} from './abstract-level-operations.ts';
 import type { DatabaseHandle } from './database-handle.ts';
 import { SOURCES_KEY, INCARNATION_KEY, MIGRATING_KEY, SCHEMA_KEY, SCHEMA_VERSION, schemaBytes } from './key-layout.ts';
 
@@ -28,7 +36,7 @@ export interface OpenedDatabase extends DatabaseHandle {
   readonly incarnation: string;
   /**
    * A random secret of this database. It keys the hash of the peers that sent rumors
-   * (seen/sender-hashes-for-fair-eviction.ts). It is also XORed into the headers of journal records, so that a peer
+   * (seen/sender-hash-tags.ts). It is also XORed into the headers of journal records, so that a peer
    * cannot forge a record inside a rumor.
    */
   readonly sourcesSecret: Uint8Array;

@@ -20,10 +20,8 @@ import { concat } from '../../base/util/concat.ts';
 import { open, retryWhileHeld, rm } from '../../base/util/retry-while-held.ts';
 import { syncDirectory } from '../../base/util/sync-directory.ts';
 import { journalKey, journalPosition } from '../database/key-layout.ts';
-import { segmentPlanOf } from './journal-interface.ts';
-import type { Journal, SegmentPlan, Rewritten, Written } from './journal-interface.ts';
-import { gapMarkerOf, encodeRecord, readRecords } from './record-format.ts';
-import type { JournalRecord, JournalVisitor } from './record-format.ts';
+import { segmentPlanOf, type Journal, type SegmentPlan, type Rewritten, type Written } from './journal-interface.ts';
+import { gapMarkerOf, encodeRecord, readRecords, type JournalRecord, type JournalVisitor } from './record-format.ts';
 
 /**
  * Records larger than this are written and read on the thread pool, so that a slow disk does not block the event loop.
@@ -64,7 +62,7 @@ export class JournalFile implements Journal {
    * @param secret is XORed into each record's header, so that a peer cannot forge a record inside a rumor
    * @param folder tells whether this node holds the directory's lock. The lock is released while LevelDB is being
    *   reopened. `folder.absence` is then a promise that resolves once the lock is held again, and writes wait for it.
-   *   See database/write-failure-recovery.ts
+   *   See database/reopener.ts
    */
   constructor(
     dir: string,

@@ -3,15 +3,12 @@
  * database that the app supplied (the node's option `store`).
  */
 import { concat } from '../../base/util/concat.ts';
-import { VIEW } from '../database/abstract-level-operations.ts';
-import type { Database } from '../database/abstract-level-operations.ts';
+import { VIEW, type Database } from '../database/abstract-level-operations.ts';
 import type { Recover } from '../database/database-handle.ts';
 import { JOURNAL_RANGE, journalKey, journalPosition } from '../database/key-layout.ts';
 import { DiskSpaceReclaimer } from '../database/disk-space-reclaimer.ts';
-import { segmentPlanOf } from './journal-interface.ts';
-import type { Journal, SegmentPlan, Rewritten, Written } from './journal-interface.ts';
-import { encodeRecord, readRecords } from './record-format.ts';
-import type { JournalRecord, JournalVisitor } from './record-format.ts';
+import { segmentPlanOf, type Journal, type SegmentPlan, type Rewritten, type Written } from './journal-interface.ts';
+import { encodeRecord, readRecords, type JournalRecord, type JournalVisitor } from './record-format.ts';
 
 export class JournalInDatabase implements Journal {
   readonly #db: Database;

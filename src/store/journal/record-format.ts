@@ -10,7 +10,7 @@
  * are big-endian. A record is written as several pieces, so that large values are never copied.
  */
 import { Buffer, crc32 } from '#platform';
-import { Slab } from '../../base/util/slab-allocator.ts';
+import { Slab } from '../../base/util/slab.ts';
 import { writeUint32 } from '../database/key-layout.ts';
 import type { Operation } from '../database/abstract-level-operations.ts';
 

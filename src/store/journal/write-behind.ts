@@ -4,8 +4,16 @@
  */
 import { Buffer, unref } from '#platform';
 import type { ColdValues } from '../cold-values.ts';
-import { double, isDamage, put, putInPlace, storeError, VIEW } from '../database/abstract-level-operations.ts';
-import type { Database, Operation } from '../database/abstract-level-operations.ts';
+import {
+  double,
+  isDamage,
+  put,
+  putInPlace,
+  storeError,
+  VIEW,
+  type Database,
+  type Operation,
+} from '../database/abstract-level-operations.ts';
 import type { Recover } from '../database/database-handle.ts';
 import { logKey, valueKey } from '../database/key-layout.ts';
 import { GrowableBuffer } from '../seen-log/growable-buffer.ts';

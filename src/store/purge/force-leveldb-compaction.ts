@@ -3,8 +3,7 @@
  * data leave the disk. Its manifest and its file LOG contain keys, but no values. Other databases offer no such
  * control.
  */
-import { double, put, VIEW } from '../database/abstract-level-operations.ts';
-import type { Database, Operation } from '../database/abstract-level-operations.ts';
+import { double, put, VIEW, type Database, type Operation } from '../database/abstract-level-operations.ts';
 import { AgentPart, agentEnd, agentKey, coldKey, JOURNAL_RANGE, LAST_KEY } from '../database/key-layout.ts';
 import type { WriteBehind } from '../journal/write-behind.ts';
 import { compactable, KEYS } from '../database/disk-space-reclaimer.ts';

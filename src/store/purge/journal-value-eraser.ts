@@ -8,8 +8,7 @@ import type { Operation } from '../database/abstract-level-operations.ts';
 import { isKeyOf, writeUint32 } from '../database/key-layout.ts';
 import type { Journal, Rewritten } from '../journal/journal-interface.ts';
 import { ENTRY_BYTES, HEAD_BYTES, readRecords } from '../journal/record-format.ts';
-import { nameOf } from '../journal/write-behind.ts';
-import type { WriteBehind } from '../journal/write-behind.ts';
+import { nameOf, type WriteBehind } from '../journal/write-behind.ts';
 
 /** The size of one rewrite batch. Our choice: as much as the write-behind buffer holds. */
 const REWRITE_BYTES: number = 4 * 1024 * 1024;

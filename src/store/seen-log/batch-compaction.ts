@@ -7,12 +7,17 @@
  * where a truncation would delete it too soon.
  */
 import { ID_BYTES, MAX_SEEN_IDS } from '../../base/ids.ts';
-import { batchesOf, checkedValue, putInPlace, VIEW } from '../database/abstract-level-operations.ts';
-import type { Database, Operation } from '../database/abstract-level-operations.ts';
-import { logKey, logPosition } from '../database/key-layout.ts';
-import type { LogPosition } from '../database/key-layout.ts';
+import {
+  batchesOf,
+  checkedValue,
+  putInPlace,
+  VIEW,
+  type Database,
+  type Operation,
+} from '../database/abstract-level-operations.ts';
+import { logKey, logPosition, type LogPosition } from '../database/key-layout.ts';
 import { randomHashKey } from '../seen/random-hash-key.ts';
-import { IdRing } from '../seen/id-ring-buffer.ts';
+import { IdRing } from '../seen/id-ring.ts';
 import { ID_RECORD_BYTES, mergeStates } from '../seen/id-record.ts';
 import { GrowableBuffer } from './growable-buffer.ts';
 

@@ -1,6 +1,5 @@
 /** Allocates monotonically increasing positions for the batches of the seen-log. */
-import { bucketOf } from '../database/key-layout.ts';
-import type { LogPosition } from '../database/key-layout.ts';
+import { bucketOf, type LogPosition } from '../database/key-layout.ts';
 
 export class BatchSequenceNumberAllocator {
   readonly #now: () => number;

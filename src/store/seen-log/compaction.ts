@@ -5,10 +5,8 @@
 import { unref } from '#platform';
 import type { Clock } from '../../base/clock.ts';
 import type { NodeLimits } from '../../base/limits.ts';
-import { readChecked } from '../database/abstract-level-operations.ts';
-import type { Database } from '../database/abstract-level-operations.ts';
-import { BUCKET_MS, bucketOf, isBefore, LOG_START, valueKey } from '../database/key-layout.ts';
-import type { LogPosition } from '../database/key-layout.ts';
+import { readChecked, type Database } from '../database/abstract-level-operations.ts';
+import { BUCKET_MS, bucketOf, isBefore, LOG_START, valueKey, type LogPosition } from '../database/key-layout.ts';
 import type { SeenSet } from '../seen/seen-set.ts';
 import { mergeIds } from './batch-compaction.ts';
 import { TruncationPoints } from './truncation-points.ts';

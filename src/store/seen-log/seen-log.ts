@@ -2,10 +2,8 @@
  * The seen-log: the durable form of the seen-set, as batches of id records in the database. It is replayed at a start,
  * and truncated at its oldest end.
  */
-import { batchesOf, damage, checkedValue, VIEW } from '../database/abstract-level-operations.ts';
-import type { Database } from '../database/abstract-level-operations.ts';
-import { isBefore, LOG_END, LOG_START, logKey, logPosition } from '../database/key-layout.ts';
-import type { LogPosition } from '../database/key-layout.ts';
+import { batchesOf, damage, checkedValue, VIEW, type Database } from '../database/abstract-level-operations.ts';
+import { isBefore, LOG_END, LOG_START, logKey, logPosition, type LogPosition } from '../database/key-layout.ts';
 import type { DiskSpaceReclaimer } from '../database/disk-space-reclaimer.ts';
 
 /** The read-ahead of a scan, in bytes. Our choice: a few full batches. */

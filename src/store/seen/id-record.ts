@@ -4,15 +4,14 @@
  *     32 bytes  the rumor's id
  *     1 byte    bits 7-4: the most hops that any copy of the rumor had left; bits 3-2: reserved, zero;
  *               bit 1: this node has published or forwarded the rumor; bit 0: the agent has received it
- *     2 bytes   hash of the peer that sent the rumor, see sender-hashes-for-fair-eviction.ts
+ *     2 bytes   hash of the peer that sent the rumor, see sender-hash-tags.ts
  *     1 byte    a number that stands for the agent that saw the rumor, see agent-state-persistence.ts
  *
  * Sans-I/O.
  */
 import type { Seen } from '../../base/agent.ts';
 import { assert } from '../../base/errors.ts';
-import { ID_BYTES, readHex, writeHex } from '../../base/ids.ts';
-import type { RumorId } from '../../base/ids.ts';
+import { ID_BYTES, readHex, writeHex, type RumorId } from '../../base/ids.ts';
 
 export const ID_RECORD_BYTES: number = ID_BYTES + 4;
 
@@ -46,7 +45,7 @@ export function mergeStates(a: number, b: number): number {
 
 /**
  * Encodes one id record of the seen-set at offset `at`.
- * @param tag the 16-bit hash of the peer that sent the rumor, see sender-hashes-for-fair-eviction.ts
+ * @param tag the 16-bit hash of the peer that sent the rumor, see sender-hash-tags.ts
  * @param agent the one-byte number that stands for the agent that saw the rumor, see agent-state-persistence.ts
  */
 export function writeIdRecord(

@@ -4,11 +4,9 @@
  */
 import * as z from 'zod/mini';
 import { expect, HearsayError } from '../../base/errors.ts';
-import { isRumorId, MAX_SEEN_IDS } from '../../base/ids.ts';
-import type { RumorId } from '../../base/ids.ts';
+import { isRumorId, MAX_SEEN_IDS, type RumorId } from '../../base/ids.ts';
 import { nodeLimits } from '../../base/limits.ts';
-import { openStore } from '../open-store.ts';
-import type { StoreOptions } from '../open-store.ts';
+import { openStore, type StoreOptions } from '../open-store.ts';
 import type { SeenEntry, Store } from '../store.ts';
 
 /** The size and the concurrency of an import's commits. Our choice: 36 KiB of log each, and the disk is never idle. */

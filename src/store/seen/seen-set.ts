@@ -5,12 +5,10 @@
  * An id takes 19 bytes, and 8 to 16 in the hash table: 27 in all at a million ids. Sans-I/O.
  */
 import type { Seen } from '../../base/agent.ts';
-import { ID_BYTES } from '../../base/ids.ts';
-import type { RumorId } from '../../base/ids.ts';
+import { ID_BYTES, type RumorId } from '../../base/ids.ts';
 import { BUCKET_MS } from '../database/key-layout.ts';
 import type { Remembered } from '../store.ts';
-import { IdRing } from './id-ring-buffer.ts';
-import type { IdHashKey } from './id-ring-buffer.ts';
+import { IdRing, type IdHashKey } from './id-ring.ts';
 import { mergeStates, packSeen, tagAt, unpackSeen } from './id-record.ts';
 
 /**
@@ -128,7 +126,7 @@ export class SeenSet {
    * Adds a rumor's id to the seen-set. If the id is already there, its entry keeps the higher of the two hop counts,
    * and stays marked as delivered to the app (`delivered`) or sent to peers (`relayed`) if it was before.
    * @param tag a 16-bit hash of the id of the peer that sent the rumor, so that a full set can evict the ids of the
-   *   peer that sent the most. See sender-hashes-for-fair-eviction.ts
+   *   peer that sent the most. See sender-hash-tags.ts
    * @param bucket the number of the current six-hour period, whose ids expire together. It must not be lower than in
    *   the previous call
    */

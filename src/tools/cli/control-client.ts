@@ -2,8 +2,7 @@
 import { existsSync, statSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
-import { firstValueFrom, Observable, throwError, timeout } from 'rxjs';
-import type { Subscriber } from 'rxjs';
+import { firstValueFrom, Observable, throwError, timeout, type Subscriber } from 'rxjs';
 import { HearsayError } from '../../base/errors.ts';
 import { HOME } from './shared-command-options.ts';
 import { controlChannel, MAX_REQUEST_BYTES } from '../../node/control/control-channel.ts';

@@ -1,7 +1,6 @@
 /** Decodes text from files and standard input, in UTF-8 or UTF-16, with a bound on a stream's line length. */
 import { Buffer } from 'node:buffer';
-import { Transform } from 'node:stream';
-import type { Readable } from 'node:stream';
+import { Transform, type Readable } from 'node:stream';
 import { TextDecoder } from 'node:util';
 import { HearsayError } from '../../base/errors.ts';
 

@@ -1,8 +1,7 @@
 /** The `hearsay` CLI: parses the arguments, runs a command, and returns its exit code. See docs/reference/cli.md. */
 import { readFileSync } from 'node:fs';
 import { Command, CommanderError } from 'commander';
-import { HearsayError } from '../../base/errors.ts';
-import type { ErrorCode } from '../../base/errors.ts';
+import { HearsayError, type ErrorCode } from '../../base/errors.ts';
 import { MANIFEST } from '../package-paths.ts';
 import { HOME } from './shared-command-options.ts';
 import { addChat } from './commands/chat.ts';
@@ -17,8 +16,7 @@ import { addService } from './commands/print-systemd-unit.ts';
 import type { Simulator } from './commands/sim.ts';
 import { addStore } from './commands/database-inspection.ts';
 import { addUp } from './commands/up.ts';
-import { note, showsColours } from './terminal-output.ts';
-import type { Terminal } from './terminal-output.ts';
+import { note, showsColours, type Terminal } from './terminal-output.ts';
 
 const EXIT = { ok: 0, failed: 1, usage: 2 } as const;
 

@@ -1,6 +1,5 @@
 /** Draws a link as a QR code in the terminal. */
-import { showsColours, styled } from './terminal-output.ts';
-import type { Terminal } from './terminal-output.ts';
+import { showsColours, styled, type Terminal } from './terminal-output.ts';
 
 /** The width of the blank border that scanners need around a QR code, in modules (the code's squares). */
 const MARGIN = 2;

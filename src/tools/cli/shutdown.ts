@@ -1,6 +1,5 @@
 /** Graceful shutdown of a long-running command on SIGINT, SIGTERM or SIGHUP. */
-import { note } from './terminal-output.ts';
-import type { Terminal } from './terminal-output.ts';
+import { note, type Terminal } from './terminal-output.ts';
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 /** npm forwards the signal that the terminal also sends. A repeat within this time is that echo (our choice). */

@@ -3,8 +3,7 @@
  * flight. They outlive V8's default young generation, and would be copied twice before they are collected.
  */
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
-import { HearsayError } from '../../base/errors.ts';
-import type { ErrorCode, ErrorDetails } from '../../base/errors.ts';
+import { HearsayError, type ErrorCode, type ErrorDetails } from '../../base/errors.ts';
 import type { Scenario, SimulateOptions, SimulationResult } from '../sim/index.ts';
 
 /** Three semi-spaces of 128 MiB. With Node's default of 16 MiB, 10,000 nodes take 56 s instead of 46. */

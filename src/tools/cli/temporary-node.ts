@@ -4,9 +4,8 @@ import { MAX_SEEN_IDS } from '../../base/ids.ts';
 import type { Limits } from '../../base/limits.ts';
 import { createNode } from '../../node/create-node.ts';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
-import { nameOptionFor } from './saved-user-display-name.ts';
-import { note } from './terminal-output.ts';
-import type { Terminal } from './terminal-output.ts';
+import { nameOptionFor } from './saved-name.ts';
+import { note, type Terminal } from './terminal-output.ts';
 
 /** The highest limits, so that a temporary node evicts nothing: the stopped node's own limits are not saved. */
 export const WITHOUT_EVICTION: Partial<Limits> = {

@@ -1,6 +1,5 @@
 /** The latency and jitter model of the overlay simulation. Sans-I/O. */
-import { mix32 } from '../../base/random.ts';
-import type { Random } from '../../base/random.ts';
+import { mix32, type Random } from '../../base/random.ts';
 import type { NodeIndex } from './overlay-node-types.ts';
 
 // The `Math` functions are bound once, because global look-ups dominate the cost in a test runner's sandbox.

@@ -7,15 +7,11 @@ import { assert } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { OverlayConfig } from '../../network/hyparview/config.ts';
 import type { OverlayContact, OverlayInput, OverlayMessage, OverlayTimer } from '../../network/hyparview/messages.ts';
-import { seededRandom } from '../../base/random.ts';
-import type { Random } from '../../base/random.ts';
-import { DiscreteEventQueue } from './event-queue.ts';
-import { graphOf } from './graph-stats.ts';
-import type { Graph } from './graph-stats.ts';
-import { OverlayLatencyModel } from './overlay-latency-model.ts';
-import type { LatencyOptions } from './overlay-latency-model.ts';
-import { INPUT_CODES, newNode } from './overlay-node-types.ts';
-import type { Actor, NodeIndex, SimulatedNode } from './overlay-node-types.ts';
+import { seededRandom, type Random } from '../../base/random.ts';
+import { DiscreteEventQueue } from './discrete-event-queue.ts';
+import { graphOf, type Graph } from './graph-stats.ts';
+import { OverlayLatencyModel, type LatencyOptions } from './overlay-latency-model.ts';
+import { INPUT_CODES, newNode, type Actor, type NodeIndex, type SimulatedNode } from './overlay-node-types.ts';
 import { TraceHash } from './trace-hash.ts';
 
 export interface SimulatedNetworkOptions extends LatencyOptions {

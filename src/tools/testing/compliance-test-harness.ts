@@ -2,11 +2,9 @@
  * The harness of the transport compliance suite: opens and cleans up connections, polls with deadlines, records events.
  */
 import { AssertionError, ok } from 'node:assert/strict';
-import { HearsayError } from '../../base/errors.ts';
-import type { ErrorCode } from '../../base/errors.ts';
+import { HearsayError, type ErrorCode } from '../../base/errors.ts';
 import { parseAddress } from '../../transport/address/address.ts';
-import { MAX_MESSAGE_BYTES } from '../../transport/transport.ts';
-import type { Connection, Listening, Transport } from '../../transport/transport.ts';
+import { MAX_MESSAGE_BYTES, type Connection, type Listening, type Transport } from '../../transport/transport.ts';
 
 /** The transport that one test case of the compliance suite runs on. Make a new one for each case. */
 export interface TransportUnderTest {

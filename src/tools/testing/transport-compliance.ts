@@ -1,8 +1,7 @@
 /** The compliance suite for the `Transport` interface of src/transport/transport.ts. */
 import { deepStrictEqual, notStrictEqual, ok, strictEqual } from 'node:assert/strict';
 import { isDialable, parseAddress } from '../../transport/address/address.ts';
-import { MAX_MESSAGE_BYTES } from '../../transport/transport.ts';
-import type { Connection } from '../../transport/transport.ts';
+import { MAX_MESSAGE_BYTES, type Connection } from '../../transport/transport.ts';
 import {
   bothWays,
   bytesOf,
@@ -12,8 +11,10 @@ import {
   numbered,
   numberOf,
   complianceCase,
+  type ComplianceCase,
+  type ConnectionPair,
+  type CaseTools,
 } from './compliance-test-harness.ts';
-import type { ComplianceCase, ConnectionPair, CaseTools } from './compliance-test-harness.ts';
 
 /**
  * The requirements for a transport, as cases for any test runner. They are independent, so they may run in any order,

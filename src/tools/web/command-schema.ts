@@ -1,7 +1,6 @@
 /** The zod schema that validates the web page's commands. */
 import * as z from 'zod';
-import { attachmentOf } from '../../groups/files/attachment.ts';
-import type { Attachment } from '../../groups/files/attachment.ts';
+import { attachmentOf, type Attachment } from '../../groups/files/attachment.ts';
 import { peerId } from '../../base/ids.ts';
 import { roleChange } from '../../node/control/role-change-schema.ts';
 import type { PageCommand } from './page-protocol.ts';

@@ -2,18 +2,16 @@
  * Mirrors one gossip app's messages, their transmissions over links and their delivery state at each peer into the web
  * page's view model.
  */
-import { Subscription } from 'rxjs';
-import type { Observable } from 'rxjs';
+import { Subscription, type Observable } from 'rxjs';
 import type { Rumor } from '../../base/agent.ts';
 import type { Trace } from '../../base/delivery-trace-types.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
-import type { GossipApp } from '../../node/app-handle.ts';
+import type { GossipApp } from '../../node/running-app.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { SavedGossipMessages } from './saved-gossip-messages.ts';
 import type { HopView, MessageView } from './page-protocol.ts';
-import { hopKey } from './view-model.ts';
-import type { ViewModel } from './view-model.ts';
-import { textOf } from './render-payload-as-text.ts';
+import { hopKey, type ViewModel } from './view-model.ts';
+import { textOf } from './text-of.ts';
 
 /**
  * The members of a running `withGossip` app that the web page needs in order to show it. The type fits any such app,

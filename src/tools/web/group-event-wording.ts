@@ -1,7 +1,7 @@
 /**
  * The texts about group events, removals and backups that the web page and the command line show, in everyday words.
  */
-import type { LeftOutFile } from '../../groups/attachments/file-backup-and-restore.ts';
+import type { LeftOutFile } from '../../groups/attachments/file-backup.ts';
 import type { GroupEvent, Person } from '../../groups/group-types.ts';
 import type { StillThere } from '../../groups/devices/me-types.ts';
 

@@ -1,8 +1,6 @@
 /** Mirrors one group into the web page's view model: its members, its latest messages and their attachments. */
-import { auditTime, combineLatest, filter, map, repeat, Subscription, takeWhile } from 'rxjs';
-import type { Observer } from 'rxjs';
-import { attachmentsIn } from '../../groups/files/attachment.ts';
-import type { Attachment } from '../../groups/files/attachment.ts';
+import { auditTime, combineLatest, filter, map, repeat, Subscription, takeWhile, type Observer } from 'rxjs';
+import { attachmentsIn, type Attachment } from '../../groups/files/attachment.ts';
 import type { Group, GroupEvent, Message as Said, Person as Member } from '../../groups/group-types.ts';
 import { offlineText } from '../../groups/keepers/client/keeper-status-text.ts';
 import { rolesOf } from '../../node/control/role-change-requests.ts';
@@ -10,7 +8,7 @@ import { eventText } from './group-event-wording.ts';
 import type { DeliveryView, GroupView, MessageView } from './page-protocol.ts';
 import type { ViewModel } from './view-model.ts';
 import { autoGroupCreatedMs } from './default-gossip-app.ts';
-import { isEditable, textOf } from './render-payload-as-text.ts';
+import { isEditable, textOf } from './text-of.ts';
 
 /** The most messages of a group that a page gets. It gets the latest ones. */
 const MAX_STORED = 100;

@@ -2,8 +2,7 @@
  * The web page's backend: publishes a node's state, and performs the page's commands. It runs in Node.js and in a
  * browser tab.
  */
-import { filter, firstValueFrom, merge, Subject } from 'rxjs';
-import type { Subscription } from 'rxjs';
+import { filter, firstValueFrom, merge, Subject, type Subscription } from 'rxjs';
 import { Buffer } from '#platform';
 import { HearsayError } from '../../base/errors.ts';
 import type { Attachment } from '../../groups/files/attachment.ts';
@@ -20,11 +19,10 @@ import type { HearsayNode } from '../../node/hearsay-node.ts';
 import { parseInvite } from '../../pals/invite-link.ts';
 import type { Friend } from '../../pals/pals-handle.ts';
 import type { SavedGossipMessages } from './saved-gossip-messages.ts';
-import { GossipAppObserver } from './gossip-app-observer.ts';
-import type { ShownApp } from './gossip-app-observer.ts';
+import { GossipAppObserver, type ShownApp } from './gossip-app-observer.ts';
 import { PAGE_GROUP_OPTIONS } from './group-observer.ts';
 import { GroupListObserver } from './group-list-observer.ts';
-import { observeNode } from './link-and-pal-event-feed.ts';
+import { observeNode } from './observe-node.ts';
 import { leftOutText } from './group-event-wording.ts';
 import type {
   PageCommand,
@@ -34,12 +32,11 @@ import type {
   BackupDownload,
   PageSource,
 } from './page-protocol.ts';
-import type { DisplayNames } from './display-name-agent.ts';
-import { personViewsOf, personIdsOf } from './people-list-view-model.ts';
-import { ViewModel } from './view-model.ts';
-import type { FixedFields } from './view-model.ts';
+import type { DisplayNames } from './display-names.ts';
+import { personViewsOf, personIdsOf } from './person-views.ts';
+import { ViewModel, type FixedFields } from './view-model.ts';
 import { autoGroupName } from './default-gossip-app.ts';
-import { isEditable } from './render-payload-as-text.ts';
+import { isEditable } from './text-of.ts';
 
 /** The interval at which metrics and the list of groups are polled. */
 const REFRESH_MS = 2_000;

@@ -1,7 +1,6 @@
 /** Persists a gossip app's latest messages in a ring buffer, so that the web page still shows them after a restart. */
-import { save } from '../../base/agent.ts';
-import type { Agent } from '../../base/agent.ts';
-import type { App } from '../../node/app-handle.ts';
+import { save, type Agent } from '../../base/agent.ts';
+import type { App } from '../../node/running-app.ts';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
 import type { MessageView } from './page-protocol.ts';
 

@@ -5,10 +5,8 @@
  * multiaddrs, which start with a slash. {@link readAddress} turns them into URLs.
  */
 import { assert, HearsayError } from '../../base/errors.ts';
-import { isPeerId } from '../../base/ids.ts';
-import type { PeerId } from '../../base/ids.ts';
-import { isInRange, parseIp } from './ip.ts';
-import type { Ip } from './ip.ts';
+import { isPeerId, type PeerId } from '../../base/ids.ts';
+import { isInRange, parseIp, type Ip } from './ip.ts';
 import { fromMultiaddr } from './multiaddr.ts';
 
 export interface Address {

@@ -4,8 +4,7 @@
  */
 import { resolveTxt } from '#platform';
 import { HearsayError } from '../../base/errors.ts';
-import { formatAddress, parseAddress, readAddress } from './address.ts';
-import type { Address } from './address.ts';
+import { formatAddress, parseAddress, readAddress, type Address } from './address.ts';
 
 /** The most addresses from one name, including those of names within it. */
 const MAX_ADDRESSES = 16;

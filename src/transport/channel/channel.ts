@@ -6,17 +6,19 @@
 import { assert } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
-import { atTurnEnd } from '../../base/util/end-of-turn-callbacks.ts';
-import { MAX_MESSAGE_BYTES } from '../transport.ts';
-import type { Connection, ConnectionListener } from '../transport.ts';
+import { atTurnEnd } from '../../base/util/turn-end.ts';
+import { MAX_MESSAGE_BYTES, type Connection, type ConnectionListener } from '../transport.ts';
 import type { ChannelFault } from './failure-reasons.ts';
-import { ChannelFrameReader, ChannelFrameWriter, MAX_CHANNEL_MESSAGE_BYTES } from './frames.ts';
-import type { Control, Inbound } from './frames.ts';
-import { AnsweringSide, DiallingSide } from './handshake.ts';
-import type { HandshakeSide, HandshakeStep, Party } from './handshake.ts';
+import {
+  ChannelFrameReader,
+  ChannelFrameWriter,
+  MAX_CHANNEL_MESSAGE_BYTES,
+  type Control,
+  type Inbound,
+} from './frames.ts';
+import { AnsweringSide, DiallingSide, type HandshakeSide, type HandshakeStep, type Party } from './handshake.ts';
 import { FIRST_VERSION, readRefusal } from './version-negotiation.ts';
-import { NONE, TAG_BYTES } from './noise-state.ts';
-import type { CipherState } from './noise-state.ts';
+import { NONE, TAG_BYTES, type CipherState } from './noise-state.ts';
 
 /** Callbacks of a secure channel. They are never called synchronously from one of the channel's own methods. */
 export interface ChannelListener {

@@ -28,10 +28,9 @@ import {
   VERSION,
   VERSIONS,
   WRONG_KEY_REFUSAL,
+  type NetworkKey,
 } from './version-negotiation.ts';
-import type { NetworkKey } from './version-negotiation.ts';
-import { Handshake, XX, XXpsk3 } from './noise.ts';
-import type { CipherState } from './noise.ts';
+import { Handshake, XX, XXpsk3, type CipherState } from './noise.ts';
 import { NONE } from './noise-state.ts';
 
 /** Longest message before both sides are authenticated, in bytes. */

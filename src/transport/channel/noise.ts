@@ -8,8 +8,14 @@ import { primitives } from '../../base/crypto/index.ts';
 import { isWeakX25519Key } from '../../base/crypto/weak-keys.ts';
 import { assert } from '../../base/errors.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
-import { KEY_BYTES, MAX_NOISE_MESSAGE_BYTES, NONE, SymmetricState, TAG_BYTES } from './noise-state.ts';
-import type { CipherState } from './noise-state.ts';
+import {
+  KEY_BYTES,
+  MAX_NOISE_MESSAGE_BYTES,
+  NONE,
+  SymmetricState,
+  TAG_BYTES,
+  type CipherState,
+} from './noise-state.ts';
 
 export { CipherState, MAX_NOISE_MESSAGE_BYTES } from './noise-state.ts';
 

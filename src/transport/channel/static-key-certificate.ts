@@ -9,8 +9,7 @@ import { concat } from '../../base/util/concat.ts';
 import { primitives } from '../../base/crypto/index.ts';
 import { assert } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { peerIdOf, verify } from '../identity.ts';
-import type { Identity } from '../identity.ts';
+import { peerIdOf, verify, type Identity } from '../identity.ts';
 
 export const CERTIFICATE_BYTES = 144;
 

@@ -4,7 +4,7 @@
  */
 import type { PeerId } from '../../base/ids.ts';
 import type { ConnectionState } from './connection-table.ts';
-import type { LinkContext } from './shared-core-state.ts';
+import type { LinkContext } from './link-context.ts';
 
 /** From this age on a link counts as a success, and a second connection is a new attempt, not a simultaneous dial. */
 export const STABLE_MS = 5_000;

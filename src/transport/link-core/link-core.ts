@@ -18,13 +18,20 @@ import { ofLargestOwner } from '../../base/util/fair-eviction.ts';
 import { assertNever } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { ConnectionState } from './connection-table.ts';
-import { LinkContext } from './shared-core-state.ts';
-import { CROWDED, LOST } from './inputs-and-effects.ts';
-import type { ConnectionId, LinkEffect, LinkInput, LinkLimits, LinkNeed, Reading } from './inputs-and-effects.ts';
+import { LinkContext } from './link-context.ts';
+import {
+  CROWDED,
+  LOST,
+  type ConnectionId,
+  type LinkEffect,
+  type LinkInput,
+  type LinkLimits,
+  type LinkNeed,
+  type Reading,
+} from './inputs-and-effects.ts';
 import { linkToEvict, rangeOf } from './link-eviction.ts';
 import { DUPLICATE, DuplicateConnections } from './duplicate-connections.ts';
-import { checkBuffer, checkIntervalMs, checkSilence, DRAIN_POLL_MS, restartClocks } from './liveness.ts';
-import type { Finding } from './liveness.ts';
+import { checkBuffer, checkIntervalMs, checkSilence, DRAIN_POLL_MS, restartClocks, type Finding } from './liveness.ts';
 
 /**
  * How long a link may be silent after this machine woke up or changed networks (our choice: five slow round trips, so

@@ -5,17 +5,14 @@
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { parseAddress } from '../address/address.ts';
-import { isRelayAddress } from '../address/relay-and-lan-url-paths.ts';
-import { SecureChannel } from '../channel/channel.ts';
-import type { ChannelListener } from '../channel/channel.ts';
-import { handshakeError } from '../channel/failure-reasons.ts';
-import type { ChannelFault } from '../channel/failure-reasons.ts';
+import { isRelayAddress } from '../address/url-paths.ts';
+import { SecureChannel, type ChannelListener } from '../channel/channel.ts';
+import { handshakeError, type ChannelFault } from '../channel/failure-reasons.ts';
 import type { ConnectionId } from '../link-core/inputs-and-effects.ts';
-import { unreachable } from '../transport.ts';
-import type { Connection, Listening } from '../transport.ts';
+import { unreachable, type Connection, type Listening } from '../transport.ts';
 import { StaticKey, transportSecret } from './static-key.ts';
 import type { LinksOptions, Vetted } from './options.ts';
-import type { LinkEventQueue } from './event-queue.ts';
+import type { LinkEventQueue } from './link-event-queue.ts';
 import { ReadScheduler } from './read-scheduler.ts';
 import { TransportsByScheme } from './transports-by-scheme.ts';
 

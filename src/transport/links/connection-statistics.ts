@@ -2,8 +2,8 @@
 import type { PeerId } from '../../base/ids.ts';
 import type { Link } from '../../base/metrics-types.ts';
 import { parseAddress } from '../address/address.ts';
-import { pathSuffixIn } from '../address/relay-and-lan-url-paths.ts';
-import type { OpenLink } from './link-effects.ts';
+import { pathSuffixIn } from '../address/url-paths.ts';
+import type { OpenLink } from './link-effect-runner.ts';
 import type { ConnectionIoAdapter } from './connection-io-adapter.ts';
 
 /** Lists all links. Also pings each peer, so that the next call has a fresh round-trip time. */

@@ -4,30 +4,26 @@
  */
 import { onWake } from '#platform';
 import { expect, HearsayError } from '../../base/errors.ts';
-import { isPeerId } from '../../base/ids.ts';
-import type { PeerId } from '../../base/ids.ts';
+import { isPeerId, type PeerId } from '../../base/ids.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
 import type { Link } from '../../base/metrics-types.ts';
 import { hostPrefix, parseAddress } from '../address/address.ts';
 import { withoutPermissionPrompt } from '../address/dial-order.ts';
-import { nearbyKeyIn } from '../address/relay-and-lan-url-paths.ts';
+import { nearbyKeyIn } from '../address/url-paths.ts';
 import { handshakeError, isNotHearsay } from '../channel/failure-reasons.ts';
 import { MAX_CHANNEL_MESSAGE_BYTES } from '../channel/frames.ts';
 import { FIRST_VERSION } from '../channel/version-negotiation.ts';
 import { NONE } from '../channel/noise-state.ts';
-import { LOST } from '../link-core/inputs-and-effects.ts';
-import type { LinkInput } from '../link-core/inputs-and-effects.ts';
+import { LOST, type LinkInput } from '../link-core/inputs-and-effects.ts';
 import { LinkCore } from '../link-core/link-core.ts';
 import type { ReorderBuffer } from '../link-core/reorder-buffer.ts';
 import { firstToAnswer } from '../happy-eyeballs.ts';
 import type { Connection, Listening, Visitor } from '../transport.ts';
-import { LinkEffectRunner } from './link-effects.ts';
-import type { OpenLink } from './link-effects.ts';
+import { LinkEffectRunner, type OpenLink } from './link-effect-runner.ts';
 import { listLinks } from './connection-statistics.ts';
-import { closed, ConnectionIoAdapter } from './connection-io-adapter.ts';
-import type { OpenConnection, Traffic } from './connection-io-adapter.ts';
+import { closed, ConnectionIoAdapter, type OpenConnection, type Traffic } from './connection-io-adapter.ts';
 import type { LinksOptions } from './options.ts';
-import { LinkEventQueue } from './event-queue.ts';
+import { LinkEventQueue } from './link-event-queue.ts';
 
 const loadDnsaddr = /* @__PURE__ */ lazily(() => import('../address/dnsaddr.ts'));
 

@@ -2,10 +2,9 @@
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { parseAddress } from '../address/address.ts';
-import { isBrokerAddress } from '../address/relay-and-lan-url-paths.ts';
+import { isBrokerAddress } from '../address/url-paths.ts';
 import { handshakeError } from '../channel/failure-reasons.ts';
-import { unreachable } from '../transport.ts';
-import type { Connection, Listening, Transport, Visitor } from '../transport.ts';
+import { unreachable, type Connection, type Listening, type Transport, type Visitor } from '../transport.ts';
 
 export class TransportsByScheme {
   readonly #transports = new Map<string, Transport>();

@@ -4,7 +4,7 @@
  */
 import { HearsayError } from '../../base/errors.ts';
 import { parseAddress } from '../address/address.ts';
-import { pathSuffixIn } from '../address/relay-and-lan-url-paths.ts';
+import { pathSuffixIn } from '../address/url-paths.ts';
 import { parseIp } from '../address/ip.ts';
 
 export interface RtcAddress {

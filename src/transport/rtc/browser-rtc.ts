@@ -3,11 +3,10 @@ import { HearsayError } from '../../base/errors.ts';
 import type { Transport } from '../transport.ts';
 import { cannotListen } from '../ws/browser-ws.ts';
 import { rtcAddress } from './address.ts';
-import { DataConnection } from './data-channel-connection.ts';
+import { DataConnection } from './data-connection.ts';
 import { writeSdp, readOwnSdp } from './sdp.ts';
 import type { EndpointDescription } from './ice-dtls-parameters.ts';
-import { dial, holePunch } from './dial-and-hole-punch.ts';
-import type { EndpointOptions, RtcEndpoint } from './dial-and-hole-punch.ts';
+import { dial, holePunch, type EndpointOptions, type RtcEndpoint } from './dial.ts';
 
 export function rtc(): Transport {
   return {

@@ -3,11 +3,10 @@ import type nodeDatachannel from 'node-datachannel';
 import type { PeerConnection, RtcConfig } from 'node-datachannel';
 import { HearsayError } from '../../base/errors.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
-import { DataConnection } from './data-channel-connection.ts';
-import { withoutMdnsCandidates } from './ice-dtls-parameters.ts';
-import type { EndpointDescription } from './ice-dtls-parameters.ts';
+import { DataConnection } from './data-connection.ts';
+import { withoutMdnsCandidates, type EndpointDescription } from './ice-dtls-parameters.ts';
 import { writeSdp, readOwnSdp } from './sdp.ts';
-import type { EndpointOptions, RtcEndpoint } from './dial-and-hole-punch.ts';
+import type { EndpointOptions, RtcEndpoint } from './dial.ts';
 
 export type Library = typeof nodeDatachannel;
 

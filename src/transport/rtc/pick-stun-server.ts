@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import type { Candidate } from './ice-dtls-parameters.ts';
-import { ignore, reply } from './loopback-udp-proxy.ts';
+import { ignore, reply } from './endpoint-udp-proxy.ts';
 import { readSuccess, TRANSACTION_BYTES, writeBindingRequest } from './stun.ts';
 
 /** How long to wait for a STUN response (our choice: longer than a round trip around the world). */

@@ -5,16 +5,13 @@
 import { randomBytes } from 'node:crypto';
 import { isIPv6 } from 'node:net';
 import { lazily } from '../../base/util/lazy-import.ts';
-import { bindFailed } from '../transport.ts';
-import type { Listening, Transport } from '../transport.ts';
-import { rtcAddress } from './address.ts';
-import type { RtcAddress } from './address.ts';
-import { dial, holePunch } from './dial-and-hole-punch.ts';
+import { bindFailed, type Listening, type Transport } from '../transport.ts';
+import { rtcAddress, type RtcAddress } from './address.ts';
+import { dial, holePunch } from './dial.ts';
 import { loadNative, openNative } from './node-datachannel-endpoint.ts';
 import { firstStunServer } from './pick-stun-server.ts';
 import { StunResponder } from './stun.ts';
-import { UdpMultiplexer } from './udp-multiplexer.ts';
-import type { InboundHandlers } from './udp-multiplexer.ts';
+import { UdpMultiplexer, type InboundHandlers } from './udp-multiplexer.ts';
 import { UdpSockets } from './udp-sockets.ts';
 
 // Loaded on demand: few nodes listen for WebRTC, and the code of P-256 is large.

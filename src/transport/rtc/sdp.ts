@@ -4,8 +4,14 @@
  */
 import { assert } from '../../base/errors.ts';
 import { parseIp } from '../address/ip.ts';
-import { ICE_TEXT, isMdnsName, MAX_HOST_CANDIDATES, MAX_REFLEXIVE_CANDIDATES } from './ice-dtls-parameters.ts';
-import type { Candidate, EndpointDescription } from './ice-dtls-parameters.ts';
+import {
+  ICE_TEXT,
+  isMdnsName,
+  MAX_HOST_CANDIDATES,
+  MAX_REFLEXIVE_CANDIDATES,
+  type Candidate,
+  type EndpointDescription,
+} from './ice-dtls-parameters.ts';
 
 const SETUP = { offer: 'actpass', answer: 'active' };
 

@@ -4,8 +4,7 @@
  */
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import { crc32 } from 'node:zlib';
-import { isInRange, parseIp } from '../address/ip.ts';
-import type { Ip } from '../address/ip.ts';
+import { isInRange, parseIp, type Ip } from '../address/ip.ts';
 
 const REQUEST = 0x0001;
 const SUCCESS = 0x0101;

@@ -3,12 +3,10 @@
  * gets a native WebRTC endpoint on loopback, and a proxy that forwards its packets. I/O adapter.
  */
 import type { Connection, Visitor } from '../transport.ts';
-import { AddressValidator, keyOf, makeRoom } from './source-address-validation.ts';
-import type { Caller, UdpSender } from './source-address-validation.ts';
+import { AddressValidator, keyOf, makeRoom, type Caller, type UdpSender } from './address-validator.ts';
 import type { Certificate } from './certificate.ts';
-import { openNative } from './node-datachannel-endpoint.ts';
-import type { Library } from './node-datachannel-endpoint.ts';
-import { ignore, LOOPBACK, EndpointUdpProxy } from './loopback-udp-proxy.ts';
+import { openNative, type Library } from './node-datachannel-endpoint.ts';
+import { ignore, LOOPBACK, EndpointUdpProxy } from './endpoint-udp-proxy.ts';
 import { StunResponder } from './stun.ts';
 import type { UdpSockets } from './udp-sockets.ts';
 

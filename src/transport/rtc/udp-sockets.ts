@@ -3,13 +3,12 @@
  * received the request (RFC 8489, 6.3.1.2), or routers and browsers drop it. Node cannot choose a packet's source
  * address, so each address has a socket of its own. I/O adapter.
  */
-import { createSocket } from 'node:dgram';
-import type { Socket } from 'node:dgram';
+import { createSocket, type Socket } from 'node:dgram';
 import { isIPv4, isIPv6 } from 'node:net';
 import { localHosts } from '../../base/platform/network-interfaces.ts';
 import { onWake } from '../../base/platform/wake-detector.ts';
-import type { UdpSender } from './source-address-validation.ts';
-import { ignore, reply } from './loopback-udp-proxy.ts';
+import type { UdpSender } from './address-validator.ts';
+import { ignore, reply } from './endpoint-udp-proxy.ts';
 
 /** The most local addresses with a socket each, the likeliest first (our choice: most others are of containers). */
 const MAX_OWN = 16;

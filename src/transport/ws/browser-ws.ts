@@ -1,10 +1,14 @@
 /** The WebSocket transport of browsers. It dials, and cannot listen. */
 import { nextTurn } from '#platform';
 import { assert, HearsayError } from '../../base/errors.ts';
-import { MAX_MESSAGE_BYTES, unreachable } from '../transport.ts';
-import type { Connection, ConnectionListener, Transport } from '../transport.ts';
-import { MAX_WS_FRAME_BYTES, SUBPROTOCOL, wsAddress } from './options.ts';
-import type { WsTransportOptions } from './options.ts';
+import {
+  MAX_MESSAGE_BYTES,
+  unreachable,
+  type Connection,
+  type ConnectionListener,
+  type Transport,
+} from '../transport.ts';
+import { MAX_WS_FRAME_BYTES, SUBPROTOCOL, wsAddress, type WsTransportOptions } from './options.ts';
 import type { PlainWebSocket } from './plain-web-socket.ts';
 
 /** WebSocket close codes (RFC 6455, 7.4.1). */

@@ -1,7 +1,6 @@
 /** Identifies the caller behind reverse proxies, and bounds the sockets of each caller's address range. */
 import { hostPrefix } from '../address/address.ts';
-import { isInRange, parseIp, parseIpRange } from '../address/ip.ts';
-import type { IpRange } from '../address/ip.ts';
+import { isInRange, parseIp, parseIpRange, type IpRange } from '../address/ip.ts';
 import type { WsTransportOptions } from './options.ts';
 
 export class Callers {

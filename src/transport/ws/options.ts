@@ -1,7 +1,6 @@
 /** Options and addresses, which the WebSocket transports of Node and of browsers share. */
 import { HearsayError } from '../../base/errors.ts';
-import { parseAddress } from '../address/address.ts';
-import type { Address } from '../address/address.ts';
+import { parseAddress, type Address } from '../address/address.ts';
 
 /** The WebSocket subprotocol. Both ends require it. */
 export const SUBPROTOCOL = 'hearsay.v1';

@@ -6,8 +6,7 @@ import type { Duplex } from 'node:stream';
 import type { WebSocket } from 'ws';
 import { assert } from '../../base/errors.ts';
 import { giveBack } from '../../base/util/buffer-pool.ts';
-import { MAX_MESSAGE_BYTES } from '../transport.ts';
-import type { Connection, ConnectionListener } from '../transport.ts';
+import { MAX_MESSAGE_BYTES, type Connection, type ConnectionListener } from '../transport.ts';
 import { MAX_WS_FRAME_BYTES } from './options.ts';
 import { writeFrame } from './frame-writer.ts';
 

@@ -6,25 +6,31 @@
 import type { LookupAddress } from 'node:dns';
 import { lookup } from 'node:dns/promises';
 import type { IncomingMessage, RequestListener, Server } from 'node:http';
-import { isIP } from 'node:net';
-import type { AddressInfo, LookupFunction, Socket } from 'node:net';
+import { isIP, type AddressInfo, type LookupFunction, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { SecureContextOptions } from 'node:tls';
 import type * as Ws from 'ws';
 import { expect } from '../../base/errors.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
-import { parseAddress } from '../address/address.ts';
-import type { Address } from '../address/address.ts';
-import { pathSuffixIn } from '../address/relay-and-lan-url-paths.ts';
+import { parseAddress, type Address } from '../address/address.ts';
+import { pathSuffixIn } from '../address/url-paths.ts';
 import { handshakeError, isNotHearsay } from '../channel/failure-reasons.ts';
 import { firstToAnswer } from '../happy-eyeballs.ts';
-import { bindFailed, listenFailed, MAX_MESSAGE_BYTES, unlessAborted, unreachable } from '../transport.ts';
-import type { Connection, Listening, Transport, Visitor } from '../transport.ts';
+import {
+  bindFailed,
+  listenFailed,
+  MAX_MESSAGE_BYTES,
+  unlessAborted,
+  unreachable,
+  type Connection,
+  type Listening,
+  type Transport,
+  type Visitor,
+} from '../transport.ts';
 import { Callers } from './callers.ts';
-import { SUBPROTOCOL, wsAddress } from './options.ts';
-import type { WsRefusal, WsTransportOptions } from './options.ts';
+import { SUBPROTOCOL, wsAddress, type WsRefusal, type WsTransportOptions } from './options.ts';
 import { PAGE_PROBE_PATH } from './page-probe-path.ts';
-import { limitPendingUpgrades } from './pending-http-upgrade-limit.ts';
+import { limitPendingUpgrades } from './limit-pending-upgrades.ts';
 import type { PlainWebSocket } from './plain-web-socket.ts';
 import { WsConnection } from './ws-connection.ts';
 

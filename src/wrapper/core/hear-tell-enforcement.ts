@@ -4,7 +4,7 @@
  */
 import type { PeerId } from '../../base/ids.ts';
 import type { GossipConfig } from '../config.ts';
-import type { GossipContext } from './shared-core-state.ts';
+import type { GossipContext } from './gossip-context.ts';
 
 /**
  * The reason that this node sends to a peer when it refuses or ends that peer's subscription, because the `tell` policy

@@ -8,10 +8,9 @@
  * rumor is lost. Until then the node behaves as if it had never seen the rumor. Sans-I/O.
  */
 import type { PeerId, RumorId } from '../../base/ids.ts';
-import type { GossipContext } from './shared-core-state.ts';
+import type { GossipContext } from './gossip-context.ts';
 import { EMBARGO_MAX_MS, EMBARGO_MIN_MS, embargoMs, leaveMs } from './proxy-passing-delays.ts';
-import { HeldRumors } from './held-rumors.ts';
-import type { HeldLimits, HeldRumor, HeldRoute } from './held-rumors.ts';
+import { HeldRumors, type HeldLimits, type HeldRumor, type HeldRoute } from './held-rumors.ts';
 import { ProxySelector } from './proxy-selector.ts';
 
 /** A rumor that was held for proxy passing before a restart, as read from disk. */

@@ -7,7 +7,7 @@
 import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import type { Random } from '../../base/random.ts';
-import type { GossipContext } from './shared-core-state.ts';
+import type { GossipContext } from './gossip-context.ts';
 import type { HeldRumor } from './held-rumors.ts';
 
 /** How long a peer that refused to be a proxy is not asked again, in ms (our choice). */

@@ -5,12 +5,11 @@
  */
 import type { PeerId, RumorId } from '../../base/ids.ts';
 import { MAX_HOPS } from '../config.ts';
-import type { GossipContext } from './shared-core-state.ts';
+import type { GossipContext } from './gossip-context.ts';
 import { leaveMs } from './proxy-passing-delays.ts';
 import type { Input, Verdict } from './inputs-and-effects.ts';
 import type { ProxyPassing } from './proxy-passing.ts';
-import { Quarantine } from './quarantine.ts';
-import type { QuarantineEntry, QuarantineLimits } from './quarantine.ts';
+import { Quarantine, type QuarantineEntry, type QuarantineLimits } from './quarantine.ts';
 
 /**
  * The reason that this node gives a peer when it refuses a rumor that the peer hands it for proxy passing. The string

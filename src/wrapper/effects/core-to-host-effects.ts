@@ -1,12 +1,23 @@
 /** Translates the effects of the gossip core into the effects that the host performs. */
-import { forget, kick, leave, poke, refuse, rest, save, wait, watch } from '../../base/agent.ts';
-import type { Bowl, CountReport, Effect } from '../../base/agent.ts';
+import {
+  forget,
+  kick,
+  leave,
+  poke,
+  refuse,
+  rest,
+  save,
+  wait,
+  watch,
+  type Bowl,
+  type CountReport,
+  type Effect,
+} from '../../base/agent.ts';
 import { withSignature } from '../../marks/define-marks.ts';
 import { RUMORS_PATH } from '../../marks/reserved-paths.ts';
 import { FORBIDDEN } from '../core/hear-tell-enforcement.ts';
 import type { GossipEffect } from '../core/inputs-and-effects.ts';
-import { bytesOf } from '../rumor/decode-body.ts';
-import type { Body } from '../rumor/decode-body.ts';
+import { bytesOf, type Body } from '../rumor/decode-body.ts';
 import { GOSSIP_RUMOR, passedRumor } from '../rumor/proxy-passing-format.ts';
 import { heldValue } from '../saved/held-rumor-format.ts';
 import {
@@ -18,7 +29,7 @@ import {
   PASS_WIRES,
   QUARANTINE_KEYS,
   timerWire,
-} from '../saved/reserved-wires-and-keys.ts';
+} from '../saved/reserved-names.ts';
 
 const PALS_AGENT = 'pals';
 const OVERLAY_AGENT = 'overlay';

@@ -4,8 +4,7 @@
  * peer would get no new messages either.
  */
 import type { Bowl, Effect } from '../../base/agent.ts';
-import { HearsayError } from '../../base/errors.ts';
-import type { ErrorCode } from '../../base/errors.ts';
+import { HearsayError, type ErrorCode } from '../../base/errors.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
 import type { Input } from '../core/inputs-and-effects.ts';
 import type { Body } from '../rumor/decode-body.ts';

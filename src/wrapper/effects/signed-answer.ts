@@ -4,8 +4,7 @@ import { HearsayError } from '../../base/errors.ts';
 import type { RumorId } from '../../base/ids.ts';
 import { concat } from '../../base/util/concat.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
-import { signatureIn } from '../../marks/define-marks.ts';
-import type { MarkCodec } from '../../marks/define-marks.ts';
+import { signatureIn, type MarkCodec } from '../../marks/define-marks.ts';
 import { encodeRumor, rumorId } from '../../marks/rumor-format.ts';
 import type { Body } from '../rumor/decode-body.ts';
 

@@ -4,7 +4,7 @@
  */
 import { map, Observable, startWith } from 'rxjs';
 import type { Bowl, Deferred, Effect, Effects, Emission } from '../../base/agent.ts';
-import { isPromise, isStream, listOf } from '../../base/agent-effects-type-guards.ts';
+import { isPromise, isStream, listOf } from '../../base/effect-guards.ts';
 import { innerBowl } from './wrapped-agent-context.ts';
 
 /**

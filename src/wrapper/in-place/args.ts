@@ -1,8 +1,7 @@
 /** The schemas of a method's arguments, for `inPlace`. */
 import { expect } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { isSchema } from '../../marks/schema-validation.ts';
-import type { InputOf, Schema } from '../../marks/schema-validation.ts';
+import { isSchema, type InputOf, type Schema } from '../../marks/schema-validation.ts';
 import type { Inherited, SchemaFor } from '../object/options.ts';
 
 /** The result of {@link args}. */

@@ -3,10 +3,8 @@ import { expect } from '../../base/errors.ts';
 import type { Schema } from '../../marks/schema-validation.ts';
 import type { Form } from '../layer/replica.ts';
 import { expectMethodMap, expectSnapshot } from '../object/options.ts';
-import { InPlaceReplica } from './in-place-replica.ts';
-import type { InPlaceRules } from './in-place-replica.ts';
-import { argumentsIn, argumentsText, SharedMethod } from './shared-method.ts';
-import type { CallData } from './shared-method.ts';
+import { InPlaceReplica, type InPlaceRules } from './in-place-replica.ts';
+import { argumentsIn, argumentsText, SharedMethod, type CallData } from './shared-method.ts';
 
 /** @throws HearsayError `HEARSAY_BAD_CONFIG` */
 export function inPlaceForm(object: object, declared: unknown, rules: InPlaceRules): Form {

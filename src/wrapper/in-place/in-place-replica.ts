@@ -2,19 +2,15 @@
 import { expect } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { utf8Length } from '../../marks/name-validation.ts';
-import { ChangeLog, link, ORIGIN } from '../layer/change-log.ts';
-import type { Entry } from '../layer/change-log.ts';
-import { publicError } from '../layer/replica.ts';
-import type { LogCall, Replica, ReplicaPort } from '../layer/replica.ts';
+import { ChangeLog, link, ORIGIN, type Entry } from '../layer/change-log.ts';
+import { publicError, type LogCall, type Replica, type ReplicaPort } from '../layer/replica.ts';
 import { encode, hash, kindOf, membersOf, need } from '../layer/values.ts';
 import { GeneratedValues } from '../object/generated-values.ts';
 import type { CallContext } from '../object/layer.ts';
 import { errorOf } from '../object/object-events.ts';
 import type { SnapshotOptions } from '../object/options.ts';
-import { expectSync, ObjectFollower } from './object-follower.ts';
-import type { ObjectCall, ObjectSnapshot } from './object-follower.ts';
-import { argumentsIn, argumentsText } from './shared-method.ts';
-import type { CallData, SharedMethod } from './shared-method.ts';
+import { expectSync, ObjectFollower, type ObjectCall, type ObjectSnapshot } from './object-follower.ts';
+import { argumentsIn, argumentsText, type CallData, type SharedMethod } from './shared-method.ts';
 
 /** A digest reads the whole state, so a replay compares only those of its last calls. */
 const DIGESTS_PER_REPLAY = 16;

@@ -2,8 +2,7 @@
 import type { AgentEvent } from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
-import { pathTo } from '../layer/change-log.ts';
-import type { Change, Entry } from '../layer/change-log.ts';
+import { pathTo, type Change, type Entry } from '../layer/change-log.ts';
 import { hash } from '../layer/values.ts';
 import type { SnapshotOptions } from '../object/options.ts';
 import { decodeState, encodeState } from '../object/snapshot-codec.ts';

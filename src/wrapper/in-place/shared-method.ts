@@ -1,8 +1,7 @@
 /** One method under `inPlace`: its arguments on the wire, and its place on the object. */
 import { expect } from '../../base/errors.ts';
 import { isMark } from '../../marks/name-validation.ts';
-import { isSchema } from '../../marks/schema-validation.ts';
-import type { Schema } from '../../marks/schema-validation.ts';
+import { isSchema, type Schema } from '../../marks/schema-validation.ts';
 import { checkToSend } from '../../marks/strip-undeclared-fields.ts';
 import { decode, encode, Invalid, need, parse } from '../layer/values.ts';
 import { checked } from '../object/call-codec.ts';

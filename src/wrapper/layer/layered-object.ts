@@ -1,13 +1,11 @@
 /** Runs a form as a private object on the call log, so that trust, groups, keepers and backups need nothing new. */
-import { save } from '../../base/agent.ts';
-import type { Agent, Effect, WrappedObject } from '../../base/agent.ts';
+import { save, type Agent, type Effect, type WrappedObject } from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
 import type { CallContext } from '../object/layer.ts';
-import { claim, owners } from '../object/one-agent-per-object-guard.ts';
+import { claim, owners } from '../object/object-owners.ts';
 import type { CheckedObject } from '../object/options.ts';
 import type { Form, Inherited } from './replica.ts';
-import { SAVE_MARK, Session } from './session.ts';
-import type { Reach, SavedValues, SessionPort } from './session.ts';
+import { SAVE_MARK, Session, type Reach, type SavedValues, type SessionPort } from './session.ts';
 
 /** A long replay takes a checkpoint in memory after this many calls, so that it never holds the whole log. */
 const MAX_CHAIN = 8_192;

@@ -1,6 +1,5 @@
 /** Among friends, a start logs the calls of `adopt` in one commit, and publishes them in the commit that ends it. */
-import { fact, forget, save } from '../../base/agent.ts';
-import type { Bowl, Effect } from '../../base/agent.ts';
+import { fact, forget, save, type Bowl, type Effect } from '../../base/agent.ts';
 import { SOURCE_PATH } from '../../marks/reserved-paths.ts';
 import { readConfig } from '../gossip-config-accessors.ts';
 import type { Call, CallMessage } from './call-codec.ts';

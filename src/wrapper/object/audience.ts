@@ -1,6 +1,5 @@
 /** The audiences of `pinAudience`: the people whom `tell` selected when a call was made. Equal ones are saved once. */
-import { save } from '../../base/agent.ts';
-import type { Bowl, Effect } from '../../base/agent.ts';
+import { save, type Bowl, type Effect } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { Whos } from '../config.ts';
 import { HearTellPeerPolicy } from '../core/hear-tell-peer-policy.ts';

@@ -11,11 +11,9 @@ import type { Bowl, Mark } from '../../base/agent.ts';
 import { expect } from '../../base/errors.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
-import { claimedAuthor, defineMarks, signedBody } from '../../marks/define-marks.ts';
-import type { MarkCodec, MarkVerdict } from '../../marks/define-marks.ts';
+import { claimedAuthor, defineMarks, signedBody, type MarkCodec, type MarkVerdict } from '../../marks/define-marks.ts';
 import { copyData, decodePayload } from '../../marks/payload-cbor-codec.ts';
-import { validate } from '../../marks/schema-validation.ts';
-import type { Schema } from '../../marks/schema-validation.ts';
+import { validate, type Schema } from '../../marks/schema-validation.ts';
 
 /** A call's position in the total order: its Lamport timestamp, then its id. */
 export interface CallPosition {

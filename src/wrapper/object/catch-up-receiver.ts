@@ -2,14 +2,22 @@
  * The subscriber's side of catching up. It saves each sender's cursor beside the calls, so an earlier copy of a
  * directory resumes from its own position. It drops all cursors once it would accept a call that it has turned down.
  */
-import { forget, leave, poke, save, watch } from '../../base/agent.ts';
-import type { Bowl, Effect, ObjectExchange, Wire } from '../../base/agent.ts';
+import {
+  forget,
+  leave,
+  poke,
+  save,
+  watch,
+  type Bowl,
+  type Effect,
+  type ObjectExchange,
+  type Wire,
+} from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { CATCH_UP_WIRE, RUMORS_PATH } from '../../marks/reserved-paths.ts';
-import { CURSOR_KEYS, HEAR_WIRES, TURNED_DOWN_KEY } from '../saved/reserved-wires-and-keys.ts';
+import { CURSOR_KEYS, HEAR_WIRES, TURNED_DOWN_KEY } from '../saved/reserved-names.ts';
 import type { CallLog } from './call-log.ts';
-import { RESUME } from './catch-up-pokes.ts';
-import type { Position } from './catch-up-pokes.ts';
+import { RESUME, type Position } from './catch-up-pokes.ts';
 import { hasRoomForStrangers } from './stranger-share.ts';
 
 /** As many as the exchange has peers. */

@@ -1,14 +1,12 @@
 /** Offers an object's call log to each subscriber, a page at a time, paced by the exchange's Acks. */
-import { poke } from '../../base/agent.ts';
-import type { Bowl, Effect, ObjectExchange, Wire } from '../../base/agent.ts';
+import { poke, type Bowl, type Effect, type ObjectExchange, type Wire } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { CATCH_UP_WIRE } from '../../marks/reserved-paths.ts';
 import { encodeRumor } from '../../marks/rumor-format.ts';
-import type { GossipCore } from '../core/core.ts';
+import type { GossipCore } from '../core/gossip-core.ts';
 import type { Body } from '../rumor/decode-body.ts';
 import type { CallLog } from './call-log.ts';
-import { CURSOR } from './catch-up-pokes.ts';
-import type { Position } from './catch-up-pokes.ts';
+import { CURSOR, type Position } from './catch-up-pokes.ts';
 import { LogPager } from './log-pager.ts';
 import { OfferPolicy } from './offer-policy.ts';
 import { digestOf } from './stored-calls.ts';

@@ -2,8 +2,7 @@
  * An object's checkpoints, spaced exponentially: one after a multiple of 2^k calls stays for the next 3 × 2^k calls. So
  * their number is logarithmic, and a rollback replays a small multiple of its distance.
  */
-import { forget, save } from '../../base/agent.ts';
-import type { Bowl, Effect } from '../../base/agent.ts';
+import { forget, save, type Bowl, type Effect } from '../../base/agent.ts';
 import { failure } from './object-events.ts';
 import type { CheckedObject } from './options.ts';
 import type { Checkpoint } from './replica-log.ts';

@@ -1,11 +1,9 @@
 /** Keeps an app's first `reset` from erasing the data that its object had before it was wrapped. */
-import { forget, save } from '../../base/agent.ts';
-import type { Bowl, Effect, MarkedData } from '../../base/agent.ts';
+import { forget, save, type Bowl, type Effect, type MarkedData } from '../../base/agent.ts';
 import { expect } from '../../base/errors.ts';
 import { kindOf } from '../../marks/payload-cbor-encoder.ts';
 import type { Erasable } from './layer.ts';
-import { andThen } from './maybe-promise.ts';
-import type { MaybePromise } from './maybe-promise.ts';
+import { andThen, type MaybePromise } from './maybe-promise.ts';
 import { eventEffect } from './object-events.ts';
 import type { CheckedObject } from './options.ts';
 import { decodeState, encodeState } from './snapshot-codec.ts';

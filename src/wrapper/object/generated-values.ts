@@ -4,12 +4,11 @@
  */
 import type { AgentEvent, Effect } from '../../base/agent.ts';
 import { copyPlain } from '../../marks/deep-copy.ts';
-import { compareOutputs } from '../../marks/deep-equality-of-parsed-values.ts';
+import { compareOutputs } from '../../marks/compare-outputs.ts';
 import { encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { MAX_DEPTH } from '../../marks/payload-cbor-constants.ts';
 import { isPlain } from '../../marks/payload-cbor-encoder.ts';
-import { validate } from '../../marks/schema-validation.ts';
-import type { Schema } from '../../marks/schema-validation.ts';
+import { validate, type Schema } from '../../marks/schema-validation.ts';
 import { eventEffect } from './object-events.ts';
 import type { CheckedObject } from './options.ts';
 

@@ -4,8 +4,7 @@
  */
 import type { CallLog } from './call-log.ts';
 import type { OfferPolicy } from './offer-policy.ts';
-import { bytesOf, digestOf } from './stored-calls.ts';
-import type { LoggedCall } from './stored-calls.ts';
+import { bytesOf, digestOf, type LoggedCall } from './stored-calls.ts';
 
 /** How many segments before the end each link of a cursor lies, so a change costs about its distance (our choice). */
 const LINKS_BACK = [0, 1, 4, 16, 64, 256];

@@ -4,8 +4,7 @@ import { expect } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { Argument } from '../../marks/define-agent.ts';
 import { isMark } from '../../marks/name-validation.ts';
-import { isSchema } from '../../marks/schema-validation.ts';
-import type { InputOf, Schema } from '../../marks/schema-validation.ts';
+import { isSchema, type InputOf, type Schema } from '../../marks/schema-validation.ts';
 import type { Layer } from './layer.ts';
 
 export type SchemaFor<Data> = StandardSchemaV1<unknown, Data> | ((value: unknown) => Data);

@@ -1,13 +1,11 @@
 /** The immutable segments of a call log: their heads and a hash index of their ids in RAM, and their calls on disk. */
-import { forget, save } from '../../base/agent.ts';
-import type { Bowl, Effect } from '../../base/agent.ts';
+import { forget, save, type Bowl, type Effect } from '../../base/agent.ts';
 import { HALF_ID_BYTES, writeHex } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import { SEGMENTS_PATH } from '../../marks/reserved-paths.ts';
 import { rumorId } from '../../marks/rumor-format.ts';
 import type { Call } from './call-codec.ts';
-import { digestOf, fromStored, headOf, toStored } from './stored-calls.ts';
-import type { Head, LoggedCall, StoredCall } from './stored-calls.ts';
+import { digestOf, fromStored, headOf, toStored, type Head, type LoggedCall, type StoredCall } from './stored-calls.ts';
 
 export const HEADS_PATH = '/object/head/';
 /** The most calls in a segment. Part of the data format. */

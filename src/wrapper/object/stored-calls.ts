@@ -1,6 +1,5 @@
 /** The saved form of an object's calls among friends (data format 7). docs/reference/storage.md has the keys. */
-import { HALF_ID_BYTES, writeHex } from '../../base/ids.ts';
-import type { PeerId, RumorId } from '../../base/ids.ts';
+import { HALF_ID_BYTES, writeHex, type PeerId, type RumorId } from '../../base/ids.ts';
 import { claimedAuthor } from '../../marks/define-marks.ts';
 import { rumorId } from '../../marks/rumor-format.ts';
 import type { Call } from './call-codec.ts';

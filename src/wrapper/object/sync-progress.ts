@@ -5,8 +5,7 @@ import type { ObjectProgress } from '../../base/object-exchange.ts';
 import { readConfig } from '../gossip-config-accessors.ts';
 import { inAudience, selected } from './audience.ts';
 import type { Call } from './call-codec.ts';
-import { catchUpOf } from './catch-up.ts';
-import type { CatchUp } from './catch-up.ts';
+import { catchUpOf, type CatchUp } from './catch-up.ts';
 import { UnconfirmedCalls, UNSIGNED } from './unconfirmed-calls.ts';
 
 const [ANYBODY, NOBODY] = ['anybody', 'nobody'];

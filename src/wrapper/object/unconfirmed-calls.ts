@@ -2,8 +2,7 @@
  * Counts the own calls that no peer has acknowledged. A subscriber that is up to date has all calls that were meant for
  * it, so one number for each audience suffices, and the disk names no call.
  */
-import { save } from '../../base/agent.ts';
-import type { Bowl, Effect } from '../../base/agent.ts';
+import { save, type Bowl, type Effect } from '../../base/agent.ts';
 import { UNCONFIRMED_PATH } from '../../marks/reserved-paths.ts';
 
 /** Numbers of calls, by audience. */

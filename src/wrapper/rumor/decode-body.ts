@@ -2,12 +2,10 @@
 import type { MarkedData, Mark } from '../../base/agent.ts';
 import { assert } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { signatureIn, withSignature } from '../../marks/define-marks.ts';
-import type { MarkCodec, MarkVerdict } from '../../marks/define-marks.ts';
+import { signatureIn, withSignature, type MarkCodec, type MarkVerdict } from '../../marks/define-marks.ts';
 import { GOSSIP_UNKNOWN } from '../../marks/name-validation.ts';
 import type { Verdict } from '../core/inputs-and-effects.ts';
-import { KNOWN_KINDS } from '../../marks/rumor-format.ts';
-import type { WireRumor } from '../../marks/rumor-format.ts';
+import { KNOWN_KINDS, type WireRumor } from '../../marks/rumor-format.ts';
 
 /**
  * A rumor's mark and decoded data, as they are delivered to the agent. If the rumor is signed, `by` is the id of its

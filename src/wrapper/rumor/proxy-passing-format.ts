@@ -1,7 +1,6 @@
 /** The wire format of proxy passing: a poke with a rumor and its remaining hops. */
 import { isBytes } from '../../base/util/is-bytes.ts';
-import { parseRumor } from '../../marks/rumor-format.ts';
-import type { RumorFault, WireRumor } from '../../marks/rumor-format.ts';
+import { parseRumor, type RumorFault, type WireRumor } from '../../marks/rumor-format.ts';
 
 /** The mark of pokes that hand a rumor to a proxy. */
 export const GOSSIP_RUMOR = 'gossip-rumor';

@@ -4,22 +4,17 @@
  * unreadable.
  */
 import type { Bowl, RawRumor, ReadRumor, Report } from '../../base/agent.ts';
-import { isHalfOf } from '../../base/ids.ts';
-import type { PeerId, RumorId } from '../../base/ids.ts';
-import { claimedAuthor } from '../../marks/define-marks.ts';
-import type { MarkCodec } from '../../marks/define-marks.ts';
-import type { GossipCore } from '../core/core.ts';
+import { isHalfOf, type PeerId, type RumorId } from '../../base/ids.ts';
+import { claimedAuthor, type MarkCodec } from '../../marks/define-marks.ts';
+import type { GossipCore } from '../core/gossip-core.ts';
 import type { Input, Verdict } from '../core/inputs-and-effects.ts';
 import { NEVER } from '../core/rumor-routing-decisions.ts';
 import { COUNTED } from '../effects/core-to-host-effects.ts';
 import { isOwnDevice } from '../object/audience.ts';
-import { readQuarantine } from '../saved/quarantine-entries.ts';
-import type { SavedRumor } from '../saved/quarantine-entries.ts';
-import { readBody } from './decode-body.ts';
-import type { Body, ShownData } from './decode-body.ts';
-import { KNOWN_KINDS, parseRumor, rumorId } from '../../marks/rumor-format.ts';
+import { readQuarantine, type SavedRumor } from '../saved/quarantine-entries.ts';
+import { readBody, type Body, type ShownData } from './decode-body.ts';
+import { KNOWN_KINDS, parseRumor, rumorId, type RumorFault, type WireRumor } from '../../marks/rumor-format.ts';
 import { parsePassed } from './proxy-passing-format.ts';
-import type { RumorFault, WireRumor } from '../../marks/rumor-format.ts';
 
 /** A rumor that this node has received from a peer, and that is queued for delivery to the app's agent. */
 export interface ReceivedRumor extends ReadRumor {

@@ -2,11 +2,9 @@
  * Saves the hops left of the messages that an agent may offer in `onWatch`. The seen-set forgets them with age, and an
  * unknown answer goes one hop, so each would otherwise creep past its hop limit.
  */
-import { forget, save } from '../../base/agent.ts';
-import type { Bowl, Effect } from '../../base/agent.ts';
+import { forget, save, type Bowl, type Effect } from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
-import { HALF_ID_BYTES } from '../../base/ids.ts';
-import type { RumorId } from '../../base/ids.ts';
+import { HALF_ID_BYTES, type RumorId } from '../../base/ids.ts';
 import type { GossipConfig } from '../config.ts';
 import type { Input } from '../core/inputs-and-effects.ts';
 

@@ -6,11 +6,10 @@ import { isPeerId } from '../../base/ids.ts';
 import type { MarkCodec } from '../../marks/define-marks.ts';
 import type { GossipEffect } from '../core/inputs-and-effects.ts';
 import type { RestoredRumor } from '../core/proxy-passing.ts';
-import { bytesOf, readBody } from '../rumor/decode-body.ts';
-import type { Body } from '../rumor/decode-body.ts';
+import { bytesOf, readBody, type Body } from '../rumor/decode-body.ts';
 import { KNOWN_KINDS } from '../../marks/rumor-format.ts';
 import { parsePassed, passedRumor } from '../rumor/proxy-passing-format.ts';
-import { HELD_KEYS } from './reserved-wires-and-keys.ts';
+import { HELD_KEYS } from './reserved-names.ts';
 
 export function heldValue({
   hops,

@@ -1,8 +1,7 @@
 /** Remembers on disk who has subscribed before, so that `onWatch` can tell a new subscriber from one who is back. */
-import { forget, save } from '../../base/agent.ts';
-import type { Bowl, Effect } from '../../base/agent.ts';
+import { forget, save, type Bowl, type Effect } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { SUBSCRIBER_KEYS } from './reserved-wires-and-keys.ts';
+import { SUBSCRIBER_KEYS } from './reserved-names.ts';
 
 /**
  * The most past subscribers that are remembered, so that `onWatch` can tell a returning one from a new one (our

@@ -1,13 +1,12 @@
 /**
  * The paths at which the node reads the state of `withGossip` with a peek, a read-only query to an agent. They have a
- * file of their own, separate from the other reserved names in reserved-wires-and-keys.ts, because every browser bundle
+ * file of their own, separate from the other reserved names in reserved-names.ts, because every browser bundle
  * loads these paths, even one without `withGossip`.
  */
 import type { Path } from '../../base/agent.ts';
-import { isPeerId, isRumorId } from '../../base/ids.ts';
-import type { PeerId, RumorId } from '../../base/ids.ts';
+import { isPeerId, isRumorId, type PeerId, type RumorId } from '../../base/ids.ts';
 import { CONFIG_PATH } from '../../marks/reserved-paths.ts';
-import { PrefixedNames } from './saved-key-and-wire-namespacing.ts';
+import { PrefixedNames } from './prefixed-names.ts';
 
 /** The path at which a read-only query to the agent (a peek) returns the gossip config in effect. */
 export const CONFIG_PEEK: Path = `/x${CONFIG_PATH}`;

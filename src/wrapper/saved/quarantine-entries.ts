@@ -3,12 +3,10 @@
  * saved values.
  */
 import type { Bowl } from '../../base/agent.ts';
-import { isPeerId } from '../../base/ids.ts';
-import type { PeerId, RumorId } from '../../base/ids.ts';
+import { isPeerId, type PeerId, type RumorId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
-import { parseRumor } from '../../marks/rumor-format.ts';
-import type { WireRumor } from '../../marks/rumor-format.ts';
-import { QUARANTINE_KEYS } from './reserved-wires-and-keys.ts';
+import { parseRumor, type WireRumor } from '../../marks/rumor-format.ts';
+import { QUARANTINE_KEYS } from './reserved-names.ts';
 
 export interface SavedRumor {
   readonly id: RumorId;

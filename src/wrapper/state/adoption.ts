@@ -4,8 +4,7 @@ import { idOf, kindOf, membersOf, textOf } from '../layer/values.ts';
 import { applyChange, changeText, defaultsFor } from './changes.ts';
 import { changesData, diff } from './diff.ts';
 import type { SharedStore } from './shared-store.ts';
-import { isSame, Rank } from './tree-node.ts';
-import type { TreeNode } from './tree-node.ts';
+import { isSame, Rank, type TreeNode } from './tree-node.ts';
 import { Tree } from './tree.ts';
 
 type Data = Record<string, unknown>;

@@ -1,6 +1,5 @@
 /** The text of a change: how it is written, applied, and cut into calls. See docs/protocol/state.md. */
-import { build, encode, hash, idOf, isBranch, kindOf, need, parse } from '../layer/values.ts';
-import type { Member } from '../layer/values.ts';
+import { build, encode, hash, idOf, isBranch, kindOf, need, parse, type Member } from '../layer/values.ts';
 import type { StateSchemas } from './state-schemas.ts';
 import { addressOf, keyedMembers, Rank } from './tree-node.ts';
 import type { Note, Step, Tree } from './tree.ts';

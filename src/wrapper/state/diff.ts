@@ -1,6 +1,5 @@
 /** Finds the steps from a tree to a store's value. Only the author guesses, so any release may guess better. */
-import { encode, hash, idOf, Invalid, isKey, kindOf, membersOf, need, textOf } from '../layer/values.ts';
-import type { Key } from '../layer/values.ts';
+import { encode, hash, idOf, Invalid, isKey, kindOf, membersOf, need, textOf, type Key } from '../layer/values.ts';
 import {
   addTo,
   hasNewId,
@@ -16,8 +15,8 @@ import {
   pairEdited,
   pairsOf,
   stayersOf,
+  type Middle,
 } from './matching.ts';
-import type { Middle } from './matching.ts';
 import {
   agrees,
   continues,
@@ -30,8 +29,8 @@ import {
   pathOf,
   Rank,
   segmentOf,
+  type TreeNode,
 } from './tree-node.ts';
-import type { TreeNode } from './tree-node.ts';
 import type { Step, Tree } from './tree.ts';
 
 /** The second label of each object without an id. */

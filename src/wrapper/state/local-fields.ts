@@ -1,6 +1,5 @@
 /** The option `local`. A function field stays on its device and with its item, so a local value is boxed in one. */
-import { build, isBranch, kindOf, membersOf } from '../layer/values.ts';
-import type { Member } from '../layer/values.ts';
+import { build, isBranch, kindOf, membersOf, type Member } from '../layer/values.ts';
 
 type Patterns = readonly (readonly string[])[];
 

@@ -1,8 +1,6 @@
 /** Matches the kids of a branch with the members of a store's value. These are guesses, and no part of the format. */
-import { isKey, kindOf, membersOf, textOf } from '../layer/values.ts';
-import type { Key, Kind, Member } from '../layer/values.ts';
-import { isSame, valueOf } from './tree-node.ts';
-import type { TreeNode } from './tree-node.ts';
+import { isKey, kindOf, membersOf, textOf, type Key, type Kind, type Member } from '../layer/values.ts';
+import { isSame, valueOf, type TreeNode } from './tree-node.ts';
 
 /** Bounds the search among items that are alike, which would be quadratic. */
 export const MAX_RIVALS = 16;

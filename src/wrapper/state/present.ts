@@ -1,9 +1,7 @@
 /** Builds a store's next value, with structural sharing: unchanged objects and function fields stay the store's own. */
-import { build, isKey, kindOf, membersOf } from '../layer/values.ts';
-import type { Member } from '../layer/values.ts';
+import { build, isKey, kindOf, membersOf, type Member } from '../layer/values.ts';
 import { identityOf, middleOf, pairEdited, pairsOf } from './matching.ts';
-import { isSame, pathOf, Rank, valueOf } from './tree-node.ts';
-import type { TreeNode } from './tree-node.ts';
+import { isSame, pathOf, Rank, valueOf, type TreeNode } from './tree-node.ts';
 
 /** @param onDuplicate gets each id that a new item shares with another item of its list */
 export function present(node: TreeNode, old: unknown, onDuplicate: (path: string, id: unknown) => void): unknown {

@@ -1,9 +1,7 @@
 /** The option `state` and its companions: their types, their checks, and the access to the store. */
 import { expect } from '../../base/errors.ts';
-import { isSchema } from '../../marks/schema-validation.ts';
-import type { Schema } from '../../marks/schema-validation.ts';
-import { publicError } from '../layer/replica.ts';
-import type { Edit } from '../layer/replica.ts';
+import { isSchema, type Schema } from '../../marks/schema-validation.ts';
+import { publicError, type Edit } from '../layer/replica.ts';
 import { copyOf, isBranch, kindOf, membersOf, textOf } from '../layer/values.ts';
 import { applyChange, defaultsFor } from './changes.ts';
 import { beforeRehydration, hydrationOf } from './hydration.ts';

@@ -1,8 +1,7 @@
 /** The form `state`: a store's actions run once, and their changes travel. */
 import type { Form } from '../layer/replica.ts';
 import { checkPart, STATE_MARK } from './changes.ts';
-import { SharedStore } from './shared-store.ts';
-import type { StateRules } from './shared-store.ts';
+import { SharedStore, type StateRules } from './shared-store.ts';
 import { StateReplica } from './state-replica.ts';
 
 /** @throws HearsayError `HEARSAY_BAD_CONFIG`, or `HEARSAY_BAD_DATA` for a value that cannot be shared */

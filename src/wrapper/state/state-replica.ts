@@ -3,25 +3,28 @@
  * changes, then this version's defaults, then whatever the store dropped or added in `set`. So a diff finds only edits.
  */
 import { HearsayError } from '../../base/errors.ts';
-import { ChangeLog, ORIGIN } from '../layer/change-log.ts';
-import type { Entry } from '../layer/change-log.ts';
-import { publicError } from '../layer/replica.ts';
-import type { Edit, LogCall, Replica, ReplicaPort } from '../layer/replica.ts';
+import { ChangeLog, ORIGIN, type Entry } from '../layer/change-log.ts';
+import { publicError, type Edit, type LogCall, type Replica, type ReplicaPort } from '../layer/replica.ts';
 import { copyOf, decode, hash, Invalid, parse, textOf } from '../layer/values.ts';
 import type { CallContext } from '../object/layer.ts';
 import { errorOf } from '../object/object-events.ts';
-import { adoptionOf, newFields, outlineOf } from './adoption.ts';
-import type { Outline, Unshared } from './adoption.ts';
-import { applyChange, changeText, defaultsFor, joinPart, partsOf, STATE_MARK } from './changes.ts';
-import type { Defaults, StatePart } from './changes.ts';
+import { adoptionOf, newFields, outlineOf, type Outline, type Unshared } from './adoption.ts';
+import {
+  applyChange,
+  changeText,
+  defaultsFor,
+  joinPart,
+  partsOf,
+  STATE_MARK,
+  type Defaults,
+  type StatePart,
+} from './changes.ts';
 import { changesData, diff, groundworkOf } from './diff.ts';
 import { present } from './present.ts';
 import type { SharedStore } from './shared-store.ts';
-import { MAX_REFUSALS, TreeFollower } from './tree-follower.ts';
-import type { Refusal, StateChange, TreeSnapshot } from './tree-follower.ts';
+import { MAX_REFUSALS, TreeFollower, type Refusal, type StateChange, type TreeSnapshot } from './tree-follower.ts';
 import { isSame, Rank, valueOf } from './tree-node.ts';
-import { Tree } from './tree.ts';
-import type { Note, Step } from './tree.ts';
+import { Tree, type Note, type Step } from './tree.ts';
 
 interface Snapshot extends TreeSnapshot {
   readonly history: string;

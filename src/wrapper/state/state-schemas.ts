@@ -1,10 +1,18 @@
 /** The option `schemas`: validates each value with a schema at, above or below something that a change wrote. */
-import { validate } from '../../marks/schema-validation.ts';
-import type { Schema } from '../../marks/schema-validation.ts';
-import { hash, Invalid, kindOf } from '../layer/values.ts';
-import type { Kind } from '../layer/values.ts';
-import { addressOf, agrees, isAlive, isGone, keyedMembers, lineOf, pathOf, patternOf, valueOf } from './tree-node.ts';
-import type { TreeNode } from './tree-node.ts';
+import { validate, type Schema } from '../../marks/schema-validation.ts';
+import { hash, Invalid, kindOf, type Kind } from '../layer/values.ts';
+import {
+  addressOf,
+  agrees,
+  isAlive,
+  isGone,
+  keyedMembers,
+  lineOf,
+  pathOf,
+  patternOf,
+  valueOf,
+  type TreeNode,
+} from './tree-node.ts';
 import type { Tree, Write } from './tree.ts';
 
 const MAX_DESCRIBED_PARTS = 50_000;

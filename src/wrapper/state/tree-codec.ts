@@ -1,9 +1,7 @@
 /** A tree in a checkpoint, with its addresses, ranks and tombstones. */
 import { Buffer } from '#platform';
-import { decode, encode, isBranch } from '../layer/values.ts';
-import type { Key, Kind } from '../layer/values.ts';
-import { newNode } from './tree-node.ts';
-import type { Rank, TreeNode } from './tree-node.ts';
+import { decode, encode, isBranch, type Key, type Kind } from '../layer/values.ts';
+import { newNode, type Rank, type TreeNode } from './tree-node.ts';
 import { Tree } from './tree.ts';
 
 /** Nodes refer to each other by row. `content` is a leaf's value, or the rows of a branch's kids. */

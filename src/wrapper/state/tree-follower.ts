@@ -1,14 +1,11 @@
 /** Keeps a tree at an entry of the change log. A recent change is undone; further back, a checkpoint is loaded. */
-import { pathTo } from '../layer/change-log.ts';
-import type { Change, Entry } from '../layer/change-log.ts';
+import { pathTo, type Change, type Entry } from '../layer/change-log.ts';
 import { decode, Invalid, need, textOf } from '../layer/values.ts';
 import type { CallContext } from '../object/layer.ts';
 import { applyChange } from './changes.ts';
-import { Mismatch } from './state-schemas.ts';
-import type { StateSchemas } from './state-schemas.ts';
+import { Mismatch, type StateSchemas } from './state-schemas.ts';
 import { decodeTree, encodeTree } from './tree-codec.ts';
-import { Tree } from './tree.ts';
-import type { Note, Undo } from './tree.ts';
+import { Tree, type Note, type Undo } from './tree.ts';
 
 export const MAX_REFUSALS = 256;
 const MAX_WITNESS_LENGTH = 4_096;

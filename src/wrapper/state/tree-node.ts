@@ -1,6 +1,18 @@
 /** A node of the replicated tree, and how it relates to a store's values. */
-import { build, copyOf, hash, idOf, isKey, isShared, kindOf, membersOf, textOf } from '../layer/values.ts';
-import type { Key, Kind, Member } from '../layer/values.ts';
+import {
+  build,
+  copyOf,
+  hash,
+  idOf,
+  isKey,
+  isShared,
+  kindOf,
+  membersOf,
+  textOf,
+  type Key,
+  type Kind,
+  type Member,
+} from '../layer/values.ts';
 
 export const Rank = { default: 0, adopted: 1, edit: 2 } as const;
 export type Rank = (typeof Rank)[keyof typeof Rank];

@@ -2,8 +2,7 @@
  * A replicated tree with moves, after Kleppmann et al. (2021): steps apply in one total order, and can be undone.
  * Every release must apply them alike. docs/protocol/state.md specifies them.
  */
-import { checkMember, decode, idOf, isBranch, kindOf, MAX_VALUE_DEPTH, need } from '../layer/values.ts';
-import type { Key } from '../layer/values.ts';
+import { checkMember, decode, idOf, isBranch, kindOf, MAX_VALUE_DEPTH, need, type Key } from '../layer/values.ts';
 import {
   addressOf,
   continues,
@@ -17,8 +16,8 @@ import {
   pathOf,
   Rank,
   valueOf,
+  type TreeNode,
 } from './tree-node.ts';
-import type { TreeNode } from './tree-node.ts';
 
 /** The work of one change, roughly in nodes that it visits (our choice: a few seconds). */
 export const MAX_CHANGE_WORK: number = 2 ** 20;

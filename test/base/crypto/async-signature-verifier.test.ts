@@ -4,7 +4,7 @@ import { afterEach, expect, jest, test } from '@jest/globals';
 import * as fc from 'fast-check';
 import { makePrimitives } from '../../../src/base/crypto/noble.ts';
 import { makePrimitives as nodePrimitives } from '../../../src/base/crypto/node.ts';
-import { SignaturePreverifier } from '../../../src/base/crypto/async-signature-verifier.ts';
+import { SignaturePreverifier } from '../../../src/base/crypto/signature-preverifier.ts';
 
 type Signed = [publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array];
 

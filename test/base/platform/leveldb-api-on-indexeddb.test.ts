@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 
 // Node does not know the types of IndexedDB.
-const file: string = '../../../src/base/platform/leveldb-api-on-indexeddb.ts';
+const file: string = '../../../src/base/platform/indexed-db-level.ts';
 
 interface Database {
   open(): Promise<void>;

@@ -1,13 +1,11 @@
 /** Asks a small router on this computer for a port. */
-import { createSocket } from 'node:dgram';
-import type { Socket } from 'node:dgram';
+import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { afterEach, describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { mapRequest, readAddress, readMapped } from '../../../src/base/platform/nat-pmp-codec.ts';
-import { openPort } from '../../../src/base/platform/nat-pmp-client.ts';
-import type { OpenPort, Endpoint } from '../../../src/base/platform/nat-pmp-client.ts';
+import { openPort, type OpenPort, type Endpoint } from '../../../src/base/platform/nat-pmp-client.ts';
 
 /** As RFC 6886 has it. */
 class TestRouter {

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { atTurnEnd, postponeTurnEnd, takeTurn } from '../../../src/base/util/end-of-turn-callbacks.ts';
+import { atTurnEnd, postponeTurnEnd, takeTurn } from '../../../src/base/util/turn-end.ts';
 
 const nextTurn = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
 

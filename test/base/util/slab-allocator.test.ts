@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { Slab } from '../../../src/base/util/slab-allocator.ts';
+import { Slab } from '../../../src/base/util/slab.ts';
 
 describe('Slab', () => {
   test('views do not overlap, and fill a slab before the next one starts', () => {

@@ -2,11 +2,9 @@
 import { expect, test } from '@jest/globals';
 import type { Grant } from '../../../src/groups/membership/grants.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
-import { defineMarks, withGossip } from '../../../src/index.ts';
-import type { Agent } from '../../../src/index.ts';
-import { ownerOf } from '../../../src/node/in-group/device-to-person-lookup.ts';
-import { Timed } from '../support/timed.ts';
-import type { Device } from '../support/timed.ts';
+import { defineMarks, withGossip, type Agent } from '../../../src/index.ts';
+import { ownerOf } from '../../../src/node/in-group/owner-of.ts';
+import { Timed, type Device } from '../support/timed.ts';
 
 const marks = defineMarks({ note: String });
 

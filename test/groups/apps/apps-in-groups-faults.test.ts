@@ -2,11 +2,9 @@
 import { expect, test } from '@jest/globals';
 import { implementationOf } from '../../../src/base/util/public-api-facade.ts';
 import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
-import { defineMarks, save, withGossip } from '../../../src/index.ts';
-import type { Agent } from '../../../src/index.ts';
+import { defineMarks, save, withGossip, type Agent } from '../../../src/index.ts';
 import { SECOND, versionOf } from '../../support/version.ts';
-import { Timed } from '../support/timed.ts';
-import type { Device } from '../support/timed.ts';
+import { Timed, type Device } from '../support/timed.ts';
 
 /** Runs a list whose state depends on the order of its calls. */
 async function listAt(world: Timed, { node, trip }: Device, hasSnapshot = false) {

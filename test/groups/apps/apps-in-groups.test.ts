@@ -1,6 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { defineMarks, verifyAgent, withGossip } from '../../../src/index.ts';
-import type { Agent, Group, HearsayNode } from '../../../src/index.ts';
+import { defineMarks, verifyAgent, withGossip, type Agent, type Group, type HearsayNode } from '../../../src/index.ts';
 import { simulateApp } from '../../../src/tools/sim/index.ts';
 import { Friends } from '../support/friends.ts';
 

@@ -4,8 +4,7 @@ import { MemoryLevel } from 'memory-level';
 import { withGossip } from '../../../src/index.ts';
 import { DurableValues } from '../../../src/runtime/broadcast/durable-values.ts';
 import { SNAPSHOT_EVERY } from '../../../src/wrapper/object/checkpoint-ladder.ts';
-import { Timed } from '../support/timed.ts';
-import type { Device } from '../support/timed.ts';
+import { Timed, type Device } from '../support/timed.ts';
 
 afterEach(() => void jest.restoreAllMocks());
 

@@ -2,8 +2,7 @@
 import { expect, test } from '@jest/globals';
 import { FORGET_BATCH, MAX_FORMER_AUTHORS } from '../../../src/groups/membership/v3/garbage-collection.ts';
 import { withGossip } from '../../../src/index.ts';
-import { Timed } from '../support/timed.ts';
-import type { Device } from '../support/timed.ts';
+import { Timed, type Device } from '../support/timed.ts';
 
 async function listAt(world: Timed, { node, trip }: Device) {
   const items: string[] = [];

@@ -1,10 +1,8 @@
 /** A browser deletes the data of a page, and the user is back from a file. */
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import type { createNode as create, HearsayNode } from '../../../src/index.ts';
-import { findChromium, openBrowser } from '../../browser/chromium.ts';
-import type { Browser, Tab } from '../../browser/chromium.ts';
-import { bundle, serve } from '../../browser/web-server.ts';
-import type { WebServer } from '../../browser/web-server.ts';
+import { findChromium, openBrowser, type Browser, type Tab } from '../../browser/chromium.ts';
+import { bundle, serve, type WebServer } from '../../browser/web-server.ts';
 
 // In the pages.
 declare const createNode: typeof create;

@@ -1,6 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { refuse } from '../../../src/base/agent.ts';
-import type { Bowl } from '../../../src/base/agent.ts';
+import { refuse, type Bowl } from '../../../src/base/agent.ts';
 import { HearsayError } from '../../../src/base/errors.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
 import { DEVICES, meAgent } from '../../../src/groups/devices/device-linking-agent.ts';

@@ -1,8 +1,7 @@
 /** A friend or a label that the user dropped stays dropped, whatever a device that was off does meanwhile. */
 import { expect, jest, test } from '@jest/globals';
 import { SharedMap } from '../../../src/groups/sync/shared-map.ts';
-import { Timed } from '../support/timed.ts';
-import type { Device } from '../support/timed.ts';
+import { Timed, type Device } from '../support/timed.ts';
 
 const labelsAt = ({ node }: Device): readonly string[] => node.pals.people().map(({ lists }) => lists.join());
 

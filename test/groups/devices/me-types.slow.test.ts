@@ -3,8 +3,7 @@ import { expect, test } from '@jest/globals';
 import { filter, firstValueFrom } from 'rxjs';
 import type { Group, HearsayNode } from '../../../src/index.ts';
 import { peerId } from '../../../src/base/ids.ts';
-import { Friends, history, linesOf, people } from '../support/friends.ts';
-import type { Friend } from '../support/friends.ts';
+import { Friends, history, linesOf, people, type Friend } from '../support/friends.ts';
 
 const yes = { confirm: (): boolean => true };
 const count =

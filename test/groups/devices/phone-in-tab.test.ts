@@ -4,12 +4,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { filter, firstValueFrom } from 'rxjs';
-import { createNode as createInNode, wsTransport } from '../../../src/index.ts';
-import type { createNode as create, Group, HearsayNode } from '../../../src/index.ts';
-import { findChromium, openBrowser } from '../../browser/chromium.ts';
-import type { Browser } from '../../browser/chromium.ts';
-import { bundle, serve } from '../../browser/web-server.ts';
-import type { WebServer } from '../../browser/web-server.ts';
+import {
+  createNode as createInNode,
+  wsTransport,
+  type createNode as create,
+  type Group,
+  type HearsayNode,
+} from '../../../src/index.ts';
+import { findChromium, openBrowser, type Browser } from '../../browser/chromium.ts';
+import { bundle, serve, type WebServer } from '../../browser/web-server.ts';
 import { history } from '../support/friends.ts';
 
 // In the page.

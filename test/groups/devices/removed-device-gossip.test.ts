@@ -1,8 +1,7 @@
 /** Apps among friends, and a device that its user has removed. */
 import { expect, test } from '@jest/globals';
 import { defineMarks, withGossip } from '../../../src/index.ts';
-import { Timed } from '../support/timed.ts';
-import type { Device } from '../support/timed.ts';
+import { Timed, type Device } from '../support/timed.ts';
 
 const marks = defineMarks({ note: String });
 

@@ -2,9 +2,8 @@
 import { afterEach, expect, jest, test } from '@jest/globals';
 import { implementationOf } from '../../../src/base/util/public-api-facade.ts';
 import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
-import { RunningGroups } from '../../../src/groups/lifecycle/group-startup-and-upgrade.ts';
-import { Timed } from '../support/timed.ts';
-import type { Device } from '../support/timed.ts';
+import { RunningGroups } from '../../../src/groups/lifecycle/running-groups.ts';
+import { Timed, type Device } from '../support/timed.ts';
 
 afterEach(() => void jest.restoreAllMocks());
 

@@ -1,9 +1,16 @@
 /** Blocks and configs on several devices of one person, and who wrote a signed message. */
 import { expect, test } from '@jest/globals';
-import { configure, defineMarks, withGossip } from '../../../src/index.ts';
-import type { Agent, GossipApp, GossipConfig, HearsayNode, PeerId } from '../../../src/index.ts';
-import { crashed, Friends } from '../support/friends.ts';
-import type { Friend } from '../support/friends.ts';
+import {
+  configure,
+  defineMarks,
+  withGossip,
+  type Agent,
+  type GossipApp,
+  type GossipConfig,
+  type HearsayNode,
+  type PeerId,
+} from '../../../src/index.ts';
+import { crashed, Friends, type Friend } from '../support/friends.ts';
 import { befriend, newRemains, next } from '../../support/nodes.ts';
 import { SECOND, versionOf } from '../../support/version.ts';
 

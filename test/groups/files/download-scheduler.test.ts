@@ -1,7 +1,6 @@
 /** Loads files over lines with a rate and a round trip, on a clock of its own. */
 import { expect, test } from '@jest/globals';
-import { CHUNK_BYTES, chunksOf, HASHES, lengthOf } from '../../../src/groups/files/chunk-layout-and-hashes.ts';
-import type { ChunkRange } from '../../../src/groups/files/chunk-layout-and-hashes.ts';
+import { CHUNK_BYTES, chunksOf, HASHES, lengthOf, type ChunkRange } from '../../../src/groups/files/chunk-layout.ts';
 import { DownloadScheduler } from '../../../src/groups/files/download-scheduler.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
 import { MinHeap } from '../../../src/tools/sim/min-heap.ts';

@@ -3,8 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
-import { createNode, MemoryNetwork } from '../../../src/index.ts';
-import type { Attachment, Group, HearsayNode } from '../../../src/index.ts';
+import { createNode, MemoryNetwork, type Attachment, type Group, type HearsayNode } from '../../../src/index.ts';
 import { befriend, next } from '../../support/nodes.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'hearsay-kept-'));

@@ -19,8 +19,15 @@ import { Readable } from 'node:stream';
 import { afterAll, afterEach, expect, test } from '@jest/globals';
 import { filter, firstValueFrom, lastValueFrom, toArray } from 'rxjs';
 import { z } from 'zod';
-import { createNode, MemoryNetwork, withGossip } from '../../../src/index.ts';
-import type { Attachment, Group, GroupOptions, HearsayNode } from '../../../src/index.ts';
+import {
+  createNode,
+  MemoryNetwork,
+  withGossip,
+  type Attachment,
+  type Group,
+  type GroupOptions,
+  type HearsayNode,
+} from '../../../src/index.ts';
 import { serveFile } from '../../../src/groups/files/streaming/http-file-handler.ts';
 
 interface Post {

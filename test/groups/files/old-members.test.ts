@@ -4,8 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
 import { filter, firstValueFrom } from 'rxjs';
-import { createNode, MemoryNetwork } from '../../../src/index.ts';
-import type { Attachment, Group, HearsayNode } from '../../../src/index.ts';
+import { createNode, MemoryNetwork, type Attachment, type Group, type HearsayNode } from '../../../src/index.ts';
 import { FIRST, versionOf } from '../../support/version.ts';
 
 interface Post {

@@ -4,12 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
 import { createElement } from 'react';
-import { act, create } from 'react-test-renderer';
-import type { ReactTestRenderer } from 'react-test-renderer';
-import { createNode, MemoryNetwork } from '../../../src/index.ts';
-import type { Attachment, Group, HearsayNode } from '../../../src/index.ts';
-import { useFile } from '../../../src/integrations/react.ts';
-import type { ShownFile } from '../../../src/integrations/react.ts';
+import { act, create, type ReactTestRenderer } from 'react-test-renderer';
+import { createNode, MemoryNetwork, type Attachment, type Group, type HearsayNode } from '../../../src/index.ts';
+import { useFile, type ShownFile } from '../../../src/integrations/react.ts';
 
 Object.assign(globalThis, { IS_REACT_ACT_ENVIRONMENT: true });
 

@@ -9,8 +9,7 @@ import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
 import type { Replica } from '../../../src/groups/sync/anti-entropy.ts';
 import { openDoc } from '../../../src/integrations/yjs/index.ts';
 import { ManualClock } from '../../support/clock.ts';
-import { crashed, Friends, history, linesOf, people } from '../support/friends.ts';
-import type { Friend } from '../support/friends.ts';
+import { crashed, Friends, history, linesOf, people, type Friend } from '../support/friends.ts';
 
 const sameLink = (friends: readonly Friend[], link: string): Promise<PromiseSettledResult<Group<string>>[]> =>
   Promise.allSettled(friends.map((friend) => friend.accept<string>(link, { as: 'trip' })));

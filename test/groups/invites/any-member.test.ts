@@ -1,8 +1,7 @@
 /** Links that any member can honour: `group.invite({ anyMember: true })`. */
 import { describe, expect, test } from '@jest/globals';
 import { leave, poke, watch } from '../../../src/base/agent.ts';
-import { systemClock } from '../../../src/base/clock.ts';
-import type { Clock } from '../../../src/base/clock.ts';
+import { systemClock, type Clock } from '../../../src/base/clock.ts';
 import { implementationOf } from '../../../src/base/util/public-api-facade.ts';
 import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
 import { keysFrom, readGroupPart } from '../../../src/groups/invites/any-member/link-format.ts';
@@ -15,8 +14,7 @@ import { tokenHash } from '../../../src/pals/invite-table.ts';
 import { INVITE_LIFE_MS, parseInvite } from '../../../src/pals/invite-link.ts';
 import { befriend, newRemains, next } from '../../support/nodes.ts';
 import { FIRST, SECOND, versionOf } from '../../support/version.ts';
-import { crashed, Friends, history, people } from '../support/friends.ts';
-import type { Friend } from '../support/friends.ts';
+import { crashed, Friends, history, people, type Friend } from '../support/friends.ts';
 
 const ANY = { anyMember: true } as const;
 const handleOf = (group: Group<string>): GroupHandle => implementationOf(group) as GroupHandle;

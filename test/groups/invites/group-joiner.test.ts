@@ -1,7 +1,7 @@
 /** After `accept` has failed, a retry with the same link asks the inviter again. */
 import { afterEach, expect, jest, test } from '@jest/globals';
 import { InviteRedemptionClient } from '../../../src/groups/invites/invite-redemption-client.ts';
-import { RunningGroups } from '../../../src/groups/lifecycle/group-startup-and-upgrade.ts';
+import { RunningGroups } from '../../../src/groups/lifecycle/running-groups.ts';
 import { done } from '../roles/ranked.ts';
 import { Timed } from '../support/timed.ts';
 

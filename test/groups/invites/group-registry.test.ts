@@ -1,6 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { directoryAgent, GROUPS } from '../../../src/groups/invites/group-registry-agent.ts';
-import type { DirectoryCommand } from '../../../src/groups/invites/group-registry-agent.ts';
+import { directoryAgent, GROUPS, type DirectoryCommand } from '../../../src/groups/invites/group-registry-agent.ts';
 import { HearsayError } from '../../../src/index.ts';
 import type { SavedInvite } from '../../../src/pals/invite-table.ts';
 import { FRIEND, loneHost, OUR, STRANGER } from '../../support/lone-host.ts';

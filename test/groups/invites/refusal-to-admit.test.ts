@@ -1,8 +1,7 @@
 /** The slot of an invite, the friendship and `placesLeft` follow from the group's decision. */
 import { expect, test } from '@jest/globals';
 import { done } from '../roles/ranked.ts';
-import { Timed } from '../support/timed.ts';
-import type { Device } from '../support/timed.ts';
+import { Timed, type Device } from '../support/timed.ts';
 
 async function expectRefused(
   world: Timed,

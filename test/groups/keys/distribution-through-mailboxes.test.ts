@@ -1,10 +1,10 @@
 /** The sealed boxes of a device leave, or somebody learns that they did not. */
 import { expect, test } from '@jest/globals';
-import { MailboxKeyDistribution } from '../../../src/groups/keys/distribution-through-mailboxes.ts';
-import { MailboxPoster } from '../../../src/groups/keys/sealed-box-sender.ts';
+import { MailboxKeyDistribution } from '../../../src/groups/keys/mailbox-key-distribution.ts';
+import { MailboxPoster } from '../../../src/groups/keys/mailbox-poster.ts';
 import { boxPublicKeyOf } from '../../../src/groups/keys/sealed-box.ts';
 import type { MembershipLog } from '../../../src/groups/membership/membership-log.ts';
-import { Keyring, shortHash } from '../../../src/groups/keys/group-crypto.ts';
+import { Keyring, shortHash } from '../../../src/groups/keys/keyring.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
 import type { Post } from '../../../src/groups/keepers/server/wire.ts';
 

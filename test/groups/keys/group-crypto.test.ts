@@ -1,12 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import {
-  authorOf,
-  bodyOf,
-  hasValidSignature,
-  Keyring,
-  shortHash,
-  signed,
-} from '../../../src/groups/keys/group-crypto.ts';
+import { authorOf, bodyOf, hasValidSignature, Keyring, shortHash, signed } from '../../../src/groups/keys/keyring.ts';
 import { signaturePrefix, signAs } from '../../../src/base/agent-ed25519-signatures.ts';
 import { verifyAgent } from '../../../src/base/agent-signature-verifier.ts';
 import { topicOf } from '../../../src/groups/keys/group-credentials.ts';

@@ -6,11 +6,9 @@ import { afterAll, afterEach, describe, expect, test } from '@jest/globals';
 import { filter, firstValueFrom, interval, toArray } from 'rxjs';
 import { implementationOf } from '../../../src/base/util/public-api-facade.ts';
 import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
-import { createNode, MemoryNetwork } from '../../../src/index.ts';
-import type { Group, GroupOptions, HearsayNode } from '../../../src/index.ts';
+import { createNode, MemoryNetwork, type Group, type GroupOptions, type HearsayNode } from '../../../src/index.ts';
 import { openDoc } from '../../../src/integrations/yjs/index.ts';
-import { Timed } from '../support/timed.ts';
-import type { Device } from '../support/timed.ts';
+import { Timed, type Device } from '../support/timed.ts';
 
 describe('files, in real folders', () => {
   const root = mkdtempSync(join(tmpdir(), 'hearsay-handoff-'));

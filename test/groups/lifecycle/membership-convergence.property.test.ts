@@ -8,7 +8,7 @@ import { concat } from '../../../src/base/util/concat.ts';
 import { V1MembershipLog } from '../../../src/groups/membership/v1/v1-membership-log.ts';
 import { V2MembershipLog } from '../../../src/groups/membership/v2/v2-membership-log.ts';
 import type { MembershipLog } from '../../../src/groups/membership/membership-log.ts';
-import { authorOf, bodyOf } from '../../../src/groups/keys/group-crypto.ts';
+import { authorOf, bodyOf } from '../../../src/groups/keys/keyring.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
 import { encodePayload } from '../../../src/marks/payload-cbor-codec.ts';
 import { seededRandom } from '../../../src/base/random.ts';

@@ -3,7 +3,7 @@ import { afterEach, expect, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
 import { firstValueFrom, NEVER } from 'rxjs';
 import { GroupShell } from '../../../src/groups/core/group-shell.ts';
-import { hasV1Format, UPGRADE_TEXT } from '../../../src/groups/lifecycle/protocol-upgrade-chat-message.ts';
+import { hasV1Format, UPGRADE_TEXT } from '../../../src/groups/messages/upgrade-notice.ts';
 import type { Group, HearsayNode } from '../../../src/index.ts';
 import { openDoc } from '../../../src/integrations/yjs/index.ts';
 import type { Remains } from '../../support/nodes.ts';

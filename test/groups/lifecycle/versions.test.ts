@@ -1,11 +1,10 @@
 /** What a later version adds does no harm, and reaches those who can read it. */
 import { expect, test } from '@jest/globals';
 import type { MessageLog } from '../../../src/groups/messages/message-log.ts';
-import { Keyring, linkTo, shortHash } from '../../../src/groups/keys/group-crypto.ts';
+import { Keyring, linkTo, shortHash } from '../../../src/groups/keys/keyring.ts';
 import { HeartbeatPayloads } from '../../../src/groups/presence/heartbeat-payloads.ts';
 import { decodePayload, encodePayload } from '../../../src/marks/payload-cbor-codec.ts';
-import { Circle, NOW } from '../support/circle.ts';
-import type { Member } from '../support/circle.ts';
+import { Circle, NOW, type Member } from '../support/circle.ts';
 
 const NONE = linkTo(undefined);
 

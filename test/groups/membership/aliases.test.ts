@@ -5,8 +5,7 @@ import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
 import { bodyFor } from '../../../src/groups/membership/v3/statement-codec.ts';
 import { CREATION } from '../../../src/groups/membership/statement-types.ts';
 import { done } from '../roles/ranked.ts';
-import { Timed } from '../support/timed.ts';
-import type { Device } from '../support/timed.ts';
+import { Timed, type Device } from '../support/timed.ts';
 
 /** Ann's group with Bob, whose phone has left it. */
 async function withoutPhone() {

@@ -1,7 +1,6 @@
 /** Links that make no friends, and removals that end a friendship. */
 import { expect, test } from '@jest/globals';
-import { defineMarks, withGossip } from '../../../src/index.ts';
-import type { HearsayNode } from '../../../src/index.ts';
+import { defineMarks, withGossip, type HearsayNode } from '../../../src/index.ts';
 import { newRemains, next } from '../../support/nodes.ts';
 import { SECOND, versionOf } from '../../support/version.ts';
 import { Friends, history, people } from '../support/friends.ts';

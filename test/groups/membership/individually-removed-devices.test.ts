@@ -5,8 +5,7 @@ import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
 import { FORGET_BATCH } from '../../../src/groups/membership/v3/garbage-collection.ts';
 import { createIdentity } from '../../../src/transport/identity.ts';
 import { done } from '../roles/ranked.ts';
-import { Timed } from '../support/timed.ts';
-import type { Device } from '../support/timed.ts';
+import { Timed, type Device } from '../support/timed.ts';
 
 /** Joins without befriending the inviter, who would otherwise pass on the news of a lost device. */
 async function joinAsGuest(world: Timed, guest: Device, inviter: Device): Promise<void> {

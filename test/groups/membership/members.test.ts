@@ -3,11 +3,15 @@ import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { V2MembershipLog } from '../../../src/groups/membership/v2/v2-membership-log.ts';
 import { V2Roster } from '../../../src/groups/membership/v2/v2-roster.ts';
-import { MAX_ADMITTED, MAX_GRANTS } from '../../../src/groups/membership/v2/members-from-statements.ts';
-import { signed } from '../../../src/groups/keys/group-crypto.ts';
+import { MAX_ADMITTED, MAX_GRANTS } from '../../../src/groups/membership/v2/evaluate-v2.ts';
+import { signed } from '../../../src/groups/keys/keyring.ts';
 import { decodeV2Statement } from '../../../src/groups/membership/v2/statement-wire.ts';
-import { CREATION, MAX_PER_GRANT } from '../../../src/groups/membership/statement-types.ts';
-import type { SignedStatement, Statement } from '../../../src/groups/membership/statement-types.ts';
+import {
+  CREATION,
+  MAX_PER_GRANT,
+  type SignedStatement,
+  type Statement,
+} from '../../../src/groups/membership/statement-types.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
 import { seededRandom } from '../../../src/base/random.ts';
 

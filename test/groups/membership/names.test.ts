@@ -1,8 +1,7 @@
 /** What members are called, also by members with the first version. */
 import { expect, test } from '@jest/globals';
-import { bodyOf } from '../../../src/groups/keys/group-crypto.ts';
-import { Circle } from '../support/circle.ts';
-import type { Member } from '../support/circle.ts';
+import { bodyOf } from '../../../src/groups/keys/keyring.ts';
+import { Circle, type Member } from '../support/circle.ts';
 
 /** Every name in a statement that the first version reads. */
 const plainNames = ({ saved }: Member): unknown[] =>

@@ -1,7 +1,7 @@
 /** What neighbours get who are not in a group, and how its secrets change. */
 import { expect, test } from '@jest/globals';
-import { refusalToAdmit } from '../../../src/groups/invites/refusal-to-admit.ts';
-import { Keyring } from '../../../src/groups/keys/group-crypto.ts';
+import { refusalToAdmit } from '../../../src/groups/membership/refusal-to-admit.ts';
+import { Keyring } from '../../../src/groups/keys/keyring.ts';
 import type { Replica, SyncMessage } from '../../../src/groups/sync/anti-entropy.ts';
 import { syncMessagesOf } from '../../../src/groups/messages/wire-format-codecs.ts';
 import { Circle, LaterCircle, Member } from '../support/circle.ts';

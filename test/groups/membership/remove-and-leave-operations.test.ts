@@ -4,15 +4,13 @@ import { filter, firstValueFrom } from 'rxjs';
 import { implementationOf } from '../../../src/base/util/public-api-facade.ts';
 import { GROUPS } from '../../../src/groups/invites/group-registry-agent.ts';
 import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
-import { FILE } from '../../../src/groups/core/group-shell.ts';
-import type { GroupShell } from '../../../src/groups/core/group-shell.ts';
-import { bodyOf } from '../../../src/groups/keys/group-crypto.ts';
+import { FILE, type GroupShell } from '../../../src/groups/core/group-shell.ts';
+import { bodyOf } from '../../../src/groups/keys/keyring.ts';
 import { DEFAULT_NODE_LIMITS } from '../../../src/base/limits.ts';
 import type { AnyLevel } from '../../../src/store/database/abstract-level-operations.ts';
 import { openStore } from '../../../src/store/open-store.ts';
 import { SECOND, versionOf } from '../../support/version.ts';
-import { Timed } from '../support/timed.ts';
-import type { Device } from '../support/timed.ts';
+import { Timed, type Device } from '../support/timed.ts';
 
 const secretsOf = ({ trip }: Device): string => (implementationOf(trip) as GroupHandle).shell!.members.secrets.join();
 /** The groups whose data a stopped device still has, left ones included. */

@@ -4,10 +4,8 @@ import { MemoryLevel } from 'memory-level';
 import type { Group, GroupEvent } from '../../../src/index.ts';
 import type * as Y from 'yjs';
 import { openDoc } from '../../../src/integrations/yjs/index.ts';
-import { befriend, next } from '../../support/nodes.ts';
-import type { Remains } from '../../support/nodes.ts';
-import { Friends, history } from '../support/friends.ts';
-import type { Friend } from '../support/friends.ts';
+import { befriend, next, type Remains } from '../../support/nodes.ts';
+import { Friends, history, type Friend } from '../support/friends.ts';
 
 const hasAll = (group: Group<string>): Promise<unknown> =>
   next(group.keepers$, (keepers) => keepers.length === 1 && keepers[0]!.hasAll);

@@ -1,8 +1,7 @@
 /** A call that undoes whatever its device has not seen first catches up, also right after the group has opened. */
 import { expect, test } from '@jest/globals';
 import { done, keeperOf, stopAll } from '../roles/ranked.ts';
-import { Timed } from '../support/timed.ts';
-import type { Device } from '../support/timed.ts';
+import { Timed, type Device } from '../support/timed.ts';
 
 const ANY = { anyMember: true, people: 2 } as const;
 

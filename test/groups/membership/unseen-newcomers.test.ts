@@ -1,7 +1,6 @@
 /** The member who removes somebody, or ends a link, learns of the admissions that this has revoked. */
 import { describe, expect, test } from '@jest/globals';
-import { Timed } from '../support/timed.ts';
-import type { Device } from '../support/timed.ts';
+import { Timed, type Device } from '../support/timed.ts';
 
 async function expectToldAndReadmitted(world: Timed, ann: Device, bob: Device, dan: Device): Promise<void> {
   const revoked = (): unknown => ann.events.filter(({ name }) => name === 'revoked');

@@ -1,9 +1,9 @@
 /** Clocks of members that are wrong, or were. */
 import { describe, expect, test } from '@jest/globals';
-import { EphemeralLimiter } from '../../../src/groups/presence/ephemeral-message-rate-limiter.ts';
+import { EphemeralLimiter } from '../../../src/groups/presence/ephemeral-limiter.ts';
 import type { GroupUpdate } from '../../../src/groups/core/group-update-types.ts';
-import { EphemeralSequenceNumbers } from '../../../src/groups/presence/ephemeral-message-sequence-numbers.ts';
-import { Keyring } from '../../../src/groups/keys/group-crypto.ts';
+import { EphemeralSequenceNumbers } from '../../../src/groups/presence/ephemeral-sequence-numbers.ts';
+import { Keyring } from '../../../src/groups/keys/keyring.ts';
 import { seededRandom } from '../../../src/base/random.ts';
 import { Circle, LaterCircle, Member, NOW } from '../support/circle.ts';
 

@@ -1,10 +1,9 @@
 /** Blocks of app entries that a start leaves closed, and all that needs them later. */
 import { expect, jest, test } from '@jest/globals';
-import { updatesForFiles } from '../../../src/groups/attachments/app-entry-message-adapter.ts';
-import { appBlocksKey, closedBlocksKey } from '../../../src/groups/core/storage-keys-and-loader.ts';
+import { updatesForFiles } from '../../../src/groups/attachments/updates-for-files.ts';
+import { appBlocksKey, closedBlocksKey } from '../../../src/groups/core/group-storage.ts';
 import { entryContentOf } from '../../../src/node/in-group/app-message-codec.ts';
-import { LaterCircle } from '../support/circle.ts';
-import type { Member } from '../support/circle.ts';
+import { LaterCircle, type Member } from '../support/circle.ts';
 
 const PHOTO = { file: `${'a'.repeat(64)}-5`, name: 'photo.jpg', type: 'image/jpeg', key: 'b'.repeat(43) };
 

@@ -1,9 +1,7 @@
 /** A node runs on an old copy of its data, and cannot tell. */
 import { expect, test } from '@jest/globals';
-import { LaterCircle } from '../support/circle.ts';
-import type { Member } from '../support/circle.ts';
-import { Timed } from '../support/timed.ts';
-import type { Device } from '../support/timed.ts';
+import { LaterCircle, type Member } from '../support/circle.ts';
+import { Timed, type Device } from '../support/timed.ts';
 
 /** Bob writes `lost`, goes back to a copy from before, and writes `again` while nobody is online. */
 async function forked(lost: (bob: Device) => Promise<void>, again: readonly string[]) {

@@ -4,12 +4,11 @@ import { primitives } from '../../../src/base/crypto/index.ts';
 import { HearsayError } from '../../../src/base/errors.ts';
 import { GroupCore } from '../../../src/groups/core/group-core.ts';
 import { FailureDetector } from '../../../src/groups/presence/failure-detector.ts';
-import { Keyring, linkTo } from '../../../src/groups/keys/group-crypto.ts';
+import { Keyring, linkTo } from '../../../src/groups/keys/keyring.ts';
 import { SavedValuesView } from '../../../src/runtime/broadcast/saved-values-view.ts';
 import { Broadcast } from '../../../src/runtime/broadcast/broadcast.ts';
 import { DurableValues } from '../../../src/runtime/broadcast/durable-values.ts';
-import { Circle, NOW } from '../support/circle.ts';
-import type { Member } from '../support/circle.ts';
+import { Circle, NOW, type Member } from '../support/circle.ts';
 import { idOf } from '../support/members.ts';
 import { Timed } from '../support/timed.ts';
 

@@ -1,7 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { MessageLog } from '../../../src/groups/messages/message-log.ts';
-import type { Entry } from '../../../src/groups/messages/message-log.ts';
+import { MessageLog, type Entry } from '../../../src/groups/messages/message-log.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
 
 const ANN = 'a'.repeat(64) as PeerId;

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { Blocks, savedMessage } from '../../../src/groups/messages/on-disk-layout.ts';
+import { Blocks, savedMessage } from '../../../src/groups/messages/blocks.ts';
 import { MessageLog } from '../../../src/groups/messages/message-log.ts';
 import { LaterCircle } from '../support/circle.ts';
 import { idOf } from '../support/members.ts';

@@ -1,8 +1,7 @@
 /** A status that `show` refuses leaves nothing behind, and one that it accepts is a copy. */
 import { expect, test } from '@jest/globals';
 import type { Group } from '../../../src/index.ts';
-import { simulateApp } from '../../../src/tools/sim/index.ts';
-import type { Simulation } from '../../../src/tools/sim/index.ts';
+import { simulateApp, type Simulation } from '../../../src/tools/sim/index.ts';
 
 function threeInAGroup(): Promise<Simulation<Group>> {
   let link = '';

@@ -7,11 +7,10 @@ import { GroupHandle } from '../../../src/groups/api/group-handle.ts';
 import { MembershipWriter } from '../../../src/groups/membership/membership-writer.ts';
 import { MessageLog } from '../../../src/groups/messages/message-log.ts';
 import { RoleEnforcement } from '../../../src/groups/roles/role-enforcement.ts';
-import { MAX_VOID_MESSAGES } from '../../../src/groups/roles/void-entry-quota.ts';
+import { MAX_VOID_MESSAGES } from '../../../src/groups/roles/void-quota.ts';
 import { defineMarks, withGossip } from '../../../src/index.ts';
 import { HearsayProvider, whenSaved } from '../../../src/integrations/yjs/index.ts';
-import { Timed } from '../support/timed.ts';
-import type { Device } from '../support/timed.ts';
+import { Timed, type Device } from '../support/timed.ts';
 import { done, keeperOf, rankedGroup, startAll, stopAll } from './ranked.ts';
 
 const REFUSED = { code: 'HEARSAY_REFUSED', value: 'reader', message: expect.stringContaining('only read') };

@@ -2,8 +2,7 @@
 import { expect, test } from '@jest/globals';
 import { startNode } from '../../../src/node/node.ts';
 import { SECOND, versionOf } from '../../support/version.ts';
-import { Timed } from '../support/timed.ts';
-import type { Device } from '../support/timed.ts';
+import { Timed, type Device } from '../support/timed.ts';
 import { done, rankedGroup, rolesAt, startAll, stopAll } from './ranked.ts';
 
 const oldStart = async (): Promise<typeof startNode> => (await versionOf(SECOND, 'node/node')).startNode;

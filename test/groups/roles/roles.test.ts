@@ -1,8 +1,7 @@
 /** Admins, the right to invite, handing over and taking over, on whole nodes. */
 import { describe, expect, jest, test } from '@jest/globals';
 import { RoleStatements } from '../../../src/groups/membership/v3/role-statements.ts';
-import { Timed } from '../support/timed.ts';
-import type { Device } from '../support/timed.ts';
+import { Timed, type Device } from '../support/timed.ts';
 import { done, keeperOf, rankedGroup, rolesAt, startAll, stopAll } from './ranked.ts';
 
 const refusal = (value: string): object => ({

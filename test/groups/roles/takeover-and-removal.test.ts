@@ -1,7 +1,6 @@
 /** Takeovers whose proposer has not heard of a removal, on whole nodes. */
 import { describe, expect, test } from '@jest/globals';
-import { Timed } from '../support/timed.ts';
-import type { Device } from '../support/timed.ts';
+import { Timed, type Device } from '../support/timed.ts';
 import { done, rankedGroup, rolesAt, startAll, stopAll } from './ranked.ts';
 
 const eventsAt = ({ events }: Device, name: string) => events.filter((event) => event.name === name);

@@ -5,8 +5,7 @@ import type { KeeperSync } from '../../../src/groups/keepers/client/keeper-sync.
 import type { PeerId } from '../../../src/base/ids.ts';
 import { MAX_MAILBOX_ITEM_BYTES } from '../../../src/groups/keepers/server/wire.ts';
 import { hashOfItem } from '../../../src/groups/keepers/server/item-hash.ts';
-import { KeeperNetwork, HonestKeeper } from '../../../src/tools/sim/keepers/keeper-network.ts';
-import type { KeeperCodec } from '../../../src/tools/sim/keepers/keeper-network.ts';
+import { KeeperNetwork, HonestKeeper, type KeeperCodec } from '../../../src/tools/sim/keepers/keeper-network.ts';
 import type { Member } from './circle.ts';
 
 export const CAT = 'c'.repeat(64) as PeerId;

@@ -2,8 +2,7 @@
 import { MemoryLevel } from 'memory-level';
 import { filter, firstValueFrom } from 'rxjs';
 import type { Group, HearsayNode } from '../../../src/index.ts';
-import { newRemains, TestNetwork } from '../../support/nodes.ts';
-import type { Remains, TestOptions } from '../../support/nodes.ts';
+import { newRemains, TestNetwork, type Remains, type TestOptions } from '../../support/nodes.ts';
 
 export type Friend = HearsayNode & { readonly remains: Remains };
 

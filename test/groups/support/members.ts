@@ -2,10 +2,8 @@
  * Members of a group without cryptography or a node: each has a log, and a `Sync` that brings it up to date. The test
  * moves their messages.
  */
-import { MessageLog } from '../../../src/groups/messages/message-log.ts';
-import type { Entry } from '../../../src/groups/messages/message-log.ts';
-import { AntiEntropy } from '../../../src/groups/sync/anti-entropy.ts';
-import type { Replica, SyncMessage } from '../../../src/groups/sync/anti-entropy.ts';
+import { MessageLog, type Entry } from '../../../src/groups/messages/message-log.ts';
+import { AntiEntropy, type Replica, type SyncMessage } from '../../../src/groups/sync/anti-entropy.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
 
 export function idOf(number: number): PeerId {

@@ -1,7 +1,13 @@
 import { describe, expect, test } from '@jest/globals';
 import { PART_BYTES } from '../../../src/groups/sync/summaries.ts';
-import { SYNC_VERSION, TIMEOUT_MS, AntiEntropy, partsOf } from '../../../src/groups/sync/anti-entropy.ts';
-import type { Replica, SyncMessage } from '../../../src/groups/sync/anti-entropy.ts';
+import {
+  SYNC_VERSION,
+  TIMEOUT_MS,
+  AntiEntropy,
+  partsOf,
+  type Replica,
+  type SyncMessage,
+} from '../../../src/groups/sync/anti-entropy.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
 import { idOf } from '../support/members.ts';
 

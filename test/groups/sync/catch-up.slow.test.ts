@@ -2,8 +2,7 @@
 import { describe, expect, test } from '@jest/globals';
 import type { Replica } from '../../../src/groups/sync/anti-entropy.ts';
 import { createIdentity } from '../../../src/transport/identity.ts';
-import { Circle, LaterCircle } from '../support/circle.ts';
-import type { Member } from '../support/circle.ts';
+import { Circle, LaterCircle, type Member } from '../support/circle.ts';
 import { Friends } from '../support/friends.ts';
 
 describe.each([

@@ -2,8 +2,7 @@
 import { describe, expect, test } from '@jest/globals';
 import type { Group } from '../../../src/index.ts';
 import { openDoc, whenSaved } from '../../../src/integrations/yjs/index.ts';
-import { Timed } from '../support/timed.ts';
-import type { Device } from '../support/timed.ts';
+import { Timed, type Device } from '../support/timed.ts';
 
 const SMALL = { retention: { messages: 3 } };
 const numbers = (count: number): number[] => Array.from({ length: count }, (_, i) => i);

@@ -1,13 +1,11 @@
 /** The map that all members of a group have. */
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { SharedMap } from '../../../src/groups/sync/shared-map.ts';
-import type { MapEntry } from '../../../src/groups/sync/shared-map.ts';
-import { shortHash, signed } from '../../../src/groups/keys/group-crypto.ts';
+import { SharedMap, type MapEntry } from '../../../src/groups/sync/shared-map.ts';
+import { shortHash, signed } from '../../../src/groups/keys/keyring.ts';
 import { decodePayload, encodePayload } from '../../../src/marks/payload-cbor-codec.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
-import { LaterCircle } from '../support/circle.ts';
-import type { Member } from '../support/circle.ts';
+import { LaterCircle, type Member } from '../support/circle.ts';
 import { idOf } from '../support/members.ts';
 
 const put = (member: Member, values: Readonly<Record<string, unknown>>): boolean => {

@@ -7,8 +7,7 @@ import { WebSocket } from 'ws';
 import type { NodeLimits } from '../../../src/base/limits.ts';
 import type { Peer } from '../client/peer.ts';
 import { decode } from '../client/payload.ts';
-import { attack, dialAll, hangUp, times } from './attack.ts';
-import type { Attack, Start } from './attack.ts';
+import { attack, dialAll, hangUp, times, type Attack, type Start } from './attack.ts';
 
 const BACK_WITHIN_MS = 15_000;
 const HALF_A_REQUEST = 'GET / HTTP/1.1\r\nHost: victim\r\n';

@@ -4,8 +4,7 @@ import type { NodeLimits } from '../../../src/base/limits.ts';
 import { message, rumor, u32 } from '../client/messages.ts';
 import { encode } from '../client/payload.ts';
 import { Peer } from '../client/peer.ts';
-import { attack, PATIENCE_MS } from './attack.ts';
-import type { Attack, Outcome, Start, Target } from './attack.ts';
+import { attack, PATIENCE_MS, type Attack, type Outcome, type Start, type Target } from './attack.ts';
 
 const OPEN = { hops: 3, hear: 'anybody', tell: 'anybody' } as const;
 const APPS = { open: OPEN, private: { hops: 1, hear: 'targets', tell: 'targets' } } as const;

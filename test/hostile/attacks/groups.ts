@@ -3,8 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { Member } from '../client/member.ts';
 import { newKeys } from '../client/noise.ts';
 import { encode } from '../client/payload.ts';
-import { attack, PATIENCE_MS, times } from './attack.ts';
-import type { Attack, Start, Target } from './attack.ts';
+import { attack, PATIENCE_MS, times, type Attack, type Start, type Target } from './attack.ts';
 
 const OWN = 20;
 /** Rumors in one message: no more than 1 MiB. */

@@ -8,8 +8,7 @@ import { message, rumor } from '../client/messages.ts';
 import type { Keys } from '../client/noise.ts';
 import { encode } from '../client/payload.ts';
 import { Peer } from '../client/peer.ts';
-import { attack, PATIENCE_MS, times } from './attack.ts';
-import type { Attack, Target } from './attack.ts';
+import { attack, PATIENCE_MS, times, type Attack, type Target } from './attack.ts';
 
 const LINES = { lines: { hops: 3 } } as const;
 

@@ -3,8 +3,7 @@ import { createCipheriv, createDecipheriv, createHash, randomBytes, sign } from 
 import { message, rumor, TOPIC_BYTES, u32 } from './messages.ts';
 import { sha256 } from './noise.ts';
 import { decode, encode } from './payload.ts';
-import { Peer } from './peer.ts';
-import type { DialOptions } from './peer.ts';
+import { Peer, type DialOptions } from './peer.ts';
 
 /** The author and the signature stand before the payload. */
 const SIGNATURE_END = 96;

@@ -10,8 +10,8 @@ import {
   scryptSync,
   sign,
   verify,
+  type KeyObject,
 } from 'node:crypto';
-import type { KeyObject } from 'node:crypto';
 
 const TAG_BYTES = 16;
 const KEY_BYTES = 32;

@@ -3,10 +3,22 @@
  * that the document is complete. It proves who it is, as every peer must, and then sends whatever an attack wants.
  */
 import { WebSocket } from 'ws';
-import { ack, message, read, reasonIn, recordsIn, text1, text2, TOPIC_BYTES, topicFor, u32 } from './messages.ts';
-import type { ExchangeRecord, Message, MessageType } from './messages.ts';
-import { Handshake, newKeys } from './noise.ts';
-import type { Cipher, Keys, Network, Version } from './noise.ts';
+import {
+  ack,
+  message,
+  read,
+  reasonIn,
+  recordsIn,
+  text1,
+  text2,
+  TOPIC_BYTES,
+  topicFor,
+  u32,
+  type ExchangeRecord,
+  type Message,
+  type MessageType,
+} from './messages.ts';
+import { Handshake, newKeys, type Cipher, type Keys, type Network, type Version } from './noise.ts';
 import { encode } from './payload.ts';
 
 const MAX_FRAME_BYTES = 65_519;

@@ -1,8 +1,7 @@
 import { beforeAll, test } from '@jest/globals';
 import type { Libp2p } from 'libp2p';
 import { libp2pTransport } from '../../../src/integrations/libp2p/index.ts';
-import { transportCompliance } from '../../../src/tools/testing/index.ts';
-import type { TransportUnderTest } from '../../../src/tools/testing/index.ts';
+import { transportCompliance, type TransportUnderTest } from '../../../src/tools/testing/index.ts';
 import { startLibp2p } from './libp2p-nodes.ts';
 
 let dialler: Libp2p;

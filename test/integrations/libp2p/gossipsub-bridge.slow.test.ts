@@ -1,10 +1,8 @@
 /** Real gossipsub on one side, whole nodes on the other. */
 import { expect, test } from '@jest/globals';
-import { gossipsub, TopicValidatorResult } from '@libp2p/gossipsub';
-import type { GossipSub, GossipsubOpts } from '@libp2p/gossipsub';
+import { gossipsub, TopicValidatorResult, type GossipSub, type GossipsubOpts } from '@libp2p/gossipsub';
 import type { Libp2p } from 'libp2p';
-import { fromEvent, map, share } from 'rxjs';
-import type { Observable } from 'rxjs';
+import { fromEvent, map, share, type Observable } from 'rxjs';
 import type { Topic } from '../../../src/index.ts';
 import { bridgeGossipsub } from '../../../src/integrations/libp2p/index.ts';
 import { befriend, next, TestNetwork } from '../../support/nodes.ts';

@@ -6,8 +6,7 @@ import { noise } from '@libp2p/noise';
 import { tcp } from '@libp2p/tcp';
 import { webSockets } from '@libp2p/websockets';
 import { yamux } from '@libp2p/yamux';
-import { createLibp2p } from 'libp2p';
-import type { Libp2p, ServiceFactoryMap } from 'libp2p';
+import { createLibp2p, type Libp2p, type ServiceFactoryMap } from 'libp2p';
 import '../../fixtures/with-resolvers.ts';
 import './timers.ts';
 

@@ -1,8 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { beforeAll, describe, test } from '@jest/globals';
 import { mqttTransport } from '../../../src/integrations/mqtt/index.ts';
-import { transportCompliance } from '../../../src/tools/testing/index.ts';
-import type { TransportUnderTest } from '../../../src/tools/testing/index.ts';
+import { transportCompliance, type TransportUnderTest } from '../../../src/tools/testing/index.ts';
 import { startMosquitto, startNats } from '../../support/brokers.ts';
 
 describe.each([

@@ -2,8 +2,7 @@
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { afterEach } from '@jest/globals';
-import { WebSocketServer } from 'ws';
-import type { WebSocket } from 'ws';
+import { WebSocketServer, type WebSocket } from 'ws';
 import { PacketReader } from '../../../src/integrations/mqtt/packet-reader.ts';
 
 export interface FakeBroker {

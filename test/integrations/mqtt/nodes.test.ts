@@ -1,11 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
-import { withGossip } from '../../../src/index.ts';
-import type { HearsayNode } from '../../../src/index.ts';
-import { mqttTransport } from '../../../src/integrations/mqtt/index.ts';
-import type { MqttBroker } from '../../../src/integrations/mqtt/index.ts';
+import { withGossip, type HearsayNode } from '../../../src/index.ts';
+import { mqttTransport, type MqttBroker } from '../../../src/integrations/mqtt/index.ts';
 import { startBalancer, startMosquitto, startNats } from '../../support/brokers.ts';
-import { befriend, next, TestNetwork } from '../../support/nodes.ts';
-import type { Remains } from '../../support/nodes.ts';
+import { befriend, next, TestNetwork, type Remains } from '../../support/nodes.ts';
 import { until } from '../../wrapper/object/shared.ts';
 
 const network = new TestNetwork();

@@ -5,8 +5,7 @@ import { implementationOf } from '../../../src/base/util/public-api-facade.ts';
 import type { GroupCore } from '../../../src/groups/core/group-core.ts';
 import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
 import { HearsayProvider, openDoc, whenSaved } from '../../../src/integrations/yjs/index.ts';
-import { Friends } from '../../groups/support/friends.ts';
-import type { Friend } from '../../groups/support/friends.ts';
+import { Friends, type Friend } from '../../groups/support/friends.ts';
 import type { TestOptions } from '../../support/nodes.ts';
 
 const home = async (node: Friend): Promise<GroupHandle<never>> =>

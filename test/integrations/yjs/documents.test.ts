@@ -6,8 +6,7 @@ import { HearsayProvider, openDoc, whenSaved } from '../../../src/integrations/y
 import { implementationOf } from '../../../src/base/util/public-api-facade.ts';
 import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
 import type { GroupEvent } from '../../../src/index.ts';
-import { Friends } from '../../groups/support/friends.ts';
-import type { Friend } from '../../groups/support/friends.ts';
+import { Friends, type Friend } from '../../groups/support/friends.ts';
 
 interface Home {
   readonly node: Friend;

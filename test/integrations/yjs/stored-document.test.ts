@@ -4,8 +4,7 @@ import * as Y from 'yjs';
 import { implementationOf } from '../../../src/base/util/public-api-facade.ts';
 import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
 import { HearsayProvider, openDoc, whenSaved } from '../../../src/integrations/yjs/index.ts';
-import { Timed } from '../../groups/support/timed.ts';
-import type { Device } from '../../groups/support/timed.ts';
+import { Timed, type Device } from '../../groups/support/timed.ts';
 
 const handleOf = ({ trip }: Device) => implementationOf(trip) as GroupHandle;
 const unsentAt = (device: Device): string[] => [...handleOf(device).shell!.outbox.documents.all.keys()];

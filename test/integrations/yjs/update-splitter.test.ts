@@ -1,8 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import * as Y from 'yjs';
-import { nextPart } from '../../../src/integrations/yjs/update-splitter.ts';
-import type { PartLimits } from '../../../src/integrations/yjs/update-splitter.ts';
+import { nextPart, type PartLimits } from '../../../src/integrations/yjs/update-splitter.ts';
 
 const LIMITS: PartLimits = { maxBytes: 200, maxValueBytes: 2_000 };
 

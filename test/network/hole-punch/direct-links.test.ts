@@ -2,8 +2,17 @@
 import { afterEach, describe, expect, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
 import * as z from 'zod';
-import { createIdentity, defineMarks, rtcTransport, withGossip, wsTransport } from '../../../src/index.ts';
-import type { HearsayNode, Identity, NodeOptions, Transport } from '../../../src/index.ts';
+import {
+  createIdentity,
+  defineMarks,
+  rtcTransport,
+  withGossip,
+  wsTransport,
+  type HearsayNode,
+  type Identity,
+  type NodeOptions,
+  type Transport,
+} from '../../../src/index.ts';
 import { startNode } from '../../../src/node/node.ts';
 import { MemoryNetwork } from '../../../src/transport/memory-transport.ts';
 import { next } from '../../support/nodes.ts';

@@ -1,8 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { refuse } from '../../../src/base/agent.ts';
-import type { Bowl } from '../../../src/base/agent.ts';
-import { signallingAgent } from '../../../src/network/hole-punch/signalling-agent.ts';
-import type { SignallingMessage } from '../../../src/network/hole-punch/signalling-agent.ts';
+import { refuse, type Bowl } from '../../../src/base/agent.ts';
+import { signallingAgent, type SignallingMessage } from '../../../src/network/hole-punch/signalling-agent.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
 
 const PEER = 'a'.repeat(64) as PeerId;

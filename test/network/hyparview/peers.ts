@@ -1,16 +1,15 @@
 /** Peers with numbers for ids, and a core on a test bench. */
 import type { PeerId } from '../../../src/base/ids.ts';
-import { DEFAULT_OVERLAY_CONFIG } from '../../../src/network/hyparview/config.ts';
-import type { OverlayConfig } from '../../../src/network/hyparview/config.ts';
+import { DEFAULT_OVERLAY_CONFIG, type OverlayConfig } from '../../../src/network/hyparview/config.ts';
 import { HyParView } from '../../../src/network/hyparview/hyparview.ts';
-import { PARTING_NONCE } from '../../../src/network/hyparview/messages.ts';
-import type {
-  OverlayContact,
-  OverlayEffect,
-  OverlayEvent,
-  OverlayInput,
-  OverlayMessage,
-  OverlayRole,
+import {
+  PARTING_NONCE,
+  type OverlayContact,
+  type OverlayEffect,
+  type OverlayEvent,
+  type OverlayInput,
+  type OverlayMessage,
+  type OverlayRole,
 } from '../../../src/network/hyparview/messages.ts';
 import { seededRandom } from '../../../src/base/random.ts';
 

@@ -1,7 +1,11 @@
 import { describe, expect, test } from '@jest/globals';
 import type { PeerId } from '../../../src/base/ids.ts';
-import { DiscoveryCore, ROTATE_MS } from '../../../src/network/nearby/discovery-core.ts';
-import type { NearbyEffect, NearbyInput } from '../../../src/network/nearby/discovery-core.ts';
+import {
+  DiscoveryCore,
+  ROTATE_MS,
+  type NearbyEffect,
+  type NearbyInput,
+} from '../../../src/network/nearby/discovery-core.ts';
 
 const BOB = 'b'.repeat(64) as PeerId;
 const HOST = '192.168.1.7';

@@ -1,7 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { PeerId } from '../../../src/base/ids.ts';
-import { readService, serviceOf } from '../../../src/network/nearby/dns-sd-record.ts';
-import type { Announcement, Service } from '../../../src/network/nearby/dns-sd-record.ts';
+import { readService, serviceOf, type Announcement, type Service } from '../../../src/network/nearby/dns-sd-record.ts';
 import { blindedIdOf, topicTag } from '../../../src/network/nearby/blinded-ids.ts';
 
 const ANN = 'a'.repeat(64) as PeerId;

@@ -5,13 +5,20 @@ import { join } from 'node:path';
 import { afterEach, expect, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
 import { filter, firstValueFrom, lastValueFrom, map } from 'rxjs';
-import { createIdentity, createNode, wsTransport } from '../../../src/index.ts';
-import type { Connection, HearsayNode, Identity, NearbyPerson, NodeOptions } from '../../../src/index.ts';
-import { readService } from '../../../src/network/nearby/dns-sd-record.ts';
-import type { Announcement } from '../../../src/network/nearby/dns-sd-record.ts';
+import {
+  createIdentity,
+  createNode,
+  wsTransport,
+  type Connection,
+  type HearsayNode,
+  type Identity,
+  type NearbyPerson,
+  type NodeOptions,
+} from '../../../src/index.ts';
+import { readService, type Announcement } from '../../../src/network/nearby/dns-sd-record.ts';
 import { blindedIdOf } from '../../../src/network/nearby/blinded-ids.ts';
 import { loadMulticast, Mdns } from '../../../src/network/nearby/mdns.ts';
-import { nearbyAddress } from '../../../src/transport/address/relay-and-lan-url-paths.ts';
+import { nearbyAddress } from '../../../src/transport/address/url-paths.ts';
 import { spawnFixture } from '../../support/child.ts';
 
 const open: HearsayNode[] = [];

@@ -1,8 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import type { PeerId } from '../../../src/base/ids.ts';
 import { pairingHashes as hashes } from '../../../src/network/nearby/blinded-ids.ts';
-import { Pairing } from '../../../src/network/nearby/numeric-comparison-pairing.ts';
-import type { PairingEffect, PairingInput } from '../../../src/network/nearby/numeric-comparison-pairing.ts';
+import { Pairing, type PairingEffect, type PairingInput } from '../../../src/network/nearby/pairing.ts';
 
 const [ANN, BOB, EVE] = ['a', 'b', 'e'].map((digit) => digit.repeat(64) as PeerId) as [PeerId, PeerId, PeerId];
 const nonce = (n: number): string => n.toString(16).padStart(32, '0');

@@ -9,13 +9,19 @@ import {
   RUMOR,
   WANT,
 } from '../../../src/runtime/exchange/rumor-frame-format.ts';
-import { defineMarks, withGossip } from '../../../src/index.ts';
-import type { Agent, AgentEvent, GossipApp, HearsayNode, NodeEvent } from '../../../src/index.ts';
+import {
+  defineMarks,
+  withGossip,
+  type Agent,
+  type AgentEvent,
+  type GossipApp,
+  type HearsayNode,
+  type NodeEvent,
+} from '../../../src/index.ts';
 import type { NodeLimits } from '../../../src/base/limits.ts';
 import { encodePayload } from '../../../src/marks/payload-cbor-codec.ts';
 import { decodeOverlay } from '../../../src/network/peers/overlays/overlay-codec.ts';
-import { encodeMessage } from '../../../src/network/peers/wire/messages.ts';
-import type { NodeMessage } from '../../../src/network/peers/wire/messages.ts';
+import { encodeMessage, type NodeMessage } from '../../../src/network/peers/wire/messages.ts';
 import { ManualClock } from '../../support/clock.ts';
 import { HostilePeer } from '../../support/hostile-peer.ts';
 import { TestNetwork, befriend, next } from '../../support/nodes.ts';

@@ -1,12 +1,10 @@
 /** The rules and the costs of carrying links, on a network in memory, with a clock that the test sets. */
 import { afterEach, describe, expect, test } from '@jest/globals';
 import { reservationIdOf, KEEPALIVE_MS } from '../../../src/network/relay/relay-protocol.ts';
-import { RelayServer } from '../../../src/network/relay/relay-server.ts';
-import type { Carry } from '../../../src/network/relay/relay-server.ts';
+import { RelayServer, type Carry } from '../../../src/network/relay/relay-server.ts';
 import { relayListenAddress, withRelayClient } from '../../../src/network/relay/relay-client.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
-import { nodeLimits } from '../../../src/base/limits.ts';
-import type { NodeLimits } from '../../../src/base/limits.ts';
+import { nodeLimits, type NodeLimits } from '../../../src/base/limits.ts';
 import { hostPrefix } from '../../../src/transport/address/address.ts';
 import { MemoryNetwork } from '../../../src/transport/memory-transport.ts';
 import type { Connection, Listening } from '../../../src/transport/transport.ts';

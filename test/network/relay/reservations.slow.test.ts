@@ -8,14 +8,19 @@ import { join } from 'node:path';
 import { afterEach, describe, expect, test } from '@jest/globals';
 import type { Observable } from 'rxjs';
 import * as z from 'zod';
-import { defineMarks, withGossip, wsTransport } from '../../../src/index.ts';
-import type { HearsayNode, NodeOptions, Transport } from '../../../src/index.ts';
+import {
+  defineMarks,
+  withGossip,
+  wsTransport,
+  type HearsayNode,
+  type NodeOptions,
+  type Transport,
+} from '../../../src/index.ts';
 import type { NodeLimits } from '../../../src/base/limits.ts';
 import { startNode } from '../../../src/node/node.ts';
 import { MemoryNetwork } from '../../../src/transport/memory-transport.ts';
 import type { Connection } from '../../../src/transport/transport.ts';
-import { spawnFixture } from '../../support/child.ts';
-import type { Fixture } from '../../support/child.ts';
+import { spawnFixture, type Fixture } from '../../support/child.ts';
 import { next } from '../../support/nodes.ts';
 
 const marks = defineMarks({ line: z.string() });

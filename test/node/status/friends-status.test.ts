@@ -1,6 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { defineMarks, withGossip } from '../../../src/index.ts';
-import type { SharingOptions } from '../../../src/index.ts';
+import { defineMarks, withGossip, type SharingOptions } from '../../../src/index.ts';
 import { crashed } from '../../groups/support/friends.ts';
 import { befriend, next } from '../../support/nodes.ts';
 import { List } from '../../wrapper/object/shared.ts';

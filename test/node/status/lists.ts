@@ -1,10 +1,15 @@
 /** People with a shared list, on a manual clock. */
 import { isDeepStrictEqual } from 'node:util';
-import { withGossip } from '../../../src/index.ts';
-import type { AppStatus, Group, HearsayNode, SharingOptions, StatusSource } from '../../../src/index.ts';
+import {
+  withGossip,
+  type AppStatus,
+  type Group,
+  type HearsayNode,
+  type SharingOptions,
+  type StatusSource,
+} from '../../../src/index.ts';
 import { ManualClock } from '../../support/clock.ts';
-import { next, TestNetwork } from '../../support/nodes.ts';
-import type { Remains, TestOptions } from '../../support/nodes.ts';
+import { next, TestNetwork, type Remains, type TestOptions } from '../../support/nodes.ts';
 import { inTime, List } from '../../wrapper/object/shared.ts';
 
 export class People {

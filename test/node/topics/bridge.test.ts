@@ -1,7 +1,13 @@
 import { describe, expect, test } from '@jest/globals';
 import { firstValueFrom, toArray } from 'rxjs';
-import { bridge } from '../../../src/index.ts';
-import type { Bridge, BridgeEvent, HearsayNode, JoinOptions, Topic } from '../../../src/index.ts';
+import {
+  bridge,
+  type Bridge,
+  type BridgeEvent,
+  type HearsayNode,
+  type JoinOptions,
+  type Topic,
+} from '../../../src/index.ts';
 import { ManualClock } from '../../support/clock.ts';
 import { TestNetwork, befriend, next } from '../../support/nodes.ts';
 

@@ -1,6 +1,6 @@
 /** Tests the agent of `hearsay up` in a small host. */
 import { expect, test } from '@jest/globals';
-import { gossiper } from '../../../src/node/topics/cli-text-message-agent.ts';
+import { gossiper } from '../../../src/node/topics/gossiper.ts';
 import { RUMORS_PATH } from '../../../src/marks/reserved-paths.ts';
 import { BOB } from '../../wrapper/core/names.ts';
 import { TestHost } from '../../wrapper/test-host.ts';

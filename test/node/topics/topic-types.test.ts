@@ -2,8 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import { firstValueFrom, toArray } from 'rxjs';
 import type { HearsayNode, JoinOptions, Published, Topic, TopicEvent } from '../../../src/index.ts';
 import { ManualClock } from '../../support/clock.ts';
-import { TestNetwork, befriend, next } from '../../support/nodes.ts';
-import type { Remains, TestOptions } from '../../support/nodes.ts';
+import { TestNetwork, befriend, next, type Remains, type TestOptions } from '../../support/nodes.ts';
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const text = (given: Uint8Array | undefined): string => new TextDecoder().decode(given);

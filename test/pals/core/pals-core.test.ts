@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import type { PeerId } from '../../../src/base/ids.ts';
-import type { Hello } from '../../../src/pals/core/add-and-drop-messages.ts';
+import type { Hello } from '../../../src/pals/core/friend-messages.ts';
 import type { PalRecord, PalsEffect, PalsInput } from '../../../src/pals/core/types.ts';
 import {
   ANN,

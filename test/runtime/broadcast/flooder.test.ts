@@ -1,8 +1,7 @@
 /** Messages among neighbours, without a network: the test carries the frames. */
 import { describe, expect, test } from '@jest/globals';
-import { Exchange } from '../../../src/runtime/exchange/exchange.ts';
-import type { RelayTerms } from '../../../src/runtime/exchange/exchange.ts';
-import type { Peer } from '../../../src/runtime/exchange/peer-cursor-and-windows.ts';
+import { Exchange, type RelayTerms } from '../../../src/runtime/exchange/exchange.ts';
+import type { Peer } from '../../../src/runtime/exchange/peer.ts';
 import {
   RumorFrameReader,
   RumorFrameWriter,

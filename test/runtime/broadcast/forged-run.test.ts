@@ -2,9 +2,8 @@
 import { expect, test } from '@jest/globals';
 import { concat } from '../../../src/base/util/concat.ts';
 import { contextOf } from '../../../src/groups/keys/group-credentials.ts';
-import { Keyring, linkTo, newSecret, signed } from '../../../src/groups/keys/group-crypto.ts';
-import { createIdentity } from '../../../src/transport/identity.ts';
-import type { Identity } from '../../../src/transport/identity.ts';
+import { Keyring, linkTo, newSecret, signed } from '../../../src/groups/keys/keyring.ts';
+import { createIdentity, type Identity } from '../../../src/transport/identity.ts';
 import { coreOf } from '../../groups/support/world.ts';
 
 const [ann, bob, mal] = [createIdentity(), createIdentity(), createIdentity()];

@@ -1,8 +1,7 @@
 /** Receipts in frames of rumors, and the offers that they cancel. Without a network: the test carries the frames. */
 import { expect, test } from '@jest/globals';
 import { RumorFrameReader, RumorFrameWriter } from '../../../src/runtime/exchange/rumor-frame-format.ts';
-import { readHex } from '../../../src/base/ids.ts';
-import type { PeerId } from '../../../src/base/ids.ts';
+import { readHex, type PeerId } from '../../../src/base/ids.ts';
 import { DELIVERED, deliveredBody, RECEIPT } from '../../../src/runtime/broadcast/receipt-records.ts';
 import { Flooder } from '../../../src/runtime/broadcast/flooder.ts';
 

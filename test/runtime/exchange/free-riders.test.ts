@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { FreeRiderDetector } from '../../../src/runtime/exchange/free-riders.ts';
+import { FreeRiderDetector } from '../../../src/runtime/exchange/free-rider-detector.ts';
 
 const MINUTE_MS = 60_000;
 

@@ -1,7 +1,6 @@
 /** Takes one promise at a time out of the exchange. The simulation must notice each, or it proves little. */
 import { expect, test } from '@jest/globals';
-import { mutantOf } from '../../support/mutant.ts';
-import type { Mutation } from '../../support/mutant.ts';
+import { mutantOf, type Mutation } from '../../support/mutant.ts';
 import { simulate } from './support/simulate.ts';
 
 const SEEDS = 12;
@@ -46,7 +45,7 @@ test.each<Mutation & { readonly without: string; readonly diskMs?: number }>([
   },
   {
     without: 'that a pal which returns catches up',
-    file: 'exchange/peer-cursor-and-windows.ts',
+    file: 'exchange/peer.ts',
     code: 'this.next = this.cursor + 1;',
   },
   {
@@ -57,12 +56,12 @@ test.each<Mutation & { readonly without: string; readonly diskMs?: number }>([
   },
   {
     without: 'that absent pals are owed a longer reach',
-    file: 'exchange/peer-cursor-and-windows.ts',
+    file: 'exchange/peer.ts',
     code: 'this.cursor = Math.min(this.cursor, number - 1);',
   },
   {
     without: 'that a rumor is on disk before it is acknowledged',
-    file: 'exchange/peer-cursor-and-windows.ts',
+    file: 'exchange/peer.ts',
     code: 'Math.min(this.written, ',
     changed: 'Math.min(this.received, ',
   },
@@ -81,7 +80,7 @@ test.each<Mutation & { readonly without: string; readonly diskMs?: number }>([
   },
   {
     without: 'that acknowledgements wait for offered rumors',
-    file: 'exchange/peer-cursor-and-windows.ts',
+    file: 'exchange/peer.ts',
     code: 'this.#openSequences.length > 0 ? this.#openSequences[0]! - 1 : this.received',
     changed: 'this.received',
   },

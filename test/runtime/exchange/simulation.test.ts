@@ -1,7 +1,6 @@
 /** Networks of exchanges under faults: every rumor reaches every node within its hops, and reaches it once. */
 import { expect, test } from '@jest/globals';
-import { simulate } from './support/simulate.ts';
-import type { Scenario } from './support/simulate.ts';
+import { simulate, type Scenario } from './support/simulate.ts';
 
 const SEED = process.env['SEED'] ?? String(Date.now());
 

@@ -2,14 +2,24 @@
 import { describe, expect, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
 import * as z from 'zod';
-import { fact, kick, leave, poke, refuse, save, wait, watch } from '../../../src/base/agent.ts';
-import type { Agent, Effect, Effects } from '../../../src/base/agent.ts';
+import {
+  fact,
+  kick,
+  leave,
+  poke,
+  refuse,
+  save,
+  wait,
+  watch,
+  type Agent,
+  type Effect,
+  type Effects,
+} from '../../../src/base/agent.ts';
 import { HearsayError } from '../../../src/base/errors.ts';
 import { defineMarks } from '../../../src/marks/define-marks.ts';
 import { configure, readConfig } from '../../../src/wrapper/gossip-config-accessors.ts';
 import { withGossip } from '../../../src/wrapper/with-gossip.ts';
-import { OUR, STRANGER, loneHost as start } from '../../support/lone-host.ts';
-import type { Level } from '../../support/lone-host.ts';
+import { OUR, STRANGER, loneHost as start, type Level } from '../../support/lone-host.ts';
 
 const turn = (): Promise<void> => new Promise(setImmediate);
 

@@ -2,11 +2,9 @@
 import { describe, expect, test } from '@jest/globals';
 import { map, range } from 'rxjs';
 import * as z from 'zod';
-import { defineMarks, fact, watch, withGossip, wsTransport } from '../../../src/index.ts';
-import type { Agent } from '../../../src/index.ts';
+import { defineMarks, fact, watch, withGossip, wsTransport, type Agent } from '../../../src/index.ts';
 import { HostilePeer } from '../../support/hostile-peer.ts';
-import { TestNetwork, befriend, next } from '../../support/nodes.ts';
-import type { TestOptions } from '../../support/nodes.ts';
+import { TestNetwork, befriend, next, type TestOptions } from '../../support/nodes.ts';
 
 const PATHS = ['/odd', '/even'];
 const marks = defineMarks({ note: z.string() });

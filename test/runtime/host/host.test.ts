@@ -1,11 +1,23 @@
 import { describe, expect, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
 import { Observable, Subject } from 'rxjs';
-import { fact, forget, kick, leave, poke, refuse, rest, save, wait, watch } from '../../../src/base/agent.ts';
-import type { Agent, Effect, Effects } from '../../../src/base/agent.ts';
+import {
+  fact,
+  forget,
+  kick,
+  leave,
+  poke,
+  refuse,
+  rest,
+  save,
+  wait,
+  watch,
+  type Agent,
+  type Effect,
+  type Effects,
+} from '../../../src/base/agent.ts';
 import { topicOf } from '../../../src/runtime/host/broadcast-registry.ts';
-import { ADMIN, FRIEND, OUR, STRANGER, loneHost as start } from '../../support/lone-host.ts';
-import type { Level } from '../../support/lone-host.ts';
+import { ADMIN, FRIEND, OUR, STRANGER, loneHost as start, type Level } from '../../support/lone-host.ts';
 
 /** Saves the data of each poke under `n`, and returns that effect in the given form. */
 function saver(how: (effect: Effect) => Effects): Agent {

@@ -1,8 +1,7 @@
 /** An effect that cannot do what its agent meant must not pass in silence. */
 import { expect, test } from '@jest/globals';
 import { concat, lastValueFrom, NEVER, of, toArray } from 'rxjs';
-import { fact, refuse } from '../../../src/index.ts';
-import type { Agent } from '../../../src/index.ts';
+import { fact, refuse, type Agent } from '../../../src/index.ts';
 import { next, TestNetwork } from '../../support/nodes.ts';
 
 test('a refusal from the Observable of `onWatch` ends the subscription before anything behind it', async () => {

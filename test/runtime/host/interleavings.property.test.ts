@@ -5,13 +5,11 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import * as z from 'zod';
-import { fact, kick, leave, poke, watch } from '../../../src/base/agent.ts';
-import type { Agent } from '../../../src/base/agent.ts';
+import { fact, kick, leave, poke, watch, type Agent } from '../../../src/base/agent.ts';
 import { RUMOR } from '../../../src/runtime/exchange/rumor-frame-format.ts';
 import { defineMarks } from '../../../src/marks/define-marks.ts';
 import { withGossip } from '../../../src/wrapper/with-gossip.ts';
-import { LinkedHosts } from '../../support/linked-hosts.ts';
-import type { LinkedHost } from '../../support/linked-hosts.ts';
+import { LinkedHosts, type LinkedHost } from '../../support/linked-hosts.ts';
 import { recordsIn } from '../../support/rumor-frames.ts';
 
 const marks = defineMarks({ line: z.string() });

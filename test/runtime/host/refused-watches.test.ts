@@ -1,14 +1,12 @@
 /** A refused watch stands as long as its link: test/rules.md#refusals. */
 import { afterEach, expect, test } from '@jest/globals';
 import * as z from 'zod';
-import { fact, refuse, watch } from '../../../src/base/agent.ts';
-import type { Agent } from '../../../src/base/agent.ts';
+import { fact, refuse, watch, type Agent } from '../../../src/base/agent.ts';
 import { defineMarks } from '../../../src/marks/define-marks.ts';
 import type { GossipConfig } from '../../../src/wrapper/config.ts';
 import { configure } from '../../../src/wrapper/gossip-config-accessors.ts';
 import { withGossip } from '../../../src/wrapper/with-gossip.ts';
-import { LinkedHosts } from '../../support/linked-hosts.ts';
-import type { LinkedHost } from '../../support/linked-hosts.ts';
+import { LinkedHosts, type LinkedHost } from '../../support/linked-hosts.ts';
 
 const marks = defineMarks({ line: z.string() });
 const lines = (config: Partial<GossipConfig>): Agent =>

@@ -9,7 +9,7 @@ import { MemoryLevel } from 'memory-level';
 import { save, wait } from '../../../src/base/agent.ts';
 import { nodeLimits } from '../../../src/base/limits.ts';
 import type { AnyLevel, Database } from '../../../src/store/database/abstract-level-operations.ts';
-import { Reopener } from '../../../src/store/database/write-failure-recovery.ts';
+import { Reopener } from '../../../src/store/database/reopener.ts';
 import { JournalFile } from '../../../src/store/journal/journal-file.ts';
 import { openStore } from '../../../src/store/open-store.ts';
 import type { Store } from '../../../src/store/store.ts';

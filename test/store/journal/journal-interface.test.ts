@@ -5,12 +5,10 @@ import { join } from 'node:path';
 import { afterEach, describe, expect, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
 import type { AnyLevel } from '../../../src/store/database/abstract-level-operations.ts';
-import { segmentPlanOf } from '../../../src/store/journal/journal-interface.ts';
-import type { Journal } from '../../../src/store/journal/journal-interface.ts';
+import { segmentPlanOf, type Journal } from '../../../src/store/journal/journal-interface.ts';
 import { JournalFile } from '../../../src/store/journal/journal-file.ts';
 import { JournalInDatabase } from '../../../src/store/journal/journal-in-database.ts';
-import { gapMarkerOf } from '../../../src/store/journal/record-format.ts';
-import type { JournalRecord, JournalVisitor } from '../../../src/store/journal/record-format.ts';
+import { gapMarkerOf, type JournalRecord, type JournalVisitor } from '../../../src/store/journal/record-format.ts';
 
 const SECRET = 0xdead_beef;
 const directories: string[] = [];

@@ -1,7 +1,6 @@
 import { expect, jest, test } from '@jest/globals';
-import { readDouble } from '../../../src/store/database/abstract-level-operations.ts';
+import { readDouble, type Database, type Operation } from '../../../src/store/database/abstract-level-operations.ts';
 import { ColdValues } from '../../../src/store/cold-values.ts';
-import type { Database, Operation } from '../../../src/store/database/abstract-level-operations.ts';
 import { withoutChecksum } from '../../../src/store/database/checksum.ts';
 import { RUMORS_KEY, WriteBehind } from '../../../src/store/journal/write-behind.ts';
 import { BatchSequenceNumberAllocator } from '../../../src/store/seen-log/batch-sequence-number-allocator.ts';

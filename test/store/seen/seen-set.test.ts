@@ -1,12 +1,10 @@
 import { createHash } from 'node:crypto';
 import { describe, expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
-import { MAX_SEEN_IDS } from '../../../src/base/ids.ts';
+import { MAX_SEEN_IDS, type RumorId } from '../../../src/base/ids.ts';
 import type { Seen } from '../../../src/base/agent.ts';
-import type { RumorId } from '../../../src/base/ids.ts';
 import { randomHashKey } from '../../../src/store/seen/random-hash-key.ts';
-import { IdRing, hashIndex } from '../../../src/store/seen/id-ring-buffer.ts';
-import type { IdHashKey } from '../../../src/store/seen/id-ring-buffer.ts';
+import { IdRing, hashIndex, type IdHashKey } from '../../../src/store/seen/id-ring.ts';
 import { ID_RECORD_BYTES, packSeen, unpackSeen, writeIdRecord } from '../../../src/store/seen/id-record.ts';
 import { SeenSet } from '../../../src/store/seen/seen-set.ts';
 import type { Remembered } from '../../../src/store/store.ts';

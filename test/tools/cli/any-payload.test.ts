@@ -1,9 +1,8 @@
 /** Whatever a member sends goes through a node to the command and the page, without an error and with bounded work. */
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { createNode } from '../../../src/index.ts';
-import type { Group } from '../../../src/index.ts';
-import { jsonOf } from '../../../src/base/util/format-payload-for-display.ts';
+import { createNode, type Group } from '../../../src/index.ts';
+import { jsonOf } from '../../../src/base/util/payload-text.ts';
 import { GroupObserver } from '../../../src/tools/web/group-observer.ts';
 import { ViewModel } from '../../../src/tools/web/view-model.ts';
 import { next } from '../../support/nodes.ts';

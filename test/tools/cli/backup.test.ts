@@ -9,8 +9,7 @@ import { openStore } from '../../../src/store/open-store.ts';
 import { linesOf } from '../../groups/support/friends.ts';
 import { commit, event, idOf } from '../../store/fixtures/events.ts';
 import { spawnModule } from '../../support/child.ts';
-import { run } from './command.ts';
-import type { Ran } from './command.ts';
+import { run, type Ran } from './command.ts';
 import { directory, newDir } from './processes.ts';
 
 const start = (dir: string, name: string) => createNode({ dir, name, listen: false });

@@ -4,8 +4,7 @@ import { MemberCommands } from '../../../src/tools/cli/chat/member-commands.ts';
 import { RoleCommands } from '../../../src/tools/cli/chat/role-commands.ts';
 import { enter } from '../../../src/node/control/cli-chat-backend.ts';
 import { rankedGroup, rolesAt, startAll, stopAll } from '../../groups/roles/ranked.ts';
-import { Timed } from '../../groups/support/timed.ts';
-import type { Device } from '../../groups/support/timed.ts';
+import { Timed, type Device } from '../../groups/support/timed.ts';
 
 /** @returns `type`, which resolves with all that the chat has said since the last line */
 async function chatAt(world: Timed, { node, trip }: Device): Promise<(line?: string) => Promise<string>> {

@@ -5,8 +5,7 @@ import { createNode } from '../../../src/index.ts';
 import { run } from './command.ts';
 import { complains, end, hearsay, newDir } from './processes.ts';
 import { people } from '../../groups/support/friends.ts';
-import { spawnModule } from '../../support/child.ts';
-import type { Running } from '../../support/child.ts';
+import { spawnModule, type Running } from '../../support/child.ts';
 import { buildPages } from '../web/support.ts';
 
 /** Runs the line that lets a friend in. */

@@ -1,14 +1,12 @@
 /** Tests the errors of `hearsay up` and of commands to running nodes. */
 import { once } from 'node:events';
 import { existsSync, statSync } from 'node:fs';
-import { connect, createServer } from 'node:net';
-import type { AddressInfo, Server } from 'node:net';
+import { connect, createServer, type AddressInfo, type Server } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { CERT, KEY } from './certificate.ts';
 import { run } from './command.ts';
-import { complains, directory, end, file, hearsay, meets, newDir, up } from './processes.ts';
-import type { Up } from './processes.ts';
+import { complains, directory, end, file, hearsay, meets, newDir, up, type Up } from './processes.ts';
 
 let sharedNode: Promise<Up> | undefined;
 /** One node for all tests that do not change it. */

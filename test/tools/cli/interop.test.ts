@@ -1,8 +1,7 @@
 /** Tests that `hearsay up --topic` and an app's `node.join` share a topic. */
 import { expect, test } from '@jest/globals';
 import { filter, firstValueFrom } from 'rxjs';
-import { createNode } from '../../../src/index.ts';
-import type { HearsayNode, Topic } from '../../../src/index.ts';
+import { createNode, type HearsayNode, type Topic } from '../../../src/index.ts';
 import { run } from './command.ts';
 import { end, hears, newDir, up } from './processes.ts';
 

@@ -3,14 +3,12 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { Level } from 'level';
-import { createNode } from '../../../src/index.ts';
-import type { Group, HearsayNode } from '../../../src/index.ts';
+import { createNode, type Group, type HearsayNode } from '../../../src/index.ts';
 import { openDoc } from '../../../src/integrations/yjs/index.ts';
 import { linesOf } from '../../groups/support/friends.ts';
 import { next } from '../../support/nodes.ts';
 import { run } from './command.ts';
-import { newDir, up } from './processes.ts';
-import type { Up } from './processes.ts';
+import { newDir, up, type Up } from './processes.ts';
 
 /** Words that are nowhere else. */
 const GROUP = 'zanzibar';

@@ -4,8 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect } from '@jest/globals';
-import { spawnModule } from '../../support/child.ts';
-import type { Running } from '../../support/child.ts';
+import { spawnModule, type Running } from '../../support/child.ts';
 
 /** Removed after the tests of the file. */
 export const directory: string = mkdtempSync(join(tmpdir(), 'hearsay-up-'));

@@ -3,8 +3,7 @@ import { expect, test } from '@jest/globals';
 import { next } from '../../support/nodes.ts';
 import { end } from './processes.ts';
 import { SEED, startRelay } from './relay-process.ts';
-import { hasItems, user } from './relay-users.ts';
-import type { Online } from './relay-users.ts';
+import { hasItems, user, type Online } from './relay-users.ts';
 
 /** The first member invites the others, who are therefore not each other's friends. */
 async function groupAt(url: string, size: number): Promise<Online[]> {

@@ -1,6 +1,5 @@
 /** Starts `hearsay relay` in a process of its own, on loopback. */
-import { spawnModule } from '../../support/child.ts';
-import type { Running } from '../../support/child.ts';
+import { spawnModule, type Running } from '../../support/child.ts';
 
 export const SEED: string = '5e'.repeat(32);
 

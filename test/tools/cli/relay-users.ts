@@ -1,7 +1,6 @@
 /** Users of `hearsay relay` who share a list in a group. Like tabs, they cannot be dialled. */
 import { afterEach } from '@jest/globals';
-import { createNode } from '../../../src/index.ts';
-import type { HearsayNode, NodeOptions } from '../../../src/index.ts';
+import { createNode, type HearsayNode, type NodeOptions } from '../../../src/index.ts';
 import { runList } from '../../node/status/lists.ts';
 import { next } from '../../support/nodes.ts';
 import { newDir } from './processes.ts';

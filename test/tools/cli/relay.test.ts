@@ -1,15 +1,13 @@
 /** `hearsay relay` as its operator sees it. */
 import { once } from 'node:events';
-import { get } from 'node:http';
-import type { IncomingMessage } from 'node:http';
+import { get, type IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { expect, test } from '@jest/globals';
 import { WebSocket } from 'ws';
 import { createNode, identityFromSeed } from '../../../src/index.ts';
 import { run } from './command.ts';
 import { complains, end, newDir } from './processes.ts';
-import { SEED, spawnRelay, startRelay } from './relay-process.ts';
-import type { Relay } from './relay-process.ts';
+import { SEED, spawnRelay, startRelay, type Relay } from './relay-process.ts';
 
 async function ask({ port }: Relay, path: string, headers = {}): Promise<[number | undefined, unknown]> {
   const [response] = (await once(get({ host: '127.0.0.1', port, path, headers }), 'response')) as [IncomingMessage];

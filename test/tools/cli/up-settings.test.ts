@@ -1,7 +1,6 @@
 /** The parameters of `hearsay up` that can change while it runs. */
 import { expect, test } from '@jest/globals';
-import { settingsAgent } from '../../../src/tools/cli/up/live-command-options-agent.ts';
-import type { UpSettings } from '../../../src/tools/cli/up/live-command-options-agent.ts';
+import { settingsAgent, type UpSettings } from '../../../src/tools/cli/up/settings-agent.ts';
 import { TestNetwork } from '../../support/nodes.ts';
 
 const FIRST: UpSettings = { period: 5, update: false, connect: [] };

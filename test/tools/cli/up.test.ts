@@ -3,8 +3,7 @@ import { existsSync } from 'node:fs';
 import { describe, expect, test } from '@jest/globals';
 import { CERT, KEY } from './certificate.ts';
 import { run } from './command.ts';
-import { complains, end, file, hears, hearsay, meets, newDir, up } from './processes.ts';
-import type { UpEvent } from './processes.ts';
+import { complains, end, file, hears, hearsay, meets, newDir, up, type UpEvent } from './processes.ts';
 
 describe.each([
   ['without TLS', 'ws://', []],

@@ -4,7 +4,7 @@ import { DEFAULT_OVERLAY_CONFIG } from '../../../src/network/hyparview/config.ts
 import { seededRandom } from '../../../src/base/random.ts';
 import { flood, graphOf } from '../../../src/tools/sim/graph-stats.ts';
 import { GossipNetwork } from '../../../src/tools/sim/gossip/gossip-network.ts';
-import { addHonest } from '../../../src/tools/sim/honest-hyparview-node.ts';
+import { addHonest } from '../../../src/tools/sim/honest-node.ts';
 import { SimulatedNetwork } from '../../../src/tools/sim/simulated-network.ts';
 import { gossipConfig } from '../../../src/wrapper/config.ts';
 

@@ -7,9 +7,8 @@ import type { SimulatedNode } from '../../../src/tools/sim/overlay-node-types.ts
 import { componentSizes } from '../../../src/tools/sim/graph-stats.ts';
 import { simulate } from '../../../src/tools/sim/index.ts';
 import { OverlayLatencyModel } from '../../../src/tools/sim/overlay-latency-model.ts';
-import { addHonest } from '../../../src/tools/sim/honest-hyparview-node.ts';
-import { SimulatedNetwork } from '../../../src/tools/sim/simulated-network.ts';
-import type { SimulatedNetworkOptions } from '../../../src/tools/sim/simulated-network.ts';
+import { addHonest } from '../../../src/tools/sim/honest-node.ts';
+import { SimulatedNetwork, type SimulatedNetworkOptions } from '../../../src/tools/sim/simulated-network.ts';
 
 function network(given: Partial<SimulatedNetworkOptions> = {}): SimulatedNetwork {
   return new SimulatedNetwork({

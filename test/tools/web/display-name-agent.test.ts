@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { peerId } from '../../../src/index.ts';
-import { DisplayNames, oneLine } from '../../../src/tools/web/display-name-agent.ts';
+import { DisplayNames, oneLine } from '../../../src/tools/web/display-names.ts';
 import { TestNetwork } from '../../support/nodes.ts';
 
 test.each([

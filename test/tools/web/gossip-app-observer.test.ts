@@ -2,8 +2,7 @@
 import { expect, test } from '@jest/globals';
 import { NEVER, Subject } from 'rxjs';
 import type { PeerId, Rumor, RumorId, Trace } from '../../../src/index.ts';
-import { GossipAppObserver } from '../../../src/tools/web/gossip-app-observer.ts';
-import type { ShownApp } from '../../../src/tools/web/gossip-app-observer.ts';
+import { GossipAppObserver, type ShownApp } from '../../../src/tools/web/gossip-app-observer.ts';
 import type { PageUpdate } from '../../../src/tools/web/page-protocol.ts';
 import { ViewModel } from '../../../src/tools/web/view-model.ts';
 

@@ -1,7 +1,6 @@
 /** Where the page puts people. */
 import { expect, test } from '@jest/globals';
-import { layOut } from '../../../src/tools/web/page/graph/layout.ts';
-import type { Spot } from '../../../src/tools/web/page/graph/layout.ts';
+import { layOut, type Spot } from '../../../src/tools/web/page/graph/layout.ts';
 
 const friends = (count: number): readonly string[] => Array.from({ length: count }, (_, i) => `friend-${i}`);
 const distance = (a: Spot, b: Spot): number => Math.hypot(a.x - b.x, a.y - b.y);

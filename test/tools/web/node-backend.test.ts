@@ -1,6 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { defineMarks, peerId, withGossip } from '../../../src/index.ts';
-import type { HearsayNode } from '../../../src/index.ts';
+import { defineMarks, peerId, withGossip, type HearsayNode } from '../../../src/index.ts';
 import type { Invitation, ProfileView } from '../../../src/tools/web/page-protocol.ts';
 import { NodeBackend } from '../../../src/tools/web/node-backend.ts';
 import { Friends, people } from '../../groups/support/friends.ts';

@@ -5,11 +5,9 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
 import { parseInvite } from '../../../src/pals/invite-link.ts';
-import { findChromium, openBrowser } from '../../browser/chromium.ts';
-import type { Browser, Tab } from '../../browser/chromium.ts';
+import { findChromium, openBrowser, type Browser, type Tab } from '../../browser/chromium.ts';
 import { run } from '../cli/command.ts';
-import { builtFile, spawnFixture, spawnModule } from '../../support/child.ts';
-import type { Running } from '../../support/child.ts';
+import { builtFile, spawnFixture, spawnModule, type Running } from '../../support/child.ts';
 import {
   buildPages,
   clicks,
@@ -23,8 +21,8 @@ import {
   sees,
   types,
   upWithPage,
+  type Shown,
 } from './support.ts';
-import type { Shown } from './support.ts';
 
 // In the pages.
 interface Element {

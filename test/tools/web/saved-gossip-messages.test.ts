@@ -1,9 +1,8 @@
 /** What a page still knows after a restart. */
 import { expect, test } from '@jest/globals';
 import { firstValueFrom, Subject } from 'rxjs';
-import { SavedGossipMessages } from '../../../src/tools/web/saved-gossip-messages.ts';
-import type { ArchivedMessage } from '../../../src/tools/web/saved-gossip-messages.ts';
-import { DisplayNames } from '../../../src/tools/web/display-name-agent.ts';
+import { SavedGossipMessages, type ArchivedMessage } from '../../../src/tools/web/saved-gossip-messages.ts';
+import { DisplayNames } from '../../../src/tools/web/display-names.ts';
 import { befriend, newRemains, TestNetwork } from '../../support/nodes.ts';
 
 const message = (number: number): ArchivedMessage => ({

@@ -5,8 +5,7 @@ import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect } from '@jest/globals';
-import { builtFile, spawnModule } from '../../support/child.ts';
-import type { Running } from '../../support/child.ts';
+import { builtFile, spawnModule, type Running } from '../../support/child.ts';
 import type { Tab } from '../../browser/chromium.ts';
 
 /** In the pages. */

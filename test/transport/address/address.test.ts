@@ -12,8 +12,8 @@ import {
   parseAddress,
   privateNetworkOf,
   readAddress,
+  type Address,
 } from '../../../src/transport/address/address.ts';
-import type { Address } from '../../../src/transport/address/address.ts';
 import { character } from '../../support/character.ts';
 
 const PEER = 'ab'.repeat(32) as PeerId;

@@ -3,17 +3,23 @@ import * as fc from 'fast-check';
 import { primitives } from '../../../src/base/crypto/index.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
 import { issueCertificate } from '../../../src/transport/channel/static-key-certificate.ts';
-import { FrameCipher, REKEY_AFTER, SecureChannel } from '../../../src/transport/channel/channel.ts';
-import type { ChannelOptions } from '../../../src/transport/channel/channel.ts';
-import { handshakeError } from '../../../src/transport/channel/failure-reasons.ts';
-import type { ChannelFault } from '../../../src/transport/channel/failure-reasons.ts';
+import {
+  FrameCipher,
+  REKEY_AFTER,
+  SecureChannel,
+  type ChannelOptions,
+} from '../../../src/transport/channel/channel.ts';
+import { handshakeError, type ChannelFault } from '../../../src/transport/channel/failure-reasons.ts';
 import { MAX_CHANNEL_MESSAGE_BYTES } from '../../../src/transport/channel/frames.ts';
-import { AnsweringSide, DiallingSide } from '../../../src/transport/channel/handshake.ts';
-import type { HandshakeStep, Party } from '../../../src/transport/channel/handshake.ts';
+import {
+  AnsweringSide,
+  DiallingSide,
+  type HandshakeStep,
+  type Party,
+} from '../../../src/transport/channel/handshake.ts';
 import { encodeHello, readHello, readRefusal } from '../../../src/transport/channel/version-negotiation.ts';
 import { CipherState } from '../../../src/transport/channel/noise.ts';
-import { createIdentity } from '../../../src/transport/identity.ts';
-import type { Identity } from '../../../src/transport/identity.ts';
+import { createIdentity, type Identity } from '../../../src/transport/identity.ts';
 import { MemoryNetwork } from '../../../src/transport/memory-transport.ts';
 import type { Connection } from '../../../src/transport/transport.ts';
 

@@ -7,8 +7,10 @@ import {
   MAX_CHANNEL_MESSAGE_BYTES,
   MAX_FRAME_BYTES,
   MAX_REASON_LENGTH,
+  type Control,
+  type FrameRead,
+  type Inbound,
 } from '../../../src/transport/channel/frames.ts';
-import type { Control, FrameRead, Inbound } from '../../../src/transport/channel/frames.ts';
 
 type Sent = Uint8Array | Control;
 

@@ -1,8 +1,15 @@
 import { describe, expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
 import { primitives } from '../../../src/base/crypto/index.ts';
-import { CipherState, Handshake, MAX_NOISE_MESSAGE_BYTES, XX, XXpsk3 } from '../../../src/transport/channel/noise.ts';
-import type { NoisePattern, Token } from '../../../src/transport/channel/noise.ts';
+import {
+  CipherState,
+  Handshake,
+  MAX_NOISE_MESSAGE_BYTES,
+  XX,
+  XXpsk3,
+  type NoisePattern,
+  type Token,
+} from '../../../src/transport/channel/noise.ts';
 import { fromHex, testVectors, toHex } from '../../support/vectors.ts';
 
 /**

@@ -8,8 +8,7 @@ import {
   issueCertificate,
   verifyCertificate,
 } from '../../../src/transport/channel/static-key-certificate.ts';
-import { createIdentity, identityFromSeed } from '../../../src/transport/identity.ts';
-import type { Identity } from '../../../src/transport/identity.ts';
+import { createIdentity, identityFromSeed, type Identity } from '../../../src/transport/identity.ts';
 import { toHex } from '../../support/vectors.ts';
 
 const NOW_MS = Date.UTC(2026, 10, 21);

@@ -3,8 +3,7 @@ import { describe, test } from '@jest/globals';
 import * as fc from 'fast-check';
 import type { PeerId } from '../../../src/base/ids.ts';
 import { DEFAULT_NODE_LIMITS } from '../../../src/base/limits.ts';
-import { seededRandom } from '../../../src/base/random.ts';
-import type { Random } from '../../../src/base/random.ts';
+import { seededRandom, type Random } from '../../../src/base/random.ts';
 import type {
   ConnectionId,
   LinkEffect,

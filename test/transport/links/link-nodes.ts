@@ -2,10 +2,8 @@
 import { jest } from '@jest/globals';
 import type { HearsayError } from '../../../src/base/errors.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
-import { nodeLimits } from '../../../src/base/limits.ts';
-import type { NodeLimits } from '../../../src/base/limits.ts';
-import { createIdentity } from '../../../src/transport/identity.ts';
-import type { Identity } from '../../../src/transport/identity.ts';
+import { nodeLimits, type NodeLimits } from '../../../src/base/limits.ts';
+import { createIdentity, type Identity } from '../../../src/transport/identity.ts';
 import { Links } from '../../../src/transport/links/links.ts';
 import type { LinksOptions } from '../../../src/transport/links/options.ts';
 import { MemoryNetwork } from '../../../src/transport/memory-transport.ts';

@@ -2,8 +2,7 @@
 import { afterEach, expect, test } from '@jest/globals';
 import type { PeerId } from '../../../src/base/ids.ts';
 import { MemoryNetwork } from '../../../src/transport/memory-transport.ts';
-import { closeLinks, Node } from './link-nodes.ts';
-import type { Plan } from './link-nodes.ts';
+import { closeLinks, Node, type Plan } from './link-nodes.ts';
 
 afterEach(closeLinks);
 

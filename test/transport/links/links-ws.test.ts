@@ -1,8 +1,7 @@
 /** Links over real sockets. */
 import { afterEach, describe, expect, test } from '@jest/globals';
 import { wsTransport } from '../../../src/transport/ws/ws.ts';
-import { bytes, closeLinks, errorOf, Node, until } from './link-nodes.ts';
-import type { Plan } from './link-nodes.ts';
+import { bytes, closeLinks, errorOf, Node, until, type Plan } from './link-nodes.ts';
 
 afterEach(closeLinks);
 

@@ -5,8 +5,19 @@ import { afterEach, describe, expect, test } from '@jest/globals';
 import { Handshake } from '../../../src/transport/channel/noise.ts';
 import { MemoryNetwork } from '../../../src/transport/memory-transport.ts';
 import type { Transport } from '../../../src/transport/transport.ts';
-import { bytes, closeLinks, DAY_MS, errorOf, Node, NOW_MS, pair, settle, stranger, Time } from './link-nodes.ts';
-import type { Plan } from './link-nodes.ts';
+import {
+  bytes,
+  closeLinks,
+  DAY_MS,
+  errorOf,
+  Node,
+  NOW_MS,
+  pair,
+  settle,
+  stranger,
+  Time,
+  type Plan,
+} from './link-nodes.ts';
 
 afterEach(closeLinks);
 

@@ -1,8 +1,13 @@
 import { randomBytes } from 'node:crypto';
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { AddressValidator, makeRoom, MAX_CHALLENGES } from '../../../src/transport/rtc/source-address-validation.ts';
-import type { Caller, UdpSender } from '../../../src/transport/rtc/source-address-validation.ts';
+import {
+  AddressValidator,
+  makeRoom,
+  MAX_CHALLENGES,
+  type Caller,
+  type UdpSender,
+} from '../../../src/transport/rtc/address-validator.ts';
 import { writeRequest } from '../../../src/transport/rtc/stun.ts';
 
 const OURS = 'ab'.repeat(32);

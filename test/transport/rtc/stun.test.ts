@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { expect, test } from '@jest/globals';
 import { firstStunServer } from '../../../src/transport/rtc/pick-stun-server.ts';
 import { answerStun } from '../../../src/transport/rtc/rtc.ts';
-import { reply } from '../../../src/transport/rtc/loopback-udp-proxy.ts';
+import { reply } from '../../../src/transport/rtc/endpoint-udp-proxy.ts';
 import { readRequest, StunResponder } from '../../../src/transport/rtc/stun.ts';
 
 // RFC 5769, 2.1 to 2.3.

@@ -2,8 +2,7 @@
 import { once } from 'node:events';
 import { afterEach, expect, test } from '@jest/globals';
 import { WebSocket, WebSocketServer } from 'ws';
-import { MAX_MESSAGE_BYTES } from '../../../src/transport/transport.ts';
-import type { Transport } from '../../../src/transport/transport.ts';
+import { MAX_MESSAGE_BYTES, type Transport } from '../../../src/transport/transport.ts';
 
 // Compiled with the DOM, so TypeScript must not follow this import.
 const file: string = '../../../src/transport/ws/browser-ws.ts';

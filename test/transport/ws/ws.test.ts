@@ -1,13 +1,11 @@
 import { once } from 'node:events';
-import { connect } from 'node:net';
-import type { Socket } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import { crc32 } from 'node:zlib';
 import { afterEach, describe, expect, test } from '@jest/globals';
 import { friendPageOf } from '../../../src/tools/web/server/friend-page.ts';
 import { WebSocket, WebSocketServer } from 'ws';
 import { parseAddress } from '../../../src/transport/address/address.ts';
-import { MAX_MESSAGE_BYTES } from '../../../src/transport/transport.ts';
-import type { Connection, Listening } from '../../../src/transport/transport.ts';
+import { MAX_MESSAGE_BYTES, type Connection, type Listening } from '../../../src/transport/transport.ts';
 import type { WebResponse, WsRefusal, WsTransportOptions } from '../../../src/transport/ws/options.ts';
 import { openServer, wsTransport } from '../../../src/transport/ws/ws.ts';
 

@@ -1,7 +1,6 @@
 /** Claim: an app's `publish`, `configure`, and declared `poke` and `peek` are typed, also under `withGossip`. */
 import * as z from 'zod';
-import { defineAgent, defineMarks, save, withGossip } from '../../../src/index.ts';
-import type { HearsayNode } from '../../../src/index.ts';
+import { defineAgent, defineMarks, save, withGossip, type HearsayNode } from '../../../src/index.ts';
 
 declare const node: HearsayNode;
 const marks = defineMarks({ tip: z.object({ film: z.string() }) });

@@ -1,17 +1,16 @@
 /** Claim: everything in this file compiles. */
 import type { Agent, Effect, Sign } from '../../../src/base/agent.ts';
-import { defineMarks } from '../../../src/marks/define-marks.ts';
-import type {
-  Heard,
-  MarkCodec,
-  MarkInput,
-  MarkOf,
-  MarkOutput,
-  Marks,
-  MarkSchemas,
+import {
+  defineMarks,
+  type Heard,
+  type MarkCodec,
+  type MarkInput,
+  type MarkOf,
+  type MarkOutput,
+  type Marks,
+  type MarkSchemas,
 } from '../../../src/marks/define-marks.ts';
-import { marks } from './marks.fixture.ts';
-import type { schemas } from './marks.fixture.ts';
+import { marks, type schemas } from './marks.fixture.ts';
 
 type S = typeof schemas;
 type Same<A, B> = (<T>() => T extends A ? 1 : 2) extends <T>() => T extends B ? 1 : 2 ? true : false;

@@ -1,7 +1,12 @@
 /** Claim: a literal with a key that the schema does not have does not compile. */
 import type { Effect } from '../../../src/base/agent.ts';
-import { defineMarks } from '../../../src/marks/define-marks.ts';
-import type { MarkInput, MarkOf, Marks, MarkSchemas } from '../../../src/marks/define-marks.ts';
+import {
+  defineMarks,
+  type MarkInput,
+  type MarkOf,
+  type Marks,
+  type MarkSchemas,
+} from '../../../src/marks/define-marks.ts';
 import { marks } from './marks.fixture.ts';
 
 marks.invent('rumor', { when: 1, what: 'x', who: 'me' }); // expect: TS2353

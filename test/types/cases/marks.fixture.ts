@@ -1,7 +1,6 @@
 /** The marks that the claims in this folder use. */
 import * as z from 'zod';
-import { defineMarks } from '../../../src/marks/define-marks.ts';
-import type { Marks } from '../../../src/marks/define-marks.ts';
+import { defineMarks, type Marks } from '../../../src/marks/define-marks.ts';
 
 const loose = z.looseObject({ id: z.number() });
 const strict = z.strictObject({ when: z.number(), what: z.string() });

@@ -1,7 +1,6 @@
 /** Claim: `methods` and `app.call` follow the object's own types. */
 import * as z from 'zod';
-import { withGossip } from '../../../src/index.ts';
-import type { HearsayNode, PeerId } from '../../../src/index.ts';
+import { withGossip, type HearsayNode, type PeerId } from '../../../src/index.ts';
 
 declare const node: HearsayNode;
 declare const tips: {

@@ -5,9 +5,8 @@ import { describe, test } from '@jest/globals';
 import * as fc from 'fast-check';
 import type { Seen } from '../../../src/base/agent.ts';
 import type { PeerId, RumorId } from '../../../src/base/ids.ts';
-import { gossipConfig } from '../../../src/wrapper/config.ts';
-import type { GossipConfig, Whos } from '../../../src/wrapper/config.ts';
-import { GossipCore } from '../../../src/wrapper/core/core.ts';
+import { gossipConfig, type GossipConfig, type Whos } from '../../../src/wrapper/config.ts';
+import { GossipCore } from '../../../src/wrapper/core/gossip-core.ts';
 import type { GossipEffect, Input, Verdict } from '../../../src/wrapper/core/inputs-and-effects.ts';
 import { ANN, BOB, BOUNDS, CAT, DAN, NOW, rumorOf } from './names.ts';
 

@@ -2,10 +2,8 @@
 import { describe, expect, test } from '@jest/globals';
 import type { Seen } from '../../../src/base/agent.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
-import { gossipConfig } from '../../../src/wrapper/config.ts';
-import type { GossipConfig } from '../../../src/wrapper/config.ts';
-import { GossipCore } from '../../../src/wrapper/core/core.ts';
-import type { CoreSetup } from '../../../src/wrapper/core/core.ts';
+import { gossipConfig, type GossipConfig } from '../../../src/wrapper/config.ts';
+import { GossipCore, type CoreSetup } from '../../../src/wrapper/core/gossip-core.ts';
 import type { GossipEffect, Input, Verdict } from '../../../src/wrapper/core/inputs-and-effects.ts';
 import { ANN, BOB, BOUNDS, CAT, DAN, NOW, rumorOf } from './names.ts';
 

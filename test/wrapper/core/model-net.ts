@@ -4,9 +4,8 @@
  * records everything that leaves a node.
  */
 import type { Seen } from '../../../src/base/agent.ts';
-import { Exchange } from '../../../src/runtime/exchange/exchange.ts';
-import type { ExchangeIo, RelayTerms } from '../../../src/runtime/exchange/exchange.ts';
-import type { Peer } from '../../../src/runtime/exchange/peer-cursor-and-windows.ts';
+import { Exchange, type ExchangeIo, type RelayTerms } from '../../../src/runtime/exchange/exchange.ts';
+import type { Peer } from '../../../src/runtime/exchange/peer.ts';
 import {
   RumorFrameReader,
   RumorFrameWriter,
@@ -17,10 +16,9 @@ import {
 } from '../../../src/runtime/exchange/rumor-frame-format.ts';
 import type { PeerId, RumorId } from '../../../src/base/ids.ts';
 import type { Random } from '../../../src/base/random.ts';
-import { DiscreteEventQueue } from '../../../src/tools/sim/event-queue.ts';
-import { gossipConfig } from '../../../src/wrapper/config.ts';
-import type { GossipConfig } from '../../../src/wrapper/config.ts';
-import { GossipCore } from '../../../src/wrapper/core/core.ts';
+import { DiscreteEventQueue } from '../../../src/tools/sim/discrete-event-queue.ts';
+import { gossipConfig, type GossipConfig } from '../../../src/wrapper/config.ts';
+import { GossipCore } from '../../../src/wrapper/core/gossip-core.ts';
 import type { GossipEffect, Input, Timer } from '../../../src/wrapper/core/inputs-and-effects.ts';
 import type { RestoredRumor } from '../../../src/wrapper/core/proxy-passing.ts';
 import { BOUNDS, NOW, peerOf, rumorOf } from './names.ts';

@@ -2,7 +2,7 @@
 import type { PeerId, RumorId } from '../../../src/base/ids.ts';
 import { DEFAULT_NODE_LIMITS } from '../../../src/base/limits.ts';
 import { seededRandom } from '../../../src/base/random.ts';
-import type { CoreSetup } from '../../../src/wrapper/core/core.ts';
+import type { CoreSetup } from '../../../src/wrapper/core/gossip-core.ts';
 
 const hex = (n: number): string => n.toString(16).padStart(64, '0');
 

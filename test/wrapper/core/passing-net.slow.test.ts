@@ -3,12 +3,10 @@
  */
 import { describe, expect, test } from '@jest/globals';
 import type { RumorId } from '../../../src/base/ids.ts';
-import { seededRandom } from '../../../src/base/random.ts';
-import type { Random } from '../../../src/base/random.ts';
+import { seededRandom, type Random } from '../../../src/base/random.ts';
 import { DIFFUSERS_ONE_IN } from '../../../src/wrapper/core/proxy-selector.ts';
 import { distance } from '../distance.ts';
-import { ModelNet } from './model-net.ts';
-import type { NetOptions, Wire } from './model-net.ts';
+import { ModelNet, type NetOptions, type Wire } from './model-net.ts';
 import { rumorOf } from './names.ts';
 
 /** Rumors for all networks together. For more: `RUNS=100000 npm test -- test/wrapper/core/passing-net`. */

@@ -5,12 +5,9 @@
 import { describe, expect, test } from '@jest/globals';
 import type { Seen } from '../../../src/base/agent.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
-import { seededRandom } from '../../../src/base/random.ts';
-import type { Random } from '../../../src/base/random.ts';
-import { gossipConfig } from '../../../src/wrapper/config.ts';
-import type { GossipConfig } from '../../../src/wrapper/config.ts';
-import { GossipCore } from '../../../src/wrapper/core/core.ts';
-import type { CoreSetup } from '../../../src/wrapper/core/core.ts';
+import { seededRandom, type Random } from '../../../src/base/random.ts';
+import { gossipConfig, type GossipConfig } from '../../../src/wrapper/config.ts';
+import { GossipCore, type CoreSetup } from '../../../src/wrapper/core/gossip-core.ts';
 import {
   EMBARGO_MAX_MS,
   EMBARGO_MEAN_MS,

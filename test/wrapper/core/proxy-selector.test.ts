@@ -3,7 +3,7 @@ import { describe, expect, test } from '@jest/globals';
 import type { PeerId } from '../../../src/base/ids.ts';
 import { seededRandom } from '../../../src/base/random.ts';
 import { gossipConfig } from '../../../src/wrapper/config.ts';
-import { GossipContext } from '../../../src/wrapper/core/shared-core-state.ts';
+import { GossipContext } from '../../../src/wrapper/core/gossip-context.ts';
 import type { HeldRumor } from '../../../src/wrapper/core/held-rumors.ts';
 import { MAX_FAILURES, MAX_REMEMBERED, ProxySelector } from '../../../src/wrapper/core/proxy-selector.ts';
 import { ANN, BOB, NOW, peerOf, rumorOf } from './names.ts';

@@ -1,8 +1,7 @@
 /** The same app in both forms: a list to which people add words. */
 import * as z from 'zod';
 import { createStore } from 'zustand/vanilla';
-import { withGossip } from '../../../src/index.ts';
-import type { GossipStore, SharingOptions } from '../../../src/index.ts';
+import { withGossip, type GossipStore, type SharingOptions } from '../../../src/index.ts';
 import { zustandState } from '../../../src/integrations/stores/index.ts';
 import { List } from '../object/shared.ts';
 

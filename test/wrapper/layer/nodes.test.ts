@@ -3,8 +3,7 @@ import { describe, expect, test } from '@jest/globals';
 import { simulateApp } from '../../../src/tools/sim/index.ts';
 import { Timed } from '../../groups/support/timed.ts';
 import { pairIn, PLACES } from '../object/pair.ts';
-import { FORMS, wordsIn } from './forms.ts';
-import type { Words } from './forms.ts';
+import { FORMS, wordsIn, type Words } from './forms.ts';
 
 describe.each(FORMS)('with %s', (form) => {
   describe.each(PLACES)('%s', (place) => {

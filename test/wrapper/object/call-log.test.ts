@@ -3,8 +3,7 @@ import type { Bowl, Effect } from '../../../src/base/agent.ts';
 import { seededRandom } from '../../../src/base/random.ts';
 import { dataIn, encodePayload } from '../../../src/marks/payload-cbor-codec.ts';
 import { rumorId } from '../../../src/marks/rumor-format.ts';
-import { byOrder } from '../../../src/wrapper/object/call-codec.ts';
-import type { Call } from '../../../src/wrapper/object/call-codec.ts';
+import { byOrder, type Call } from '../../../src/wrapper/object/call-codec.ts';
 import { CallLog } from '../../../src/wrapper/object/call-log.ts';
 
 function open(saved = new Map<string, unknown>(), keepsDecoded = false) {

@@ -1,8 +1,7 @@
 import { afterEach, describe, expect, jest, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
 import * as z from 'zod';
-import { HearsayError, withGossip } from '../../../src/index.ts';
-import type { ObjectRules } from '../../../src/index.ts';
+import { HearsayError, withGossip, type ObjectRules } from '../../../src/index.ts';
 import { AppLogView } from '../../../src/node/in-group/app-log-view.ts';
 import { pairIn, PLACES } from './pair.ts';
 import { eventsOf, List } from './shared.ts';

@@ -1,6 +1,13 @@
 /** Friends with a wrapped list each, on a virtual clock. */
-import { withGossip } from '../../../src/index.ts';
-import type { AgentEvent, NodeOptions, ObjectApp, PeerId, Schema, SharingOptions } from '../../../src/index.ts';
+import {
+  withGossip,
+  type AgentEvent,
+  type NodeOptions,
+  type ObjectApp,
+  type PeerId,
+  type Schema,
+  type SharingOptions,
+} from '../../../src/index.ts';
 import { startNode } from '../../../src/node/node.ts';
 import { versionOf } from '../../support/version.ts';
 import type { Device, Timed } from '../../groups/support/timed.ts';

@@ -1,6 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { HearsayError, save } from '../../../src/index.ts';
-import type { GossipObject } from '../../../src/index.ts';
+import { HearsayError, save, type GossipObject } from '../../../src/index.ts';
 import type { CallContext, Layer } from '../../../src/wrapper/object/layer.ts';
 import { objectAgent } from '../../../src/wrapper/object/object-agent.ts';
 import { targetOf } from '../../../src/wrapper/object/options.ts';

@@ -1,14 +1,12 @@
 /** Six kinds of objects that know nothing of hearsay, each wrapped as a user would, without a cast. */
 import { EventEmitter } from 'node:events';
 import { describe, expect, test } from '@jest/globals';
-import { configureStore, createSlice } from '@reduxjs/toolkit';
-import type { PayloadAction } from '@reduxjs/toolkit';
+import { configureStore, createSlice, type PayloadAction } from '@reduxjs/toolkit';
 import { BehaviorSubject } from 'rxjs';
 import { assign, createActor, setup } from 'xstate';
 import * as z from 'zod';
 import { createStore } from 'zustand/vanilla';
-import { withGossip } from '../../../src/index.ts';
-import type { App, HearsayNode } from '../../../src/index.ts';
+import { withGossip, type App, type HearsayNode } from '../../../src/index.ts';
 import { TestNetwork } from '../../support/nodes.ts';
 import { befriendAll, List, until } from './shared.ts';
 

@@ -1,11 +1,17 @@
 import { describe, expect, test } from '@jest/globals';
 import * as z from 'zod';
-import { defineMarks, withGossip } from '../../../src/index.ts';
-import type { HearsayNode, ObjectApp, ObjectRules, PeerId, SharingOptions } from '../../../src/index.ts';
+import {
+  defineMarks,
+  withGossip,
+  type HearsayNode,
+  type ObjectApp,
+  type ObjectRules,
+  type PeerId,
+  type SharingOptions,
+} from '../../../src/index.ts';
 import { SNAPSHOT_EVERY } from '../../../src/wrapper/object/checkpoint-ladder.ts';
 import { ManualClock } from '../../support/clock.ts';
-import { befriend, next, TestNetwork } from '../../support/nodes.ts';
-import type { Remains, TestOptions } from '../../support/nodes.ts';
+import { befriend, next, TestNetwork, type Remains, type TestOptions } from '../../support/nodes.ts';
 import { befriendAll, eventsOf, inTime, List, until } from './shared.ts';
 
 const methods = { add: z.string(), addOnce: z.string(), reverse: z.undefined() };

@@ -1,7 +1,6 @@
 /** Two people in simulated time, for the tests that hold both among friends and in a group. */
 import type { Agent, AppOf } from '../../../src/index.ts';
-import { Timed } from '../../groups/support/timed.ts';
-import type { Device } from '../../groups/support/timed.ts';
+import { Timed, type Device } from '../../groups/support/timed.ts';
 
 export const PLACES = ['among friends', 'in a group'] as const;
 

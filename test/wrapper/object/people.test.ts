@@ -1,8 +1,7 @@
 /** Objects among friends who fill their logs, change devices and block each other. */
 import { expect, test } from '@jest/globals';
 import { withGossip } from '../../../src/index.ts';
-import { Timed } from '../../groups/support/timed.ts';
-import type { Device } from '../../groups/support/timed.ts';
+import { Timed, type Device } from '../../groups/support/timed.ts';
 import { eventsOf, List } from './shared.ts';
 
 async function listAt(world: Timed, { node }: Device, hops = 1) {

@@ -3,10 +3,8 @@
  * of an agent, and who may.
  */
 import { expect, test } from '@jest/globals';
-import { seededRandom } from '../../../src/base/random.ts';
-import type { Random } from '../../../src/base/random.ts';
-import { defineMarks, save, withGossip } from '../../../src/index.ts';
-import type { Agent, GossipApp, SharingOptions } from '../../../src/index.ts';
+import { seededRandom, type Random } from '../../../src/base/random.ts';
+import { defineMarks, save, withGossip, type Agent, type GossipApp, type SharingOptions } from '../../../src/index.ts';
 import { Timed } from '../../groups/support/timed.ts';
 import { Friend, numbered } from './friend.ts';
 

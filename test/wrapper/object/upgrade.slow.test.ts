@@ -1,7 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { withGossip } from '../../../src/index.ts';
-import { Timed } from '../../groups/support/timed.ts';
-import type { Device } from '../../groups/support/timed.ts';
+import { Timed, type Device } from '../../groups/support/timed.ts';
 import { THIRD, versionOf } from '../../support/version.ts';
 import { PLACES } from './pair.ts';
 import { List } from './shared.ts';

@@ -7,11 +7,9 @@ import { copyOf, encode, Invalid, textOf } from '../../../src/wrapper/layer/valu
 import { applyChange, defaultsFor } from '../../../src/wrapper/state/changes.ts';
 import { StateSchemas } from '../../../src/wrapper/state/state-schemas.ts';
 import { decodeTree, encodeTree } from '../../../src/wrapper/state/tree-codec.ts';
-import { isGone, valueOf } from '../../../src/wrapper/state/tree-node.ts';
-import type { TreeNode } from '../../../src/wrapper/state/tree-node.ts';
+import { isGone, valueOf, type TreeNode } from '../../../src/wrapper/state/tree-node.ts';
 import { Tree } from '../../../src/wrapper/state/tree.ts';
-import { BOARD, card, merged, StoreDevice } from './store-device.ts';
-import type { Edit, Loose, Options } from './store-device.ts';
+import { BOARD, card, merged, StoreDevice, type Edit, type Loose, type Options } from './store-device.ts';
 
 const [SEED, RUNS] = [Number(process.env['SEED'] ?? 1), Number(process.env['RUNS'] ?? 8)];
 

@@ -1,6 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { BOARD, card, merged, StoreDevice } from './store-device.ts';
-import type { Edit, Loose } from './store-device.ts';
+import { BOARD, card, merged, StoreDevice, type Edit, type Loose } from './store-device.ts';
 
 const counters = ['n', 'votes.*', '*.*.likes'];
 const moveTo =

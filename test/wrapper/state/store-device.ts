@@ -3,8 +3,7 @@ import { expect } from '@jest/globals';
 import { copyOf, textOf } from '../../../src/wrapper/layer/values.ts';
 import type { StateRules } from '../../../src/wrapper/state/shared-store.ts';
 import { stateForm } from '../../../src/wrapper/state/state-form.ts';
-import { exchange, OfflineDevice } from '../layer/offline-device.ts';
-import type { Disk } from '../layer/offline-device.ts';
+import { exchange, OfflineDevice, type Disk } from '../layer/offline-device.ts';
 
 /** Data of any shape. */
 export type Loose = ReturnType<typeof JSON.parse>;

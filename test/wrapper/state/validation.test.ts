@@ -5,8 +5,7 @@ import { encode } from '../../../src/wrapper/layer/values.ts';
 import { partsOf } from '../../../src/wrapper/state/changes.ts';
 import { StateSchemas } from '../../../src/wrapper/state/state-schemas.ts';
 import { addressOf } from '../../../src/wrapper/state/tree-node.ts';
-import { card, merged, StoreDevice } from './store-device.ts';
-import type { Edit } from './store-device.ts';
+import { card, merged, StoreDevice, type Edit } from './store-device.ts';
 
 const schemas = { 'columns.*.cards.*': z.object({ id: z.string(), title: z.string(), likes: z.number().max(1) }) };
 const initial = { columns: { a: { cards: [card('x')] } }, junk: [7] };

@@ -3,7 +3,7 @@
  * (docs/protocol/backup.md). All of it is read from the node's database and written to it, so no group has to run.
  */
 import * as z from 'zod/mini';
-import type { BackedUpFiles } from '../../attachments/file-backup-and-restore.ts';
+import type { BackedUpFiles } from '../../attachments/file-backup.ts';
 import {
   credentialsOf,
   idOfGroup,
@@ -12,22 +12,19 @@ import {
   topicOf,
   versionOf,
 } from '../../keys/group-credentials.ts';
-import { PENDING_LEAVE, GROUPS } from '../../invites/group-registry-agent.ts';
-import type { SavedGroup } from '../../invites/group-registry-agent.ts';
+import { PENDING_LEAVE, GROUPS, type SavedGroup } from '../../invites/group-registry-agent.ts';
 import { isRecord } from '../../group-chunk.ts';
-import { isPeerId } from '../../../base/ids.ts';
-import type { PeerId } from '../../../base/ids.ts';
+import { isPeerId, type PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
-import { DEFAULT_LIMITS } from '../../../base/limits.ts';
-import type { NodeLimits } from '../../../base/limits.ts';
+import { DEFAULT_LIMITS, type NodeLimits } from '../../../base/limits.ts';
 import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';
 import { CALLS_PATH, SEGMENTS_PATH } from '../../../marks/reserved-paths.ts';
 import { block, blockedIn } from '../../../pals/block-list.ts';
 import { PalsCore } from '../../../pals/core/pals-core.ts';
 import { PALS } from '../../../pals/messages.ts';
-import { savedPals, toEffect } from '../../../pals/core-to-agent-effects.ts';
+import { savedPals, toEffect } from '../../../pals/agent-effects.ts';
 import { AddressBook } from '../../../network/peers/addresses/address-book.ts';
-import { BOOK_KEY } from '../../../network/peers/addresses/record-signing-and-persistence.ts';
+import { BOOK_KEY } from '../../../network/peers/addresses/address-manager.ts';
 import { seededRandom } from '../../../base/random.ts';
 import type { EventChanges, Store } from '../../../store/store.ts';
 import { SavedValuesView } from '../../../runtime/broadcast/saved-values-view.ts';
@@ -35,7 +32,7 @@ import { parseAddress } from '../../../transport/address/address.ts';
 import { parseIp } from '../../../transport/address/ip.ts';
 import type { Identity } from '../../../transport/identity.ts';
 import { tupleOf } from '../../../base/util/zod-tuple.ts';
-import type { BackedUpApp } from './app-state-in-backup.ts';
+import type { BackedUpApp } from './app-state.ts';
 import { ME } from '../device-linking-agent.ts';
 
 /** The database and the identity of a node, which does not have to run. */

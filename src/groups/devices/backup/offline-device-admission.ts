@@ -4,11 +4,10 @@
  * Backups use this module.
  */
 import { concat } from '../../../base/util/concat.ts';
-import { contextOf } from '../../keys/group-credentials.ts';
-import type { GroupCredentials } from '../../keys/group-credentials.ts';
+import { contextOf, type GroupCredentials } from '../../keys/group-credentials.ts';
 import { protocolOf } from '../../group-chunk.ts';
 import type { MembershipLog } from '../../membership/membership-log.ts';
-import { signed } from '../../keys/group-crypto.ts';
+import { signed } from '../../keys/keyring.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import type { Identity } from '../../../transport/identity.ts';
 

@@ -7,8 +7,18 @@
  * rounded down to a full hour. A file with another time was written to since, and is hashed again before it is used.
  */
 import { chmodSync, closeSync, fdatasync, openAsBlob, openSync, readSync, utimesSync, writevSync } from 'node:fs';
-import { access, chmod, constants, copyFile, readdir, readFile, stat, truncate, writeFile } from 'node:fs/promises';
-import type { FileHandle } from 'node:fs/promises';
+import {
+  access,
+  chmod,
+  constants,
+  copyFile,
+  readdir,
+  readFile,
+  stat,
+  truncate,
+  writeFile,
+  type FileHandle,
+} from 'node:fs/promises';
 import { basename, extname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { hash } from '#ciphers';
@@ -19,9 +29,8 @@ import { HearsayError } from '../../../base/errors.ts';
 import { readHex, writeHex } from '../../../base/ids.ts';
 import { lend } from '../../../base/util/buffer-pool.ts';
 import { isFile, MAX_FILE_BYTES, sizeOf } from '../attachment.ts';
-import { CHUNK_BYTES, chunksOf, HASH_BYTES, HASHES, lengthOf } from '../chunk-layout-and-hashes.ts';
-import { US } from './file-eviction.ts';
-import type { StoredFile } from './file-eviction.ts';
+import { CHUNK_BYTES, chunksOf, HASH_BYTES, HASHES, lengthOf } from '../chunk-layout.ts';
+import { US, type StoredFile } from './file-eviction.ts';
 import { closed } from '../file-errors.ts';
 import { FileLocks } from './file-locks.ts';
 import { chunksIn, expectSize, HashList } from '../file-chunker.ts';

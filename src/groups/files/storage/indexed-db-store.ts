@@ -6,16 +6,15 @@ import { hash } from '#ciphers';
 import { concat } from '../../../base/util/concat.ts';
 import { HearsayError } from '../../../base/errors.ts';
 import { readHex } from '../../../base/ids.ts';
-import { IndexedDbLevel } from '../../../base/platform/leveldb-api-on-indexeddb.ts';
+import { IndexedDbLevel } from '../../../base/platform/indexed-db-level.ts';
 import { sizeOf } from '../attachment.ts';
-import { chunksOf, HASHES } from '../chunk-layout-and-hashes.ts';
-import { US } from './file-eviction.ts';
-import type { StoredFile } from './file-eviction.ts';
+import { chunksOf, HASHES } from '../chunk-layout.ts';
+import { US, type StoredFile } from './file-eviction.ts';
 import { FileLocks } from './file-locks.ts';
 import { chunksIn, HashList } from '../file-chunker.ts';
 import type { FileSource, FileStore } from './file-store.ts';
 
-export { videoAddress } from '../streaming/video-service-worker-client.ts';
+export { videoAddress } from '../streaming/video-address.ts';
 
 /** The share of the browser's storage quota for this site that a group's files may take (our choice). */
 const SHARE = 1 / 4;

@@ -3,8 +3,7 @@
  * build makes the plain script `film-worker.js` of it, which apps copy beside their page.
  */
 import { isFile, sizeOf } from '../attachment.ts';
-import { VIDEO_PATH, headOf, rangeOf } from './range-request.ts';
-import type { VideoResponse, VideoRequest } from './range-request.ts';
+import { VIDEO_PATH, headOf, rangeOf, type VideoResponse, type VideoRequest } from './range-request.ts';
 
 /** The DOM's types lack those of service workers. */
 interface Waiting extends MessageEvent {

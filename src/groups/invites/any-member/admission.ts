@@ -4,22 +4,20 @@
  * free link keys, the group's credentials, or a refusal. Only the poke changes anything, so a newcomer can ask again
  * after a lost answer.
  */
-import { fact, refuse } from '../../../base/agent.ts';
-import type { Effect } from '../../../base/agent.ts';
+import { fact, refuse, type Effect } from '../../../base/agent.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import { isPersonName } from '../../../marks/name-validation.ts';
 import { contextOf, contextsOf, credentialsOf, idOfGroup, isSpoken } from '../../keys/group-credentials.ts';
 import type { SavedGroup } from '../group-registry-agent.ts';
 import type { GroupCore } from '../../core/group-core.ts';
-import type { AnyHandle } from '../../lifecycle/group-handle-registry.ts';
-import { refusalOf } from '../../api/rejected-command-errors.ts';
-import { hasValidSignature } from '../../keys/group-crypto.ts';
-import { hasReaderSibling, siblingsIn } from '../sibling-devices.ts';
+import type { AnyHandle } from '../../lifecycle/open-group-registry.ts';
+import { refusalOf } from '../../core/refusals.ts';
+import { hasValidSignature } from '../../keys/keyring.ts';
+import { hasReaderSibling, siblingsIn } from '../../membership/sibling-devices.ts';
 import { keysOf, offerOf } from './link-keys.ts';
 import type { Admitted, AnyMemberLinkPort, Offer, LinkRequest } from './invite-link-interfaces.ts';
-import { isCount, keyGrantIn, redemption } from './link-statements.ts';
-import type { KeyGrant } from './link-statements.ts';
+import { isCount, keyGrantIn, redemption, type KeyGrant } from './link-statements.ts';
 
 /** How long a member waits for others who may know that a link has ended, in ms (our choice). */
 const CATCH_UP_MS = 1_000;

@@ -3,7 +3,7 @@ import type { PeerId } from '../../../base/ids.ts';
 import type { InvitedTo, GroupWelcome } from '../group-registry-agent.ts';
 import type { GroupRegistry } from '../group-registry.ts';
 import type { InviterPort } from '../invite-redemption-client.ts';
-import type { RunningGroups } from '../../lifecycle/group-startup-and-upgrade.ts';
+import type { RunningGroups } from '../../lifecycle/running-groups.ts';
 
 export interface AnyMemberLinkPort {
   readonly node: InviterPort;

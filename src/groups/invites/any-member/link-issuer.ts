@@ -7,8 +7,7 @@ import { filter, firstValueFrom, merge, skipWhile } from 'rxjs';
 import { primitives } from '../../../base/crypto/index.ts';
 import { expect, HearsayError } from '../../../base/errors.ts';
 import type { PeerId } from '../../../base/ids.ts';
-import { MAX_PEOPLE, tokenHash } from '../../../pals/invite-table.ts';
-import type { SavedInvite, InviteFilter } from '../../../pals/invite-table.ts';
+import { MAX_PEOPLE, tokenHash, type SavedInvite, type InviteFilter } from '../../../pals/invite-table.ts';
 import { INVITE_LIFE_MS } from '../../../pals/invite-link.ts';
 import { expectCount } from '../../../pals/invites.ts';
 import { TOKEN_BYTES } from '../../../pals/messages.ts';
@@ -16,14 +15,12 @@ import { idOfGroup } from '../../keys/group-credentials.ts';
 import type { PeerContact } from '../group-registry-agent.ts';
 import type { GroupCore } from '../../core/group-core.ts';
 import type { LinkOptions } from '../../api/group-handle-ports.ts';
-import type { AnyHandle } from '../../lifecycle/group-handle-registry.ts';
-import { refusalOf } from '../../api/rejected-command-errors.ts';
+import type { AnyHandle } from '../../lifecycle/open-group-registry.ts';
+import { refusalOf } from '../../core/refusals.ts';
 import { contactsAmong, keysFrom, writeGroupPart } from './link-format.ts';
-import { expired, freeKeys, isOpen, keysIn, keysOf, keysUnder, withRemovedUser } from './link-keys.ts';
-import type { LinkKey } from './link-keys.ts';
+import { expired, freeKeys, isOpen, keysIn, keysOf, keysUnder, withRemovedUser, type LinkKey } from './link-keys.ts';
 import type { AnyMemberLinkPort } from './invite-link-interfaces.ts';
-import { bytesOf, granting, withdrawal } from './link-statements.ts';
-import type { LinkTerms } from './link-statements.ts';
+import { bytesOf, granting, withdrawal, type LinkTerms } from './link-statements.ts';
 
 interface Maintenance {
   /** When {@link LinkIssuer.maintain} last failed for the group. */

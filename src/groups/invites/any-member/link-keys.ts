@@ -5,8 +5,7 @@
 import type { PeerId } from '../../../base/ids.ts';
 import type { Grant } from '../../membership/grants.ts';
 import type { Expulsion, MembershipLog } from '../../membership/membership-log.ts';
-import { keyGrantIn } from './link-statements.ts';
-import type { KeyGrant } from './link-statements.ts';
+import { keyGrantIn, type KeyGrant } from './link-statements.ts';
 
 /** A link key, which stands for one use of a link. */
 export interface LinkKey extends KeyGrant {

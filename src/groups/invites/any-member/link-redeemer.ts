@@ -4,26 +4,26 @@
  * link is used up.
  */
 import { primitives } from '../../../base/crypto/index.ts';
-import { HearsayError } from '../../../base/errors.ts';
-import type { ErrorCode } from '../../../base/errors.ts';
+import { HearsayError, type ErrorCode } from '../../../base/errors.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import { memberHash, tokenHash } from '../../../pals/invite-table.ts';
-import { parseInvite } from '../../../pals/invite-link.ts';
-import type { Invite } from '../../../pals/invite-link.ts';
+import { parseInvite, type Invite } from '../../../pals/invite-link.ts';
 import { refusalError } from '../../../pals/invites.ts';
 import type { Identity } from '../../../transport/identity.ts';
 import { idOfGroup, isBelow, NEWEST_PROTOCOL } from '../../keys/group-credentials.ts';
-import { LINK_PATH } from '../group-registry-agent.ts';
-import type { PeerContact, InvitedTo, SavedGroup, GroupWelcome } from '../group-registry-agent.ts';
-import { answerOf, blamesServer, isInvitedTo, isWelcome } from '../invite-redemption-client.ts';
-import type { JoinRoute } from '../invite-redemption-client.ts';
-import { withSiblings } from '../sibling-devices.ts';
-import { hasValidSignature } from '../../keys/group-crypto.ts';
-import { keysFrom, readGroupPart } from './link-format.ts';
-import type { GroupPart } from './link-format.ts';
+import {
+  LINK_PATH,
+  type PeerContact,
+  type InvitedTo,
+  type SavedGroup,
+  type GroupWelcome,
+} from '../group-registry-agent.ts';
+import { answerOf, blamesServer, isInvitedTo, isWelcome, type JoinRoute } from '../invite-redemption-client.ts';
+import { withSiblings } from '../../membership/sibling-devices.ts';
+import { hasValidSignature } from '../../keys/keyring.ts';
+import { keysFrom, readGroupPart, type GroupPart } from './link-format.ts';
 import type { Admitted, AnyMemberLinkPort, Offer, LinkRequest } from './invite-link-interfaces.ts';
-import { isCount, keyGrantIn, redemption } from './link-statements.ts';
-import type { KeyGrant } from './link-statements.ts';
+import { isCount, keyGrantIn, redemption, type KeyGrant } from './link-statements.ts';
 
 /** The most links whose last attempt a node remembers (our choice: more than somebody tries at a time). */
 const MAX_ATTEMPTS = 16;

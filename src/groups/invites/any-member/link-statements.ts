@@ -6,11 +6,10 @@
  */
 import { concat } from '../../../base/util/concat.ts';
 import { primitives } from '../../../base/crypto/index.ts';
-import { ID_BYTES, isPeerId, readHex, writeHex } from '../../../base/ids.ts';
-import type { PeerId } from '../../../base/ids.ts';
+import { ID_BYTES, isPeerId, readHex, writeHex, type PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import type { MembershipLog } from '../../membership/membership-log.ts';
-import { authorOf, bodyOf, shortHash, signed } from '../../keys/group-crypto.ts';
+import { authorOf, bodyOf, shortHash, signed } from '../../keys/keyring.ts';
 
 /** The fields that all grants of one link share. */
 export interface LinkTerms {

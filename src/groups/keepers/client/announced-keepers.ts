@@ -2,8 +2,7 @@
  * Keeper discovery: members publish the addresses of their keepers in the group's shared map, so that members who are
  * no friends of a keeper can dial it, too. Sans-I/O.
  */
-import { isPeerId } from '../../../base/ids.ts';
-import type { PeerId } from '../../../base/ids.ts';
+import { isPeerId, type PeerId } from '../../../base/ids.ts';
 
 /** The prefix of the keys under which the group's shared map has keepers' addresses. A keeper's id follows it. */
 export const ANNOUNCED_KEEPERS = 'keeper/';

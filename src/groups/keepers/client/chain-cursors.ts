@@ -1,7 +1,6 @@
 /** This device's saved read positions in the chains at keepers, so that a restart reads only new items. Sans-I/O. */
 import type { KeeperSyncPort } from './keeper-sync-port.ts';
-import { START } from './remote-store-state.ts';
-import type { ChainCursor, RemoteChain, RemoteStore } from './remote-store-state.ts';
+import { START, type ChainCursor, type RemoteChain, type RemoteStore } from './remote-store-state.ts';
 
 /** Saved cursors of one group (our choice: enough for 500 documents at 8 members). */
 const MAX_CURSORS = 4_096;

@@ -3,8 +3,17 @@ import { concat } from '../../../base/util/concat.ts';
 import { MAX_SUMMARY_BYTES, PART_BYTES } from '../server/wire.ts';
 import { writeItem } from './chain-format.ts';
 import type { KeeperSyncPort } from './keeper-sync-port.ts';
-import { markIncomplete, markOf, partsIn, stateOf } from './remote-store-state.ts';
-import type { ChainCursor, ChainJob, RemoteChain, RemoteStore, Upload } from './remote-store-state.ts';
+import {
+  markIncomplete,
+  markOf,
+  partsIn,
+  stateOf,
+  type ChainCursor,
+  type ChainJob,
+  type RemoteChain,
+  type RemoteStore,
+  type Upload,
+} from './remote-store-state.ts';
 
 /** The timeout for one upload, in ms. It is only a backstop: the poke is answered, or fails, within 30 s. */
 export const PUT_TIMEOUT_MS = 60_000;

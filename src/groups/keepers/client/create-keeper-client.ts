@@ -1,20 +1,20 @@
 /** Builds the parts of a group's keeper client, and connects them to the group's core. */
 import type { PeerId } from '../../../base/ids.ts';
 import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';
-import type { MailboxKeyDistribution } from '../../keys/distribution-through-mailboxes.ts';
+import type { MailboxKeyDistribution } from '../../keys/mailbox-key-distribution.ts';
 import { versionOf } from '../../keys/group-credentials.ts';
-import { MailboxPoster } from '../../keys/sealed-box-sender.ts';
-import { Uploads } from '../redaction/uploaded-message-index.ts';
+import { MailboxPoster } from '../../keys/mailbox-poster.ts';
+import { Uploads } from '../redaction/uploads.ts';
 import { hashOfItem } from '../server/item-hash.ts';
 import { FormerKeepers } from './former-keepers.ts';
 import { isLastMember } from './last-member.ts';
-import { KeeperFollowUp } from './tasks-after-keeper-sync.ts';
+import { KeeperFollowUp } from './keeper-follow-up.ts';
 import type { GroupKeepersPort, KeeperRequest } from './keeper-ports.ts';
 import type { KeeperSyncPort } from './keeper-sync-port.ts';
 import { KeeperSync } from './keeper-sync.ts';
 import type { ChainCursor, KeeperStoreKeys } from './remote-store-state.ts';
 import { storeOutside } from './earlier-stores/keepers-that-joined.ts';
-import { RetiredStores } from './earlier-stores/previous-epoch-store-keys.ts';
+import { RetiredStores } from './earlier-stores/retired-stores.ts';
 import { SponsorStores } from './earlier-stores/sponsor-stores.ts';
 import { storesBeforeUpgrade } from './earlier-stores/stores-before-upgrade.ts';
 

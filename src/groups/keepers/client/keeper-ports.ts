@@ -6,14 +6,14 @@
 import type { PeerId } from '../../../base/ids.ts';
 import type { GroupUpdate } from '../../core/group-update-types.ts';
 import type { GroupCredentials } from '../../keys/group-credentials.ts';
-import type { Keyring } from '../../keys/group-crypto.ts';
+import type { Keyring } from '../../keys/keyring.ts';
 import type { MembershipLog } from '../../membership/membership-log.ts';
 import type { AntiEntropy } from '../../sync/anti-entropy.ts';
-import type { Redacted, Redaction } from '../redaction/uploaded-message-index.ts';
+import type { Redacted, Redaction } from '../redaction/uploads.ts';
 import type { MemberHostedStores } from '../server/member-hosted-stores.ts';
 import type { Post, Put } from '../server/wire.ts';
 import type { AnnouncedKeepers } from './announced-keepers.ts';
-import type { KeeperRegistry } from './node-wide-keeper-state.ts';
+import type { KeeperRegistry } from './keeper-registry.ts';
 import type { KeeperSync } from './keeper-sync.ts';
 
 /** A request of `KeeperSync` about one encrypted store. */

@@ -6,8 +6,7 @@ import type { PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';
 import type { RemoteAgents } from '../../../runtime/broadcast/remote-agent-interfaces.ts';
-import { CLOSE, isKeeperStoreState, PUT } from '../server/wire.ts';
-import type { Put, KeeperStoreState } from '../server/wire.ts';
+import { CLOSE, isKeeperStoreState, PUT, type Put, type KeeperStoreState } from '../server/wire.ts';
 
 /** The events of a subscription to an encrypted store. */
 export interface KeeperStoreEvents {

@@ -2,7 +2,7 @@
 import type { PeerId } from '../../../base/ids.ts';
 import type { Put } from '../server/wire.ts';
 import type { ChainCursor, KeeperStoreKeys, Upload } from './remote-store-state.ts';
-import type { RetiredStores } from './earlier-stores/previous-epoch-store-keys.ts';
+import type { RetiredStores } from './earlier-stores/retired-stores.ts';
 
 export interface KeeperSyncPort {
   readonly our: PeerId;

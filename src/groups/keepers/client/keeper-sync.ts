@@ -63,8 +63,11 @@ import {
   stateOf,
   summaryAfter,
   WELL_MS,
+  type RemoteChain,
+  type ChainJob,
+  type ChainCursor,
+  type RemoteStore,
 } from './remote-store-state.ts';
-import type { RemoteChain, ChainJob, ChainCursor, RemoteStore } from './remote-store-state.ts';
 import type { Replica } from '../../sync/anti-entropy.ts';
 import { SHARED } from '../../sync/replica-names.ts';
 

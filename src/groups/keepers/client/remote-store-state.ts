@@ -2,8 +2,7 @@
 import { backoff } from '../../../base/util/backoff.ts';
 import { concat } from '../../../base/util/concat.ts';
 import type { PeerId } from '../../../base/ids.ts';
-import { PART_BYTES } from '../server/wire.ts';
-import type { ChainState } from '../server/wire.ts';
+import { PART_BYTES, type ChainState } from '../server/wire.ts';
 import type { ChainItem } from './chain-format.ts';
 import type { PartialReplica, Replica } from '../../sync/anti-entropy.ts';
 

@@ -6,8 +6,7 @@
 import type { PeerId } from '../../../base/ids.ts';
 import type { KeeperSyncPort } from './keeper-sync-port.ts';
 import { pinsOf } from './earlier-stores/pinned-chains.ts';
-import { isExhausted } from './remote-store-state.ts';
-import type { RemoteStore } from './remote-store-state.ts';
+import { isExhausted, type RemoteStore } from './remote-store-state.ts';
 
 /**
  * Whether an outside store has data of an unopened replica. A silent keeper is assumed to have some. Pinned stores do

@@ -4,14 +4,13 @@
  */
 import { concat } from '../../../base/util/concat.ts';
 import type { PeerId } from '../../../base/ids.ts';
-import type { SharedKeeperConnections } from '../client/keeper-connection-pool.ts';
+import type { SharedKeeperConnections } from '../client/shared-keeper-connections.ts';
 import { REPLACE } from '../server/wire.ts';
 import { readItem } from '../client/chain-format.ts';
 import { chainWith } from '../../keys/keeper-store-keys.ts';
-import { blanked } from './erase-content-in-delta.ts';
-import { openOwn, sealOwn } from './replaceable-item-encryption.ts';
-import type { OwnItem } from './replaceable-item-encryption.ts';
-import type { Redacted, Redaction } from './uploaded-message-index.ts';
+import { blanked } from './erasable-content.ts';
+import { openOwn, sealOwn, type OwnItem } from './replaceable-item-encryption.ts';
+import type { Redacted, Redaction } from './uploads.ts';
 
 type Links = Pick<SharedKeeperConnections, 'read' | 'poke'>;
 

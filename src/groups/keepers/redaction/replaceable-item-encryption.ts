@@ -1,17 +1,16 @@
 /**
  * Encrypts the items that this device uploads to a keeper, and recognises them when they are read back. An item's nonce
  * is a hash of this device's id and a secret salt. By revealing the salt, this device can later prove that it uploaded
- * the item, which the keeper requires before it lets a device replace an item. `proof-of-right-to-redact.ts` has the
+ * the item, which the keeper requires before it lets a device replace an item. `redaction-proof.ts` has the
  * keeper's check.
  */
 import { concat } from '../../../base/util/concat.ts';
 import { primitives } from '../../../base/crypto/index.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { hashOfItem } from '../server/item-hash.ts';
-import { isUploadedBy, nonceOf } from '../server/proof-of-right-to-redact.ts';
+import { isUploadedBy, nonceOf } from '../server/redaction-proof.ts';
 import type { ChainKeys } from '../client/remote-store-state.ts';
-import { unwrap, wrap } from './replaceable-item.ts';
-import type { Unwrapped } from './replaceable-item.ts';
+import { unwrap, wrap, type Unwrapped } from './replaceable-item.ts';
 
 export interface OwnItem {
   readonly item: Uint8Array;

@@ -3,21 +3,22 @@
  * devices (docs/protocol/keepers.md). Every node runs it by default. Items are only on disk, with an index in RAM.
  */
 import * as z from 'zod/mini';
-import { fact, refuse, wait } from '../../../base/agent.ts';
-import type { Agent, Bowl, Effect } from '../../../base/agent.ts';
-import { isPeerId } from '../../../base/ids.ts';
-import type { PeerId } from '../../../base/ids.ts';
+import { fact, refuse, wait, type Agent, type Bowl, type Effect } from '../../../base/agent.ts';
+import { isPeerId, type PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import { keepNewest } from '../../../base/util/fifo-eviction.ts';
 import { stubbedLength } from '../../../store/cold-values.ts';
-import { Mailboxes } from './mailboxes.ts';
-import type { MailboxLimits, StoredMailboxItem } from './mailboxes.ts';
-import { KeeperStores } from './keeper-stores.ts';
-import type { KeeperWrite, KeeperOutcome, KeeperRecord, KeeperStoreLimits } from './keeper-stores.ts';
+import { Mailboxes, type MailboxLimits, type StoredMailboxItem } from './mailboxes.ts';
+import {
+  KeeperStores,
+  type KeeperWrite,
+  type KeeperOutcome,
+  type KeeperRecord,
+  type KeeperStoreLimits,
+} from './keeper-stores.ts';
 import { hashOfItem } from './item-hash.ts';
-import { OPEN_BOX_MS, OPEN_MAILBOX_LIMITS } from './open-keeper-policy.ts';
-import type { OpenKeeperPolicy } from './open-keeper-policy.ts';
-import { isUploadedBy } from './proof-of-right-to-redact.ts';
+import { OPEN_BOX_MS, OPEN_MAILBOX_LIMITS, type OpenKeeperPolicy } from './open-keeper-policy.ts';
+import { isUploadedBy } from './redaction-proof.ts';
 import {
   CLOSE,
   DROP,
@@ -30,8 +31,13 @@ import {
   REPLACE,
   TOOK,
   UNUSED_STORE_MS,
+  type KeeperUsage,
+  type MailboxItem,
+  type Post,
+  type Put,
+  type Replacement,
+  type KeeperStoreState,
 } from './wire.ts';
-import type { KeeperUsage, MailboxItem, Post, Put, Replacement, KeeperStoreState } from './wire.ts';
 
 /** The storage for data that a keeper holds for others, separate from the node's own data. */
 export interface KeeperDisk {

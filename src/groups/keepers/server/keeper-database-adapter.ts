@@ -3,11 +3,9 @@ import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';
 import type { Store } from '../../../store/store.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import type { Agent } from '../../../base/agent.ts';
-import { keeperAgent } from './keeper-agent.ts';
-import type { KeeperDisk, KeeperPort } from './keeper-agent.ts';
+import { keeperAgent, type KeeperDisk, type KeeperPort } from './keeper-agent.ts';
 import type { MemberHostedStores } from './member-hosted-stores.ts';
-import { OpenKeeperPolicy } from './open-keeper-policy.ts';
-import type { OpenKeeperOptions } from './open-keeper-policy.ts';
+import { OpenKeeperPolicy, type OpenKeeperOptions } from './open-keeper-policy.ts';
 
 /** The agent names for friends' and for members' data. No running agent has them, so the values stay out of RAM. */
 const KEPT = 'hearsay/kept';

@@ -7,8 +7,7 @@
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { maxBy, ofLargestOwner } from '../../../base/util/fair-eviction.ts';
-import { FILE_CHAIN } from './wire.ts';
-import type { ChainState, Put, KeeperStoreState } from './wire.ts';
+import { FILE_CHAIN, type ChainState, type Put, type KeeperStoreState } from './wire.ts';
 
 export interface KeeperStoreLimits {
   /** The quota of all stores. Past it, the person who uses most loses the oldest files, then the oldest messages. */

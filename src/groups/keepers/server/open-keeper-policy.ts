@@ -6,8 +6,7 @@ import type { PeerId } from '../../../base/ids.ts';
 import { Headroom } from './headroom.ts';
 import type { KeeperStoreLimits, KeeperStores } from './keeper-stores.ts';
 import type { MailboxLimits, Mailboxes } from './mailboxes.ts';
-import { FILE_CHAIN } from './wire.ts';
-import type { Put } from './wire.ts';
+import { FILE_CHAIN, type Put } from './wire.ts';
 
 /** The sizes of a keeper that stores for anybody, for the option `storeForAnybody` of `createNode`. */
 export interface OpenKeeperOptions {

@@ -11,8 +11,7 @@
  *   - `/letters/<peer>`: each waiting {@link MailboxItem}, then each new one. Only that peer may watch it.
  */
 
-import { isPeerId } from '../../../base/ids.ts';
-import type { PeerId } from '../../../base/ids.ts';
+import { isPeerId, type PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
 
 /** Every node runs it by default. The prefix avoids a clash with an app's agent called `keeper`. */

@@ -10,9 +10,8 @@
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import { translateV1, removalsIn } from '../v1/translation-to-v2.ts';
 import type { V1Roster } from '../v1/v1-roster.ts';
-import { bodyOf } from '../../keys/group-crypto.ts';
-import { CREATION } from '../statement-types.ts';
-import type { Add, Removal, SignedStatement } from '../statement-types.ts';
+import { bodyOf } from '../../keys/keyring.ts';
+import { CREATION, type Add, type Removal, type SignedStatement } from '../statement-types.ts';
 import { groupBy } from '../v3/grant-tree.ts';
 
 /**

@@ -4,9 +4,8 @@
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
-import { V1Roster } from '../v1/v1-roster.ts';
-import type { SignedV1Statement } from '../v1/v1-roster.ts';
-import { bodyOf, shortHash } from '../../keys/group-crypto.ts';
+import { V1Roster, type SignedV1Statement } from '../v1/v1-roster.ts';
+import { bodyOf, shortHash } from '../../keys/keyring.ts';
 import { decodeV2Statement } from '../v2/statement-wire.ts';
 import type { SignedStatement } from '../statement-types.ts';
 import { V3MembershipLog } from '../v3/v3-membership-log.ts';

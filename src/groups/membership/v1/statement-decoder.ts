@@ -3,12 +3,11 @@
  * 8aa7245 refuses a statement with an unknown field, and {@link SignedV1Statement.isExtended} marks those.
  */
 import * as z from 'zod/mini';
-import { isPeerId } from '../../../base/ids.ts';
-import type { PeerId } from '../../../base/ids.ts';
+import { isPeerId, type PeerId } from '../../../base/ids.ts';
 import { isPersonName } from '../../../marks/name-validation.ts';
-import { orElse } from '../../../base/util/zod-default-on-error.ts';
+import { orElse } from '../../../base/util/or-else.ts';
 import type { SignedV1Statement, V1Statement } from './v1-roster.ts';
-import { authorOf, bodyOf, shortHash } from '../../keys/group-crypto.ts';
+import { authorOf, bodyOf, shortHash } from '../../keys/keyring.ts';
 import { hash, natural } from '../../messages/wire-format-codecs.ts';
 
 const peer = z.custom<PeerId>(isPeerId);

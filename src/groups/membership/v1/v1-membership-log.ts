@@ -1,12 +1,11 @@
 /** The membership log of group protocol v1, as this device sees it and adds to it (docs/protocol/appendix-v1.md). */
 import type { PeerId } from '../../../base/ids.ts';
-import { v1NameOf } from '../../../marks/v1-display-name-sanitizer.ts';
+import { v1NameOf } from '../../../marks/v1-name.ts';
 import type { Grant } from '../grants.ts';
 import type { MembershipLog, OwnProfile } from '../membership-log.ts';
-import { V1Roster } from './v1-roster.ts';
-import type { V1Grant, V1Statement } from './v1-roster.ts';
+import { V1Roster, type V1Grant, type V1Statement } from './v1-roster.ts';
 import { decodeV1Statement } from './statement-decoder.ts';
-import { shortHash } from '../../keys/group-crypto.ts';
+import { shortHash } from '../../keys/keyring.ts';
 
 export class V1MembershipLog extends V1Roster implements MembershipLog {
   readonly #our: PeerId;

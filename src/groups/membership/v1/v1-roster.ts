@@ -10,7 +10,7 @@
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { keepNewest } from '../../../base/util/fifo-eviction.ts';
-import { v1NameOf } from '../../../marks/v1-display-name-sanitizer.ts';
+import { v1NameOf } from '../../../marks/v1-name.ts';
 import type { Member } from '../membership-log.ts';
 
 export type V1Statement =

@@ -1,10 +1,9 @@
 /**
  * An index of the statements of group protocol v2 by the grant that they were signed under, for
- * `members-from-statements.ts`. Sans-I/O.
+ * `evaluate-v2.ts`. Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
-import { byAge, CREATION, QUOTAS } from '../statement-types.ts';
-import type { Add, Removal, SignedStatement } from '../statement-types.ts';
+import { byAge, CREATION, QUOTAS, type Add, type Removal, type SignedStatement } from '../statement-types.ts';
 
 export class StatementIndex {
   readonly #all: ReadonlyMap<string, SignedStatement>;

@@ -1,14 +1,12 @@
 /** Decodes the membership statements of group protocol v2. It ignores unknown fields, and never throws. */
 import * as z from 'zod/mini';
-import { isPeerId } from '../../../base/ids.ts';
-import type { PeerId } from '../../../base/ids.ts';
+import { isPeerId, type PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import { isPersonName } from '../../../marks/name-validation.ts';
-import { orElse } from '../../../base/util/zod-default-on-error.ts';
+import { orElse } from '../../../base/util/or-else.ts';
 import { BOX_KEY_BYTES } from '../../keys/sealed-box.ts';
-import { authorOf, bodyOf, shortHash } from '../../keys/group-crypto.ts';
-import { CREATION, MAX_REPLACED, MAX_PER_GRANT } from '../statement-types.ts';
-import type { SignedStatement, Statement } from '../statement-types.ts';
+import { authorOf, bodyOf, shortHash } from '../../keys/keyring.ts';
+import { CREATION, MAX_REPLACED, MAX_PER_GRANT, type SignedStatement, type Statement } from '../statement-types.ts';
 
 /** The most ids in a removal's `keeps`: all that a device can sign, with room to spare. */
 const MAX_KEPT: number = 4 * MAX_PER_GRANT;

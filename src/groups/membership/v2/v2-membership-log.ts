@@ -3,11 +3,10 @@ import type { PeerId } from '../../../base/ids.ts';
 import { translateV1 } from '../v1/translation-to-v2.ts';
 import type { MembershipLog, OwnProfile } from '../membership-log.ts';
 import { V2Roster } from './v2-roster.ts';
-import { V1Roster } from '../v1/v1-roster.ts';
-import type { SignedV1Statement } from '../v1/v1-roster.ts';
-import { BaseMembershipLog } from '../membership-log-base-class.ts';
+import { V1Roster, type SignedV1Statement } from '../v1/v1-roster.ts';
+import { BaseMembershipLog } from '../base-membership-log.ts';
 import { decodeV1Statement } from '../v1/statement-decoder.ts';
-import { shortHash } from '../../keys/group-crypto.ts';
+import { shortHash } from '../../keys/keyring.ts';
 import { decodeV2Statement } from './statement-wire.ts';
 import type { SignedStatement, Statement } from '../statement-types.ts';
 

@@ -1,15 +1,22 @@
 /** The members of a group under protocol v2, and the statements that a member can sign about them. Sans-I/O. */
 import type { PeerId } from '../../../base/ids.ts';
 import type { TranslatedV1 } from '../v1/translation-to-v2.ts';
-import { isLinkKey, lineOf } from '../../keys/access-and-rotation-policy.ts';
-import type { KeyRules } from '../../keys/access-and-rotation-policy.ts';
-import { BaseRoster } from '../roster-base-class.ts';
-import { personAt } from '../log-evaluation-result.ts';
-import type { EvaluatedGrant } from '../log-evaluation-result.ts';
-import { hasRoom, evaluateV2, MAX_GRANTS } from './members-from-statements.ts';
+import { isLinkKey, lineOf, type KeyRules } from '../../keys/key-access.ts';
+import { BaseRoster } from '../base-roster.ts';
+import { personAt, type EvaluatedGrant } from '../log-evaluation-result.ts';
+import { hasRoom, evaluateV2, MAX_GRANTS } from './evaluate-v2.ts';
 import { StatementIndex } from './statement-index.ts';
-import { MAX_REPLACED, MAX_PER_GRANT, QUOTAS } from '../statement-types.ts';
-import type { Add, NewSecret, ProfileStatement, Removal, SignedStatement, Statement } from '../statement-types.ts';
+import {
+  MAX_REPLACED,
+  MAX_PER_GRANT,
+  QUOTAS,
+  type Add,
+  type NewSecret,
+  type ProfileStatement,
+  type Removal,
+  type SignedStatement,
+  type Statement,
+} from '../statement-types.ts';
 
 /** A device confirms goodbyes only while it has more removals left than this: its user needs the rest (our choice). */
 const RESERVED_REMOVALS: number = MAX_PER_GRANT / 2;

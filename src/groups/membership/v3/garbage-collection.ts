@@ -6,10 +6,9 @@ import type { PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import { isSingledOut } from '../individually-removed-devices.ts';
 import type { SignedStatement } from '../statement-types.ts';
-import type { V3State } from './members-from-statements.ts';
-import { groupBy } from './grant-tree.ts';
-import type { GrantNode } from './grant-tree.ts';
-import { isForgettable, isRemoval } from './per-person-statement-validity.ts';
+import type { V3State } from './v3-state.ts';
+import { groupBy, type GrantNode } from './grant-tree.ts';
+import { isForgettable, isRemoval } from './standing.ts';
 
 /**
  * The most former members whose grants, and so messages, survive garbage collection. From {@link MANY_GRANTS} grants

@@ -3,8 +3,7 @@
  * people"). Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
-import { byAge, CREATION } from '../statement-types.ts';
-import type { Add, Removal, SignedStatement } from '../statement-types.ts';
+import { byAge, CREATION, type Add, type Removal, type SignedStatement } from '../statement-types.ts';
 
 export class GrantNode {
   /** The id of the grant's `add` statement. The creator's grant has no `add`, and has the fixed id {@link CREATION}. */

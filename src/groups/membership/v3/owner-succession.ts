@@ -3,10 +3,9 @@
  * "Following a succession"). Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
-import { byAge, CREATION } from '../statement-types.ts';
-import type { Removal, SignedStatement, Succession } from '../statement-types.ts';
-import { pinsOf, V3State } from './members-from-statements.ts';
-import { isRemoval } from './per-person-statement-validity.ts';
+import { byAge, CREATION, type Removal, type SignedStatement, type Succession } from '../statement-types.ts';
+import { pinsOf, V3State } from './v3-state.ts';
+import { isRemoval } from './standing.ts';
 import type { GrantNode, GrantTree } from './grant-tree.ts';
 
 /**

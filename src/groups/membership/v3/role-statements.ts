@@ -8,14 +8,13 @@ import type { PeerId } from '../../../base/ids.ts';
 import type { MembershipLog, MemberRole } from '../membership-log.ts';
 import type { InvitePolicy, Statement } from '../statement-types.ts';
 import type { RoleTerms } from './signing-permissions.ts';
-import type { V3State } from './members-from-statements.ts';
+import type { V3State } from './v3-state.ts';
 import type { GrantNode } from './grant-tree.ts';
 import type { V3Roster } from './v3-roster.ts';
-import { V3RoleView } from './v3-role-view.ts';
-import type { LastOf } from './v3-role-view.ts';
+import { V3RoleView, type LastOf } from './v3-role-view.ts';
 import { bodyFor } from './statement-codec.ts';
-import { withTerms } from './charter-and-succession-builder.ts';
-import { kindOf, QUOTAS } from './per-person-statement-validity.ts';
+import { withTerms } from './with-terms.ts';
+import { kindOf, QUOTAS } from './standing.ts';
 
 export class RoleStatements {
   readonly #roles: V3RoleView;

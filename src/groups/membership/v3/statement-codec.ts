@@ -1,15 +1,13 @@
 /** Encodes and decodes the statements of group protocol v3 (docs/protocol/membership.md, "Statements"). */
 import * as z from 'zod/mini';
 import { primitives } from '../../../base/crypto/index.ts';
-import { ID_BYTES, readHex, writeHex } from '../../../base/ids.ts';
-import type { PeerId } from '../../../base/ids.ts';
+import { ID_BYTES, readHex, writeHex, type PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import { isPersonName } from '../../../marks/name-validation.ts';
-import { orElse } from '../../../base/util/zod-default-on-error.ts';
+import { orElse } from '../../../base/util/or-else.ts';
 import { tupleOf } from '../../../base/util/zod-tuple.ts';
-import { authorOf, bodyOf } from '../../keys/group-crypto.ts';
-import { CREATION } from '../statement-types.ts';
-import type { SignedStatement, Statement } from '../statement-types.ts';
+import { authorOf, bodyOf } from '../../keys/keyring.ts';
+import { CREATION, type SignedStatement, type Statement } from '../statement-types.ts';
 
 const MAX_BYTES: number = 128 * 1_024;
 const MAX_UNKNOWN_BYTES = 4_096;

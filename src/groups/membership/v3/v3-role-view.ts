@@ -2,11 +2,16 @@
 import type { PeerId } from '../../../base/ids.ts';
 import type { SuccessionProposal, MemberRole, Roles } from '../membership-log.ts';
 import { lastOf as lastMessageIn } from '../log-evaluation-result.ts';
-import { CREATION } from '../statement-types.ts';
-import type { InvitePolicy, Positions, SignedStatement, Succession } from '../statement-types.ts';
+import {
+  CREATION,
+  type InvitePolicy,
+  type Positions,
+  type SignedStatement,
+  type Succession,
+} from '../statement-types.ts';
 import { recordedReign } from './owner-succession.ts';
 import type { RoleTerms } from './signing-permissions.ts';
-import type { V3State } from './members-from-statements.ts';
+import type { V3State } from './v3-state.ts';
 import type { GrantNode } from './grant-tree.ts';
 import type { V3Roster } from './v3-roster.ts';
 import { bodyFor } from './statement-codec.ts';

@@ -3,28 +3,26 @@
  * (docs/protocol/membership.md, "Rules for signing"). `role-statements.ts` has the statements about roles. Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
-import { lineOf } from '../../keys/access-and-rotation-policy.ts';
-import type { KeyRules } from '../../keys/access-and-rotation-policy.ts';
+import { lineOf, type KeyRules } from '../../keys/key-access.ts';
 import { RANKS } from '../devices-by-person.ts';
-import { BaseRoster } from '../roster-base-class.ts';
-import { lastOf } from '../log-evaluation-result.ts';
-import type { EvaluatedGrant } from '../log-evaluation-result.ts';
-import { CREATION, MAX_REPLACED } from '../statement-types.ts';
-import type {
-  Add,
-  Forget,
-  NewSecret,
-  ProfileStatement,
-  Removal,
-  SignedStatement,
-  Statement,
+import { BaseRoster } from '../base-roster.ts';
+import { lastOf, type EvaluatedGrant } from '../log-evaluation-result.ts';
+import {
+  CREATION,
+  MAX_REPLACED,
+  type Add,
+  type Forget,
+  type NewSecret,
+  type ProfileStatement,
+  type Removal,
+  type SignedStatement,
+  type Statement,
 } from '../statement-types.ts';
-import { MAX_CLAIMS, MAX_GRANTS, V3State } from './members-from-statements.ts';
+import { MAX_CLAIMS, MAX_GRANTS, V3State } from './v3-state.ts';
 import { keepsToForget } from './garbage-collection.ts';
-import { GrantTree } from './grant-tree.ts';
-import type { GrantNode } from './grant-tree.ts';
+import { GrantTree, type GrantNode } from './grant-tree.ts';
 import { droppedRemovals, evaluateFrom, recordedReign, stateBeforeOwnTakeover } from './owner-succession.ts';
-import { kindOf, QUOTAS } from './per-person-statement-validity.ts';
+import { kindOf, QUOTAS } from './standing.ts';
 
 /** The most open grants in a group (our choice, as in v2). */
 const MAX_OPEN = 256;

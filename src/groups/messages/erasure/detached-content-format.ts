@@ -18,19 +18,10 @@ import { readHex, writeHex } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import { dataIn, encodePayload, viewBytes } from '../../../marks/payload-cbor-codec.ts';
 import { tagOf } from '../../keys/group-credentials.ts';
-import { bodyOf, isTakeBack } from '../message-log.ts';
-import type { Entry } from '../message-log.ts';
+import { bodyOf, isTakeBack, type Entry } from '../message-log.ts';
 import { MAX_TAKE_BACK_BYTES } from '../tombstones.ts';
-import {
-  BODY_AT,
-  hashOfMessage,
-  headerOf,
-  isDetached,
-  hasValidSignature,
-  MAX_BODY_BYTES,
-} from '../../keys/group-crypto.ts';
-import { capped, COUNTED_MESSAGES, entryIn, ownEntry, provenIn } from '../wire-format-codecs.ts';
-import type { MessageCodec } from '../wire-format-codecs.ts';
+import { BODY_AT, hashOfMessage, headerOf, isDetached, hasValidSignature, MAX_BODY_BYTES } from '../../keys/keyring.ts';
+import { capped, COUNTED_MESSAGES, entryIn, ownEntry, provenIn, type MessageCodec } from '../wire-format-codecs.ts';
 import { isNamedBy } from './take-back-target-matcher.ts';
 
 /** The values of the byte after a header, which says whether the content or a take-back follows. */

@@ -10,14 +10,12 @@
  * refuse, and anti-entropy converges.
  */
 import { attachmentsIn } from '../../files/attachment.ts';
-import { isPeerId } from '../../../base/ids.ts';
-import type { PeerId } from '../../../base/ids.ts';
-import { idOf, isTakeBack } from '../message-log.ts';
-import type { Entry, MessageLog } from '../message-log.ts';
+import { isPeerId, type PeerId } from '../../../base/ids.ts';
+import { idOf, isTakeBack, type Entry, type MessageLog } from '../message-log.ts';
 import type { MembershipLog } from '../../membership/membership-log.ts';
 import { MAX_TAKE_BACK_BYTES } from '../tombstones.ts';
-import { APP_VALUES, ERASED_FILES } from '../../core/storage-keys-and-loader.ts';
-import { headerOf } from '../../keys/group-crypto.ts';
+import { APP_VALUES, ERASED_FILES } from '../../core/group-storage.ts';
+import { headerOf } from '../../keys/keyring.ts';
 import { erased } from './detached-content-format.ts';
 import { isSamePerson, TakeBackTargetMatcher } from './take-back-target-matcher.ts';
 

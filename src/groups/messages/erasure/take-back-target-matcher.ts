@@ -6,11 +6,10 @@
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { isOfApp } from '../app-entry-log.ts';
-import { appliesTo, partsOfOrigin } from '../re-signed-copy-deduplication.ts';
-import { idOf, isTakeBack } from '../message-log.ts';
-import type { Entry } from '../message-log.ts';
+import { appliesTo, partsOfOrigin } from '../duplicate-messages.ts';
+import { idOf, isTakeBack, type Entry } from '../message-log.ts';
 import type { Member } from '../../membership/membership-log.ts';
-import { hashOfMessage, isDetached } from '../../keys/group-crypto.ts';
+import { hashOfMessage, isDetached } from '../../keys/keyring.ts';
 
 /** Names a message. After a fork an id has two versions, and the hash tells them apart. */
 type Name = readonly [id: string, hash?: string | undefined];

@@ -3,8 +3,7 @@
  * neighbours. Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
-import { MAX_CONTACTS } from '../config.ts';
-import type { OverlayConfig } from '../config.ts';
+import { MAX_CONTACTS, type OverlayConfig } from '../config.ts';
 import type { ForwardJoin, Join, JoinReply } from '../messages.ts';
 import type { StepContext } from '../step-context.ts';
 import type { NeighborLink } from '../views/active-view.ts';

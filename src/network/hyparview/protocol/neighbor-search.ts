@@ -7,14 +7,12 @@ import type { PeerId } from '../../../base/ids.ts';
 import { backoff } from '../../../base/util/backoff.ts';
 import { keepNewest } from '../../../base/util/fifo-eviction.ts';
 import type { Random } from '../../../base/random.ts';
-import { MAX_CONTACTS } from '../config.ts';
-import type { OverlayConfig } from '../config.ts';
+import { MAX_CONTACTS, type OverlayConfig } from '../config.ts';
 import { jittered, pick } from '../random-choice.ts';
 import type { OverlayContact, Generation, OverlayTimer, Priority } from '../messages.ts';
 import type { StepContext } from '../step-context.ts';
 import type { PartialViews } from '../views/partial-views.ts';
-import { PendingRequests } from './pending-requests.ts';
-import type { PendingRequest } from './pending-requests.ts';
+import { PendingRequests, type PendingRequest } from './pending-requests.ts';
 
 const U32 = 2 ** 32;
 const REPAIR_JITTER_PERCENT = 50;

@@ -4,15 +4,13 @@
  */
 import type { PeerId } from '../../../base/ids.ts';
 import type { Random } from '../../../base/random.ts';
-import { MAX_CONTACTS } from '../config.ts';
-import type { OverlayConfig } from '../config.ts';
+import { MAX_CONTACTS, type OverlayConfig } from '../config.ts';
 import { pick, sample } from '../random-choice.ts';
-import { PARTING_NONCE } from '../messages.ts';
-import type { OverlayContact, Shuffle, ShuffleReply } from '../messages.ts';
+import { PARTING_NONCE, type OverlayContact, type Shuffle, type ShuffleReply } from '../messages.ts';
 import type { StepContext } from '../step-context.ts';
 import type { NeighborLink } from '../views/active-view.ts';
 import type { PartialViews } from '../views/partial-views.ts';
-import { ShuffleRoutes } from './shuffle-reply-routing-table.ts';
+import { ShuffleRoutes } from './shuffle-routes.ts';
 
 const MAX_NONCE = 2 ** 32 - 1;
 

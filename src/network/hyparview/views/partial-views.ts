@@ -5,14 +5,11 @@
 import type { PeerId } from '../../../base/ids.ts';
 import { keepNewest } from '../../../base/util/fifo-eviction.ts';
 import type { Random } from '../../../base/random.ts';
-import { MAX_CONTACTS } from '../config.ts';
-import type { OverlayConfig } from '../config.ts';
+import { MAX_CONTACTS, type OverlayConfig } from '../config.ts';
 import { sample } from '../random-choice.ts';
-import { PARTING_NONCE } from '../messages.ts';
-import type { OverlayContact, DownReason, Generation, OverlayRole } from '../messages.ts';
+import { PARTING_NONCE, type OverlayContact, type DownReason, type Generation, type OverlayRole } from '../messages.ts';
 import type { StepContext } from '../step-context.ts';
-import { ActiveView } from './active-view.ts';
-import type { NeighborLink } from './active-view.ts';
+import { ActiveView, type NeighborLink } from './active-view.ts';
 import { PassiveView } from './passive-view.ts';
 
 export class PartialViews {

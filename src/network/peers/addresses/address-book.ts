@@ -1,21 +1,25 @@
 /**
  * The address book. For each peer, it holds the peer's newest signed address record, and the addresses at which this
  * node has reached it. For each topic, it holds the known members. The book is kept in memory, and
- * record-signing-and-persistence.ts saves it to disk.
+ * address-manager.ts saves it to disk.
  */
 import * as z from 'zod/mini';
 import { ofLargestOwner } from '../../../base/util/fair-eviction.ts';
 import { HearsayError } from '../../../base/errors.ts';
-import { isPeerId } from '../../../base/ids.ts';
+import { isPeerId, type PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
-import type { PeerId } from '../../../base/ids.ts';
 import { keepNewest } from '../../../base/util/fifo-eviction.ts';
 import { decodePayload, encodePayload } from '../../../marks/payload-cbor-codec.ts';
 import { ContactBook } from '../../hyparview/contacts/contact-book.ts';
 import { MAX_ADDRESS_LENGTH, parseAddress } from '../../../transport/address/address.ts';
-import { MAX_RECORD_LIFE_MS, readAddressRecord } from './address-record.ts';
-import type { AddressRecord, ReadRecord, RecordReason } from './address-record.ts';
-import { AddressRecordCache } from './verified-record-cache.ts';
+import {
+  MAX_RECORD_LIFE_MS,
+  readAddressRecord,
+  type AddressRecord,
+  type ReadRecord,
+  type RecordReason,
+} from './address-record.ts';
+import { AddressRecordCache } from './address-record-cache.ts';
 
 /** The most addresses to remember for one peer at which a dial has succeeded (our choice). */
 export const MAX_WORKED = 8;

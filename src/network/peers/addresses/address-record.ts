@@ -10,12 +10,10 @@
 import * as z from 'zod/mini';
 import { concat } from '../../../base/util/concat.ts';
 import { HearsayError } from '../../../base/errors.ts';
-import { ID_BYTES } from '../../../base/ids.ts';
-import type { PeerId } from '../../../base/ids.ts';
+import { ID_BYTES, type PeerId } from '../../../base/ids.ts';
 import { decodePayload, encodePayload } from '../../../marks/payload-cbor-codec.ts';
 import { isAddress, parseAddress } from '../../../transport/address/address.ts';
-import { peerIdOf, verify } from '../../../transport/identity.ts';
-import type { Identity } from '../../../transport/identity.ts';
+import { peerIdOf, verify, type Identity } from '../../../transport/identity.ts';
 import { tupleOf } from '../../../base/util/zod-tuple.ts';
 
 /** Largest encoded record (our choice: eight addresses of about 40 characters fit). */

@@ -1,7 +1,6 @@
 /** Remembers why the nodes of `bootstrap` could not be dialled, so that an invite's error can name its cause. */
 import { pageHost } from '#platform';
-import { HearsayError } from '../../../base/errors.ts';
-import type { ErrorCode } from '../../../base/errors.ts';
+import { HearsayError, type ErrorCode } from '../../../base/errors.ts';
 import { parseAddress } from '../../../transport/address/address.ts';
 
 /** How long a page waits for a relay's health check (our choice). */

@@ -1,6 +1,6 @@
 /** Classifies this node's reachability for `node.reach`, with advice in plain words for the user. */
 import { parseAddress, privateNetworkOf } from '../../../transport/address/address.ts';
-import { isBrokerAddress, isRelayAddress } from '../../../transport/address/relay-and-lan-url-paths.ts';
+import { isBrokerAddress, isRelayAddress } from '../../../transport/address/url-paths.ts';
 
 /** The result of requesting a port mapping. `closed`: refused or unanswered. `shared`: carrier-grade NAT. */
 export type PortMappingStatus = 'not-listening' | 'not-asked' | 'open' | 'closed' | 'shared';

@@ -17,14 +17,12 @@
  * Sans-I/O.
  */
 import { assertNever } from '../../../base/errors.ts';
-import { isPeerId } from '../../../base/ids.ts';
-import type { PeerId } from '../../../base/ids.ts';
+import { isPeerId, type PeerId } from '../../../base/ids.ts';
 import { backoff } from '../../../base/util/backoff.ts';
 import { jittered, sample } from '../../hyparview/random-choice.ts';
 import type { PalsEvent } from '../../../pals/core/types.ts';
 import type { Random } from '../../../base/random.ts';
-import { CROWDED } from '../../../transport/link-core/inputs-and-effects.ts';
-import type { LinkNeed } from '../../../transport/link-core/inputs-and-effects.ts';
+import { CROWDED, type LinkNeed } from '../../../transport/link-core/inputs-and-effects.ts';
 import { STABLE_MS } from '../../../transport/link-core/duplicate-connections.ts';
 import type {
   DialTarget,

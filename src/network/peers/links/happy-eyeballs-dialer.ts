@@ -1,7 +1,6 @@
 /** Dials one peer at all its known addresses, with Happy Eyeballs. */
 import { localHosts, pageHost } from '#platform';
-import { HearsayError } from '../../../base/errors.ts';
-import type { ErrorCode } from '../../../base/errors.ts';
+import { HearsayError, type ErrorCode } from '../../../base/errors.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { formatAddress, parseAddress } from '../../../transport/address/address.ts';
 import { splitByLikelihood } from '../../../transport/address/dial-order.ts';

@@ -15,9 +15,8 @@
 import type { Clock } from '../../../base/clock.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { keepNewest } from '../../../base/util/fifo-eviction.ts';
-import { parseAddress, privateNetworkOf } from '../../../transport/address/address.ts';
-import type { PrivateNetwork } from '../../../transport/address/address.ts';
-import { isRelayAddress, pathSuffixIn } from '../../../transport/address/relay-and-lan-url-paths.ts';
+import { parseAddress, privateNetworkOf, type PrivateNetwork } from '../../../transport/address/address.ts';
+import { isRelayAddress, pathSuffixIn } from '../../../transport/address/url-paths.ts';
 import type { Vetted } from '../../../transport/links/options.ts';
 
 const WINDOW_MS = 60_000;

@@ -3,8 +3,7 @@
  * (docs/protocol/topics.md#overlays). A request for an unknown topic is declined exactly as a full overlay would
  * decline it, so a peer learns only about topics that it can name. I/O adapter.
  */
-import { monotonicClock } from '../../../base/clock.ts';
-import type { Clock } from '../../../base/clock.ts';
+import { monotonicClock, type Clock } from '../../../base/clock.ts';
 import { topicOf } from '../../../runtime/host/broadcast-registry.ts';
 import type { LocalSource, LocalWatcher } from '../../../runtime/host/host-port.ts';
 import { assert } from '../../../base/errors.ts';
@@ -17,12 +16,11 @@ import type { OverlayContact, OverlayMessage, OverlayRole } from '../../hyparvie
 import type { Random } from '../../../base/random.ts';
 import { FIRST_VERSION } from '../../../transport/channel/version-negotiation.ts';
 import type { AnyLinks } from '../../../transport/links/links.ts';
-import type { AddressManager } from '../addresses/record-signing-and-persistence.ts';
-import type { NodeEvents } from '../diagnostic-events-for-apps.ts';
+import type { AddressManager } from '../addresses/address-manager.ts';
+import type { NodeEvents } from '../node-events.ts';
 import { connectPeer } from '../links/happy-eyeballs-dialer.ts';
 import { encodeMessage, MAX_OVERLAY_BYTES, UNKNOWN_TYPE } from '../wire/messages.ts';
-import { nameOf } from '../wire/blinded-topic-names.ts';
-import type { TopicNames } from '../wire/blinded-topic-names.ts';
+import { nameOf, type TopicNames } from '../wire/topic-names.ts';
 import {
   checkedContacts,
   checkedOverlay,
@@ -31,9 +29,10 @@ import {
   encodeOverlay,
   encodeStrangers,
   NO_TOPIC,
+  type StrangersMessage,
+  type WireOverlayMessage,
 } from './overlay-codec.ts';
-import type { StrangersMessage, WireOverlayMessage } from './overlay-codec.ts';
-import { SharedTimers } from './timer-coalescing.ts';
+import { SharedTimers } from './shared-timers.ts';
 import { Rendezvous } from './rendezvous.ts';
 import type { OverlayChange, TopicOverlay, TopicOverlayPort } from './topic-overlay.ts';
 

@@ -6,8 +6,7 @@ import type { Clock } from '../../../base/clock.ts';
 import { assertNever } from '../../../base/errors.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { keepNewest } from '../../../base/util/fifo-eviction.ts';
-import { DEFAULT_OVERLAY_CONFIG, MAX_CONTACTS, overlayConfig } from '../../hyparview/config.ts';
-import type { OverlayChoice } from '../../hyparview/config.ts';
+import { DEFAULT_OVERLAY_CONFIG, MAX_CONTACTS, overlayConfig, type OverlayChoice } from '../../hyparview/config.ts';
 import {
   pickJoins,
   pickProbe,
@@ -18,15 +17,15 @@ import {
 import type { ContactBook } from '../../hyparview/contacts/contact-book.ts';
 import { sample } from '../../hyparview/random-choice.ts';
 import { HyParView } from '../../hyparview/hyparview.ts';
-import { PARTING_NONCE } from '../../hyparview/messages.ts';
-import type {
-  OverlayContact,
-  DownReason,
-  OverlayEffect,
-  OverlayEvent,
-  OverlayInput,
-  OverlayMessage,
-  OverlayRole,
+import {
+  PARTING_NONCE,
+  type OverlayContact,
+  type DownReason,
+  type OverlayEffect,
+  type OverlayEvent,
+  type OverlayInput,
+  type OverlayMessage,
+  type OverlayRole,
 } from '../../hyparview/messages.ts';
 import type { Random } from '../../../base/random.ts';
 

@@ -7,7 +7,7 @@ import { HearsayError } from '../../../base/errors.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import type { NodeLimits } from '../../../base/limits.ts';
 import type { NodeMessage } from './messages.ts';
-import type { PeerOpenRequests } from './per-peer-request-state.ts';
+import type { PeerOpenRequests } from './peer-open-requests.ts';
 
 export interface BarriersPort {
   readonly clock: Clock;

@@ -4,8 +4,7 @@
  * the last one, unless that field extends to the end of the message. Decoding never throws.
  */
 import { Buffer } from '#platform';
-import { ID_BYTES } from '../../../base/ids.ts';
-import type { PeerId } from '../../../base/ids.ts';
+import { ID_BYTES, type PeerId } from '../../../base/ids.ts';
 import { Utf8DecodeCache } from '../../../marks/utf8-decode-cache.ts';
 import { MAX_NAME_BYTES } from '../../../marks/name-validation.ts';
 import { MAX_PATH_BYTES } from '../../../marks/reserved-paths.ts';
@@ -17,7 +16,7 @@ import { MAX_PATH_BYTES } from '../../../marks/reserved-paths.ts';
 export type NodeMessage =
   /**
    * Subscribes to a path of the receiver's agent. `topic` is a keyed hash of the agent's name, which only nodes that
-   * know the name can recognise (blinded-topic-names.ts). Answered by WatchAck.
+   * know the name can recognise (topic-names.ts). Answered by WatchAck.
    */
   | { readonly type: 'Watch'; readonly sub: number; readonly topic: string; readonly path: string }
   /** The answer to a Watch. `refused` is "" when accepted. */

@@ -4,8 +4,7 @@
  */
 import type { PeerId } from '../../../base/ids.ts';
 import type { NodeLimits } from '../../../base/limits.ts';
-import { bytesOf, isRefusable } from './event.ts';
-import type { AgentInput } from './event.ts';
+import { bytesOf, isRefusable, type AgentInput } from './event.ts';
 
 export class EventQueue {
   readonly #our: PeerId;

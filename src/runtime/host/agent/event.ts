@@ -1,8 +1,16 @@
 /**
  * The events of an agent, and the handler that each one calls.
  */
-import { refuse } from '../../../base/agent.ts';
-import type { Agent, Bowl, Effects, Emission, MarkedData, ReadRumor, Sign } from '../../../base/agent.ts';
+import {
+  refuse,
+  type Agent,
+  type Bowl,
+  type Effects,
+  type Emission,
+  type MarkedData,
+  type ReadRumor,
+  type Sign,
+} from '../../../base/agent.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import type { Transaction } from '../state/transaction.ts';
 import type { Subscriber } from '../subscriptions/incoming-subscriptions.ts';

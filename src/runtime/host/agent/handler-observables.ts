@@ -1,7 +1,7 @@
 /** Tracks the subscriptions to the Observables that an agent's handlers returned. */
 import { Subscription } from 'rxjs';
 import type { Emission } from '../../../base/agent.ts';
-import type { Stream } from '../../../base/agent-effects-type-guards.ts';
+import type { Stream } from '../../../base/effect-guards.ts';
 import type { Subscriber } from '../subscriptions/incoming-subscriptions.ts';
 
 export interface StreamPort {

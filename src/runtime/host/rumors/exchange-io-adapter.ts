@@ -5,11 +5,11 @@
 import type { ReadRumor, Report } from '../../../base/agent.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Exchange, ExchangeIo } from '../../exchange/exchange.ts';
-import type { Peer } from '../../exchange/peer-cursor-and-windows.ts';
+import type { Peer } from '../../exchange/peer.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import type { NodeLimits } from '../../../base/limits.ts';
 import type { Store } from '../../../store/store.ts';
-import type { AgentRunner } from '../agent/runner.ts';
+import type { AgentRunner } from '../agent/agent-runner.ts';
 import type { Subscriber } from '../subscriptions/incoming-subscriptions.ts';
 import type { RemoteWatch } from '../../broadcast/remote-agent-interfaces.ts';
 import type { CrashLoopGuard } from './crash-loop-guard.ts';

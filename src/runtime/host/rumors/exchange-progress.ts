@@ -1,6 +1,6 @@
 /** A read-only view of an agent's exchange, from which the node derives `app.status`. */
 import type { PeerId } from '../../../base/ids.ts';
-import type { Peer } from '../../exchange/peer-cursor-and-windows.ts';
+import type { Peer } from '../../exchange/peer.ts';
 import type { ExchangeIoAdapter } from './exchange-io-adapter.ts';
 
 export class ExchangeProgress {

@@ -2,7 +2,7 @@
 import { primitives } from '../../../base/crypto/index.ts';
 import { preverifySigned } from '../../../marks/define-marks.ts';
 import { parseRumor } from '../../../marks/rumor-format.ts';
-import { SignaturePreverifyQueue } from '../../broadcast/async-verification-queue.ts';
+import { SignaturePreverifyQueue } from '../../broadcast/signature-preverify-queue.ts';
 import { RUMOR, RumorFrameReader } from '../../exchange/rumor-frame-format.ts';
 
 export interface IncomingFramesPort {

@@ -1,11 +1,10 @@
 /** Connects a logged object to its exchange, and turns the exchange's progress into events. I/O adapter. */
 import type { ObjectExchange, ObjectTask } from '../../../base/agent.ts';
-import { HALF_ID_BYTES, readHex, writeHex } from '../../../base/ids.ts';
-import type { PeerId, RumorId } from '../../../base/ids.ts';
+import { HALF_ID_BYTES, readHex, writeHex, type PeerId, type RumorId } from '../../../base/ids.ts';
 import type { ObjectLog } from '../../../base/object-exchange.ts';
 import { CATCH_UP_WIRE } from '../../../marks/reserved-paths.ts';
 import type { Exchange, RelayTerms } from '../../exchange/exchange.ts';
-import type { AgentRunner } from '../agent/runner.ts';
+import type { AgentRunner } from '../agent/agent-runner.ts';
 
 export interface ObjectExchangePort {
   readonly our: PeerId;

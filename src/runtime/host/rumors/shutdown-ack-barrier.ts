@@ -1,6 +1,6 @@
 /** Waits until the connected subscribers have acknowledged an agent's current rumors, so that the agent can stop. */
 import type { Exchange, RelayTerms } from '../../exchange/exchange.ts';
-import type { Peer } from '../../exchange/peer-cursor-and-windows.ts';
+import type { Peer } from '../../exchange/peer.ts';
 import type { PeerId } from '../../../base/ids.ts';
 
 export class ShutdownAckBarrier {

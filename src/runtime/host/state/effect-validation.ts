@@ -3,7 +3,7 @@
  */
 import { Buffer } from '#platform';
 import type { Deferred, Effect, Emission } from '../../../base/agent.ts';
-import { listOf } from '../../../base/agent-effects-type-guards.ts';
+import { listOf } from '../../../base/effect-guards.ts';
 import { HearsayError } from '../../../base/errors.ts';
 import { isPeerId, isRumorId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';

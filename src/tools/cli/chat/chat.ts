@@ -1,24 +1,26 @@
 /** `hearsay chat`: a terminal chat in one group. It runs until it is interrupted or its input ends. */
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { BehaviorSubject, filter, firstValueFrom, merge, timer } from 'rxjs';
-import type { Observable } from 'rxjs';
+import { BehaviorSubject, filter, firstValueFrom, merge, timer, type Observable } from 'rxjs';
 import type { HearsayError } from '../../../base/errors.ts';
 import type { GroupEvent, Message, Person } from '../../../groups/group-types.ts';
 import { namesOthers } from '../../../groups/invites/any-member/link-format.ts';
-import { enter } from '../../../node/control/cli-chat-backend.ts';
+import {
+  enter,
+  type ChatGroup,
+  type ChatInvite,
+  type ChatUpdate,
+  type ChatPeople,
+} from '../../../node/control/cli-chat-backend.ts';
 import type { NodeStatus } from '../../../node/control/request-handler.ts';
-import type { ChatGroup, ChatInvite, ChatUpdate, ChatPeople } from '../../../node/control/cli-chat-backend.ts';
 import { createNode } from '../../../node/create-node.ts';
 import { allFriendsText, eventText } from '../../web/group-event-wording.ts';
-import { HOME } from '../shared-command-options.ts';
-import type { CommonOptions } from '../shared-command-options.ts';
+import { HOME, type CommonOptions } from '../shared-command-options.ts';
 import { ask, follow, isRunning } from '../control-client.ts';
 import { inBrowser, listenOptions, pageForFriends } from '../listen-options.ts';
-import { readName, settleName } from '../saved-user-display-name.ts';
+import { readName, settleName } from '../saved-name.ts';
 import { Shutdown } from '../shutdown.ts';
-import { note, print, printable, styled } from '../terminal-output.ts';
-import type { Style, Terminal } from '../terminal-output.ts';
+import { note, print, printable, styled, type Style, type Terminal } from '../terminal-output.ts';
 import { encodingWarning, expectWholeLine } from '../input-text-decoding.ts';
 import { ReceivedFiles, textOf } from './received-files.ts';
 import { MemberCommands } from './member-commands.ts';

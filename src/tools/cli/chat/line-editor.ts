@@ -1,8 +1,7 @@
 /**
  * A line editor that prints incoming lines above the one being typed. Without a TTY, it only reads and writes lines.
  */
-import { clearScreenDown, createInterface, cursorTo, moveCursor } from 'node:readline';
-import type { Interface } from 'node:readline';
+import { clearScreenDown, createInterface, cursorTo, moveCursor, type Interface } from 'node:readline';
 import type { Terminal } from '../terminal-output.ts';
 import { textStream } from '../input-text-decoding.ts';
 

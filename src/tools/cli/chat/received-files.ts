@@ -2,10 +2,9 @@
 import { chmod, constants, copyFile } from 'node:fs/promises';
 import { join, parse } from 'node:path';
 import { from, lastValueFrom, mergeMap } from 'rxjs';
-import { attachmentsIn } from '../../../groups/files/attachment.ts';
-import type { Attachment } from '../../../groups/files/attachment.ts';
+import { attachmentsIn, type Attachment } from '../../../groups/files/attachment.ts';
 import type { ChatGroup } from '../../../node/control/cli-chat-backend.ts';
-import { payloadText } from '../../../base/util/format-payload-for-display.ts';
+import { payloadText } from '../../../base/util/payload-text.ts';
 
 /** Unsaved attachments retained for `/save`. `MAX_NAMES` bounds the file names tried for each (our choices). */
 const MAX_FILES = 100;

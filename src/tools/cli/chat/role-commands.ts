@@ -1,8 +1,19 @@
 /** The chat's commands about roles, and its notices when roles change. */
 import type { Person } from '../../../groups/group-types.ts';
 import type { ChatGroup, ChatPeople } from '../../../node/control/cli-chat-backend.ts';
-import { followText, handOverText, invitersText, NO_OWNER, proposalText, roleText } from '../../web/role-wording.ts';
-import { TAKE_OVER, unheardOwnerText, unheardReaderText, UPGRADE, UPGRADED } from '../../web/role-wording.ts';
+import {
+  followText,
+  handOverText,
+  invitersText,
+  NO_OWNER,
+  proposalText,
+  roleText,
+  TAKE_OVER,
+  unheardOwnerText,
+  unheardReaderText,
+  UPGRADE,
+  UPGRADED,
+} from '../../web/role-wording.ts';
 import { ID_DIGITS, findPerson } from './find-person.ts';
 
 export const ROLE_COMMANDS =

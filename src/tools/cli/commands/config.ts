@@ -2,19 +2,15 @@
  * `hearsay config`: reads and changes the gossip config of a running agent, on this node or on a peer that lists this
  * node as an admin.
  */
-import { Argument } from 'commander';
-import type { Command } from 'commander';
+import { Argument, type Command } from 'commander';
 import { HearsayError } from '../../../base/errors.ts';
-import { DEFAULT_GOSSIP_CONFIG } from '../../../wrapper/config.ts';
-import type { GossipConfig } from '../../../wrapper/config.ts';
-import { homeDirOption, jsonOption } from '../shared-command-options.ts';
-import type { CommonOptions } from '../shared-command-options.ts';
+import { DEFAULT_GOSSIP_CONFIG, type GossipConfig } from '../../../wrapper/config.ts';
+import { homeDirOption, jsonOption, type CommonOptions } from '../shared-command-options.ts';
 import { ask } from '../control-client.ts';
-import { UP } from '../../../node/control/control-socket-node-interface.ts';
+import { UP } from '../../../node/control/controlled-node.ts';
 import type { ConfigTarget } from '../../../node/control/protocol.ts';
 import type { PalRow } from '../../../node/control/request-handler.ts';
-import { note, print, printable } from '../terminal-output.ts';
-import type { Terminal } from '../terminal-output.ts';
+import { note, print, printable, type Terminal } from '../terminal-output.ts';
 
 const FIELDS = Object.keys(DEFAULT_GOSSIP_CONFIG) as readonly (keyof GossipConfig)[];
 

@@ -8,10 +8,8 @@ import { createInterface } from 'node:readline';
 import { pipeline } from 'node:stream/promises';
 import type { Command } from 'commander';
 import { expect } from '../../../base/errors.ts';
-import { homeDirOption } from '../shared-command-options.ts';
-import type { CommonOptions } from '../shared-command-options.ts';
-import { line, note, plainJson } from '../terminal-output.ts';
-import type { Terminal } from '../terminal-output.ts';
+import { homeDirOption, type CommonOptions } from '../shared-command-options.ts';
+import { line, note, plainJson, type Terminal } from '../terminal-output.ts';
 import { expectWholeLine, textStream } from '../input-text-decoding.ts';
 
 interface SeenOptions extends CommonOptions {

@@ -1,12 +1,10 @@
 /** `hearsay invite` and `uninvite`: create and revoke invites on a running node. */
 import type { Command } from 'commander';
 import { expect } from '../../../base/errors.ts';
-import { homeDirOption, jsonOption, parseNumber } from '../shared-command-options.ts';
-import type { CommonOptions } from '../shared-command-options.ts';
+import { homeDirOption, jsonOption, parseNumber, type CommonOptions } from '../shared-command-options.ts';
 import { ask } from '../control-client.ts';
 import { showCode } from '../qr-code.ts';
-import { note, print } from '../terminal-output.ts';
-import type { Terminal } from '../terminal-output.ts';
+import { note, print, type Terminal } from '../terminal-output.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1_000;
 const MAX_DAYS = 30;

@@ -1,24 +1,23 @@
 /** `hearsay link`: adds another device to the user's devices, after both devices show the same confirmation code. */
 import { once } from 'node:events';
-import { createInterface } from 'node:readline';
-import type { Interface } from 'node:readline';
+import { createInterface, type Interface } from 'node:readline';
 import type { Command } from 'commander';
-import { concatMap, firstValueFrom, from, map, merge } from 'rxjs';
-import type { Observable } from 'rxjs';
+import { concatMap, firstValueFrom, from, map, merge, type Observable } from 'rxjs';
 import { createNode } from '../../../node/create-node.ts';
 import type { NodeStatus } from '../../../node/control/request-handler.ts';
-import { DeviceLinkPrompts } from '../../../node/control/device-link-prompts.ts';
-import type { LinkAnswer, DeviceLinkUpdate } from '../../../node/control/device-link-prompts.ts';
-import { hostOption, homeDirOption, jsonOption, portOption } from '../shared-command-options.ts';
-import type { CommonOptions } from '../shared-command-options.ts';
+import {
+  DeviceLinkPrompts,
+  type LinkAnswer,
+  type DeviceLinkUpdate,
+} from '../../../node/control/device-link-prompts.ts';
+import { hostOption, homeDirOption, jsonOption, portOption, type CommonOptions } from '../shared-command-options.ts';
 import { ask, follow, isRunning } from '../control-client.ts';
 import { inBrowser, listenOptions, pageForFriends } from '../listen-options.ts';
-import { nameOptionFor, saveName } from '../saved-user-display-name.ts';
+import { nameOptionFor, saveName } from '../saved-name.ts';
 import { showCode } from '../qr-code.ts';
 import { Shutdown } from '../shutdown.ts';
 import { reportDamage, WITHOUT_EVICTION } from '../temporary-node.ts';
-import { note, print } from '../terminal-output.ts';
-import type { Terminal } from '../terminal-output.ts';
+import { note, print, type Terminal } from '../terminal-output.ts';
 import { textStream } from '../input-text-decoding.ts';
 import { newDeviceText } from './backup.ts';
 import { expectNodeIn } from './node-status-queries.ts';

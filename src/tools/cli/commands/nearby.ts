@@ -3,11 +3,9 @@ import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
 import type { Greeted, NearbyPerson } from '../../../network/nearby/nearby-types.ts';
-import { homeDirOption } from '../shared-command-options.ts';
-import type { CommonOptions } from '../shared-command-options.ts';
+import { homeDirOption, type CommonOptions } from '../shared-command-options.ts';
 import { ask } from '../control-client.ts';
-import { line, note, printable } from '../terminal-output.ts';
-import type { Terminal } from '../terminal-output.ts';
+import { line, note, printable, type Terminal } from '../terminal-output.ts';
 import { textStream } from '../input-text-decoding.ts';
 
 const POLL_MS = 1_000;

@@ -5,12 +5,10 @@ import { join } from 'node:path';
 import type { Command } from 'commander';
 import { HearsayError } from '../../../base/errors.ts';
 import { openIdentity } from '../../../transport/identity.ts';
-import { HOME, homeDirOption, jsonOption } from '../shared-command-options.ts';
-import type { CommonOptions } from '../shared-command-options.ts';
+import { HOME, homeDirOption, jsonOption, type CommonOptions } from '../shared-command-options.ts';
 import { ask, mistakeIn, startCommandFor } from '../control-client.ts';
 import type { NodeStatus, PeerRow } from '../../../node/control/request-handler.ts';
-import { print } from '../terminal-output.ts';
-import type { Terminal } from '../terminal-output.ts';
+import { print, type Terminal } from '../terminal-output.ts';
 import { relationText } from './pals.ts';
 import { statusLines } from './status-output-formatter.ts';
 

@@ -1,12 +1,10 @@
 /** `hearsay pals`: adds, removes and lists the pals of a running node. */
 import type { Command } from 'commander';
-import { homeDirOption, jsonOption } from '../shared-command-options.ts';
-import type { CommonOptions } from '../shared-command-options.ts';
+import { homeDirOption, jsonOption, type CommonOptions } from '../shared-command-options.ts';
 import { ask } from '../control-client.ts';
 import { isMeantAsLink } from '../../../node/control/control-channel.ts';
 import type { PalRelation, PalRow } from '../../../node/control/request-handler.ts';
-import { note, print, printable } from '../terminal-output.ts';
-import type { Terminal } from '../terminal-output.ts';
+import { note, print, printable, type Terminal } from '../terminal-output.ts';
 import { addNearby } from './nearby.ts';
 
 export function addPals(program: Command, terminal: Terminal): void {

@@ -1,15 +1,13 @@
 /** `hearsay service`: prints a systemd unit for a friend's keeper or an app's relay. It installs nothing. */
 import { realpath } from 'node:fs/promises';
-import { Option } from 'commander';
-import type { Command } from 'commander';
+import { Option, type Command } from 'commander';
 import { expect } from '../../../base/errors.ts';
 import { expectPersonName } from '../../../node/options.ts';
 import { hostOption, parseNumber } from '../shared-command-options.ts';
 import { isPort, listenOptions, MAX_PORT } from '../listen-options.ts';
 import type { RelayOptions } from '../relay/options.ts';
 import { relayOptions } from './relay.ts';
-import { line, note } from '../terminal-output.ts';
-import type { Terminal } from '../terminal-output.ts';
+import { line, note, type Terminal } from '../terminal-output.ts';
 
 interface ServiceOptions {
   readonly port: number;

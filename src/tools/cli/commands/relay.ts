@@ -1,6 +1,5 @@
 /** Registers `hearsay relay` and its options. The command itself is loaded on demand. */
-import { Option } from 'commander';
-import type { Command } from 'commander';
+import { Option, type Command } from 'commander';
 import type { RelayOptions } from '../relay/options.ts';
 import { dirOption, jsonOption, parseNumber } from '../shared-command-options.ts';
 import type { Terminal } from '../terminal-output.ts';

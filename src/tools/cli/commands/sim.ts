@@ -1,7 +1,6 @@
 /** `hearsay sim`: runs a scenario of the simulator and prints its figures. */
 import { readFileSync, statSync } from 'node:fs';
-import { Argument, InvalidArgumentError, Option } from 'commander';
-import type { Command } from 'commander';
+import { Argument, InvalidArgumentError, Option, type Command } from 'commander';
 import {
   DEFAULT_SIMULATE_OPTIONS,
   GRAPH_NAMES,
@@ -10,12 +9,13 @@ import {
   RELAY_NAMES,
   SCENARIO_NAMES,
   simulate,
+  type Scenario,
+  type SimulateOptions,
+  type SimulationResult,
 } from '../../sim/index.ts';
-import type { Scenario, SimulateOptions, SimulationResult } from '../../sim/index.ts';
 import { reportLines } from '../../sim/report.ts';
 import { jsonOption, parseNumber, parseNumbers } from '../shared-command-options.ts';
-import { note, print, showsColours } from '../terminal-output.ts';
-import type { Terminal } from '../terminal-output.ts';
+import { note, print, showsColours, type Terminal } from '../terminal-output.ts';
 import { decodeText } from '../input-text-decoding.ts';
 import { parsePath } from '../parse-path.ts';
 

@@ -1,6 +1,6 @@
 /** Formats the output of `hearsay status`: the whole node on one screen. */
 import type { AppMetrics, Link } from '../../../base/metrics-types.ts';
-import type { PalOutlook } from '../../../node/control/control-socket-node-interface.ts';
+import type { PalOutlook } from '../../../node/control/controlled-node.ts';
 import type { NodeStatus } from '../../../node/control/request-handler.ts';
 import { printable } from '../terminal-output.ts';
 import { settingText } from './config.ts';

@@ -1,6 +1,5 @@
 /** Registers `hearsay up` and its options. The command itself is loaded on demand. */
-import { Option } from 'commander';
-import type { Command } from 'commander';
+import { Option, type Command } from 'commander';
 import {
   dirOption,
   groupProtocolOption,

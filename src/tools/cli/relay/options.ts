@@ -1,11 +1,9 @@
 /** Checks the options of `hearsay relay`, and turns them into those of a node. */
 import { expect } from '../../../base/errors.ts';
 import type { NodeLimits } from '../../../base/limits.ts';
-import { MIN_QUOTA_BYTES, MIN_STORE_BYTES } from '../../../node/options.ts';
-import type { NodeOptions } from '../../../node/options.ts';
+import { MIN_QUOTA_BYTES, MIN_STORE_BYTES, type NodeOptions } from '../../../node/options.ts';
 import { parseIp, parseIpRange } from '../../../transport/address/ip.ts';
-import { identityFromSeed } from '../../../transport/identity.ts';
-import type { Identity } from '../../../transport/identity.ts';
+import { identityFromSeed, type Identity } from '../../../transport/identity.ts';
 import type { WsTransportOptions } from '../../../transport/ws/options.ts';
 import { isPort, MAX_PORT } from '../listen-options.ts';
 

@@ -1,9 +1,8 @@
 /** The output of `hearsay relay`. Callers cannot flood it: each warning appears once, and counts once a minute. */
-import type { NodeEvent } from '../../../network/peers/diagnostic-events-for-apps.ts';
+import type { NodeEvent } from '../../../network/peers/node-events.ts';
 import type { HearsayNode } from '../../../node/hearsay-node.ts';
 import { parseAddress } from '../../../transport/address/address.ts';
-import { note, print } from '../terminal-output.ts';
-import type { Terminal } from '../terminal-output.ts';
+import { note, print, type Terminal } from '../terminal-output.ts';
 import type { RelayConfig } from './options.ts';
 
 export interface RelayCounts {

@@ -6,17 +6,14 @@ import { join, resolve } from 'node:path';
 import { implementationOf } from '../../../base/util/public-api-facade.ts';
 import { rm } from '../../../base/util/retry-while-held.ts';
 import type { HearsayNode } from '../../../node/hearsay-node.ts';
-import { startNode } from '../../../node/node.ts';
-import type { Node } from '../../../node/node.ts';
+import { startNode, type Node } from '../../../node/node.ts';
 import { wsTransport } from '../../../transport/ws/ws.ts';
 import { Shutdown } from '../shutdown.ts';
 import type { Terminal } from '../terminal-output.ts';
 import { verboseLogger } from '../up/verbose-logger.ts';
 import { healthCheck } from './health-check.ts';
-import { identityIn, relayConfig } from './options.ts';
-import type { RelayOptions } from './options.ts';
-import { RelayLog } from './relay-log.ts';
-import type { RelayCounts } from './relay-log.ts';
+import { identityIn, relayConfig, type RelayOptions } from './options.ts';
+import { RelayLog, type RelayCounts } from './relay-log.ts';
 
 const REPORT_MS = 60_000;
 

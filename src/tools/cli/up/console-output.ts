@@ -1,8 +1,7 @@
 /** Prints the output of `hearsay up`: lines for people, or one JSON object per event. */
 import type { HearsayNode } from '../../../node/hearsay-node.ts';
-import type { NodeEvent } from '../../../network/peers/diagnostic-events-for-apps.ts';
-import { note, print, printable, styled } from '../terminal-output.ts';
-import type { Terminal } from '../terminal-output.ts';
+import type { NodeEvent } from '../../../network/peers/node-events.ts';
+import { note, print, printable, styled, type Terminal } from '../terminal-output.ts';
 
 /** The most distinct warnings that are retained for deduplication. Beyond this number, new ones are not printed. */
 const MAX_WARNINGS = 1_000;

@@ -11,9 +11,9 @@ import { friendPage } from '../../web/server/friend-page.ts';
 import { DEFAULT_CHAT } from '../../web/default-gossip-app.ts';
 import type { GossipConfig } from '../../../wrapper/config.ts';
 import { isPort, listenOptions, LOCAL, MAX_PORT } from '../listen-options.ts';
-import { readName } from '../saved-user-display-name.ts';
+import { readName } from '../saved-name.ts';
 import { passwordOf, textOf } from '../input-text-decoding.ts';
-import { MAX_PERIOD_S } from './live-command-options-agent.ts';
+import { MAX_PERIOD_S } from './settings-agent.ts';
 
 export interface UpOptions {
   readonly port: number;

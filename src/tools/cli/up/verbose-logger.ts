@@ -1,7 +1,6 @@
 /** The logger of `--verbose`: one line per event on standard error. */
 import type { LogFields, Logger } from '../../../node/logger.ts';
-import { note } from '../terminal-output.ts';
-import type { Style, Terminal } from '../terminal-output.ts';
+import { note, type Style, type Terminal } from '../terminal-output.ts';
 
 const STYLES: Readonly<Record<keyof Logger, Style>> = { debug: 'dim', info: 'dim', warn: 'yellow', error: 'red' };
 

@@ -1,11 +1,9 @@
 /** `simulateApp`: deterministic simulation of a user's app on many real nodes. See docs/guides/testing-your-app.md. */
 import { expectObject } from '../../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../../base/errors.ts';
-import { seededRandom } from '../../../base/random.ts';
-import type { Random } from '../../../base/random.ts';
+import { seededRandom, type Random } from '../../../base/random.ts';
 import { expectOneOf, expectInteger } from '../option-checks.ts';
-import { GRAPH_NAMES } from '../gossip/friend-graph-models.ts';
-import type { FriendGraph } from '../gossip/friend-graph-models.ts';
+import { GRAPH_NAMES, type FriendGraph } from '../gossip/friend-graph-models.ts';
 import { palsOf } from '../scenarios/gossip-setup.ts';
 import type { MessageSource } from './delivery-log.ts';
 import type { SimulateAppOptions, Simulation } from './simulation-types.ts';

@@ -2,8 +2,7 @@
  * Simulated links that replace a node's transport: FIFO, with a fixed latency per pair, no cryptography and unlimited
  * bandwidth. I/O adapter.
  */
-import { isPeerId } from '../../../base/ids.ts';
-import type { PeerId } from '../../../base/ids.ts';
+import { isPeerId, type PeerId } from '../../../base/ids.ts';
 import { DEFAULT_NODE_LIMITS } from '../../../base/limits.ts';
 import type { Link } from '../../../base/metrics-types.ts';
 import { parseAddress } from '../../../transport/address/address.ts';
@@ -11,8 +10,7 @@ import { VERSION } from '../../../transport/channel/version-negotiation.ts';
 import { LOST } from '../../../transport/link-core/inputs-and-effects.ts';
 import type { AnyLinks, SearchResult } from '../../../transport/links/links.ts';
 import type { LinksOptions } from '../../../transport/links/options.ts';
-import { unreachable } from '../../../transport/transport.ts';
-import type { Connection, Listening } from '../../../transport/transport.ts';
+import { unreachable, type Connection, type Listening } from '../../../transport/transport.ts';
 import type { Latency } from '../gossip/latency-model.ts';
 import type { VirtualTime } from './virtual-time.ts';
 

@@ -7,7 +7,7 @@ import { DEFAULT_NODE_LIMITS } from '../../../base/limits.ts';
 import type { ConnectionEffect, ConnectionInput } from '../../../network/peers/connections/connection-manager-types.ts';
 import { ConnectionManager } from '../../../network/peers/connections/connection-manager.ts';
 import { seededRandom } from '../../../base/random.ts';
-import { DiscreteEventQueue } from '../event-queue.ts';
+import { DiscreteEventQueue } from '../discrete-event-queue.ts';
 import type { NodeIndex } from '../overlay-node-types.ts';
 import type { FriendGraph } from './friend-graph-models.ts';
 

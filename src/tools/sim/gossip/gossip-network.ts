@@ -6,13 +6,12 @@ import { assert } from '../../../base/errors.ts';
 import type { PeerId, RumorId } from '../../../base/ids.ts';
 import type { Random } from '../../../base/random.ts';
 import type { GossipConfig } from '../../../wrapper/config.ts';
-import { DiscreteEventQueue } from '../event-queue.ts';
+import { DiscreteEventQueue } from '../discrete-event-queue.ts';
 import type { NodeIndex } from '../overlay-node-types.ts';
 import { TraceHash } from '../trace-hash.ts';
 import type { FriendGraph } from './friend-graph-models.ts';
 import type { Latency } from './latency-model.ts';
-import { GossipNode } from './gossip-node.ts';
-import type { GossipEnvironment } from './gossip-node.ts';
+import { GossipNode, type GossipEnvironment } from './gossip-node.ts';
 import { SimulatedRumor } from './simulated-rumor.ts';
 
 export interface GossipNetworkOptions {

@@ -2,19 +2,16 @@
  * A simulated node with the real gossip core and exchange. It stands in for the wrapper, the host and the pals agent,
  * and its journal commits instantly. Sans-I/O.
  */
-import { Exchange } from '../../../runtime/exchange/exchange.ts';
-import type { ExchangeIo, RelayTerms } from '../../../runtime/exchange/exchange.ts';
-import type { Peer } from '../../../runtime/exchange/peer-cursor-and-windows.ts';
+import { Exchange, type ExchangeIo, type RelayTerms } from '../../../runtime/exchange/exchange.ts';
+import type { Peer } from '../../../runtime/exchange/peer.ts';
 import { RumorFrameReader, LOST, RUMOR } from '../../../runtime/exchange/rumor-frame-format.ts';
 import type { PeerId, RumorId } from '../../../base/ids.ts';
 import { DEFAULT_NODE_LIMITS } from '../../../base/limits.ts';
-import { MAX_HOPS } from '../../../wrapper/config.ts';
-import type { GossipConfig } from '../../../wrapper/config.ts';
-import { GossipCore } from '../../../wrapper/core/core.ts';
+import { MAX_HOPS, type GossipConfig } from '../../../wrapper/config.ts';
+import { GossipCore } from '../../../wrapper/core/gossip-core.ts';
 import type { GossipEffect, Input, Timer } from '../../../wrapper/core/inputs-and-effects.ts';
 import type { NodeIndex } from '../overlay-node-types.ts';
-import { UrbitReference } from './urbit-reference.ts';
-import type { NodeSetup } from './urbit-reference.ts';
+import { UrbitReference, type NodeSetup } from './urbit-reference.ts';
 import type { SimulatedRumor } from './simulated-rumor.ts';
 
 type Effect = GossipEffect<SimulatedRumor>;

@@ -1,6 +1,5 @@
 /** A latency model for the links between people: log-normal, and fixed for each pair. Sans-I/O. */
-import { mix32 } from '../../../base/random.ts';
-import type { Random } from '../../../base/random.ts';
+import { mix32, type Random } from '../../../base/random.ts';
 import type { NodeIndex } from '../overlay-node-types.ts';
 
 /** The one-way latency between two nodes, in ms. It is symmetric. */

@@ -1,6 +1,5 @@
 /** One simulated rumor, with the record of its propagation. Sans-I/O. */
-import { HALF_ID_BYTES } from '../../../base/ids.ts';
-import type { RumorId } from '../../../base/ids.ts';
+import { HALF_ID_BYTES, type RumorId } from '../../../base/ids.ts';
 import type { NodeIndex } from '../overlay-node-types.ts';
 
 export interface RumorHop {

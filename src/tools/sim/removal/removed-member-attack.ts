@@ -4,8 +4,7 @@
  * adds a colluding keeper, which about once a day rolls back to its state before the removal. The groups
  * alternate between protocols v3 and v2.
  */
-import { seededRandom } from '../../../base/random.ts';
-import type { Random } from '../../../base/random.ts';
+import { seededRandom, type Random } from '../../../base/random.ts';
 import type { ScenarioOutcome, ScenarioOptions } from '../scenarios/scenario-setup.ts';
 import { TraceHash } from '../trace-hash.ts';
 import { garbage, SimulatedKeeper, syncAll, SimulatedMember } from './simulated-member.ts';

@@ -5,8 +5,7 @@
 import { sample } from '../../../network/hyparview/random-choice.ts';
 import type { NodeIndex } from '../overlay-node-types.ts';
 import { componentSizes, flood, fullDegreeShare, giantShare } from '../graph-stats.ts';
-import { cycleMs, grownNetwork, joinThrough } from './scenario-setup.ts';
-import type { ScenarioOutcome, ScenarioOptions } from './scenario-setup.ts';
+import { cycleMs, grownNetwork, joinThrough, type ScenarioOutcome, type ScenarioOptions } from './scenario-setup.ts';
 
 /**
  * The results of the scenario `churn`, in which nodes keep leaving and joining. All but `reliabilityMean` describe the

@@ -5,8 +5,7 @@ import { sample } from '../../../network/hyparview/random-choice.ts';
 import { flood, giantShare } from '../graph-stats.ts';
 import type { SimulatedNetwork } from '../simulated-network.ts';
 import { TraceHash } from '../trace-hash.ts';
-import { cycleMs, grownNetwork } from './scenario-setup.ts';
-import type { ScenarioOutcome, ScenarioOptions } from './scenario-setup.ts';
+import { cycleMs, grownNetwork, type ScenarioOutcome, type ScenarioOptions } from './scenario-setup.ts';
 
 export interface Crash {
   readonly share: number;

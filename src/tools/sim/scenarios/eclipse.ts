@@ -7,8 +7,7 @@ import { EclipseAttacker } from '../eclipse-attacker.ts';
 import type { NodeIndex } from '../overlay-node-types.ts';
 import { giantNodes } from '../graph-stats.ts';
 import type { SimulatedNetwork } from '../simulated-network.ts';
-import { cycleMs, grownNetwork, joinThrough } from './scenario-setup.ts';
-import type { ScenarioOutcome, ScenarioOptions } from './scenario-setup.ts';
+import { cycleMs, grownNetwork, joinThrough, type ScenarioOutcome, type ScenarioOptions } from './scenario-setup.ts';
 
 export interface EclipseFigures {
   /** Share of the attacked nodes that are left without an honest neighbour. */

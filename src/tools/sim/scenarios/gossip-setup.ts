@@ -2,15 +2,18 @@
  * Builds the topologies and networks of the gossip scenarios, and the friend graphs of {@link simulateApp}. Sans-I/O.
  */
 import type { Random } from '../../../base/random.ts';
-import { gossipConfig, MAX_HOPS } from '../../../wrapper/config.ts';
-import type { GossipConfig, Whos } from '../../../wrapper/config.ts';
-import { combined, holmeKim, randomRegular, smallWorld } from '../gossip/friend-graph-models.ts';
-import type { FriendGraph, GraphName } from '../gossip/friend-graph-models.ts';
+import { gossipConfig, MAX_HOPS, type GossipConfig, type Whos } from '../../../wrapper/config.ts';
+import {
+  combined,
+  holmeKim,
+  randomRegular,
+  smallWorld,
+  type FriendGraph,
+  type GraphName,
+} from '../gossip/friend-graph-models.ts';
 import { randomLatency } from '../gossip/latency-model.ts';
-import { GossipNetwork } from '../gossip/gossip-network.ts';
-import type { GossipNetworkOptions } from '../gossip/gossip-network.ts';
-import { grownNetwork } from './scenario-setup.ts';
-import type { ScenarioOptions } from './scenario-setup.ts';
+import { GossipNetwork, type GossipNetworkOptions } from '../gossip/gossip-network.ts';
+import { grownNetwork, type ScenarioOptions } from './scenario-setup.ts';
 
 /** The cycles after which the overlay's metrics hardly change. */
 const SETTLE_CYCLES = 10;

@@ -1,8 +1,7 @@
 /** `join-storm`: all nodes join the overlay through one contact within a millisecond. Sans-I/O. */
 import { asymmetricArcs, componentSizes } from '../graph-stats.ts';
-import { addHonest } from '../honest-hyparview-node.ts';
-import { joinThrough, newNetwork } from './scenario-setup.ts';
-import type { ScenarioOutcome, ScenarioOptions } from './scenario-setup.ts';
+import { addHonest } from '../honest-node.ts';
+import { joinThrough, newNetwork, type ScenarioOutcome, type ScenarioOptions } from './scenario-setup.ts';
 
 /** The figures of `join-storm`: the overlay one minute after the joins. */
 export interface JoinStormFigures {

@@ -2,12 +2,10 @@
  * `keepers`: offline delivery in groups of eight, whose members are each online for an hour a day and send one message
  * a day. Measures how many messages arrive in time, without and with keepers. Sans-I/O.
  */
-import { MessageLog } from '../../../groups/messages/message-log.ts';
-import type { Entry } from '../../../groups/messages/message-log.ts';
+import { MessageLog, type Entry } from '../../../groups/messages/message-log.ts';
 import type { Replica } from '../../../groups/sync/anti-entropy.ts';
 import type { PeerId } from '../../../base/ids.ts';
-import { seededRandom } from '../../../base/random.ts';
-import type { Random } from '../../../base/random.ts';
+import { seededRandom, type Random } from '../../../base/random.ts';
 import { KeeperNetwork, SimulatedClient, HonestKeeper } from '../keepers/keeper-network.ts';
 import { bytesOf, dataIn, PLAIN } from '../keepers/unencrypted-codec.ts';
 import { TraceHash } from '../trace-hash.ts';

@@ -3,8 +3,7 @@
  * 1. Sans-I/O.
  */
 import { averageShortestPath, clusteringCoefficient, componentSizes, flood, fullDegreeShare } from '../graph-stats.ts';
-import { grownNetwork } from './scenario-setup.ts';
-import type { ScenarioOutcome, ScenarioOptions } from './scenario-setup.ts';
+import { grownNetwork, type ScenarioOutcome, type ScenarioOptions } from './scenario-setup.ts';
 
 export interface OverlayFigures {
   /** The mean distance in hops over all pairs of nodes. Above 10,000 nodes, it is sampled from 1,000 sources. */

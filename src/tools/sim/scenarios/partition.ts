@@ -2,8 +2,7 @@
 import type { NodeIndex } from '../overlay-node-types.ts';
 import { componentSizes } from '../graph-stats.ts';
 import type { SimulatedNetwork } from '../simulated-network.ts';
-import { grownNetwork, runCycles } from './scenario-setup.ts';
-import type { ScenarioOutcome, ScenarioOptions } from './scenario-setup.ts';
+import { grownNetwork, runCycles, type ScenarioOutcome, type ScenarioOptions } from './scenario-setup.ts';
 
 export interface PartitionFigures {
   /** Whether all nodes are connected five minutes after the partition ends. */

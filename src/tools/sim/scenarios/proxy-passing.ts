@@ -3,8 +3,7 @@
  * who look for the authors, and with black holes, which drop every rumor that they get as a proxy. Sans-I/O.
  */
 import { sample } from '../../../network/hyparview/random-choice.ts';
-import { seededRandom } from '../../../base/random.ts';
-import type { Random } from '../../../base/random.ts';
+import { seededRandom, type Random } from '../../../base/random.ts';
 import type { GossipConfig } from '../../../wrapper/config.ts';
 import type { NodeIndex } from '../overlay-node-types.ts';
 import { flood, graphOf } from '../graph-stats.ts';
@@ -15,14 +14,13 @@ import {
   predecessorIsOrigin,
   qualityOf,
   suspects,
+  type Adversary,
 } from '../gossip/first-spy-estimator.ts';
-import type { Adversary } from '../gossip/first-spy-estimator.ts';
 import type { SimulatedRumor } from '../gossip/simulated-rumor.ts';
 import type { GossipNetwork, GossipNetworkOptions } from '../gossip/gossip-network.ts';
 import { TraceHash } from '../trace-hash.ts';
 import type { ScenarioOutcome, ScenarioOptions } from './scenario-setup.ts';
-import { topologyOf, gossipNetworkOf } from './gossip-setup.ts';
-import type { Topology } from './gossip-setup.ts';
+import { topologyOf, gossipNetworkOf, type Topology } from './gossip-setup.ts';
 
 export interface PassFigures {
   /**

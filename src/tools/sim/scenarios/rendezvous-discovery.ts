@@ -14,10 +14,9 @@ import type { OverlayInput } from '../../../network/hyparview/messages.ts';
 import type { Random } from '../../../base/random.ts';
 import type { Actor, NodeIndex, SimulatedNode } from '../overlay-node-types.ts';
 import { componentSizes } from '../graph-stats.ts';
-import { HonestNode } from '../honest-hyparview-node.ts';
+import { HonestNode } from '../honest-node.ts';
 import type { SimulatedNetwork } from '../simulated-network.ts';
-import { newNetwork } from './scenario-setup.ts';
-import type { ScenarioOutcome, ScenarioOptions } from './scenario-setup.ts';
+import { newNetwork, type ScenarioOutcome, type ScenarioOptions } from './scenario-setup.ts';
 
 export interface StrangersFigures {
   /** Share of the topics whose members are all connected. */

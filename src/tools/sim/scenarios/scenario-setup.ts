@@ -1,6 +1,6 @@
 /** The options of all scenarios, and the HyParView overlay that most of them start with. Sans-I/O. */
 import { DEFAULT_OVERLAY_CONFIG } from '../../../network/hyparview/config.ts';
-import { addHonest } from '../honest-hyparview-node.ts';
+import { addHonest } from '../honest-node.ts';
 import type { NodeIndex } from '../overlay-node-types.ts';
 import type { FriendGraph, GraphName } from '../gossip/friend-graph-models.ts';
 import { SimulatedNetwork } from '../simulated-network.ts';

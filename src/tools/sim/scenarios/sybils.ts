@@ -2,14 +2,13 @@
  * `sybils`: attackers join and behave honestly, then all stop forwarding at once. The evaluation of gossipsub 1.1 calls
  * this the covert flash attack. Sans-I/O.
  */
-import { FreeRiderDetector } from '../../../runtime/exchange/free-riders.ts';
+import { FreeRiderDetector } from '../../../runtime/exchange/free-rider-detector.ts';
 import type { Random } from '../../../base/random.ts';
 import type { NodeIndex } from '../overlay-node-types.ts';
 import { MinHeap } from '../min-heap.ts';
 import { OverlayLatencyModel } from '../overlay-latency-model.ts';
 import type { SimulatedNetwork } from '../simulated-network.ts';
-import { grownNetwork } from './scenario-setup.ts';
-import type { ScenarioOutcome, ScenarioOptions } from './scenario-setup.ts';
+import { grownNetwork, type ScenarioOutcome, type ScenarioOptions } from './scenario-setup.ts';
 
 export interface SybilsFigures {
   /** Share of the honest nodes that a message reaches in the first minute after the attackers stop forwarding. */

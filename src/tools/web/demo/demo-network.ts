@@ -10,14 +10,12 @@ import { keepNewest } from '../../../base/util/fifo-eviction.ts';
 import { createNode } from '../../../node/create-node.ts';
 import type { HearsayNode } from '../../../node/hearsay-node.ts';
 import { seededRandom } from '../../../base/random.ts';
-import { gossiper } from '../../../node/topics/cli-text-message-agent.ts';
+import { gossiper } from '../../../node/topics/gossiper.ts';
 import { MemoryNetwork } from '../../../transport/memory-transport.ts';
-import { idStartOf } from '../gossip-app-observer.ts';
-import type { ShownApp } from '../gossip-app-observer.ts';
+import { idStartOf, type ShownApp } from '../gossip-app-observer.ts';
 import { NodeBackend } from '../node-backend.ts';
-import { answerTo, RESPONDERS, SCRIPT, FRIENDSHIPS, YOU } from './demo-script.ts';
-import type { DemoName } from './demo-script.ts';
-import { textOf } from '../render-payload-as-text.ts';
+import { answerTo, RESPONDERS, SCRIPT, FRIENDSHIPS, YOU, type DemoName } from './demo-script.ts';
+import { textOf } from '../text-of.ts';
 import { rm } from '../../../base/util/retry-while-held.ts';
 
 const HOPS = 3;

@@ -1,6 +1,5 @@
 /** The page's conversations: their titles, the open one, and the unread messages of the others. */
-import { computed, effect, signal } from '@preact/signals';
-import type { ReadonlySignal, Signal } from '@preact/signals';
+import { computed, effect, signal, type ReadonlySignal, type Signal } from '@preact/signals';
 import type { GroupView, MessageView } from '../page-protocol.ts';
 import { autoGroupCreatedMs } from '../default-gossip-app.ts';
 import { show } from './graph/propagation-playback.ts';

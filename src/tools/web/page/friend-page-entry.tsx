@@ -2,18 +2,16 @@
  * The entry point of the friend page: the variant of the web page for an invited friend, which runs its own node in the
  * browser tab.
  */
-import { effect, signal } from '@preact/signals';
-import type { Signal } from '@preact/signals';
-import { render } from 'preact';
-import type { VNode } from 'preact';
+import { effect, signal, type Signal } from '@preact/signals';
+import { render, type VNode } from 'preact';
 import type { HearsayError } from '../../../base/errors.ts';
 import { createNode } from '../../../node/create-node.ts';
 import type { HearsayNode } from '../../../node/hearsay-node.ts';
 import type { NodeOptions } from '../../../node/options.ts';
 import { parseInvite } from '../../../pals/invite-link.ts';
-import { gossiper } from '../../../node/topics/cli-text-message-agent.ts';
+import { gossiper } from '../../../node/topics/gossiper.ts';
 import { SavedGossipMessages } from '../saved-gossip-messages.ts';
-import { DisplayNames } from '../display-name-agent.ts';
+import { DisplayNames } from '../display-names.ts';
 import { NodeBackend } from '../node-backend.ts';
 import { DEFAULT_CHAT } from '../default-gossip-app.ts';
 import { App, listenToKeys } from './app.tsx';

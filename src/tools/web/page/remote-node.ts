@@ -2,8 +2,7 @@
 import { backoff } from '../../../base/util/backoff.ts';
 import type { Attachment } from '../../../groups/files/attachment.ts';
 import type { PageUpdate } from '../page-protocol.ts';
-import { setBackend, status, applyUpdate } from './ui-state.ts';
-import type { PageBackend } from './ui-state.ts';
+import { setBackend, status, applyUpdate, type PageBackend } from './ui-state.ts';
 
 const RETRY_MS = 500;
 const MAX_RETRY_MS = 5_000;

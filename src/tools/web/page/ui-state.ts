@@ -1,6 +1,5 @@
 /** The page's state as Preact signals, the reducer that applies the node's updates, and the calls to the backend. */
-import { batch, computed, signal } from '@preact/signals';
-import type { ReadonlySignal, Signal } from '@preact/signals';
+import { batch, computed, signal, type ReadonlySignal, type Signal } from '@preact/signals';
 import { upsertRecent } from '../recent-messages.ts';
 import type { Attachment } from '../../../groups/files/attachment.ts';
 import type {

@@ -6,8 +6,7 @@ import { expectMethods, expectObject } from '../../../base/argument-checks.ts';
 import type { HearsayNode } from '../../../node/hearsay-node.ts';
 import type { WebRequest, WebResponse } from '../../../transport/ws/options.ts';
 import { PAGE_PROBE_PATH } from '../../../transport/ws/page-probe-path.ts';
-import { FRIEND_HEADERS, pageFiles } from './static-files.ts';
-import type { PageFile } from './static-files.ts';
+import { FRIEND_HEADERS, pageFiles, type PageFile } from './static-files.ts';
 
 const ANSWER_MS = 2_000;
 

@@ -5,15 +5,13 @@
 import { Buffer } from 'node:buffer';
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import type { EventEmitter } from 'node:events';
-import { createServer } from 'node:http';
-import type { IncomingMessage, Server, ServerResponse } from 'node:http';
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { WebSocketServer } from 'ws';
 import { HearsayError } from '../../../base/errors.ts';
 import { command } from '../command-schema.ts';
 import { FILES_HEADER, AttachmentEndpoint, UPLOADS } from './attachment-endpoint.ts';
-import { HEADERS } from './static-files.ts';
-import type { PageFile } from './static-files.ts';
+import { HEADERS, type PageFile } from './static-files.ts';
 import type { PageUpdate, PageSource } from '../page-protocol.ts';
 
 export const MAX_PAGES = 64;

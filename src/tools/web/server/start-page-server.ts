@@ -1,20 +1,18 @@
 /** `showPage`: wires a node, the demo and the web page's server together. */
 import { isObservable } from 'rxjs';
 import { expectObject } from '../../../base/argument-checks.ts';
-import { expect } from '../../../base/errors.ts';
-import type { HearsayError } from '../../../base/errors.ts';
-import type { App } from '../../../node/app-handle.ts';
-import { PAGE } from '../../../node/control/control-socket-node-interface.ts';
-import type { PageAddress } from '../../../node/control/control-socket-node-interface.ts';
+import { expect, type HearsayError } from '../../../base/errors.ts';
+import type { App } from '../../../node/running-app.ts';
+import { PAGE, type PageAddress } from '../../../node/control/controlled-node.ts';
 import type { HearsayNode } from '../../../node/hearsay-node.ts';
-import { gossiper } from '../../../node/topics/cli-text-message-agent.ts';
+import { gossiper } from '../../../node/topics/gossiper.ts';
 import { SavedGossipMessages } from '../saved-gossip-messages.ts';
 import { pageFiles } from './static-files.ts';
 import type { ShownApp } from '../gossip-app-observer.ts';
 import { friendPageOf } from './friend-page.ts';
-import { DisplayNames } from '../display-name-agent.ts';
+import { DisplayNames } from '../display-names.ts';
 import { NodeBackend } from '../node-backend.ts';
-import { KEY, pageAgent } from './saved-page-auth-token.ts';
+import { KEY, pageAgent } from './page-agent.ts';
 import { serve } from './page-server.ts';
 import { DemoModeToggle } from '../demo-mode-toggle.ts';
 import { DEFAULT_CHAT } from '../default-gossip-app.ts';

@@ -1,8 +1,15 @@
 /** Apps in a backup. */
 import { expect, test } from '@jest/globals';
 import { lastValueFrom, toArray } from 'rxjs';
-import { defineMarks, save, wait, withGossip } from '../../../../src/index.ts';
-import type { Agent, HearsayNode, PeerId } from '../../../../src/index.ts';
+import {
+  defineMarks,
+  save,
+  wait,
+  withGossip,
+  type Agent,
+  type HearsayNode,
+  type PeerId,
+} from '../../../../src/index.ts';
 import { Friends } from '../../support/friends.ts';
 import { ManualClock } from '../../../support/clock.ts';
 import { befriend, newRemains, next } from '../../../support/nodes.ts';

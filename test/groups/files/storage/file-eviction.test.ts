@@ -1,6 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { filesToEvict, US } from '../../../../src/groups/files/storage/file-eviction.ts';
-import type { StoredFile } from '../../../../src/groups/files/storage/file-eviction.ts';
+import { filesToEvict, US, type StoredFile } from '../../../../src/groups/files/storage/file-eviction.ts';
 
 const [ANN, BOB] = ['a'.repeat(64), 'b'.repeat(64)] as const;
 let made = 0;

@@ -3,8 +3,7 @@ import { afterEach, expect, jest, test } from '@jest/globals';
 import { KeeperStoreClient } from '../../../../src/groups/keepers/client/keeper-store-client.ts';
 import type { Replica } from '../../../../src/groups/sync/anti-entropy.ts';
 import { openDoc } from '../../../../src/integrations/yjs/index.ts';
-import { Timed } from '../../support/timed.ts';
-import type { Device } from '../../support/timed.ts';
+import { Timed, type Device } from '../../support/timed.ts';
 
 afterEach(() => void jest.restoreAllMocks());
 

@@ -3,8 +3,7 @@ import { afterEach, expect, test } from '@jest/globals';
 import * as today from '../../../../src/index.ts';
 import type { Group, HearsayNode } from '../../../../src/index.ts';
 import { ManualClock } from '../../../support/clock.ts';
-import { befriend, newRemains, TestNetwork } from '../../../support/nodes.ts';
-import type { Remains } from '../../../support/nodes.ts';
+import { befriend, newRemains, TestNetwork, type Remains } from '../../../support/nodes.ts';
 import { SECOND, versionOf } from '../../../support/version.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1000;

@@ -1,8 +1,7 @@
 /** A group gets a new store at a keeper while the keeper's only friend in the group is offline. */
 import { afterEach, expect, jest, test } from '@jest/globals';
 import { KeeperStoreClient } from '../../../../src/groups/keepers/client/keeper-store-client.ts';
-import { Timed } from '../../support/timed.ts';
-import type { Device } from '../../support/timed.ts';
+import { Timed, type Device } from '../../support/timed.ts';
 
 afterEach(() => void jest.restoreAllMocks());
 

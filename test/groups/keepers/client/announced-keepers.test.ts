@@ -1,8 +1,7 @@
 /** A keeper serves a whole group for as long as one of its friends is a member. */
 import { expect, test } from '@jest/globals';
 import { done, keeperOf, startAll, stopAll } from '../../roles/ranked.ts';
-import { Timed } from '../../support/timed.ts';
-import type { Device } from '../../support/timed.ts';
+import { Timed, type Device } from '../../support/timed.ts';
 
 /** Each device in turn comes online alone, sends its text, and goes offline. */
 async function takeTurns(world: Timed, ...turns: readonly (readonly [Device, string])[]): Promise<void> {

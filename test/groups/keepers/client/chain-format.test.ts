@@ -1,6 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { readChain, readItem, writeItem } from '../../../../src/groups/keepers/client/chain-format.ts';
-import type { ChainItem } from '../../../../src/groups/keepers/client/chain-format.ts';
+import { readChain, readItem, writeItem, type ChainItem } from '../../../../src/groups/keepers/client/chain-format.ts';
 
 const A = 'a'.repeat(32);
 const B = 'b'.repeat(32);

@@ -1,6 +1,6 @@
 /** What a group asks of keepers, and what it forgets when they are gone. */
 import { expect, test } from '@jest/globals';
-import { StoreRequests } from '../../../../src/groups/keepers/client/keeper-request-sender.ts';
+import { StoreRequests } from '../../../../src/groups/keepers/client/store-requests.ts';
 import type { KeeperAdapterPort } from '../../../../src/groups/keepers/client/keeper-ports.ts';
 import type { PeerId } from '../../../../src/base/ids.ts';
 import type {

@@ -1,16 +1,20 @@
 import { describe, expect, test } from '@jest/globals';
 import * as Y from 'yjs';
-import { MessageLog } from '../../../../src/groups/messages/message-log.ts';
-import type { Entry } from '../../../../src/groups/messages/message-log.ts';
-import { newSecret, shortHash } from '../../../../src/groups/keys/group-crypto.ts';
+import { MessageLog, type Entry } from '../../../../src/groups/messages/message-log.ts';
+import { newSecret, shortHash } from '../../../../src/groups/keys/keyring.ts';
 import { storeKeysAt } from '../../../../src/groups/keys/keeper-store-keys.ts';
 import type { Replica } from '../../../../src/groups/sync/anti-entropy.ts';
 import type { PeerId } from '../../../../src/base/ids.ts';
 import { hashOfItem } from '../../../../src/groups/keepers/server/item-hash.ts';
 import { decodePayload, encodePayload } from '../../../../src/marks/payload-cbor-codec.ts';
 import { seededRandom } from '../../../../src/base/random.ts';
-import { KeeperNetwork, SimulatedClient, HonestKeeper } from '../../../../src/tools/sim/keepers/keeper-network.ts';
-import type { KeeperCodec, KeeperEndpoint } from '../../../../src/tools/sim/keepers/keeper-network.ts';
+import {
+  KeeperNetwork,
+  SimulatedClient,
+  HonestKeeper,
+  type KeeperCodec,
+  type KeeperEndpoint,
+} from '../../../../src/tools/sim/keepers/keeper-network.ts';
 import { LyingKeeper } from '../../support/lying-keeper.ts';
 import { idOf } from '../../support/members.ts';
 

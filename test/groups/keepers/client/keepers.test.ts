@@ -4,8 +4,7 @@ import type { Group } from '../../../../src/index.ts';
 import { KeeperStoreClient } from '../../../../src/groups/keepers/client/keeper-store-client.ts';
 import { openDoc } from '../../../../src/integrations/yjs/index.ts';
 import { befriend, next } from '../../../support/nodes.ts';
-import { Friends, history } from '../../support/friends.ts';
-import type { Friend } from '../../support/friends.ts';
+import { Friends, history, type Friend } from '../../support/friends.ts';
 import { Timed } from '../../support/timed.ts';
 
 const hasAll = (group: Group<string>): Promise<unknown> =>

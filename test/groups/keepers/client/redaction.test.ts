@@ -14,8 +14,7 @@ import { openStore } from '../../../../src/store/open-store.ts';
 import { befriend, next } from '../../../support/nodes.ts';
 import { filesWith } from '../../../support/raw-files.ts';
 import { SECOND, versionOf } from '../../../support/version.ts';
-import { Timed } from '../../support/timed.ts';
-import type { Device } from '../../support/timed.ts';
+import { Timed, type Device } from '../../support/timed.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'hearsay-redaction-'));
 afterAll(() => rmSync(root, { recursive: true, force: true }));

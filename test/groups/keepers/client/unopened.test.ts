@@ -9,10 +9,8 @@ import type { Replica } from '../../../../src/groups/sync/anti-entropy.ts';
 import type { Group } from '../../../../src/index.ts';
 import { decodePayload, encodePayload } from '../../../../src/marks/payload-cbor-codec.ts';
 import { HearsayProvider } from '../../../../src/integrations/yjs/index.ts';
-import { next } from '../../../support/nodes.ts';
-import type { TestOptions } from '../../../support/nodes.ts';
-import { Friends } from '../../support/friends.ts';
-import type { Friend } from '../../support/friends.ts';
+import { next, type TestOptions } from '../../../support/nodes.ts';
+import { Friends, type Friend } from '../../support/friends.ts';
 
 afterEach(() => void jest.restoreAllMocks());
 

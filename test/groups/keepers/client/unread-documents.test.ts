@@ -1,8 +1,7 @@
 /** Documents at a keeper whose author has left the group, on whole nodes with a virtual clock. */
 import { describe, expect, test } from '@jest/globals';
 import { openDoc } from '../../../../src/integrations/yjs/index.ts';
-import { Timed } from '../../support/timed.ts';
-import type { Device } from '../../support/timed.ts';
+import { Timed, type Device } from '../../support/timed.ts';
 
 const textAt = ({ trip }: Device) => openDoc(trip).getText('text');
 

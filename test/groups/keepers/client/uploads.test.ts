@@ -5,10 +5,9 @@ import { readItem, writeItem } from '../../../../src/groups/keepers/client/chain
 import { DETACHED_MESSAGES } from '../../../../src/groups/messages/erasure/detached-content-format.ts';
 import { redact } from '../../../../src/groups/keepers/redaction/redact-chain-range.ts';
 import { unwrap } from '../../../../src/groups/keepers/redaction/replaceable-item.ts';
-import { Uploads } from '../../../../src/groups/keepers/redaction/uploaded-message-index.ts';
-import type { Redaction } from '../../../../src/groups/keepers/redaction/uploaded-message-index.ts';
-import { UNREDACTED } from '../../../../src/groups/core/storage-keys-and-loader.ts';
-import { AUTHOR_BYTES, signed } from '../../../../src/groups/keys/group-crypto.ts';
+import { Uploads, type Redaction } from '../../../../src/groups/keepers/redaction/uploads.ts';
+import { UNREDACTED } from '../../../../src/groups/core/group-storage.ts';
+import { AUTHOR_BYTES, signed } from '../../../../src/groups/keys/keyring.ts';
 import { storeKeysAt } from '../../../../src/groups/keys/keeper-store-keys.ts';
 import type { Replacement } from '../../../../src/groups/keepers/server/wire.ts';
 import { encodePayload } from '../../../../src/marks/payload-cbor-codec.ts';

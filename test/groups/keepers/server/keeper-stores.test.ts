@@ -2,11 +2,11 @@
 import { expect, test } from '@jest/globals';
 import type { PeerId } from '../../../../src/base/ids.ts';
 import { KEEPER_STORE_LIMITS } from '../../../../src/groups/keepers/server/keeper-agent.ts';
-import { KeeperStores } from '../../../../src/groups/keepers/server/keeper-stores.ts';
-import type {
-  KeeperOutcome,
-  KeeperRecord,
-  KeeperStoreLimits,
+import {
+  KeeperStores,
+  type KeeperOutcome,
+  type KeeperRecord,
+  type KeeperStoreLimits,
 } from '../../../../src/groups/keepers/server/keeper-stores.ts';
 import { FILE_CHAIN } from '../../../../src/groups/keepers/server/wire.ts';
 

@@ -1,13 +1,12 @@
 import { afterEach, expect, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
 import type { Agent, Effect, FactEffect } from '../../../../src/base/agent.ts';
-import { listOf } from '../../../../src/base/agent-effects-type-guards.ts';
+import { listOf } from '../../../../src/base/effect-guards.ts';
 import type { PeerId } from '../../../../src/base/ids.ts';
 import { nodeLimits } from '../../../../src/base/limits.ts';
 import { hashOfItem } from '../../../../src/groups/keepers/server/item-hash.ts';
 import { keeperForAnybody } from '../../../../src/groups/keepers/server/keeper-database-adapter.ts';
-import { FILE_CHAIN } from '../../../../src/groups/keepers/server/wire.ts';
-import type { KeeperUsage, Put } from '../../../../src/groups/keepers/server/wire.ts';
+import { FILE_CHAIN, type KeeperUsage, type Put } from '../../../../src/groups/keepers/server/wire.ts';
 import { openStore } from '../../../../src/store/open-store.ts';
 import type { Store } from '../../../../src/store/store.ts';
 import { bowlOf, CHAIN } from './fixtures/items.ts';

@@ -1,12 +1,11 @@
 /** `upgrade()` beside real nodes of the releases that do not speak group protocol v3. */
 import { expect, test } from '@jest/globals';
-import { UPGRADE_TEXT } from '../../../../src/groups/lifecycle/protocol-upgrade-chat-message.ts';
+import { UPGRADE_TEXT } from '../../../../src/groups/messages/upgrade-notice.ts';
 import { startNode } from '../../../../src/node/node.ts';
 import { openDoc } from '../../../../src/integrations/yjs/index.ts';
 import { FIRST, SECOND, versionOf } from '../../../support/version.ts';
 import { done, rolesAt, startAll, stopAll } from '../../roles/ranked.ts';
-import { Timed } from '../../support/timed.ts';
-import type { Device } from '../../support/timed.ts';
+import { Timed, type Device } from '../../support/timed.ts';
 
 /** A device that runs that release until `update` restarts it. */
 async function oldDevice(world: Timed, name: string, commit: string): Promise<[Device, update: () => Promise<void>]> {

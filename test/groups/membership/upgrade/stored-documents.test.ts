@@ -2,8 +2,7 @@
 import { expect, test } from '@jest/globals';
 import { openDoc } from '../../../../src/integrations/yjs/index.ts';
 import { done, keeperOf, startAll, stopAll } from '../../roles/ranked.ts';
-import { Timed } from '../../support/timed.ts';
-import type { Device } from '../../support/timed.ts';
+import { Timed, type Device } from '../../support/timed.ts';
 
 async function write(world: Timed, { trip }: Device, item: string): Promise<void> {
   openDoc(trip).getArray('list').push([item]);

@@ -1,7 +1,11 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { MAX_ADMITTED, V1Roster } from '../../../../src/groups/membership/v1/v1-roster.ts';
-import type { SignedV1Statement, V1Statement } from '../../../../src/groups/membership/v1/v1-roster.ts';
+import {
+  MAX_ADMITTED,
+  V1Roster,
+  type SignedV1Statement,
+  type V1Statement,
+} from '../../../../src/groups/membership/v1/v1-roster.ts';
 import type { PeerId } from '../../../../src/base/ids.ts';
 
 const idOf = (digit: string): PeerId => digit.repeat(64) as PeerId;

@@ -1,7 +1,7 @@
 /** Devices that hold nothing but a membership log of group protocol v3. Nobody verifies signatures here. */
 import { createHash } from 'node:crypto';
 import type { MemberRole } from '../../../../src/groups/membership/membership-log.ts';
-import { signed } from '../../../../src/groups/keys/group-crypto.ts';
+import { signed } from '../../../../src/groups/keys/keyring.ts';
 import { V3MembershipLog } from '../../../../src/groups/membership/v3/v3-membership-log.ts';
 import { RoleStatements } from '../../../../src/groups/membership/v3/role-statements.ts';
 import type { PeerId } from '../../../../src/base/ids.ts';

@@ -1,6 +1,6 @@
 /** The result of the product's membership rules, in the terms of docs/protocol/membership.md. All ids are in hex. */
 import { CREATION } from '../../../../src/groups/membership/statement-types.ts';
-import { V3State } from '../../../../src/groups/membership/v3/members-from-statements.ts';
+import { V3State } from '../../../../src/groups/membership/v3/v3-state.ts';
 import { GrantTree } from '../../../../src/groups/membership/v3/grant-tree.ts';
 import { decodeV3Statement } from '../../../../src/groups/membership/v3/statement-codec.ts';
 import type { PeerId } from '../../../../src/base/ids.ts';

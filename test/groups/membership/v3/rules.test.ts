@@ -2,7 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import { CREATION } from '../../../../src/groups/membership/statement-types.ts';
 import { FORGET_BATCH, MAX_FORMER_AUTHORS } from '../../../../src/groups/membership/v3/garbage-collection.ts';
 import { bodyFor } from '../../../../src/groups/membership/v3/statement-codec.ts';
-import { QUOTAS } from '../../../../src/groups/membership/v3/per-person-statement-validity.ts';
+import { QUOTAS } from '../../../../src/groups/membership/v3/standing.ts';
 import { Device, settle } from './device.ts';
 
 /** Ann owns the group, and has invited the others. */

@@ -3,7 +3,7 @@ import { createPublicKey, verify } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect, test } from '@jest/globals';
 import { contextOf } from '../../../../src/groups/keys/group-credentials.ts';
-import { hasValidSignature } from '../../../../src/groups/keys/group-crypto.ts';
+import { hasValidSignature } from '../../../../src/groups/keys/keyring.ts';
 import type { PeerId } from '../../../../src/base/ids.ts';
 import { outcomeOf, type Outcome } from './outcome.ts';
 import { referenceOutcome } from './reference.ts';

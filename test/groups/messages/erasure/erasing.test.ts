@@ -1,13 +1,12 @@
 /** Erasure in the cores of a v3 group: saved values, anti-entropy, and entries that a changed client gives. */
 import { expect, jest, test } from '@jest/globals';
 import { concat } from '../../../../src/base/util/concat.ts';
-import { BLOCK } from '../../../../src/groups/messages/on-disk-layout.ts';
+import { BLOCK } from '../../../../src/groups/messages/blocks.ts';
 import { contextOf } from '../../../../src/groups/keys/group-credentials.ts';
 import { erased } from '../../../../src/groups/messages/erasure/detached-content-format.ts';
-import { changeOutsideHistory } from '../../../../src/groups/history/edits-of-unlisted-messages.ts';
-import { idOf } from '../../../../src/groups/messages/message-log.ts';
-import type { MessageChange, Entry } from '../../../../src/groups/messages/message-log.ts';
-import { AUTHOR_BYTES, bodyOf, hashOfMessage, headerOf, signed } from '../../../../src/groups/keys/group-crypto.ts';
+import { changeOutsideHistory } from '../../../../src/groups/history/unlisted-edits.ts';
+import { idOf, type MessageChange, type Entry } from '../../../../src/groups/messages/message-log.ts';
+import { AUTHOR_BYTES, bodyOf, hashOfMessage, headerOf, signed } from '../../../../src/groups/keys/keyring.ts';
 import { encodePayload } from '../../../../src/marks/payload-cbor-codec.ts';
 import { Circle, Member, NOW } from '../../support/circle.ts';
 

@@ -1,8 +1,7 @@
 /** Taking back in a group that has messages of protocol v2 and of v3 in one log. */
 import { expect, test } from '@jest/globals';
 import { done, stopAll } from '../../roles/ranked.ts';
-import { Timed } from '../../support/timed.ts';
-import type { Device } from '../../support/timed.ts';
+import { Timed, type Device } from '../../support/timed.ts';
 
 const RAW = { keyEncoding: 'view', valueEncoding: 'view' } as const;
 

@@ -5,8 +5,7 @@ import { decodePayload, encodePayload } from '../../../../src/marks/payload-cbor
 import { AddressBook, MAX_WORKED } from '../../../../src/network/peers/addresses/address-book.ts';
 import { makeAddressRecord, RECORD_LIFE_MS } from '../../../../src/network/peers/addresses/address-record.ts';
 import { parseAddress, privateNetworkOf } from '../../../../src/transport/address/address.ts';
-import { identityFromSeed } from '../../../../src/transport/identity.ts';
-import type { Identity } from '../../../../src/transport/identity.ts';
+import { identityFromSeed, type Identity } from '../../../../src/transport/identity.ts';
 
 const NOW = 1_800_000_000_000;
 const who = (seed: number): Identity => identityFromSeed(new Uint8Array(32).fill(seed));

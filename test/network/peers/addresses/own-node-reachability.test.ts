@@ -1,6 +1,9 @@
 import { expect, test } from '@jest/globals';
-import { reachOf } from '../../../../src/network/peers/addresses/own-node-reachability.ts';
-import type { Reach, PortMappingStatus } from '../../../../src/network/peers/addresses/own-node-reachability.ts';
+import {
+  reachOf,
+  type Reach,
+  type PortMappingStatus,
+} from '../../../../src/network/peers/addresses/own-node-reachability.ts';
 
 const HOME = 'ws://192.168.1.7:7700';
 const HERE = 'ws://127.0.0.1:7700';

@@ -3,12 +3,10 @@ import {
   makeAddressRecord,
   MAX_RECORD_LIFE_MS,
   RECORD_LIFE_MS,
+  type AddressRecord,
+  type ReadRecord,
 } from '../../../../src/network/peers/addresses/address-record.ts';
-import type { AddressRecord, ReadRecord } from '../../../../src/network/peers/addresses/address-record.ts';
-import {
-  MAX_KNOWN_RECORDS,
-  AddressRecordCache,
-} from '../../../../src/network/peers/addresses/verified-record-cache.ts';
+import { MAX_KNOWN_RECORDS, AddressRecordCache } from '../../../../src/network/peers/addresses/address-record-cache.ts';
 import { identityFromSeed } from '../../../../src/transport/identity.ts';
 
 const NOW = 1_800_000_000_000;

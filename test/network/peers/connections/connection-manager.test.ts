@@ -8,8 +8,7 @@ import type {
   ConnectionManagerOptions,
 } from '../../../../src/network/peers/connections/connection-manager-types.ts';
 import { ConnectionManager } from '../../../../src/network/peers/connections/connection-manager.ts';
-import { seededRandom } from '../../../../src/base/random.ts';
-import type { Random } from '../../../../src/base/random.ts';
+import { seededRandom, type Random } from '../../../../src/base/random.ts';
 
 const peers = ['1', '2', '3', '4', '9'].map((digit) => digit.repeat(64) as PeerId);
 const [self, ann, bob, cat, dan] = peers as [PeerId, PeerId, PeerId, PeerId, PeerId];

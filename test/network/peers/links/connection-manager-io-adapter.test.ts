@@ -3,7 +3,7 @@ import { expect, test } from '@jest/globals';
 import { HearsayError } from '../../../../src/base/errors.ts';
 import type { PeerId } from '../../../../src/base/ids.ts';
 import { DEFAULT_NODE_LIMITS } from '../../../../src/base/limits.ts';
-import { ConnectionDriver } from '../../../../src/network/peers/links/connection-manager-io-adapter.ts';
+import { ConnectionDriver } from '../../../../src/network/peers/links/connection-driver.ts';
 import { ConnectionManager } from '../../../../src/network/peers/connections/connection-manager.ts';
 import { seededRandom } from '../../../../src/base/random.ts';
 import { createIdentity } from '../../../../src/transport/identity.ts';

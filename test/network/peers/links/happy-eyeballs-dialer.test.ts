@@ -1,7 +1,6 @@
 import os from 'node:os';
 import { expect, jest, test } from '@jest/globals';
-import { HearsayError } from '../../../../src/base/errors.ts';
-import type { ErrorCode } from '../../../../src/base/errors.ts';
+import { HearsayError, type ErrorCode } from '../../../../src/base/errors.ts';
 import type { PeerId } from '../../../../src/base/ids.ts';
 import { connectPeer } from '../../../../src/network/peers/links/happy-eyeballs-dialer.ts';
 

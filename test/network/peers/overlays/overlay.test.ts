@@ -7,8 +7,7 @@ import { readAddressRecord } from '../../../../src/network/peers/addresses/addre
 import { checkedOverlay, decodeOverlay, encodeOverlay } from '../../../../src/network/peers/overlays/overlay-codec.ts';
 import { HostilePeer } from '../../../support/hostile-peer.ts';
 import { befriend, next } from '../../../support/nodes.ts';
-import { LINES, OpenTopic } from '../../../support/open-topic.ts';
-import type { Member } from '../../../support/open-topic.ts';
+import { LINES, OpenTopic, type Member } from '../../../support/open-topic.ts';
 
 const others = (members: readonly Member[], one: Member): PeerId[] =>
   members

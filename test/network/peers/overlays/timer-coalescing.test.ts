@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { SharedTimers } from '../../../../src/network/peers/overlays/timer-coalescing.ts';
+import { SharedTimers } from '../../../../src/network/peers/overlays/shared-timers.ts';
 import { seededRandom } from '../../../../src/base/random.ts';
 import { ManualClock } from '../../../support/clock.ts';
 

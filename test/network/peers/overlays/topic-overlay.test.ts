@@ -2,8 +2,11 @@ import { describe, expect, test } from '@jest/globals';
 import type { PeerId } from '../../../../src/base/ids.ts';
 import { ContactBook } from '../../../../src/network/hyparview/contacts/contact-book.ts';
 import type { OverlayMessage } from '../../../../src/network/hyparview/messages.ts';
-import { TopicOverlay } from '../../../../src/network/peers/overlays/topic-overlay.ts';
-import type { OverlayChange, TopicOverlayPort } from '../../../../src/network/peers/overlays/topic-overlay.ts';
+import {
+  TopicOverlay,
+  type OverlayChange,
+  type TopicOverlayPort,
+} from '../../../../src/network/peers/overlays/topic-overlay.ts';
 import { seededRandom } from '../../../../src/base/random.ts';
 import { contactOf, ME, MY_RECORD, neighbor, peerOf } from '../../hyparview/peers.ts';
 import { ManualClock } from '../../../support/clock.ts';

@@ -1,7 +1,7 @@
 /** The names of topics in messages: what a peer can learn from them, and do with them. */
 import { expect, test } from '@jest/globals';
 import type { PeerId } from '../../../../src/base/ids.ts';
-import { MAX_PEERS, nameOf, TopicNames } from '../../../../src/network/peers/wire/blinded-topic-names.ts';
+import { MAX_PEERS, nameOf, TopicNames } from '../../../../src/network/peers/wire/topic-names.ts';
 
 const [ANN, BOB, EVE] = ['a', 'b', 'e'].map((digit) => digit.repeat(64)) as [PeerId, PeerId, PeerId];
 const [CHAT, NOTES] = ['1'.repeat(64), '2'.repeat(64)] as [string, string];

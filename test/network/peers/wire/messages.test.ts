@@ -3,8 +3,12 @@ import fc from 'fast-check';
 import type { PeerId } from '../../../../src/base/ids.ts';
 import { MAX_NAME_BYTES } from '../../../../src/marks/name-validation.ts';
 import { MAX_PATH_BYTES } from '../../../../src/marks/reserved-paths.ts';
-import { decodeMessage, encodeMessage, factHead } from '../../../../src/network/peers/wire/messages.ts';
-import type { NodeMessage } from '../../../../src/network/peers/wire/messages.ts';
+import {
+  decodeMessage,
+  encodeMessage,
+  factHead,
+  type NodeMessage,
+} from '../../../../src/network/peers/wire/messages.ts';
 
 const number = fc.integer({ min: 0, max: 2 ** 32 - 1 });
 const hex = (length: number) =>

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from '@jest/globals';
 import { OutgoingFact } from '../../../../src/runtime/host/subscriptions/outgoing-fact.ts';
 import { encodeMessage } from '../../../../src/network/peers/wire/messages.ts';
-import { PeerOpenRequests } from '../../../../src/network/peers/wire/per-peer-request-state.ts';
+import { PeerOpenRequests } from '../../../../src/network/peers/wire/peer-open-requests.ts';
 import { ANN, BOB, RouterPair, TOPIC } from '../../../support/router-pair.ts';
 
 let pair: RouterPair;

@@ -1,9 +1,12 @@
 /** Exchanges for tests that look at single rumors: links deliver at once, and each node has a small disk. */
-import { Exchange } from '../../../../src/runtime/exchange/exchange.ts';
-import type { ExchangeConfig, ExchangeIo, RelayTerms } from '../../../../src/runtime/exchange/exchange.ts';
-import type { Peer } from '../../../../src/runtime/exchange/peer-cursor-and-windows.ts';
-import { restoreFrom } from './disk.ts';
-import type { DiskPart } from './disk.ts';
+import {
+  Exchange,
+  type ExchangeConfig,
+  type ExchangeIo,
+  type RelayTerms,
+} from '../../../../src/runtime/exchange/exchange.ts';
+import type { Peer } from '../../../../src/runtime/exchange/peer.ts';
+import { restoreFrom, type DiskPart } from './disk.ts';
 
 interface Heard extends RelayTerms {
   readonly text: string;

@@ -2,9 +2,13 @@
  * Runs exchanges against each other: links are cut and restored, nodes are killed in the middle of a turn and start
  * again, sockets and disks fill up, apps and peers are slow. Everything follows from one seed.
  */
-import { Exchange } from '../../../../src/runtime/exchange/exchange.ts';
-import type { ExchangeConfig, ExchangeIo, RelayTerms } from '../../../../src/runtime/exchange/exchange.ts';
-import type { Peer } from '../../../../src/runtime/exchange/peer-cursor-and-windows.ts';
+import {
+  Exchange,
+  type ExchangeConfig,
+  type ExchangeIo,
+  type RelayTerms,
+} from '../../../../src/runtime/exchange/exchange.ts';
+import type { Peer } from '../../../../src/runtime/exchange/peer.ts';
 import { RumorFrameReader, RUMOR, WANT } from '../../../../src/runtime/exchange/rumor-frame-format.ts';
 import { seededRandom } from '../../../../src/base/random.ts';
 import { MinHeap } from '../../../../src/tools/sim/min-heap.ts';

@@ -3,8 +3,7 @@ import { Buffer } from 'node:buffer';
 import { describe, expect, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
 import * as z from 'zod';
-import { fact, save } from '../../../../src/base/agent.ts';
-import type { Agent, Effects } from '../../../../src/base/agent.ts';
+import { fact, save, type Agent, type Effects } from '../../../../src/base/agent.ts';
 import { RumorFrameReader, OFFER, RUMOR } from '../../../../src/runtime/exchange/rumor-frame-format.ts';
 import { topicOf } from '../../../../src/runtime/host/broadcast-registry.ts';
 import { Subscriber } from '../../../../src/runtime/host/subscriptions/incoming-subscriptions.ts';
@@ -12,8 +11,7 @@ import type { Watcher } from '../../../../src/runtime/broadcast/remote-agent-int
 import { defineMarks } from '../../../../src/marks/define-marks.ts';
 import { RUMORS_PATH } from '../../../../src/marks/reserved-paths.ts';
 import { withGossip } from '../../../../src/wrapper/with-gossip.ts';
-import { FRIEND, loneHost, STRANGER } from '../../../support/lone-host.ts';
-import type { LoneHost } from '../../../support/lone-host.ts';
+import { FRIEND, loneHost, STRANGER, type LoneHost } from '../../../support/lone-host.ts';
 import { linesFrame, recordsIn } from '../../../support/rumor-frames.ts';
 
 const marks = defineMarks({ line: z.string() });

@@ -1,8 +1,15 @@
 /** Tests what an app and its node can tell about messages and links. */
 import { describe, expect, test } from '@jest/globals';
 import * as z from 'zod';
-import { defineMarks, withGossip } from '../../../../src/index.ts';
-import type { Agent, GossipApp, GossipConfig, HearsayNode, Trace } from '../../../../src/index.ts';
+import {
+  defineMarks,
+  withGossip,
+  type Agent,
+  type GossipApp,
+  type GossipConfig,
+  type HearsayNode,
+  type Trace,
+} from '../../../../src/index.ts';
 import { ManualClock } from '../../../support/clock.ts';
 import { TestNetwork, befriend, next } from '../../../support/nodes.ts';
 

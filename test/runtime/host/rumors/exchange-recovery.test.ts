@@ -10,8 +10,7 @@ import { CHECKPOINT_HEAD } from '../../../../src/runtime/exchange/journal-entrie
 import * as today from '../../../../src/index.ts';
 import type { Agent, GossipApp, HearsayNode } from '../../../../src/index.ts';
 import type { NodeLimits } from '../../../../src/base/limits.ts';
-import { loneHost } from '../../../support/lone-host.ts';
-import type { LoneHost } from '../../../support/lone-host.ts';
+import { loneHost, type LoneHost } from '../../../support/lone-host.ts';
 import { SECOND, THIRD, versionOf } from '../../../support/version.ts';
 
 type Library = typeof today;

@@ -3,7 +3,7 @@ import { afterEach, expect, jest, test } from '@jest/globals';
 import { primitives } from '../../../../src/base/crypto/index.ts';
 import { defineMarks, withGossip } from '../../../../src/index.ts';
 import { RUMORS_PATH } from '../../../../src/marks/reserved-paths.ts';
-import { MessageRouter } from '../../../../src/network/peers/wire/router.ts';
+import { MessageRouter } from '../../../../src/network/peers/wire/message-router.ts';
 import { ACK } from '../../../../src/runtime/exchange/rumor-frame-format.ts';
 import { Timed } from '../../../groups/support/timed.ts';
 import { friends, numbered } from '../../../wrapper/object/friend.ts';

@@ -1,8 +1,7 @@
 /** Whenever a message comes while a peer subscribes, the peer gets it: in the greeting, or as news. */
 import { describe, expect, test } from '@jest/globals';
 import * as z from 'zod';
-import { defineMarks, withGossip } from '../../../../src/index.ts';
-import type { Agent, GossipAgent, HearsayNode } from '../../../../src/index.ts';
+import { defineMarks, withGossip, type Agent, type GossipAgent, type HearsayNode } from '../../../../src/index.ts';
 import { befriend, next, TestNetwork } from '../../../support/nodes.ts';
 import { List, until } from '../../../wrapper/object/shared.ts';
 

@@ -1,6 +1,17 @@
 import { describe, expect, test } from '@jest/globals';
-import { fact, forget, kick, leave, poke, refuse, rest, save, wait, watch } from '../../../../src/base/agent.ts';
-import type { Effect } from '../../../../src/base/agent.ts';
+import {
+  fact,
+  forget,
+  kick,
+  leave,
+  poke,
+  refuse,
+  rest,
+  save,
+  wait,
+  watch,
+  type Effect,
+} from '../../../../src/base/agent.ts';
 import { effectList } from '../../../../src/runtime/host/state/effect-validation.ts';
 import type { PeerId } from '../../../../src/base/ids.ts';
 

@@ -1,11 +1,9 @@
 import { expect, test } from '@jest/globals';
 import type { AgentInput } from '../../../../src/runtime/host/agent/event.ts';
 import { TurnCommitBatcher } from '../../../../src/runtime/host/state/turn-commit-batcher.ts';
-import { NOTHING } from '../../../../src/runtime/host/state/transaction.ts';
-import type { Transaction } from '../../../../src/runtime/host/state/transaction.ts';
+import { NOTHING, type Transaction } from '../../../../src/runtime/host/state/transaction.ts';
 import type { PeerId, RumorId } from '../../../../src/base/ids.ts';
-import { nodeLimits } from '../../../../src/base/limits.ts';
-import type { NodeLimits } from '../../../../src/base/limits.ts';
+import { nodeLimits, type NodeLimits } from '../../../../src/base/limits.ts';
 import type { EventChanges, Store } from '../../../../src/store/store.ts';
 
 const OUR = '0'.repeat(64) as PeerId;

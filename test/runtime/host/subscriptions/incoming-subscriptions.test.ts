@@ -1,8 +1,11 @@
 import { describe, expect, test } from '@jest/globals';
 import { FactBacklog } from '../../../../src/runtime/host/subscriptions/fact-backlog.ts';
 import { OutgoingFact } from '../../../../src/runtime/host/subscriptions/outgoing-fact.ts';
-import { Subscriber, Subscriptions } from '../../../../src/runtime/host/subscriptions/incoming-subscriptions.ts';
-import type { Unsent } from '../../../../src/runtime/host/subscriptions/incoming-subscriptions.ts';
+import {
+  Subscriber,
+  Subscriptions,
+  type Unsent,
+} from '../../../../src/runtime/host/subscriptions/incoming-subscriptions.ts';
 import type { PeerId } from '../../../../src/base/ids.ts';
 
 const [ann, bob] = ['a', 'b'].map((digit) => digit.repeat(64) as PeerId) as [PeerId, PeerId];

@@ -1,6 +1,8 @@
 import { beforeEach, expect, test } from '@jest/globals';
-import { OutgoingSubscriptions } from '../../../../src/runtime/host/subscriptions/outgoing-subscriptions.ts';
-import type { Watch } from '../../../../src/runtime/host/subscriptions/outgoing-subscriptions.ts';
+import {
+  OutgoingSubscriptions,
+  type Watch,
+} from '../../../../src/runtime/host/subscriptions/outgoing-subscriptions.ts';
 import type { PeerId } from '../../../../src/base/ids.ts';
 
 const NAME = { wire: '/w', peer: 'a'.repeat(64) as PeerId, agent: 'radio' };

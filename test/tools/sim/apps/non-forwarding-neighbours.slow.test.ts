@@ -1,9 +1,14 @@
 /** Whole nodes in one open topic. They only know person 0, who is in another one. */
 import { expect, test } from '@jest/globals';
-import { defineMarks, withGossip } from '../../../../src/index.ts';
-import type { Agent, GossipApp, MarkSchemas, PeerId } from '../../../../src/index.ts';
-import { simulateApp } from '../../../../src/tools/sim/index.ts';
-import type { Simulation } from '../../../../src/tools/sim/index.ts';
+import {
+  defineMarks,
+  withGossip,
+  type Agent,
+  type GossipApp,
+  type MarkSchemas,
+  type PeerId,
+} from '../../../../src/index.ts';
+import { simulateApp, type Simulation } from '../../../../src/tools/sim/index.ts';
 import '../../../../src/tools/sim/apps/app-simulation.ts';
 
 const MINUTE_MS = 60_000;

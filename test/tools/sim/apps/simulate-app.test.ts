@@ -1,8 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
-import { defineMarks, save, wait, withGossip } from '../../../../src/index.ts';
-import type { Agent, Group } from '../../../../src/index.ts';
-import { simulateApp } from '../../../../src/tools/sim/index.ts';
-import type { MessageDelivery } from '../../../../src/tools/sim/index.ts';
+import { defineMarks, save, wait, withGossip, type Agent, type Group } from '../../../../src/index.ts';
+import { simulateApp, type MessageDelivery } from '../../../../src/tools/sim/index.ts';
 // Compiled now, and not within the time of the first test.
 import '../../../../src/tools/sim/apps/app-simulation.ts';
 

@@ -7,8 +7,8 @@ import {
   randomRegular,
   readEdgeList,
   smallWorld,
+  type FriendGraph,
 } from '../../../../src/tools/sim/gossip/friend-graph-models.ts';
-import type { FriendGraph } from '../../../../src/tools/sim/gossip/friend-graph-models.ts';
 
 const edges = (friends: FriendGraph): number => friends.reduce((sum, mine) => sum + mine.length, 0) / 2;
 

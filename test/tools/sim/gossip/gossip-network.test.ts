@@ -3,10 +3,8 @@ import { describe, expect, test } from '@jest/globals';
 import { seededRandom } from '../../../../src/base/random.ts';
 import type { FriendGraph } from '../../../../src/tools/sim/gossip/friend-graph-models.ts';
 import type { SimulatedRumor } from '../../../../src/tools/sim/gossip/simulated-rumor.ts';
-import { GossipNetwork } from '../../../../src/tools/sim/gossip/gossip-network.ts';
-import type { GossipNetworkOptions } from '../../../../src/tools/sim/gossip/gossip-network.ts';
-import { gossipConfig } from '../../../../src/wrapper/config.ts';
-import type { GossipConfig } from '../../../../src/wrapper/config.ts';
+import { GossipNetwork, type GossipNetworkOptions } from '../../../../src/tools/sim/gossip/gossip-network.ts';
+import { gossipConfig, type GossipConfig } from '../../../../src/wrapper/config.ts';
 
 const CHAIN: FriendGraph = [[1], [0, 2], [1, 3], [2]];
 const TRIANGLE: FriendGraph = [

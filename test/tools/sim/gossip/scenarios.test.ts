@@ -4,8 +4,7 @@
  */
 import { describe, expect, test } from '@jest/globals';
 import { DEFAULT_NODE_LIMITS } from '../../../../src/base/limits.ts';
-import { simulate } from '../../../../src/tools/sim/index.ts';
-import type { FriendGraph } from '../../../../src/tools/sim/index.ts';
+import { simulate, type FriendGraph } from '../../../../src/tools/sim/index.ts';
 import { CircuitRelayNetwork } from '../../../../src/tools/sim/gossip/circuit-relay-network.ts';
 
 const SEED = Number(process.env['SEED'] ?? 7);

@@ -8,8 +8,8 @@ import {
   predecessorIsOrigin,
   qualityOf,
   suspects,
+  type Adversary,
 } from '../../../../src/tools/sim/gossip/first-spy-estimator.ts';
-import type { Adversary } from '../../../../src/tools/sim/gossip/first-spy-estimator.ts';
 import { randomLatency } from '../../../../src/tools/sim/gossip/latency-model.ts';
 import { SimulatedRumor } from '../../../../src/tools/sim/gossip/simulated-rumor.ts';
 

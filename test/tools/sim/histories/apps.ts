@@ -1,14 +1,12 @@
 /** What simulated people run: an app under `withGossip`, and a CRDT that they share in groups. */
 import type { Observable } from 'rxjs';
-import { save } from '../../../../src/base/agent.ts';
-import type { Agent } from '../../../../src/base/agent.ts';
+import { save, type Agent } from '../../../../src/base/agent.ts';
 import type { Replica } from '../../../../src/groups/sync/anti-entropy.ts';
 import { defineMarks } from '../../../../src/marks/define-marks.ts';
-import type { GossipApp } from '../../../../src/node/app-handle.ts';
+import type { GossipApp } from '../../../../src/node/running-app.ts';
 import type { HearsayNode } from '../../../../src/node/hearsay-node.ts';
 import { withGossip } from '../../../../src/wrapper/with-gossip.ts';
-import { runList } from './forms.ts';
-import type { Form } from './forms.ts';
+import { runList, type Form } from './forms.ts';
 
 export const HOPS = 2;
 

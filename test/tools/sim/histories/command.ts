@@ -4,8 +4,7 @@
 import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
-import { EXEMPTIONS } from './exemptions.ts';
-import type { ExemptionName } from './exemptions.ts';
+import { EXEMPTIONS, type ExemptionName } from './exemptions.ts';
 import type { Step } from './history.ts';
 import { MUTANTS } from './mutants.ts';
 import { Pool } from './pool.ts';

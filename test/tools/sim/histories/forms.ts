@@ -1,7 +1,6 @@
 /** The histories whose apps, among friends and in each group, use `state` or `inPlace`. */
-import type { StateApp } from '../../../../src/node/app-handle.ts';
-import { withGossip } from '../../../../src/wrapper/with-gossip.ts';
-import type { GossipStore, SharingOptions } from '../../../../src/wrapper/with-gossip.ts';
+import type { StateApp } from '../../../../src/node/running-app.ts';
+import { withGossip, type GossipStore, type SharingOptions } from '../../../../src/wrapper/with-gossip.ts';
 
 export const FIRST_FORM_SEED = 900_000_000;
 export type Form = 'state' | 'inPlace';

@@ -1,8 +1,7 @@
 /** The model of the app under `withGossip`: who was whose friend, and who may and must therefore hear a tip. */
 import type { HearsayNode } from '../../../../src/node/hearsay-node.ts';
 import type { GossipConfig } from '../../../../src/wrapper/config.ts';
-import { HOPS } from './apps.ts';
-import type { Tips } from './apps.ts';
+import { HOPS, type Tips } from './apps.ts';
 import type { Device } from './device.ts';
 import type { Model } from './model.ts';
 

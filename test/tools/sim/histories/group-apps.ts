@@ -1,6 +1,5 @@
 /** A wrapped app that devices run in each of their groups, and the checker of its state. */
-import { save } from '../../../../src/base/agent.ts';
-import type { Agent, Bowl } from '../../../../src/base/agent.ts';
+import { save, type Agent, type Bowl } from '../../../../src/base/agent.ts';
 import { defineMarks } from '../../../../src/marks/define-marks.ts';
 import type { InGroup } from '../../../../src/node/run-agent-options.ts';
 import { withGossip } from '../../../../src/wrapper/with-gossip.ts';

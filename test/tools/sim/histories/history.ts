@@ -16,8 +16,7 @@ import { MEMBERS } from './steps/members.ts';
 import { MESSAGES } from './steps/messages.ts';
 import { hasRoles, ROLES } from './steps/roles.ts';
 import { SETTLING } from './steps/settling.ts';
-import { Picker } from './steps/step.ts';
-import type { Kind } from './steps/step.ts';
+import { Picker, type Kind } from './steps/step.ts';
 import { World } from './world.ts';
 
 const WEIGHTED = { ...MESSAGES, ...MEMBERS, ...DEVICES, ...FRIENDS, ...FAULTS, ...SETTLING };

@@ -9,7 +9,7 @@ import type { Attachment } from '../../../../src/groups/files/attachment.ts';
 import type { GroupShell } from '../../../../src/groups/core/group-shell.ts';
 import type { Message } from '../../../../src/groups/group-types.ts';
 import type { Backup } from '../../../../src/groups/devices/backup/backup.ts';
-import type { NodeEvent } from '../../../../src/network/peers/diagnostic-events-for-apps.ts';
+import type { NodeEvent } from '../../../../src/network/peers/node-events.ts';
 import { TraceHash } from '../../../../src/tools/sim/trace-hash.ts';
 import type { Device, Open } from './device.ts';
 import { GossipModel } from './gossip-model.ts';

@@ -20,12 +20,8 @@ const NO_NOTE_OF_LEAVE = change(
   'if (group === undefined || this.inside.length <= 1) return;',
 );
 const REMOVES_ONLY_WHAT_SHOWS = [
-  change('groups/membership/remove-and-leave-operations.ts', '(isPerson ? this.#withAliases(shown) : shown)', 'shown'),
-  change(
-    'groups/membership/roster-base-class.ts',
-    'return open.filter(isOrphan).map(({ device }) => device);',
-    'return [];',
-  ),
+  change('groups/api/leave/remove-and-leave-operations.ts', '(isPerson ? this.#withAliases(shown) : shown)', 'shown'),
+  change('groups/membership/base-roster.ts', 'return open.filter(isOrphan).map(({ device }) => device);', 'return [];'),
 ];
 const CACHES_HANDLES = change(
   'groups/devices/group-list-sync.ts',
@@ -34,7 +30,7 @@ const CACHES_HANDLES = change(
 );
 const NO_ROTATION = [
   change('groups/membership/v3/v3-membership-log.ts', 'if (this.isIn(this.our)) yield* this.rotateKey(newSecret);'),
-  change('groups/membership/membership-log-base-class.ts', 'return this.roster.access.isStale;', 'return false;'),
+  change('groups/membership/base-membership-log.ts', 'return this.roster.access.isStale;', 'return false;'),
 ];
 const NO_ERASURE = change(
   'groups/messages/erasure/eraser.ts',
@@ -45,9 +41,9 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   'key-before-removal': {
     fault: 'A member gets the new key before the removal behind it, and gives it to the removed member',
     changes: [
-      change('groups/keys/distribution-through-mailboxes.ts', '...newestOf(members.removalProofs), '),
+      change('groups/keys/mailbox-key-distribution.ts', '...newestOf(members.removalProofs), '),
       change(
-        'groups/membership/membership-log-base-class.ts',
+        'groups/membership/base-membership-log.ts',
         'this.isIn(device) && this.roster.access.mayRead(device)',
         'this.isIn(device)',
       ),
@@ -59,7 +55,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     fault: 'Leaving brings no new key, and the group returns to a device that has made a backup',
     changes: [
       NO_NOTE_OF_LEAVE,
-      change('groups/membership/membership-log-base-class.ts', 'return this.roster.access.isStale;', 'return false;'),
+      change('groups/membership/base-membership-log.ts', 'return this.roster.access.isStale;', 'return false;'),
     ],
     checker: 'new-key',
     ignored: ['calls-take-effect', 'left-stays-away', 'no-false-alarm'],
@@ -76,12 +72,12 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     changes: [
       change('groups/membership/devices-by-person.ts', 'claimed.get(device) ?? own', 'own'),
       change(
-        'groups/membership/remove-and-leave-operations.ts',
+        'groups/api/leave/remove-and-leave-operations.ts',
         '!isUnanswered(grant) || !answered.has(grant.device)',
         '!isUnanswered(grant)',
       ),
       change(
-        'groups/devices/own-devices-to-add-or-remove.ts',
+        'groups/devices/device-differences.ts',
         '!group.members.has(device)',
         '!group.isIn(device) && group.members.get(device)?.person !== group.members.get(our).person',
       ),
@@ -116,12 +112,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
         '...this.#stores.tidy(now),',
         '...this.#stores.tidy(now), ...this.#mailboxes.tidy(now),',
       ),
-      change(
-        'groups/keys/distribution-through-mailboxes.ts',
-        'if (given.length > 0) {',
-        'if (given.length > 0) { return;',
-      ),
-      change('groups/keys/sealed-box-sender.ts', 'if (wasAway || isLeftBehind) this.#mail.askForSecrets();'),
+      change('groups/keys/mailbox-key-distribution.ts', 'if (given.length > 0) {', 'if (given.length > 0) { return;'),
+      change('groups/keys/mailbox-poster.ts', 'if (wasAway || isLeftBehind) this.#mail.askForSecrets();'),
     ],
     checker: 'keepers-deliver',
     seed: 15,
@@ -169,7 +161,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     fault: 'Unread is a position in the history, so a late message is never unread',
     changes: [
       change(
-        'groups/history/read-marks-and-mutes.ts',
+        'groups/history/personal-store.ts',
         'return this.#port.history.othersWhere((entry) => isAfter(this.#marks, entry) && isAfter(this.#baseline, entry));',
         `const { history } = this.#port;
         const isRead = ({ id }) => Object.entries({ ...this.#baseline, ...this.#marks }).some(([author, last]) => id.startsWith(author) && Number(/\\d+$/.exec(id)) <= last);
@@ -197,9 +189,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   'reader-writes-on': {
     fault: 'Members show what a reader wrote before hearing of that role',
-    changes: [
-      change('groups/roles/void-entry-ranges.ts', 'return this.covers(entry.author, entry.number)', 'return false'),
-    ],
+    changes: [change('groups/roles/void-ranges.ts', 'return this.covers(entry.author, entry.number)', 'return false')],
     checker: 'readers-write-nothing',
     seed: 100204,
   },

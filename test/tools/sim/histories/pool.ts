@@ -2,12 +2,10 @@
  * Bundles the simulator, and runs histories in processes of their own. The bundle has the sources as they are, with
  * the files of `machine/` in the place of the platform, just as a bundle for browsers has those of browsers.
  */
-import { fork } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { fork, type ChildProcess } from 'node:child_process';
 import { accessSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { build } from 'esbuild';
-import type { Plugin } from 'esbuild';
+import { build, type Plugin } from 'esbuild';
 import type { Job, Result } from './worker.ts';
 
 /** Replaces a piece of code in a file, whose path begins with `src/`. */
@@ -27,7 +25,7 @@ const MACHINE: Readonly<Record<string, string>> = {
 };
 const UNUSED = ['ws', 'level', 'multicast-dns', 'node-datachannel', 'node-datachannel/*', '@multiformats/multiaddr'];
 /** In these files, a MiB has 16 KiB. So a keeper is full after a dozen small photos. */
-const KEEPER_LIMITS = ['src/groups/keepers/server/keeper-agent.ts', 'src/groups/attachments/keeper-file-transfer.ts'];
+const KEEPER_LIMITS = ['src/groups/keepers/server/keeper-agent.ts', 'src/groups/attachments/keeper-files.ts'];
 
 /** A history takes a second, and a shrink a minute. */
 const PATIENCE_MS = 15 * 60_000;

@@ -1,6 +1,5 @@
 /** Shrinks a failing history, and prints it as a test. */
-import { runHistory } from './history.ts';
-import type { History, Options, Step } from './history.ts';
+import { runHistory, type History, type Options, type Step } from './history.ts';
 
 /** Leaves out devices, kinds of steps, single steps and pauses, for as long as the same checker fails. */
 export async function shrink(failing: History, options: Options): Promise<History> {

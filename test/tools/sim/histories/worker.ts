@@ -1,8 +1,7 @@
 /** The entry of the bundle: a process that runs the histories which its parent asks for, one at a time. */
 import { loadAll } from '../../../../src/base/util/lazy-import.ts';
 import { CHECKERS } from './checkers.ts';
-import { COUNTED_KINDS, runHistory } from './history.ts';
-import type { Options, Step } from './history.ts';
+import { COUNTED_KINDS, runHistory, type Options, type Step } from './history.ts';
 import { takeOverGlobals } from './machine/machine.ts';
 import type { Violation } from './model.ts';
 import { asTest, shrink } from './shrink.ts';

@@ -3,12 +3,10 @@ import { HearsayError } from '../../../../src/base/errors.ts';
 import { mix32 } from '../../../../src/base/random.ts';
 import { LinkNetwork } from '../../../../src/tools/sim/apps/simulated-links.ts';
 import type { AppKind } from './apps.ts';
-import { Device, Killed } from './device.ts';
-import type { Open, Traits } from './device.ts';
+import { Device, Killed, type Open, type Traits } from './device.ts';
 import type { ExemptionName } from './exemptions.ts';
 import { machine } from './machine/machine.ts';
-import { Model } from './model.ts';
-import type { BackupFile, Invitation } from './model.ts';
+import { Model, type BackupFile, type Invitation } from './model.ts';
 import { beginsWithV2, hasRoles } from './steps/roles.ts';
 
 export const SECOND = 1_000;

@@ -5,12 +5,11 @@
  * reads such earlier stores. Sans-I/O.
  */
 import type { PeerId } from '../../../../base/ids.ts';
-import type { Keyring } from '../../../keys/group-crypto.ts';
+import type { Keyring } from '../../../keys/keyring.ts';
 import type { MembershipLog } from '../../../membership/membership-log.ts';
 import type { KeeperSyncPort } from '../keeper-sync-port.ts';
-import { hasSomething, remoteStoreOf } from '../remote-store-state.ts';
-import type { KeeperStoreKeys, RemoteStore } from '../remote-store-state.ts';
-import type { RetiredStores } from './previous-epoch-store-keys.ts';
+import { hasSomething, remoteStoreOf, type KeeperStoreKeys, type RemoteStore } from '../remote-store-state.ts';
+import type { RetiredStores } from './retired-stores.ts';
 
 /**
  * The members that were keepers before they joined, and hold a store that this device has not finished.

@@ -11,9 +11,16 @@ import { SHARED } from '../../../sync/replica-names.ts';
 import type { ChainItem } from '../chain-format.ts';
 import type { KeeperSyncPort } from '../keeper-sync-port.ts';
 import { joinedKeepers } from './keepers-that-joined.ts';
-import type { Pin } from './previous-epoch-store-keys.ts';
-import { chainOf, hasSomething, isFinished, remoteStoreOf } from '../remote-store-state.ts';
-import type { KeeperStoreKeys, RemoteChain, RemoteStore } from '../remote-store-state.ts';
+import type { Pin } from './retired-stores.ts';
+import {
+  chainOf,
+  hasSomething,
+  isFinished,
+  remoteStoreOf,
+  type KeeperStoreKeys,
+  type RemoteChain,
+  type RemoteStore,
+} from '../remote-store-state.ts';
 
 /** The most bytes of one chain that wait in memory for its pinned item: a keeper's whole quota. */
 const MAX_HELD_BYTES: number = 32 * 2 ** 20;

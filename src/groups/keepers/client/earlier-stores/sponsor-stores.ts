@@ -6,8 +6,7 @@
  */
 import type { PeerId } from '../../../../base/ids.ts';
 import type { KeeperSyncPort } from '../keeper-sync-port.ts';
-import { hasSomething } from '../remote-store-state.ts';
-import type { RemoteStore } from '../remote-store-state.ts';
+import { hasSomething, type RemoteStore } from '../remote-store-state.ts';
 import { MAX_ANNOUNCED } from '../announced-keepers.ts';
 
 type Sponsor = readonly [keeper: PeerId, storeId: string];

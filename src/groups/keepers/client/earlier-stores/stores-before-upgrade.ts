@@ -6,7 +6,7 @@
  */
 import type { PeerId } from '../../../../base/ids.ts';
 import { versionOf } from '../../../keys/group-credentials.ts';
-import { Keyring, LINK_BYTES } from '../../../keys/group-crypto.ts';
+import { Keyring, LINK_BYTES } from '../../../keys/keyring.ts';
 import type { GroupKeepersPort } from '../keeper-ports.ts';
 import type { KeeperStoreKeys } from '../remote-store-state.ts';
 

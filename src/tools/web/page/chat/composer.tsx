@@ -1,13 +1,11 @@
 /** The composer: the input for the open conversation's draft, with attachments and editing. */
-import { signal } from '@preact/signals';
-import type { Signal } from '@preact/signals';
+import { signal, type Signal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import type { VNode } from 'preact';
 import type { MessageView } from '../../page-protocol.ts';
 import { messagesIn, titleOf } from '../conversations.ts';
 import { myRole } from '../panels/roles.tsx';
-import { attach, attempt, demoGraph, config, drafts, conversation, problem } from '../ui-state.ts';
-import type { MessageDraft } from '../ui-state.ts';
+import { attach, attempt, demoGraph, config, drafts, conversation, problem, type MessageDraft } from '../ui-state.ts';
 import { bytes, times } from '../text-formatting.ts';
 
 const MAX_TEXT = 2_000;

@@ -5,8 +5,7 @@ import type { PersonView } from '../../page-protocol.ts';
 import { Bubble } from './speech-bubble.tsx';
 import { Avatar, radiusOf } from './avatar.tsx';
 import { inviting } from '../panels/invite-dialog.tsx';
-import { NARROW, layOut } from './layout.ts';
-import type { GraphLayout, Spot } from './layout.ts';
+import { NARROW, layOut, type GraphLayout, type Spot } from './layout.ts';
 import { drawn, shown } from './propagation-playback.ts';
 import { autoGroupCreatedMs } from '../../default-gossip-app.ts';
 import {

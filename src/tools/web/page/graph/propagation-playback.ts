@@ -2,8 +2,7 @@
  * Chooses the message that the drawing of the friend graph shows, and replays its transmissions from peer to peer
  * (hops) in slow motion.
  */
-import { batch, signal } from '@preact/signals';
-import type { Signal } from '@preact/signals';
+import { batch, signal, type Signal } from '@preact/signals';
 import type { HopView } from '../../page-protocol.ts';
 
 export const shown: Signal<string> = signal('');

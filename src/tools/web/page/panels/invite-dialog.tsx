@@ -1,6 +1,5 @@
 /** The invite dialog: creates an invite as a link and a QR code, and accepts a friend's invite. */
-import { computed, signal } from '@preact/signals';
-import type { Signal } from '@preact/signals';
+import { computed, signal, type Signal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import type { VNode } from 'preact';
 import { allFriendsText } from '../../group-event-wording.ts';

@@ -1,6 +1,5 @@
 /** The user's dialog: name, devices, backups, and the open group's roles and the button to leave it. */
-import { signal } from '@preact/signals';
-import type { Signal } from '@preact/signals';
+import { signal, type Signal } from '@preact/signals';
 import { useState } from 'preact/hooks';
 import type { VNode } from 'preact';
 import type { StillThere } from '../../../../groups/devices/me-types.ts';

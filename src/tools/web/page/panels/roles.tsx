@@ -1,13 +1,22 @@
 /** The controls for the open group's roles: owner, admins and readers. */
-import { computed } from '@preact/signals';
-import type { ReadonlySignal } from '@preact/signals';
+import { computed, type ReadonlySignal } from '@preact/signals';
 import { useState } from 'preact/hooks';
 import type { VNode } from 'preact';
 import type { Role } from '../../../../groups/group-types.ts';
 import type { RoleChange } from '../../../../node/control/role-change-requests.ts';
 import type { GroupView } from '../../page-protocol.ts';
-import { followText, handOverText, invitersText, NO_OWNER, proposalText, roleText } from '../../role-wording.ts';
-import { TAKE_OVER, unheardOwnerText, unheardReaderText, UPGRADE } from '../../role-wording.ts';
+import {
+  followText,
+  handOverText,
+  invitersText,
+  NO_OWNER,
+  proposalText,
+  roleText,
+  TAKE_OVER,
+  unheardOwnerText,
+  unheardReaderText,
+  UPGRADE,
+} from '../../role-wording.ts';
 import { ask, groups, nameOf, conversation } from '../ui-state.ts';
 
 /** The open conversation, if it has roles. */

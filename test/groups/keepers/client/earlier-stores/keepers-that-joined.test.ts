@@ -3,8 +3,7 @@ import { expect, test } from '@jest/globals';
 import * as z from 'zod';
 import { withGossip } from '../../../../../src/index.ts';
 import { openDoc } from '../../../../../src/integrations/yjs/index.ts';
-import { Timed } from '../../../support/timed.ts';
-import type { Device } from '../../../support/timed.ts';
+import { Timed, type Device } from '../../../support/timed.ts';
 
 const textAt = ({ trip }: Device) => openDoc(trip).getText('text');
 

@@ -2,12 +2,11 @@
 import { expect, test } from '@jest/globals';
 import { storeOutside } from '../../../../../src/groups/keepers/client/earlier-stores/keepers-that-joined.ts';
 import { pinBeforeRotation } from '../../../../../src/groups/keepers/client/earlier-stores/pinned-chains.ts';
-import { RetiredStores } from '../../../../../src/groups/keepers/client/earlier-stores/previous-epoch-store-keys.ts';
+import { RetiredStores } from '../../../../../src/groups/keepers/client/earlier-stores/retired-stores.ts';
 import type { GroupKeepersPort } from '../../../../../src/groups/keepers/client/keeper-ports.ts';
 import type { KeeperSyncPort } from '../../../../../src/groups/keepers/client/keeper-sync-port.ts';
 import { KeeperSync } from '../../../../../src/groups/keepers/client/keeper-sync.ts';
-import { remoteStoreOf } from '../../../../../src/groups/keepers/client/remote-store-state.ts';
-import type { RemoteStore } from '../../../../../src/groups/keepers/client/remote-store-state.ts';
+import { remoteStoreOf, type RemoteStore } from '../../../../../src/groups/keepers/client/remote-store-state.ts';
 import { hashOfItem } from '../../../../../src/groups/keepers/server/item-hash.ts';
 import type { ChainState, Put } from '../../../../../src/groups/keepers/server/wire.ts';
 import { storeKeysAt } from '../../../../../src/groups/keys/keeper-store-keys.ts';

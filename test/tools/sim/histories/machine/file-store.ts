@@ -1,5 +1,5 @@
 /** Takes the place of `#file-store`: the files of a group, on a {@link Disk}. */
-import { HASHES } from '../../../../../src/groups/files/chunk-layout-and-hashes.ts';
+import { HASHES } from '../../../../../src/groups/files/chunk-layout.ts';
 import { US } from '../../../../../src/groups/files/storage/file-eviction.ts';
 import type { FileSource, FileStore } from '../../../../../src/groups/files/storage/file-store.ts';
 import { chunksIn, HashList } from '../../../../../src/groups/files/file-chunker.ts';

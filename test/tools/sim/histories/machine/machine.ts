@@ -3,8 +3,7 @@
  * The other files of this folder take the place of `#platform`, `#database` and so on, and all of them work on this
  * state. So a process runs one history at a time.
  */
-import { seededRandom } from '../../../../../src/base/random.ts';
-import type { Random } from '../../../../../src/base/random.ts';
+import { seededRandom, type Random } from '../../../../../src/base/random.ts';
 import { VirtualTime } from '../../../../../src/tools/sim/apps/virtual-time.ts';
 import type { Disk } from './disk.ts';
 

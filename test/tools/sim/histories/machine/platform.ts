@@ -1,6 +1,5 @@
 /** Takes the place of `#platform`: Node's own, but for turns of the event loop and whatever differs between hosts. */
-import { machine } from './machine.ts';
-import type { Turn } from './machine.ts';
+import { machine, type Turn } from './machine.ts';
 
 export * from '../../../../../src/base/platform/node.ts';
 

@@ -3,11 +3,9 @@ import { whenSaved } from '../../../../../src/integrations/yjs/index.ts';
 import type { Open } from '../device.ts';
 import { changesBy, closeDocument, DOCUMENT_NAMES, documentIn, tokensIn } from '../documents.ts';
 import { about, at, membersByGroup, messagesIn, showsAll } from '../views.ts';
-import { SECOND } from '../world.ts';
-import type { World } from '../world.ts';
+import { SECOND, type World } from '../world.ts';
 import { mendAll } from './settling.ts';
-import { inGroup, onDevice } from './step.ts';
-import type { Picker } from './step.ts';
+import { inGroup, onDevice, type Picker } from './step.ts';
 
 /** These steps have their own random source, so their numbers lie apart from those of the other steps. */
 const FIRST_NUMBER = 70_000;

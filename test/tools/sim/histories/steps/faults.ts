@@ -1,11 +1,9 @@
 /** What goes wrong around the nodes: power, disks, clocks, the network, and people who stay away. */
 import type { Device } from '../device.ts';
 import { Disk } from '../machine/disk.ts';
-import { DAY, HOUR, MINUTE, SECOND } from '../world.ts';
-import type { World } from '../world.ts';
+import { DAY, HOUR, MINUTE, SECOND, type World } from '../world.ts';
 import { send } from './messages.ts';
-import { kind } from './step.ts';
-import type { Picker, Kind } from './step.ts';
+import { kind, type Picker, type Kind } from './step.ts';
 
 /** A fault of one device. Keepers have them, too, unless `fits` says otherwise. */
 function fault<More>(

@@ -2,8 +2,7 @@
 import { from, lastValueFrom, toArray } from 'rxjs';
 import type { GossipConfig } from '../../../../../src/wrapper/config.ts';
 import type { Device } from '../device.ts';
-import { expectEffect, onDevice, running } from './step.ts';
-import type { Picker } from './step.ts';
+import { expectEffect, onDevice, running, type Picker } from './step.ts';
 
 const CONFIGS: readonly [Partial<GossipConfig>, ...Partial<GossipConfig>[]] = [
   { hops: 0 },

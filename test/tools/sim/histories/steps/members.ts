@@ -3,8 +3,7 @@ import type { Device, Open } from '../device.ts';
 import type { Act, Admission, Data, Invitation, GroupModel } from '../model.ts';
 import type { Outcome, World } from '../world.ts';
 import { drawSuccessor, expectRight, isOfficer, personOf, roleAt } from './roles.ts';
-import { expectEffect, inGroup, kind, onDevice, running } from './step.ts';
-import type { Picker } from './step.ts';
+import { expectEffect, inGroup, kind, onDevice, running, type Picker } from './step.ts';
 
 const anywhere = (picker: Picker) => picker.inGroup(() => ({}));
 

@@ -2,13 +2,10 @@
 import type { GroupFile } from '../../../../../src/groups/files/file-api-interfaces.ts';
 import type { Open } from '../device.ts';
 import { machine } from '../machine/machine.ts';
-import { tokenOf } from '../model.ts';
-import type { Said } from '../model.ts';
+import { tokenOf, type Said } from '../model.ts';
 import { about, at, messagesIn } from '../views.ts';
-import { DAY, SECOND } from '../world.ts';
-import type { World } from '../world.ts';
-import { expectEffect, inGroup } from './step.ts';
-import type { Picker } from './step.ts';
+import { DAY, SECOND, type World } from '../world.ts';
+import { expectEffect, inGroup, type Picker } from './step.ts';
 
 /** A fifth of a simulated keeper: a person's latest files up to this size stay, whoever else uses it. */
 const KEPT_BYTES = 96 * 1_024;

@@ -4,8 +4,7 @@ import type { Device, Open } from '../device.ts';
 import type { Terms } from '../roles-model.ts';
 import { at } from '../views.ts';
 import type { Outcome, World } from '../world.ts';
-import { expectEffect, inGroup } from './step.ts';
-import type { Picker } from './step.ts';
+import { expectEffect, inGroup, type Picker } from './step.ts';
 
 /** Blocks of this many seeds create their groups under protocol v2 and v3 in turn. */
 const BLOCK = 100_000;

@@ -5,8 +5,7 @@ import { check } from '../checkers.ts';
 import type { Device, Open } from '../device.ts';
 import type { GroupModel, Said } from '../model.ts';
 import { about, at, membersByGroup, messagesIn, showsAll } from '../views.ts';
-import { MINUTE, SECOND } from '../world.ts';
-import type { World } from '../world.ts';
+import { MINUTE, SECOND, type World } from '../world.ts';
 import { load, send } from './messages.ts';
 import { kind } from './step.ts';
 

@@ -1,0 +1,91 @@
+/**
+ * The files that were in the outbox when this device left a group. They move to a folder of their own, since the
+ * group's name is free again, and are served from there until a member has them. I/O adapter.
+ */
+import type { Clock } from '../../../base/clock.ts';
+import type { PeerId } from '../../../base/ids.ts';
+import { FileConfirmations } from '../../attachments/file-confirmations.ts';
+import type { GroupShell } from '../../core/group-shell.ts';
+import type { FilesContext } from '../../files/file-api-interfaces.ts';
+import { folderNameOf, LazyGroupFiles } from '../../files/lazy-group-files.ts';
+
+/** How long after leaving a file is offered, in ms: as long as a keeper would hold it. */
+const OFFERED_MS: number = 30 * 24 * 60 * 60 * 1000;
+
+export class FilesOfLeaver {
+  readonly #shell: GroupShell;
+  readonly #clock: Clock;
+  readonly #files: LazyGroupFiles;
+  readonly #confirmations: FileConfirmations;
+  #neighbours: readonly PeerId[] = [];
+
+  constructor(shell: GroupShell, context: FilesContext, clock: Clock) {
+    const nothing = (): undefined => undefined;
+    [this.#shell, this.#clock] = [shell, clock];
+    this.#confirmations = new FileConfirmations(() => shell, context, clock);
+    this.#files = new LazyGroupFiles({
+      ...context,
+      group: folderNameOf(`\0${shell.name}`),
+      clock,
+      online: () => [],
+      mayAsk: (device) => shell.members.isIn(device),
+      tell: (_to, _request, answer) => answer('unreachable'),
+      kept: async () => undefined,
+      copy: async () => false,
+      hasFiles: () => false,
+      isTakenBack: () => false,
+      erasures: () => ({ files: [], done: nothing }),
+      ownerOf: nothing,
+      warn: nothing,
+      arrived: nothing,
+      opened: nothing,
+      asked: (from, request) => this.#confirmations.asked(from, request),
+      deleted: nothing,
+    });
+  }
+
+  /**
+   * Copies the files of the outbox from the group's folder.
+   * @param failed called for a file that cannot be copied, which must not keep this device from leaving
+   * @returns the files that were copied
+   */
+  async take(source: Pick<LazyGroupFiles, 'lend'>, failed: (cause: Error) => void): Promise<readonly string[]> {
+    const { outbox, members } = this.#shell;
+    const taken: string[] = [];
+    for (const file of members.hasLeft && outbox.hasRecipients ? [...outbox.files.all.keys()] : [])
+      try {
+        const blob = await source.lend(file, false);
+        if (blob === undefined) continue;
+        await this.#files.take(blob, () => true);
+        taken.push(file);
+      } catch (cause) {
+        failed(cause as Error);
+      }
+    await this.end(taken.length === 0 && this.#files.isOpen).catch(failed);
+    return taken;
+  }
+
+  serve(): void {
+    this.#shell.files = this.#files;
+  }
+
+  /** Asks a new neighbour for its copies, since it may have downloaded them in an earlier run. */
+  tick(): void {
+    const { topic, members, outbox } = this.#shell;
+    const neighbours = topic.neighbours.filter((peer) => members.isIn(peer));
+    const fresh = neighbours.find((peer) => !this.#neighbours.includes(peer));
+    this.#neighbours = neighbours;
+    if (fresh !== undefined) for (const file of outbox.files.all.keys()) this.#confirmations.probe(fresh, file);
+  }
+
+  /** Whether a member may still need one of the files. */
+  get isNeeded(): boolean {
+    const { outbox } = this.#shell;
+    return outbox.hasRecipients && [...outbox.files.all.values()].some((atMs) => this.#clock.now() < atMs + OFFERED_MS);
+  }
+
+  async end(isForGood: boolean): Promise<void> {
+    this.#confirmations.end();
+    await (isForGood ? this.#files.remove() : this.#files.close());
+  }
+}

@@ -1,0 +1,362 @@
+/**
+ * Uploads a group's small files to keepers, and fetches them from there (docs/protocol/keepers.md). At a keeper, each
+ * file has an encrypted store of its own, whose only chain holds the file's parts. The store is made read-only once the
+ * last part is uploaded. Its id and key derive from the file's own encryption key, which is in the attachment, so a
+ * rotation of the group key does not affect them. I/O adapter.
+ */
+import type { Clock } from '../../base/clock.ts';
+import { backoff } from '../../base/util/backoff.ts';
+import { concat } from '../../base/util/concat.ts';
+import { primitives } from '../../base/crypto/index.ts';
+import type { Attachment } from '../files/attachment.ts';
+import { readHex, type PeerId } from '../../base/ids.ts';
+import type { SharedKeeperConnections } from '../keepers/client/shared-keeper-connections.ts';
+import { hashOfItem } from '../keepers/server/item-hash.ts';
+import { FILE_CHAIN, PART_BYTES, type KeeperStoreState } from '../keepers/server/wire.ts';
+import type { Keeper } from '../group-types.ts';
+
+/** The bytes of a person's latest files that go to a keeper (our choice: a quarter of a keeper's whole quota). */
+const KEPT_BYTES: number = 8 * 2 ** 20;
+/** The most files of a person at a keeper, each of which is checked after every start (our choice). */
+const MAX_KEPT = 32;
+/** The app learns which files a keeper lacks, among this many that were sent within `RECENT_MS` (both our choice). */
+const MAX_RECENT = 64;
+const RECENT_MS: number = 24 * 60 * 60 * 1000;
+/** The most friends that are asked for a file whose sender has left the group (our choice). */
+const MAX_FRIENDS = 16;
+/** The backoff after an interrupted upload, in ms. It doubles each time, up to `MAX_RETRY_MS`. */
+const RETRY_MS = 1_000;
+const MAX_RETRY_MS: number = 10 * 60 * 1000;
+/** How long a keeper may take for an answer, in ms. */
+const TIMEOUT_MS = 30_000;
+const NONCE_BYTES = 12;
+const NONE = new Uint8Array(0);
+const encoder = new TextEncoder();
+
+export interface FileCipher {
+  readonly storeId: string;
+  /** Encrypts a part deterministically, so that another device can resume the upload. */
+  seal(part: number, bytes: Uint8Array): Uint8Array;
+  /** Decrypts a part. @returns `undefined` if it fails authentication */
+  open(part: number, bytes: Uint8Array): Uint8Array | undefined;
+}
+
+/** Derives a key for this file at this keeper alone, so no nonce encrypts two different parts. */
+export function fileCipherFor(keeper: PeerId, { file, key }: Attachment): FileCipher {
+  const own = primitives().sha256(encoder.encode(`hearsay/1 kept file\0${keeper}${file}${key}`));
+  const nonceOf = (part: number): Uint8Array => {
+    const nonce = new Uint8Array(NONCE_BYTES);
+    new DataView(nonce.buffer).setUint32(0, part);
+    return nonce;
+  };
+  return {
+    storeId: readHex(primitives().sha256(concat([own, encoder.encode('name')])), 0, 16),
+    seal: (part, bytes) => primitives().seal(own, nonceOf(part), bytes, NONE).slice(),
+    open: (part, bytes) => primitives().open(own, nonceOf(part), bytes, NONE),
+  };
+}
+
+/** A file in a message of this device's user. */
+export interface SentFile {
+  readonly attachment: Attachment;
+  readonly atMs: number;
+  /** True if this device sent the file, and false if another of the user's devices did. */
+  readonly isSentHere: boolean;
+}
+
+export interface KeeperFilesPort {
+  readonly links: Pick<SharedKeeperConnections, 'close' | 'follow' | 'put' | 'read' | 'release'>;
+  readonly clock: Clock;
+  /** The id of the store in which the keeper holds the group's messages. Each file has a separate store. */
+  storeIdAt(keeper: PeerId): string | undefined;
+  /** The files in the user's messages, oldest first. */
+  sent(): readonly SentFile[];
+  /** Whether the file is in the outbox. */
+  isUnsent(file: string): boolean;
+  /** Called when a keeper has confirmed its copy of a file. */
+  kept(file: string): void;
+  /** A file's content. `undefined` if this device does not have all of it. */
+  content(file: string): Promise<Uint8Array | undefined>;
+  /** Taken-back files that the keeper may still have. Call `done` once they are deleted there. */
+  takenBack(keeper: PeerId): { readonly attachments: readonly Attachment[]; done(): void } | undefined;
+  /** Reports the keepers after a change of the list, or of the files that they have. */
+  list(keepers: readonly Keeper[]): void;
+}
+
+/** A file to upload, or only to look for, because the app has to learn if a keeper lacks it. */
+interface Wanted extends SentFile {
+  readonly name: string;
+  readonly isLatest: boolean;
+}
+
+/**
+ * The known state of a file at a keeper. `lacking`: the keeper will not get it. `absent`: this device lacks it, too.
+ * `unsure`: the keeper had it, but a later upload may have evicted it.
+ */
+type Verdict = 'kept' | 'lacking' | 'absent' | 'unsure';
+
+export class KeeperFiles {
+  readonly #port: KeeperFilesPort;
+  /** The group's keepers that are reachable now. Their `hasAll` does not cover files. */
+  #keepers: readonly Keeper[] = [];
+  /** The verdicts by keeper and by {@link Wanted.name}, as long as both are current. */
+  #verdicts = new Map<PeerId, Map<string, Verdict>>();
+  /** Keepers that refuse to delete files. They are asked again at their next link, since they may have updated. */
+  #refusing: readonly PeerId[] = [];
+  #wanted: readonly Wanted[] | undefined;
+  #listed = '[]';
+  #isRunning = false;
+  #retries = 0;
+  #cancelAgain: (() => void) | undefined;
+
+  constructor(port: KeeperFilesPort) {
+    this.#port = port;
+  }
+
+  use(keepers: readonly Keeper[]): void {
+    this.#keepers = keepers;
+    this.#refusing = this.#refusing.filter((keeper) => keepers.some(({ id }) => id === keeper));
+    this.#verdicts = new Map(keepers.map(({ id }) => [id, this.#verdicts.get(id) ?? new Map<string, Verdict>()]));
+    this.#advance();
+  }
+
+  /** Call it when the user's messages may name other files than before. */
+  changed(): void {
+    this.#wanted = undefined;
+    this.#advance();
+  }
+
+  /** Call it when a file is complete on this device, so that it can be uploaded. */
+  arrived(file: string): void {
+    for (const verdicts of this.#verdicts.values())
+      for (const [name, verdict] of verdicts) if (verdict === 'absent' && name.startsWith(file)) verdicts.delete(name);
+    this.#advance();
+  }
+
+  /** Whether a reachable keeper has confirmed that it stores this file of the user. */
+  isKept(file: string): boolean {
+    const names = this.#files.flatMap(({ attachment, name }) => (attachment.file === file ? name : []));
+    return [...this.#verdicts.values()].some((verdicts) => names.some((name) => verdicts.get(name) === 'kept'));
+  }
+
+  /** Whether a file is being uploaded, checked or deleted at a keeper. */
+  get isBusy(): boolean {
+    return this.#isRunning;
+  }
+
+  end(): void {
+    this.use([]);
+    this.#cancelAgain?.();
+  }
+
+  /**
+   * Fetches a file from any keeper.
+   * @param attachments all that name the file: each has its own key, and so its own store
+   * @param friends asked last, if the sender has left and the group may have dropped its keeper
+   */
+  async find(attachments: readonly Attachment[], friends: readonly PeerId[] = []): Promise<Uint8Array | undefined> {
+    const small = new Map(attachments.filter(({ size }) => size <= KEPT_BYTES).map((one) => [one.key, one]));
+    for (const attachment of [...small.values()].slice(-MAX_KEPT).reverse())
+      for (const { id } of this.#keepers) {
+        const content = await this.#get(id, attachment);
+        if (content !== undefined) return content;
+      }
+    const latest = [...small.values()].at(-1);
+    const others = friends.filter((peer) => !this.#verdicts.has(peer)).slice(0, MAX_FRIENDS);
+    return latest && this.#getFromAny(others, latest);
+  }
+
+  /** Asks all peers at once, since most of them may be offline or no keepers, and returns the first complete copy. */
+  #getFromAny(peers: readonly PeerId[], attachment: Attachment): Promise<Uint8Array | undefined> {
+    const copies = peers.map(async (peer) => {
+      const state = await this.#stateOf(peer, fileCipherFor(peer, attachment).storeId);
+      const content = state?.chains[FILE_CHAIN] && (await this.#get(peer, attachment));
+      return content ?? Promise.reject(new Error('This peer has no copy of the file.'));
+    });
+    return Promise.any(copies).catch(() => undefined);
+  }
+
+  /** The files to upload or check, oldest first, since a full keeper evicts the earliest upload. */
+  get #files(): readonly Wanted[] {
+    if (this.#wanted !== undefined) return this.#wanted;
+    const sent = new Map<string, SentFile>();
+    for (const one of this.#port.sent().toReversed()) {
+      const name = one.attachment.file + one.attachment.key;
+      if (!sent.has(name)) sent.set(name, one);
+    }
+    const room = { bytes: KEPT_BYTES, latest: MAX_KEPT, recent: MAX_RECENT };
+    const wanted = [...sent].flatMap(([name, one]) => {
+      const { size } = one.attachment;
+      const isLatest = size <= KEPT_BYTES && (room.bytes -= size) >= 0 && (room.latest -= 1) >= 0;
+      return isLatest || (one.isSentHere && this.#matters(one) && (room.recent -= 1) >= 0)
+        ? [{ ...one, name, isLatest }]
+        : [];
+    });
+    const names = new Set(wanted.map(({ name }) => name));
+    for (const verdicts of this.#verdicts.values())
+      for (const name of verdicts.keys()) if (!names.has(name)) verdicts.delete(name);
+    return (this.#wanted = wanted.reverse());
+  }
+
+  /** Whether the user has to know if a keeper lacks this file. */
+  #matters({ atMs, attachment }: SentFile): boolean {
+    return this.#port.clock.now() - atMs < RECENT_MS || this.#port.isUnsent(attachment.file);
+  }
+
+  #advance(): void {
+    this.#list();
+    void this.#runJobs();
+  }
+
+  #list(): void {
+    const keepers = this.#keepers.map((keeper) => {
+      const verdicts = this.#verdicts.get(keeper.id)!;
+      const isLacking = ({ name, isSentHere }: Wanted): boolean =>
+        verdicts.get(name) === 'lacking' || (isSentHere && verdicts.get(name) === 'absent');
+      for (const { name, attachment } of this.#files)
+        if (verdicts.get(name) === 'kept') this.#port.kept(attachment.file);
+      const notKept = this.#files.filter((one) => isLacking(one) && this.#matters(one)).map((one) => one.attachment);
+      const hasAll = keeper.hasAll && this.#job(keeper.id) === undefined;
+      return { ...keeper, hasAll, ...(notKept.length > 0 && { notKept }) };
+    });
+    const listed = JSON.stringify(keepers);
+    if (listed === this.#listed) return;
+    this.#listed = listed;
+    this.#port.list(keepers);
+  }
+
+  /** The next job at a keeper: deletions, then uploads, then checks for eviction. It resolves with its success. */
+  #job(keeper: PeerId): (() => Promise<boolean>) | undefined {
+    const verdicts = this.#verdicts.get(keeper)!;
+    const takenBack = this.#refusing.includes(keeper) ? undefined : this.#port.takenBack(keeper);
+    if (takenBack !== undefined) return () => this.#release(keeper, takenBack);
+    const files = this.#files;
+    const file =
+      files.find(({ name }) => !verdicts.has(name)) ?? files.find(({ name }) => verdicts.get(name) === 'unsure');
+    return file && (() => this.#settle(keeper, file));
+  }
+
+  async #release(keeper: PeerId, takenBack: NonNullable<ReturnType<KeeperFilesPort['takenBack']>>): Promise<boolean> {
+    for (const attachment of takenBack.attachments.filter(({ size }) => size <= KEPT_BYTES)) {
+      const refused = await this.#poke((done) =>
+        this.#port.links.release(keeper, fileCipherFor(keeper, attachment).storeId, done),
+      );
+      if (refused === 'forbidden') this.#refusing = [...this.#refusing, keeper];
+      // After `not-yours`, the device that uploaded the file deletes it.
+      if (refused !== undefined && refused !== 'not-yours') return refused === 'forbidden';
+    }
+    takenBack.done();
+    return true;
+  }
+
+  /** Runs the jobs one at a time. A keeper at which one fails waits for the retry. */
+  async #runJobs(): Promise<void> {
+    if (this.#isRunning) return;
+    this.#isRunning = true;
+    const failed = new Set<PeerId>();
+    for (;;) {
+      const { id } = this.#keepers.find((one) => !failed.has(one.id) && this.#job(one.id) !== undefined) ?? {};
+      if (id === undefined) break;
+      if (!(await this.#job(id)!())) failed.add(id);
+      this.#list();
+    }
+    this.#isRunning = false;
+    this.#cancelAgain?.();
+    if (!this.#keepers.some(({ id }) => failed.has(id))) return void (this.#retries = 0);
+    this.#cancelAgain = this.#port.clock.after(
+      backoff(RETRY_MS, this.#retries, MAX_RETRY_MS),
+      () => void this.#runJobs(),
+    );
+    this.#retries += 1;
+  }
+
+  /** Checks a file at a keeper, and uploads it if it should be there. @returns whether there is a verdict now */
+  async #settle(keeper: PeerId, { attachment, name, isLatest }: Wanted): Promise<boolean> {
+    const verdicts = this.#verdicts.get(keeper)!;
+    if (attachment.size > KEPT_BYTES) {
+      verdicts.set(name, 'lacking');
+      return true;
+    }
+    const { storeId } = fileCipherFor(keeper, attachment);
+    const state = await this.#stateOf(keeper, storeId);
+    if (state === undefined) return false;
+    const [parts = 0, , , , isCut = false] = state.chains[FILE_CHAIN] ?? [];
+    const isWhole = parts * PART_BYTES >= attachment.size && !isCut;
+    if (isWhole && !state.isClosed) this.#port.links.close(keeper, storeId);
+    // A file that the keeper has evicted for lack of space is not uploaded again, since that would evict another file.
+    const mayPut = isLatest && !isWhole && !state.isClosed && !isCut && !verdicts.has(name);
+    const verdict = mayPut ? await this.#put(keeper, attachment, state) : isWhole ? 'kept' : 'lacking';
+    if (mayPut && verdict !== 'absent')
+      for (const [other, was] of verdicts) if (was === 'kept') verdicts.set(other, 'unsure');
+    if (verdict !== undefined) verdicts.set(name, verdict);
+    return verdict !== undefined;
+  }
+
+  /** Uploads a file, and resumes after the parts that are there. @returns `undefined` if it is worth another try */
+  async #put(keeper: PeerId, attachment: Attachment, state: KeeperStoreState): Promise<Verdict | undefined> {
+    const { storeId, seal } = fileCipherFor(keeper, attachment);
+    const content = await this.#port.content(attachment.file).catch(() => undefined);
+    if (content === undefined) return 'absent';
+    const beside = this.#port.storeIdAt(keeper);
+    let [part, after] = state.chains[FILE_CHAIN] ?? [0, ''];
+    for (; part * PART_BYTES < content.length; part += 1) {
+      if (!this.#verdicts.has(keeper) || !this.#files.some((one) => one.attachment.file === attachment.file))
+        return undefined;
+      const item = seal(part, content.subarray(part * PART_BYTES, (part + 1) * PART_BYTES));
+      const put = { shelf: storeId, chain: FILE_CHAIN, after, item, summary: NONE, mark: '', whole: 0, beside };
+      const refused = await this.#poke((done) => this.#port.links.put(keeper, put, done));
+      if (refused === 'full' || refused === 'forbidden') return 'lacking';
+      // After `closed` or `behind`, the retry reads the store's state to find out more.
+      if (refused !== undefined) return undefined;
+      after = hashOfItem(item);
+    }
+    return 'unsure';
+  }
+
+  /** Downloads a file. @returns `undefined` if the keeper does not have all of it */
+  async #get(keeper: PeerId, attachment: Attachment): Promise<Uint8Array | undefined> {
+    const { storeId, open } = fileCipherFor(keeper, attachment);
+    const parts: Uint8Array[] = [];
+    while (parts.length * PART_BYTES < attachment.size) {
+      const items = await this.#withTimeout<readonly Uint8Array[]>([], (done) =>
+        this.#port.links.read(keeper, storeId, FILE_CHAIN, parts.length, done),
+      );
+      for (const item of items) {
+        const bytes = open(parts.length, item);
+        if (bytes === undefined) return undefined;
+        parts.push(bytes.slice());
+      }
+      if (items.length === 0) return undefined;
+    }
+    return concat(parts);
+  }
+
+  #stateOf(keeper: PeerId, storeId: string): Promise<KeeperStoreState | undefined> {
+    return this.#withTimeout<KeeperStoreState | undefined>(undefined, (done) =>
+      this.#port.links.follow(keeper, storeId, {
+        linked: () => undefined,
+        receivedState: done,
+        lost: () => done(undefined),
+        refused: () => done(undefined),
+      }),
+    );
+  }
+
+  /** Resolves with the reason for a refusal, `late` after the timeout, or `undefined` on success. */
+  #poke(send: (done: (refused: string | undefined) => void) => void): Promise<string | undefined> {
+    return this.#withTimeout<string | undefined>('late', (done) => {
+      send(done);
+      return () => undefined;
+    });
+  }
+
+  /** Resolves with the first answer, or with `late` after a timeout. `begin` returns a function that cancels. */
+  async #withTimeout<T>(late: T, begin: (done: (answer: T) => void) => () => void): Promise<T> {
+    let ends: readonly (() => void)[] = [];
+    const answer = await new Promise<T>((resolve) => {
+      ends = [this.#port.clock.after(TIMEOUT_MS, () => resolve(late)), begin(resolve)];
+    });
+    for (const end of ends) end();
+    return answer;
+  }
+}

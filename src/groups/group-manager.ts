@@ -1,0 +1,325 @@
+/**
+ * Implements `node.group` and `node.accept`: opens, creates and joins end-to-end encrypted groups.
+ * docs/protocol/groups.md specifies the protocol.
+ */
+import { Buffer, nextTurn } from '#platform';
+import { firstValueFrom, map, merge } from 'rxjs';
+import { flagsOf } from '../base/argument-checks.ts';
+import { HearsayError } from '../base/errors.ts';
+import { facadeOf } from '../base/util/public-api-facade.ts';
+import type { PeerId } from '../base/ids.ts';
+import { maxChatBytes } from '../base/limits.ts';
+import { lazily } from '../base/util/lazy-import.ts';
+import type { SavedInvite, Verdict } from '../pals/invite-table.ts';
+import { parseInvite } from '../pals/invite-link.ts';
+import { credentialsOf } from './keys/group-credentials.ts';
+import type { GroupWelcome } from './invites/group-registry-agent.ts';
+import { GroupRegistry, type DirectoryHost } from './invites/group-registry.ts';
+import type { Retention } from './messages/message-store.ts';
+import { expectName, groupOptionsOf, retentionOf, unknownOptionsIn } from './api/group-options.ts';
+import type { Group, GroupOptions } from './group-types.ts';
+import type { InviteAdmission } from './invites/invite-admission.ts';
+import type { Applicant } from './membership/refusal-to-admit.ts';
+import { after } from './api/after.ts';
+import { InviteRedemptionClient, type InviterPort } from './invites/invite-redemption-client.ts';
+import type { AnyMemberLinks } from './invites/any-member/any-member-chunk.ts';
+import { closedText } from './keepers/client/keeper-status-text.ts';
+import { GroupJoiner } from './invites/group-joiner.ts';
+import type { AnyHandle } from './lifecycle/open-group-registry.ts';
+import { noGroupError, refusalOf } from './core/refusals.ts';
+import { RunningGroups, type RunningPort } from './lifecycle/running-groups.ts';
+import type { SchemaValidatingGroupViews } from './api/schema-validating-group-views.ts';
+
+const loadLinks = /* @__PURE__ */ lazily(() => import('./invites/any-member/any-member-chunk.ts'));
+
+export type GroupManagerPort = DirectoryHost &
+  InviterPort &
+  RunningPort & {
+    waitFor(invite: { readonly link: string; readonly group: WaitingJoin }): Promise<unknown>;
+  };
+
+/** The arguments of `accept` that are saved while it waits for the inviter. */
+export interface WaitingJoin {
+  readonly options: AcceptOptions;
+  readonly wasHere: boolean;
+}
+
+/** Options of `node.group`. */
+export interface OpenOptions<T = unknown> extends GroupOptions<T> {
+  /**
+   * With `false`, only an existing group opens, and none is created. Use it when the user may just have left the group,
+   * for example in another browser tab.
+   * @defaultValue true
+   */
+  readonly create?: boolean;
+}
+
+/** Options of `node.accept`. */
+export interface AcceptOptions<T = unknown> extends GroupOptions<T> {
+  /**
+   * The local name for the group. If you have a group of that name in which you wrote alone, its content is copied into
+   * the joined group, where your friends can read it.
+   * @defaultValue the inviter's name for it
+   */
+  readonly as?: string;
+  /** Waits for an inviter who is away, as `pals.redeem` does with this option. @defaultValue false */
+  readonly wait?: boolean;
+}
+
+/**
+ * How often one call reopens a group that earlier callers closed (our choice). It bounds the wait for a group that
+ * always stops.
+ */
+const MAX_REOPENINGS = 100;
+
+/** The longest that the pals agent waits for a group's verdict, as while the group is being left (our choice). */
+const VERDICT_MS = 5_000;
+
+/** The properties and methods of a group's handle that apps can reach through the public `Group` object. */
+const PUBLIC_MEMBERS: Readonly<Record<keyof Group, true>> = {
+  name: true,
+  send: true,
+  edit: true,
+  takeBack: true,
+  unread: true,
+  markRead: true,
+  messages$: true,
+  history: true,
+  history$: true,
+  hasOlder: true,
+  showOlder: true,
+  people: true,
+  people$: true,
+  keepers: true,
+  keepers$: true,
+  attach: true,
+  file: true,
+  show: true,
+  invite: true,
+  placesLeft: true,
+  uninvite: true,
+  mute: true,
+  remove: true,
+  setRole: true,
+  inviters: true,
+  setInviters: true,
+  handOver: true,
+  takeOver: true,
+  proposals: true,
+  follow: true,
+  renew: true,
+  upgrade: true,
+  protocolVersion: true,
+  leave: true,
+  close: true,
+  share: true,
+  events$: true,
+  [Symbol.asyncDispose]: true,
+};
+
+export class GroupManager {
+  readonly #port: GroupManagerPort;
+  readonly directory: GroupRegistry = new GroupRegistry();
+  readonly running: RunningGroups;
+  readonly #newcomer: GroupJoiner;
+  /** The joins in progress, by the hash of the invite's token. */
+  readonly #joining = new Map<string, Promise<AnyHandle>>();
+  /** For each handle: resolves one event-loop turn after the latest caller got it. */
+  readonly #turns = new WeakMap<AnyHandle, Promise<void>>();
+  readonly #facades = new WeakMap<AnyHandle, SchemaValidatingGroupViews>();
+  #links: AnyMemberLinks | undefined;
+
+  constructor(port: GroupManagerPort) {
+    this.#port = port;
+    this.running = new RunningGroups(port, this.directory, async (...given) =>
+      (await this.#loadLinks()).own.make(...given),
+    );
+    this.#newcomer = new GroupJoiner(port, this.directory, this.running);
+    // An open grant whose device is no member is that of a link key.
+    const hasLinks = ({ shell }: AnyHandle): boolean =>
+      shell!.members.grants.some(({ device, isOpen }) => isOpen && !shell!.members.isIn(device));
+    const isNoted = (): boolean => port.invites.all.some(({ link }) => link !== undefined);
+    port.invites.beforeRevoke = (which) =>
+      isNoted() || this.running.handles.some(hasLinks)
+        ? this.#loadLinks().then(({ own }) => own.takeBack(which))
+        : undefined;
+    port.invites.isBarred = (invite) => {
+      const members = this.running.handles.find(({ name }) => name === invite.group)?.shell?.members;
+      return members !== undefined && this.running.code!.refusalToAdmit(port.our, members, invite) !== undefined;
+    };
+    // If the code cannot be loaded, the next change tries again.
+    const follow = (handle: AnyHandle): unknown =>
+      this.#loadLinks().then(
+        ({ own }) => own.follow(handle),
+        () => undefined,
+      );
+    this.running.opened$.subscribe((handle) => {
+      if (isNoted()) follow(handle);
+      handle.people$.subscribe(() => hasLinks(handle) && follow(handle));
+    });
+  }
+
+  /** Loads the code for any-member links, which work while the inviter is offline. */
+  async #loadLinks(): Promise<AnyMemberLinks> {
+    const { AnyMemberLinks } = await loadLinks();
+    return (this.#links ??= new AnyMemberLinks({ node: this.#port, directory: this.directory, running: this.running }));
+  }
+
+  /** @param folder the id of the node's directory, if it has one */
+  async start(folder?: string): Promise<void> {
+    const admission = async () => (await this.#loadLinks()).admission;
+    await this.directory.start(this.#port, { admit: (...newcomer) => this.#admit(...newcomer), admission }, folder);
+    // A page starts even if it cannot load this code. The next `leave`, `accept` or start tries again.
+    this.running.resumePendingLeaves().catch(() => undefined);
+    this.running.background.start();
+  }
+
+  get names(): readonly string[] {
+    return [...this.directory.groups].flatMap(([name, { isHidden }]) => (isHidden === true ? [] : name)).sort();
+  }
+
+  /**
+   * A sentence for the user that says whether friends can still get this node's group messages while it is offline,
+   * which depends on the groups' keepers. It is part of the node's report on how peers can reach it. `undefined` if no
+   * open group has another person in it, and no closed one has unsent data.
+   */
+  get offlineText(): string | undefined {
+    const { handles, code } = this.running;
+    const closed = [...this.directory.groups].flatMap(([name, { hasUnsent, isHidden }]) =>
+      hasUnsent === true && isHidden !== true && !handles.some((handle) => handle.name === name) ? name : [],
+    );
+    return closedText(closed) ?? code?.offlineText(...handles);
+  }
+
+  /** The name of the person who has this device, in the first open group that lists it. */
+  nameOf(peer: PeerId): string | undefined {
+    return this.running.people.find(({ devices }) => devices.includes(peer))?.name;
+  }
+
+  /** Whether an open group lists this peer as a device of the local user. */
+  isOurs(peer: PeerId): boolean {
+    return this.running.people.some(({ me, devices }) => me && devices.includes(peer));
+  }
+
+  async group<T>(name: string, given?: OpenOptions<T>): Promise<Group<T>> {
+    expectName('name', name);
+    const options = groupOptionsOf(given);
+    const { create } = flagsOf(options, { create: true });
+    return this.#handOut(await this.#open(name, create, options), create, options);
+  }
+
+  async #open<T>(name: string, create: boolean, options: GroupOptions<T>): Promise<AnyHandle> {
+    const keep = this.#retentionOf(options);
+    if (!create && !(await this.running.has(name))) throw noGroupError(name);
+    return this.running.open(name, keep);
+  }
+
+  /**
+   * Callers get a group one event-loop turn apart, and open it anew if an earlier one has closed it by then. React's
+   * StrictMode opens, closes and opens within one turn, and the first caller can only close once it has the group.
+   */
+  async #handOut<T>(opened: AnyHandle, create: boolean, options: GroupOptions<T>): Promise<Group<T>> {
+    let handle = opened;
+    for (let tries = 1; tries <= MAX_REOPENINGS; tries += 1) {
+      const earlier = this.#turns.get(handle) ?? Promise.resolve();
+      this.#turns.set(
+        handle,
+        earlier.then(() => new Promise((resolve) => nextTurn(resolve))),
+      );
+      await earlier;
+      if (!this.running.isEnding(handle)) {
+        handle.use(options);
+        for (const option of unknownOptionsIn(options))
+          handle.warn({ name: 'unknown-option', reason: `\`${option}\` is no option of a group, and has no effect` });
+        const facade = facadeOf<Group>(handle, PUBLIC_MEMBERS);
+        const facades = this.#facades.get(handle) ?? new this.running.code!.SchemaValidatingGroupViews();
+        this.#facades.set(handle, facades);
+        return facades.for(handle, facade, options.schema) as Group<T>;
+      }
+      handle = await this.#open(handle.name, create, options);
+    }
+    throw new HearsayError('HEARSAY_CLOSED', {
+      field: 'group',
+      message: `The group "${handle.name}" closed ${MAX_REOPENINGS} times while this call waited for it.`,
+    });
+  }
+
+  /** @param wasHere whether the group `as` existed when the app first called `node.accept` */
+  async accept<T>(link: string, given?: AcceptOptions<T>, wasHere?: boolean): Promise<Group<T>> {
+    const options = groupOptionsOf(given);
+    const { as } = options;
+    if ((link as unknown) instanceof Promise)
+      throw new HearsayError('HEARSAY_BAD_INVITE', {
+        field: 'link',
+        message: 'accept() got a promise. Did you forget "await" before invite()?',
+      });
+    if (as !== undefined) expectName('as', as);
+    const keep = this.#retentionOf(options);
+    if (flagsOf(options, { wait: false }).wait) return this.#acceptPatiently(link, options);
+    // An expired link still opens the group of a member.
+    const invite = parseInvite(link, 0);
+    const inviter =
+      invite.group === undefined
+        ? new InviteRedemptionClient(link, invite, this.#port, this.directory, this.running.own)
+        : (await this.#loadLinks()).redeemerOf(link, invite);
+    const { hash } = inviter;
+    // A device that has joined by this link already needs neither the inviter nor a link that is still valid.
+    const joined = this.directory.nameOf(({ invite }) => invite === hash);
+    if (joined !== undefined && !this.#joining.has(hash)) return this.group(joined, options);
+    const joining = this.#joining.get(hash) ?? this.#newcomer.join(inviter, as, keep, wasHere);
+    this.#joining.set(hash, joining);
+    try {
+      return await this.#handOut(await joining, false, options);
+    } finally {
+      if (this.#joining.get(hash) === joining) this.#joining.delete(hash);
+    }
+  }
+
+  async #acceptPatiently<T>(link: string, given: AcceptOptions<T>): Promise<Group<T>> {
+    const { as, retention, keep, files, claim } = given;
+    const options = { as, retention, keep, files, claim } as AcceptOptions;
+    const wasHere = as !== undefined && this.directory.groups.has(as);
+    await this.#port.waitFor({ link, group: { options, wasHere } });
+    return this.accept(link, { ...given, wait: false });
+  }
+
+  /** The decision of an invite's group on a device that redeems the invite. Never rejects. */
+  verdict(invite: SavedInvite, device: PeerId, siblings?: string): Promise<Verdict> {
+    const { clock } = this.#port;
+    const refusal = (refused: string): Verdict => ({ refused, isMember: false });
+    const decide = async (name = invite.group): Promise<Verdict> =>
+      typeof name === 'string' && this.directory.groups.has(name)
+        ? (await this.#admission(name, invite, { device, siblings })).verdict(clock.now())
+        : refusal('not-a-member');
+    const late$ = after(clock, VERDICT_MS).pipe(map(() => refusal('unreachable')));
+    const verdict = decide().catch(() => refusal('failed'));
+    return firstValueFrom(merge(verdict, late$));
+  }
+
+  async #admission(name: string, invite: SavedInvite, applicant: Applicant): Promise<InviteAdmission> {
+    const handle = await this.running.openForFriends(name);
+    return new this.running.code!.InviteAdmission(this.#port.our, handle, invite, applicant);
+  }
+
+  async #admit(name: string, token: string, device: PeerId, called: string, siblings?: string): Promise<GroupWelcome> {
+    const { invites, clock } = this.#port;
+    const invite = invites.of(token)!;
+    const admission = await this.#admission(name, invite, { device, siblings });
+    const { refused, isMember } = await admission.verdict(clock.now());
+    if (refused !== undefined) throw refusalOf(refused, name);
+    if (!isMember) {
+      // A device that seemed to be a member when it redeemed the invite has no slot yet.
+      if (!invite.by.includes(device))
+        await invites.command({ type: 'use', peer: device, token: Buffer.from(token, 'hex') });
+      await admission.sign(called);
+    }
+    const group = this.directory.groups.get(name)!;
+    return { name, ...credentialsOf(group), person: invite.isOwn === true ? (group.person ?? this.#port.our) : device };
+  }
+
+  /** Validates the options, and returns the retention that they set, or `undefined` if they leave it to the app. */
+  #retentionOf<T>(options: GroupOptions<T>): Retention | undefined {
+    const retention = retentionOf(options, maxChatBytes(this.#port.limits));
+    return options.claim === false ? undefined : retention;
+  }
+}

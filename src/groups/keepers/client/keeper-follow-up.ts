@@ -1,0 +1,81 @@
+/**
+ * The tasks that run after each event in a group's synchronisation with its keepers: sending queued sealed boxes,
+ * starting to erase taken-back messages at the keepers, and reporting the keepers' status to the app.
+ */
+import type { PeerId } from '../../../base/ids.ts';
+import type { Keeper } from '../../group-types.ts';
+import type { MailboxKeyDistribution } from '../../keys/mailbox-key-distribution.ts';
+import type { MailboxPoster } from '../../keys/mailbox-poster.ts';
+import type { Uploads } from '../redaction/uploads.ts';
+import type { GroupKeepersPort } from './keeper-ports.ts';
+import type { KeeperSync } from './keeper-sync.ts';
+
+interface ClientParts {
+  readonly sync: KeeperSync;
+  readonly mail: MailboxKeyDistribution;
+  readonly poster: MailboxPoster;
+  readonly uploads: Uploads | undefined;
+  readonly isFriend: (keeper: PeerId) => boolean;
+}
+
+export class KeeperFollowUp {
+  readonly #port: GroupKeepersPort;
+  readonly #parts: ClientParts;
+  /** The keepers and secrets for which the store ids were last noted. A non-friend needs such an id to post a box. */
+  #notedStores = '';
+  /** The list of keepers that was last reported to the app, as JSON, so that only changes are reported. */
+  #reported = '[]';
+
+  constructor(port: GroupKeepersPort, parts: ClientParts) {
+    this.#port = port;
+    this.#parts = parts;
+  }
+
+  /** Posts queued boxes, starts due redactions, and reports changes of the keepers. */
+  run(): void {
+    const { sync, mail, poster, uploads, isFriend } = this.#parts;
+    const ids = [...sync.keepers.keys()];
+    const stores = `${ids.join()} ${this.#port.members.secrets.join()}`;
+    if (stores !== this.#notedStores) for (const id of ids) mail.noteStore(id, true);
+    this.#notedStores = stores;
+    poster.flush({ keeping: ids, answering: sync.answering, isClosed: sync.isClosed });
+    uploads?.startDue(sync.reachable, (keeper) => sync.isPutting(keeper, 'log'));
+    const keepers = this.keepers.map((keeper) => this.#withUsers(keeper));
+    const announced = JSON.stringify(keepers);
+    if (announced !== this.#reported || sync.isReportDue)
+      this.#port.outcome().updates.push({ type: 'keepers', keepers });
+    this.#reported = announced;
+    sync.isReportDue = false;
+    if (this.#port.announced.hasPending) this.#port.announced.announce(ids.filter((id) => isFriend(id)));
+    const { our, members } = this.#port;
+    // After an upgrade, only the v3 core may write to the map.
+    if (members.isIn(our) && members.isUpgraded !== true) for (const id of ids) this.#port.announced.noteUse(our, id);
+  }
+
+  #withUsers(keeper: Keeper): Keeper {
+    const { our, members, announced } = this.#port;
+    const users = announced.usersOf(keeper.id);
+    if (users === undefined) return keeper;
+    const people = new Set<PeerId>();
+    for (const { isIn, person } of members.members.values()) if (isIn) people.add(person);
+    for (const device of [our, ...users]) people.delete(members.members.get(device)?.person ?? device);
+    return people.size === 0 ? keeper : { ...keeper, unusedBy: [...people] };
+  }
+
+  /** Whether at least one keeper has all of this device's data. */
+  get hasAll(): boolean {
+    return this.keepers.some(({ hasAll }) => hasAll);
+  }
+
+  /**
+   * The keepers as the app sees them. `hasAll` stays false during a redaction, and while sealed boxes are due: without
+   * the new secret, members cannot find the new store.
+   */
+  get keepers(): readonly Keeper[] {
+    const { sync, poster, uploads } = this.#parts;
+    return [...sync.keepers].map(([id, hasAll]) => ({
+      id,
+      hasAll: hasAll && !poster.isWaiting(id) && uploads?.isBusy(id) !== true,
+    }));
+  }
+}

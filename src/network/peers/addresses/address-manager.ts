@@ -1,0 +1,239 @@
+/** Persists the address book, and signs and renews this node's own address record. */
+import { Buffer } from '#platform';
+import type { Clock } from '../../../base/clock.ts';
+import { HearsayError } from '../../../base/errors.ts';
+import type { PeerId } from '../../../base/ids.ts';
+import type { ContactBook } from '../../hyparview/contacts/contact-book.ts';
+import type { OverlayContact } from '../../hyparview/messages.ts';
+import type { Store } from '../../../store/store.ts';
+import { isDialable, parseAddress } from '../../../transport/address/address.ts';
+import { isRelayAddress } from '../../../transport/address/url-paths.ts';
+import type { Identity } from '../../../transport/identity.ts';
+import { AddressBook, type LearnResult } from './address-book.ts';
+import {
+  MAX_RECORD_ADDRESSES,
+  MAX_RECORD_BYTES,
+  RECORD_LIFE_MS,
+  makeAddressRecord,
+  type AddressRecord,
+  type RecordReason,
+} from './address-record.ts';
+
+export const BOOK_KEY = 'address-book';
+/** The key, in the node's database, of the sequence number of this node's latest address record. */
+const SEQ_KEY = 'address-seq';
+/** The delay that batches writes of the address book (our choice: lost changes are learned again on connect). */
+const WRITE_DELAY_MS = 1_000;
+/**
+ * The delay that batches writes of topics' members, which change often at first (our choice: with 200 topics, writing
+ * each second costs a third of the idle CPU).
+ */
+const TOPICS_WRITE_DELAY_MS = 10_000;
+
+/** The space for addresses in a record. The rest is for 64 bytes of signature, the key and field headers. */
+const MAX_ADDRESSES_BYTES = MAX_RECORD_BYTES - 192;
+
+export type CheckedContact =
+  | { readonly ok: true; readonly contact: OverlayContact }
+  | { readonly ok: false; readonly reason: RecordReason | 'not-dialable' };
+
+export interface AddressManagerOptions {
+  readonly identity: Identity;
+  readonly store: Store;
+  readonly clock: Clock;
+  readonly maxRecords: number;
+  readonly maxTopicRecords: number;
+  isPal(peer: PeerId): boolean;
+  /** Whether a stranger's address may be dialled. It keeps strangers from directing dials into private networks. */
+  allows(address: string): boolean;
+  /** Whether the address leads through a relay or broker that the app names. */
+  isAtAppRelay(address: string): boolean;
+  /** This node has signed a new address record, which all linked peers must get. */
+  renewed(record: Uint8Array): void;
+}
+
+export class AddressManager {
+  readonly #options: AddressManagerOptions;
+  readonly #contacts = new WeakMap<AddressRecord, OverlayContact>();
+  #book: AddressBook;
+  #own: readonly string[] = [];
+  #record: Uint8Array;
+  #lastSeq = 0;
+  #expiresMs = 0;
+  #cancelRenewal: () => void = () => undefined;
+  #cancelWrite: (() => void) | undefined;
+  #cancelTopicsWrite: (() => void) | undefined;
+
+  constructor(options: AddressManagerOptions) {
+    this.#options = options;
+    this.#book = new AddressBook({ ...options, self: options.identity.id });
+    this.#record = this.#sign();
+  }
+
+  /**
+   * Reads the address book from disk. If it is damaged, we report that and start with an empty one, which fills again
+   * as peers connect.
+   */
+  async load(damaged: (error: HearsayError) => void): Promise<void> {
+    const { store, identity, clock } = this.#options;
+    // The highest sequence number wins, and the clock may have been ahead when the last one was issued.
+    this.#lastSeq = Math.max(this.#lastSeq, Number(new TextDecoder().decode(await store.readMeta(SEQ_KEY))) || 0);
+    const bytes = await store.readMeta(BOOK_KEY);
+    try {
+      if (bytes !== undefined)
+        this.#book = AddressBook.fromBytes(bytes, { ...this.#options, self: identity.id }, clock.now());
+    } catch (error) {
+      if (!(error instanceof HearsayError)) throw error;
+      damaged(error);
+    }
+  }
+
+  /** Where others can dial us, best first. */
+  get own(): readonly string[] {
+    return this.#own;
+  }
+
+  /** This node's current signed address record. */
+  get record(): Uint8Array {
+    return this.#record;
+  }
+
+  /**
+   * Sets this node's addresses and signs a new record. Leaves out addresses that cannot be dialled, and the last ones
+   * if there are too many. Relay addresses have priority, because they work from everywhere.
+   */
+  announce(addresses: readonly string[]): void {
+    const dialable = [...new Set(addresses)].filter((address) => isDialable(parseAddress(address)));
+    const byWorth = [...dialable.filter(isRelayAddress), ...dialable.filter((address) => !isRelayAddress(address))];
+    const kept = byWorth.filter(
+      (_, index) => index < MAX_RECORD_ADDRESSES && byteLength(byWorth.slice(0, index + 1)) <= MAX_ADDRESSES_BYTES,
+    );
+    this.#own = dialable.filter((address) => kept.includes(address));
+    this.#renew();
+  }
+
+  /** Renews the record after sleep or a clock change, if peers might take it for expired or too far ahead. */
+  woke(): void {
+    const leftMs = this.#expiresMs - this.#options.clock.now();
+    if (leftMs < RECORD_LIFE_MS / 2 || leftMs > RECORD_LIFE_MS) this.#renew();
+  }
+
+  /** Where to dial a peer, best first. */
+  of(peer: PeerId): readonly string[] {
+    return this.#book.addressesOf(peer, this.#options.clock.now());
+  }
+
+  /** Where to dial a contact, best first, even if the book has no room for it. */
+  ofContact({ peer, record }: OverlayContact): readonly string[] {
+    const { clock, allows } = this.#options;
+    const read = record === undefined ? undefined : this.#book.read(record, clock.now());
+    const told =
+      read?.ok === true && read.record.id === peer ? read.record.addresses.filter((address) => allows(address)) : [];
+    return [...new Set([...this.of(peer), ...told])];
+  }
+
+  /** The peer as an overlay contact, with its newest unexpired address record if the address book has one. */
+  contact(peer: PeerId): OverlayContact {
+    return { peer, record: this.#book.recordOf(peer, this.#options.clock.now()) };
+  }
+
+  /** Verifies the record of a topic's member, and refuses one that this node could not dial. Never throws. */
+  checkContact(record: Uint8Array): CheckedContact {
+    const { clock, identity, isPal, allows } = this.#options;
+    const read = this.#book.read(record, clock.now());
+    if (!read.ok) return read;
+    const { id, dialable, addresses } = read.record;
+    // A stranger's record needs an address that may be dialled. Pals are exempt, and the core discards this node's own.
+    const mayWork = (address: string): boolean => allows(address) || this.hasWorked(id, address);
+    const isUseful = dialable && (id === identity.id || isPal(id) || addresses.some(mayWork));
+    if (!isUseful) return { ok: false, reason: 'not-dialable' };
+    // All topics share one contact object for each record.
+    const contact = this.#contacts.get(read.record) ?? { peer: id, record: record.slice() };
+    this.#contacts.set(read.record, contact);
+    return { ok: true, contact };
+  }
+
+  /** Returns the part of the address book that lists the peers which this node knows to be members of the topic. */
+  topic(topic: string): ContactBook {
+    return this.#book.topic(topic);
+  }
+
+  /** Schedules a write of the address book to disk. Call this after changing the known members of a topic. */
+  topicChanged(): void {
+    this.#cancelTopicsWrite ??= this.#options.clock.after(TOPICS_WRITE_DELAY_MS, () => this.#write());
+  }
+
+  /** Records that the peer was reached here. A new address is saved at once: it may be the only one, from an invite. */
+  worked(peer: PeerId, address: string): void {
+    if (this.#book.worked(peer, address, this.#options.clock.now())) this.#write();
+    else this.#writeSoon();
+  }
+
+  /** Whether we reached the peer at the address before. */
+  hasWorked(peer: PeerId, address: string): boolean {
+    return this.#book.hasWorked(peer, address);
+  }
+
+  /** How long ago we last reached the peer, if we ever did. */
+  reachedMs(peer: PeerId): number | undefined {
+    const atMs = this.#book.workedMs(peer);
+    return atMs === 0 ? undefined : this.#options.clock.now() - atMs;
+  }
+
+  /** Stores a record, as `AddressBook.learn` does, and schedules a write. @param from the peer that sent it */
+  learn(record: Uint8Array, from?: PeerId): LearnResult {
+    const isFirst = from !== undefined && this.#options.isPal(from) && this.of(from).length === 0;
+    const learnt = this.#book.learn(record, this.#options.clock.now(), from);
+    if (learnt.ok && learnt.changed) this.#writeSoon();
+    if (isFirst) this.befriended();
+    return learnt;
+  }
+
+  /** Flushes pending changes after the user added a pal, which may never send its address again. */
+  befriended(): void {
+    if (this.#cancelWrite !== undefined) this.#write();
+  }
+
+  close(): void {
+    this.#cancelRenewal();
+    if (this.#cancelWrite !== undefined || this.#cancelTopicsWrite !== undefined) this.#write();
+  }
+
+  /** Signs a new address record, and schedules the next at half its lifetime, so that no peer holds an expired one. */
+  #renew(): void {
+    this.#record = this.#sign();
+    this.#options.store.writeMeta(SEQ_KEY, new TextEncoder().encode(String(this.#lastSeq)));
+    this.#cancelRenewal();
+    this.#cancelRenewal = this.#options.clock.after(RECORD_LIFE_MS / 2, () => this.#renew());
+    this.#options.renewed(this.#record);
+  }
+
+  #sign(): Uint8Array {
+    const nowMs = this.#options.clock.now();
+    this.#lastSeq = Math.max(this.#lastSeq + 1, nowMs);
+    this.#expiresMs = nowMs + RECORD_LIFE_MS;
+    return makeAddressRecord(this.#options.identity, {
+      seq: this.#lastSeq,
+      expiresMs: this.#expiresMs,
+      addresses: this.#own,
+      // A friend's relay is spared the dials of a whole overlay. The app's own is there for them.
+      dialable: this.#own.some((address) => !isRelayAddress(address) || this.#options.isAtAppRelay(address)),
+    });
+  }
+
+  #writeSoon(): void {
+    this.#cancelWrite ??= this.#options.clock.after(WRITE_DELAY_MS, () => this.#write());
+  }
+
+  #write(): void {
+    this.#cancelWrite?.();
+    this.#cancelTopicsWrite?.();
+    this.#cancelWrite = this.#cancelTopicsWrite = undefined;
+    this.#options.store.writeMeta(BOOK_KEY, this.#book.toBytes());
+  }
+}
+
+/** The encoded size of addresses in a record, with 3 bytes for the header of each string. */
+function byteLength(addresses: readonly string[]): number {
+  return addresses.reduce((sum, address) => sum + Buffer.byteLength(address) + 3, 0);
+}

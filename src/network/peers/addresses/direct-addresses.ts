@@ -1,0 +1,130 @@
+/**
+ * The addresses at which others can dial this node without a relay. Opens the listeners, requests port mappings from
+ * the home router, and reports changes. I/O adapter.
+ */
+import { isCodeLocal } from '#platform';
+import { lazily } from '../../../base/util/lazy-import.ts';
+import type { Store } from '../../../store/store.ts';
+import { isDialable, parseAddress, privateNetworkOf } from '../../../transport/address/address.ts';
+import type { AnyLinks } from '../../../transport/links/links.ts';
+import { mayBeFirewalled, reachOf, type Reach } from './own-node-reachability.ts';
+import type { PortMappings } from './port-mappings.ts';
+
+const load = /* @__PURE__ */ lazily(() => import('./listen-chunk.ts'));
+
+export interface DirectAddressesConfig {
+  readonly listen: readonly string[];
+  /** Whether to listen on a port that the node chooses itself. */
+  readonly listensByDefault: boolean;
+  readonly announce: readonly string[];
+  /** Whether to request a port mapping from the home router. */
+  readonly asksRouter: boolean;
+}
+
+export class DirectAddresses {
+  readonly #config: DirectAddressesConfig;
+  readonly #changed: () => void;
+  readonly #listening: string[] = [];
+  /** The router's port mappings. Undefined unless the node listens. */
+  #portMappings: PortMappings | undefined;
+  /** Expands a wildcard listening address. The function loads on demand, before the first listener opens. */
+  #expand: (listening: string) => readonly string[] = (listening) => [listening];
+  #direct: readonly string[] = [];
+  #isSettled = false;
+
+  /** @param changed called when the direct addresses change, after {@link settle} */
+  constructor(config: DirectAddressesConfig, changed: () => void) {
+    this.#config = config;
+    this.#changed = changed;
+  }
+
+  /** This node's direct addresses, best first. */
+  get direct(): readonly string[] {
+    return this.#direct;
+  }
+
+  get listening(): readonly string[] {
+    return this.#listening;
+  }
+
+  /** @throws HearsayError `HEARSAY_PORT_IN_USE`, `HEARSAY_LISTEN_FAILED` */
+  async listen(links: Pick<AnyLinks, 'listen'>, store: Pick<Store, 'readMeta' | 'writeMeta'>): Promise<void> {
+    const { listen, listensByDefault } = this.#config;
+    // A page skips the default listener, because it cannot listen for WebSockets.
+    if ((isCodeLocal && listensByDefault) || listen.length > 0) await this.#listen(links, store);
+    this.#direct = this.#directNow();
+  }
+
+  async #listen(links: Pick<AnyLinks, 'listen'>, store: Pick<Store, 'readMeta' | 'writeMeta'>): Promise<void> {
+    const { listen, listensByDefault } = this.#config;
+    const { listenAt, listenOnPersistentPort, PortMappings, localAddresses, withoutRedundantIpv4 } = await load();
+    this.#expand = localAddresses;
+    this.#portMappings = new PortMappings();
+    const listening = this.#listening;
+    if (listensByDefault) listening.push(...(await listenOnPersistentPort(links, store)));
+    for (const address of withoutRedundantIpv4(listen)) {
+      const index = listening.length;
+      const moved = (now: string): void => {
+        listening[index] = now;
+        this.refresh();
+      };
+      // Pals may dial this address at once and ask for a reservation, so it is recorded before the next one opens.
+      listening.push(
+        await (listen.length === 1 ? listenAt(links, store, address, moved) : links.listen(address, moved)),
+      );
+    }
+  }
+
+  /** Call this once the first addresses are announced. Starts port mapping and the reporting of changes. */
+  settle(): void {
+    this.#isSettled = true;
+    if (this.#config.asksRouter) this.#portMappings?.open(this.#listening, (isNews) => this.refresh(isNews));
+  }
+
+  /** Recomputes the addresses, and reports a change. @param isNews report even if the addresses are the same */
+  refresh(isNews: boolean = false): void {
+    const direct = this.#directNow();
+    if (!this.#isSettled || (!isNews && direct.join() === this.#direct.join())) return;
+    this.#direct = direct;
+    this.#changed();
+  }
+
+  /** Records a direct inbound link from `host`, which may prove that the router's port mapping works. */
+  inboundFrom(host: string): void {
+    this.#portMappings?.inboundFrom(host);
+  }
+
+  /** Classifies this node's reachability. @param all its addresses, including relay addresses */
+  reachAt(all: readonly string[]): Reach {
+    const sure = all.filter((address) => !this.#mayBeFirewalled(address));
+    return reachOf(sure, all, this.#listening.length > 0 ? this.#portMappings!.answer : 'not-listening');
+  }
+
+  /** Whether everybody who can dial `address` can also dial this node directly, so that a relay there adds nothing. */
+  covers(address: string): boolean {
+    const networkOf = (each: string): string | undefined => privateNetworkOf(parseAddress(each).host);
+    const isSure = (own: string): boolean =>
+      isDialable(parseAddress(own)) && !this.#mayBeFirewalled(own) && this.#portMappings?.isUnproven(own) !== true;
+    return this.#direct.some((own) => networkOf(own) === networkOf(address) && isSure(own));
+  }
+
+  /** Stops reporting address changes, because the node is closing. */
+  leave(): void {
+    this.#isSettled = false;
+  }
+
+  async close(): Promise<void> {
+    await this.#portMappings?.close();
+  }
+
+  #directNow(): readonly string[] {
+    const { announce } = this.#config;
+    // A node with announced addresses, such as a public name, does not reveal its LAN addresses.
+    const own = announce.length === 0 ? this.#listening.flatMap(this.#expand) : this.#listening;
+    return [...announce, ...(this.#portMappings?.addresses ?? []), ...own];
+  }
+
+  #mayBeFirewalled(address: string): boolean {
+    return mayBeFirewalled(address, [...this.#config.announce, ...this.#listening]);
+  }
+}

@@ -1,0 +1,656 @@
+/**
+ * The network layer's entry point. Wires together links, the connection manager, message routing, addresses, overlays,
+ * relays and hole punching. The protocols are in docs/protocol/links.md and topics.md. I/O adapter.
+ */
+import { isCodeLocal } from '#platform';
+import { wsTransport } from '#ws';
+import {
+  RESERVATION_AGENT,
+  RESERVE_WIRE,
+  type ReservationPort,
+  type ReservationRequest,
+} from '../relay/reservation-agent.ts';
+import type { RelayLoad, RelayServer, Carry } from '../relay/relay-server.ts';
+import { withRelayClient } from '../relay/relay-client.ts';
+import type { Clock } from '../../base/clock.ts';
+import {
+  SIGNALLING_AGENT,
+  SIGNAL_WIRE,
+  type SignallingPort,
+  type SignallingMessage,
+} from '../hole-punch/signalling-agent.ts';
+import { HolePuncher } from '../hole-punch/hole-puncher.ts';
+import { serveStunAt, stunServers } from '../hole-punch/stun-servers.ts';
+import type { Host } from '../../runtime/host/host.ts';
+import type { LocalSource } from '../../runtime/host/host-port.ts';
+import { isPeerId, type PeerId } from '../../base/ids.ts';
+import { keepNewest } from '../../base/util/fifo-eviction.ts';
+import { lazily } from '../../base/util/lazy-import.ts';
+import type { NodeLimits } from '../../base/limits.ts';
+import type { OverlayChoice } from '../hyparview/config.ts';
+import type { PalsEvent } from '../../pals/core/types.ts';
+import type { Random } from '../../base/random.ts';
+import type { Store } from '../../store/store.ts';
+import { formatAddress, isAddress, parseAddress } from '../../transport/address/address.ts';
+import { isNearbyAddress } from '../../transport/address/url-paths.ts';
+import { FIRST_VERSION } from '../../transport/channel/version-negotiation.ts';
+import type { Identity } from '../../transport/identity.ts';
+import { Links, type AnyLinks } from '../../transport/links/links.ts';
+import type { LinkEvents, LinksOptions } from '../../transport/links/options.ts';
+import type { Candidate } from '../../transport/rtc/ice-dtls-parameters.ts';
+import { rtcTransport } from '../../transport/rtc/rtc-transport.ts';
+import type { Listening, Transport } from '../../transport/transport.ts';
+import { AddressManager } from './addresses/address-manager.ts';
+import { BootstrapFailures } from './addresses/bootstrap-failures.ts';
+import { BrokerAddresses } from './addresses/broker-addresses.ts';
+import type { Reach } from './addresses/own-node-reachability.ts';
+import { DirectAddresses, type DirectAddressesConfig } from './addresses/direct-addresses.ts';
+import type { NodeEvents } from './node-events.ts';
+import { connectPeer } from './links/happy-eyeballs-dialer.ts';
+import { UntrustedAddressGuard } from './links/untrusted-address-guard.ts';
+import { ConnectionDriver } from './links/connection-driver.ts';
+import { LinkChangeSource, LINKS, type LinkChange } from './overlays/link-change-source.ts';
+import { OVERLAY, Overlays } from './overlays/overlays.ts';
+import type { LinkReason } from './connections/connection-manager-types.ts';
+import { palLinkStatus, type PalLinkStatus } from './connections/pal-link-status.ts';
+import { ConnectionManager } from './connections/connection-manager.ts';
+import { UNKNOWN_TYPE } from './wire/messages.ts';
+import { BulkTransfers } from './wire/bulk-transfers.ts';
+import { FairRequests, type RequestHandler } from './wire/fair-requests.ts';
+import { MessageRouter } from './wire/message-router.ts';
+import { TopicNames } from './wire/topic-names.ts';
+
+const loadRelayServer = /* @__PURE__ */ lazily(() => import('../relay/relay-server.ts'));
+
+/** The most peers with address hints from {@link NetworkLayer.told} (our choice: the members of a hundred groups). */
+const MAX_HINTED_PEERS = 1_000;
+
+/** The node's network options, already validated. */
+export interface NetworkLayerConfig extends DirectAddressesConfig {
+  readonly carry: Carry;
+  /** Whether to hole-punch, which reveals this node's IP addresses to pals with a relayed link. */
+  readonly direct: boolean;
+  /** The STUN servers that the user named. */
+  readonly stun: readonly Candidate[];
+  readonly bootstrap: readonly string[];
+  readonly discover: boolean;
+  readonly overlay?: OverlayChoice;
+  readonly limits: NodeLimits;
+  /** The network's id. Nodes of other networks are refused. */
+  readonly network: string;
+  /** The pre-shared key, derived from the network's password. */
+  readonly networkKey: Uint8Array | undefined;
+}
+
+export interface NetworkLayerOptions {
+  readonly identity: Identity;
+  readonly config: NetworkLayerConfig;
+  /** @defaultValue WebSockets and WebRTC */
+  readonly transports: readonly Transport[] | undefined;
+  readonly clock: Clock;
+  readonly store: Store;
+  readonly random: Random;
+  readonly host: Host;
+  readonly events: NodeEvents;
+  /** Called when this node joins a topic. */
+  readonly opened?: () => void;
+  /** Replaces the link layer, for simulations. @defaultValue real links */
+  readonly makeLinks?: ((options: LinksOptions) => AnyLinks) | undefined;
+}
+
+export class NetworkLayer {
+  readonly router: MessageRouter;
+  readonly overlays: Overlays;
+  readonly bulkTransfers: BulkTransfers;
+  readonly bootstrapFailures: BootstrapFailures;
+  readonly #linkChanges = new LinkChangeSource(() => this.peers);
+  readonly #options: NetworkLayerOptions;
+  readonly #connections: ConnectionManager;
+  /** Performs the effects of the connection manager. */
+  readonly #driver: ConnectionDriver;
+  readonly #guard: UntrustedAddressGuard;
+  readonly #addresses: AddressManager;
+  readonly #links: AnyLinks;
+  readonly #names: TopicNames;
+  /** The circuit relay server. In a browser, its code is loaded only if the node listens for connections. */
+  #relayServer: RelayServer | undefined;
+  readonly #holePuncher: HolePuncher;
+  /** Hole-punches. Undefined if the user chose no transport that can, perhaps to hide the address. */
+  readonly #meet: Transport['meet'];
+  readonly #directAddresses: DirectAddresses;
+  readonly #brokerAddresses: BrokerAddresses;
+  /** Unsigned addresses that others gave for a peer. See {@link told}. */
+  readonly #addressHints = new Map<PeerId, readonly string[]>();
+  readonly #fairTopics = new Map<string | undefined, FairRequests>();
+  #discovers: boolean;
+  #stopStun: () => void = () => undefined;
+
+  /**
+   * Creates the parts of the network layer, and wires them together.
+   * @throws HearsayError `HEARSAY_BAD_CONFIG`
+   */
+  constructor(options: NetworkLayerOptions) {
+    const { identity, config, store, clock, random, host, events } = options;
+    const { limits, network } = config;
+    this.#discovers = config.discover;
+    const discovers = (): boolean => this.#discovers;
+    const isPal = (peer: PeerId): boolean => this.isPal(peer);
+    this.#options = options;
+    const brokers = options.transports?.flatMap((transport) => transport.brokers ?? []) ?? [];
+    this.#guard = new UntrustedAddressGuard({
+      clock,
+      maxDialsPerHost: limits.maxDialsPerHost,
+      appRelays: [...config.bootstrap.map((address) => parseAddress(address).url), ...brokers],
+      get discover() {
+        return discovers();
+      },
+      isPal,
+      hasWorked: (peer, address) => this.#addresses.hasWorked(peer, address),
+    });
+    this.#brokerAddresses = new BrokerAddresses(brokers);
+    this.bootstrapFailures = new BootstrapFailures(config.bootstrap);
+    this.#guard.named([...config.listen, ...config.announce, ...config.bootstrap, ...brokers]);
+    this.#addresses = new AddressManager({
+      identity,
+      store,
+      clock,
+      maxRecords: limits.maxAddressRecords,
+      maxTopicRecords: limits.maxTopicRecords,
+      isPal,
+      allows: (address) => this.#guard.allows(address),
+      isAtAppRelay: (address) => this.#guard.isAtAppRelay(address),
+      renewed: (record) => this.#recordRenewed(record),
+    });
+    this.#directAddresses = new DirectAddresses(config, () => {
+      this.#announce();
+      this.#driver.dispatch({ type: 'Moved' });
+    });
+    const transports = options.transports ?? [wsTransport(), rtcTransport()];
+    for (const transport of transports) transport.announced?.(config.announce);
+    this.#meet = transports.find(({ meet }) => meet !== undefined)?.meet;
+    this.#connections = new ConnectionManager(
+      {
+        self: identity.id,
+        limits,
+        canMeet: config.direct && this.#meet !== undefined,
+        isUsed: (peer) => this.overlays.uses(peer) || this.router.serves(peer),
+        isUseful: (address) => !this.#directAddresses.covers(address),
+      },
+      random.fork('people'),
+    );
+    this.#links = this.#makeLinks(transports);
+    this.bulkTransfers = new BulkTransfers(this.#links);
+    this.#names = new TopicNames(identity.id, () => host.topics);
+    this.router = this.#makeRouter();
+    this.#holePuncher = this.#makeHolePuncher();
+    this.#driver = this.#makeDriver();
+    this.overlays = new Overlays({
+      self: identity.id,
+      clock,
+      random: random.fork('overlays'),
+      limits,
+      network,
+      get discover() {
+        return discovers();
+      },
+      overlay: config.overlay,
+      addresses: this.#addresses,
+      links: this.#links,
+      hosts: () => this.#connections.named,
+      released: (peer) => this.#driver.dispatch({ type: 'Unused', peer }),
+      opened: options.opened ?? ((): void => undefined),
+      names: this.#names,
+      events,
+      isTarget: isPal,
+      misbehaved: (peer, reason) => this.#misbehaved(peer, reason),
+    });
+  }
+
+  /** Where others can dial us, best first, without our id. */
+  get addresses(): readonly string[] {
+    return this.#addresses.own;
+  }
+
+  get reach(): Reach {
+    return this.#directAddresses.reachAt(this.#brokerAddresses.working(this.addresses));
+  }
+
+  /**
+   * Resolves with this node's addresses. First waits up to 10 s for a relay reservation that is opening, or that a pal
+   * or bootstrap node may grant when there is no other address.
+   */
+  async reachableAt(): Promise<readonly string[]> {
+    const hasFriends = (): boolean =>
+      this.bootstrapFailures.hasHope || [...this.#connections.all].some(({ isPal }) => isPal);
+    if (this.#brokerAddresses.all.length > 0) await this.#brokerAddresses.settled();
+    await this.#driver.until(
+      () => !(this.#connections.isReservationPending ?? (this.addresses.length === 0 && hasFriends())),
+    );
+    this.#brokerAddresses.expectWorking(this.addresses);
+    return this.addresses;
+  }
+
+  /** The local sources that agents of this node can watch, besides each other. */
+  get sources(): ReadonlyMap<string, LocalSource> {
+    return new Map<string, LocalSource>([
+      [LINKS, this.#linkChanges],
+      [OVERLAY, this.overlays],
+    ]);
+  }
+
+  /** The callbacks of the reservation agent, by which nodes request relay reservations. */
+  get reservationPort(): ReservationPort {
+    return {
+      reserve: (peer, call) =>
+        this.#relayServer === undefined || this.#directAddresses.listening.length === 0
+          ? 'forbidden'
+          : this.#relayServer.reserve(peer, call, this.isPal(peer), this.#links.rangeOf(peer)),
+      answered: (peer, refused) => this.#driver.answered(peer, refused),
+    };
+  }
+
+  /** The callbacks of the signalling agent, by which pals exchange hole-punching offers and answers. */
+  get signallingPort(): SignallingPort {
+    return this.#holePuncher;
+  }
+
+  /** The peers we have a link to. */
+  get peers(): readonly PeerId[] {
+    return this.#links.peers();
+  }
+
+  /** All peers that are linked, that the user added, or that added the user, each with whether it has a link now. */
+  get known(): ReadonlyMap<PeerId, boolean> {
+    const known = [...this.#connections.all].filter(({ peer, link }) => link !== undefined || this.isNear(peer));
+    return new Map(known.map(({ peer, link }) => [peer, link !== undefined]));
+  }
+
+  /** The link state and next planned connection attempt of each pal. */
+  get outlook(): readonly PalLinkStatus[] {
+    return [...this.#connections.all]
+      .filter(({ isPal }) => isPal)
+      .map((known) => {
+        const { peer } = known;
+        const hasAddress = this.#addresses.of(peer).length > 0;
+        return palLinkStatus(known, this.#driver.now(), hasAddress, this.#addresses.reachedMs(peer));
+      });
+  }
+
+  /** The relay's load, and this node's refusals by reason. */
+  get relayed(): Partial<RelayLoad> & { readonly refused: Readonly<Record<string, number>> } {
+    return { ...this.#relayServer?.load, refused: this.#options.events.refusals };
+  }
+
+  get links(): Pick<Links, 'list' | 'rangeOf' | 'traffic'> {
+    return this.#links;
+  }
+
+  /** Reads the address book, and loads the code that this node needs from the start. Call this before anything else. */
+  async open(): Promise<void> {
+    const { config, events } = this.#options;
+    await this.#addresses.load((error) => events.emit({ type: 'damaged', error }));
+    if (isCodeLocal) await this.overlays.load();
+    // Load the relay server before listening, because pals may dial at once and request a reservation.
+    if (isCodeLocal || config.listen.length > 0) await this.#openRelayServer();
+  }
+
+  async #openRelayServer(): Promise<void> {
+    const { config, clock, events } = this.#options;
+    const refused = (reason: string, host: string): void => events.count({ type: 'refused', reason, host });
+    this.#relayServer ??= new (await loadRelayServer()).RelayServer(config.carry, clock, config.limits, refused);
+  }
+
+  /**
+   * Opens the listeners, announces this node's addresses, and dials the bootstrap nodes.
+   * @throws HearsayError `HEARSAY_PORT_IN_USE`, `HEARSAY_LISTEN_FAILED`
+   */
+  async start(): Promise<void> {
+    const {
+      config: { bootstrap, carry },
+      store,
+    } = this.#options;
+    await this.#directAddresses.listen(this.#links, store);
+    await this.#brokerAddresses.listen(this.#links, () => this.#driver.dispatch({ type: 'Woken' }));
+    // A page loads the relay server only if a transport of its app has opened a listener.
+    if (this.#relayServer === undefined && this.#directAddresses.listening.length > 0) await this.#openRelayServer();
+    if (this.#meet !== undefined && carry !== false) this.#stopStun = serveStunAt(this.#directAddresses.listening);
+    // A relay reservation may have opened while the listeners were starting, so relay addresses are included.
+    this.#addresses.announce(this.#ownAddresses());
+    this.#directAddresses.settle();
+    for (const address of bootstrap) this.need(address, 'bootstrap');
+  }
+
+  /** Leaves all topics, and ignores peers from now on. Subscribers are not kicked, since a kick is final. */
+  leave(): void {
+    this.#directAddresses.leave();
+    this.overlays.close();
+    this.#driver.close();
+    this.#stopStun();
+    this.#holePuncher.close();
+    this.router.close();
+  }
+
+  async close(): Promise<void> {
+    this.#relayServer?.close();
+    await Promise.all([this.#links.close(), this.#directAddresses.close()]);
+    this.#addresses.close();
+  }
+
+  /** Dials a peer at addresses that our user gave, and resolves once there is a link to it at one of them. */
+  async connect(addresses: readonly string[], peer: PeerId): Promise<void> {
+    try {
+      await connectPeer(this.#links, peer, addresses);
+    } catch (error) {
+      throw (await this.bootstrapFailures.explainNoAnswer(addresses)) ?? error;
+    }
+    // The address that worked comes first. Trust its host and network, where other peers may be, too.
+    this.#guard.named(this.#addresses.of(peer).slice(0, 1));
+  }
+
+  /** The peers that our user added and that have no link. */
+  missing(): readonly PeerId[] {
+    return [...this.#connections.all].flatMap(({ isPal, link, peer }) => (isPal && link === undefined ? peer : []));
+  }
+
+  /** Opens a LAN listener that accepts only URLs ending in `/near/<access key>`, if `admits` approves the key. */
+  openGate(address: string, admits: (key: string) => boolean): Promise<Listening> {
+    return this.#links.openGate(address, admits);
+  }
+
+  /** Dials a pal at an address from LAN discovery. A failure is reported only as an event. */
+  tryAt(peer: PeerId, address: string): void {
+    this.#links.connect(formatAddress(address, peer), { vet: true }).catch(() => undefined);
+  }
+
+  /**
+   * Dials an address that the user chose, and keeps the link until the result's `release` is called.
+   * @throws HearsayError as {@link Links.connect}
+   */
+  async greet(address: string): Promise<{ readonly peer: PeerId; release(): void }> {
+    const peer = await this.#links.connect(address);
+    return { peer, release: this.need(peer, Symbol('greeting')) };
+  }
+
+  /**
+   * Records unsigned address hints for a peer. If a link is needed, they are vetted like a stranger's addresses, and
+   * only the peer with that id is accepted there.
+   */
+  told(peer: PeerId, addresses: readonly string[]): void {
+    this.#addressHints.delete(peer);
+    this.#addressHints.set(peer, addresses.filter(isAddress));
+    keepNewest(this.#addressHints, MAX_HINTED_PEERS);
+    this.#driver.dispatch({ type: 'AddressesChanged', peer });
+  }
+
+  /**
+   * Joins a topic through a member that LAN discovery found at this address. A failure is reported only as an event.
+   * The option `nearby` permits this dial, so neither `discover` nor the address guard applies. LAN discovery limits
+   * these dials itself, and accepts only hosts on the local link.
+   */
+  visit(topic: string, address: string): void {
+    const joined = ({ peer, release }: { readonly peer: PeerId; release(): void }): void => {
+      // The overlay holds the link while its request is pending, so it can be released here.
+      this.overlays.memberAt(topic, peer);
+      release();
+    };
+    this.greet(address).then(joined, () => undefined);
+  }
+
+  /** Keeps links to the nodes at these addresses, which the user named, until the result is called. */
+  contact(addresses: readonly string[]): () => void {
+    this.#guard.named(addresses);
+    const releases = addresses.map((address) => this.need(address, Symbol('contact')));
+    return () => releases.forEach((release) => release());
+  }
+
+  /** Shares the agent at this topic fairly between IP address ranges. */
+  queueFairly(topic: string): void {
+    this.#fairTopics.set(topic, new FairRequests(this.#options.host, (peer) => this.#links.rangeOf(peer)));
+  }
+
+  /** Changes whether this node dials strangers that other peers introduce. */
+  discover(isOn: boolean): void {
+    this.#discovers = isOn;
+  }
+
+  /** Where this node would dial a peer, best first. */
+  addressesOf(peer: PeerId, hints: readonly string[] = this.#addressHints.get(peer) ?? []): readonly string[] {
+    return [...new Set([...this.#addresses.of(peer), ...hints])];
+  }
+
+  /** The signed address record of a peer. */
+  recordOf(peer: PeerId): Uint8Array | undefined {
+    return this.#addresses.contact(peer).record;
+  }
+
+  /**
+   * Notes a signed address record. Its addresses get the same checks as any stranger's.
+   * @returns the record's peer, or `undefined` if the record is invalid or this node's own
+   */
+  learnRecord(record: Uint8Array): PeerId | undefined {
+    const checked = this.#addresses.checkContact(record);
+    if (!checked.ok || checked.contact.peer === this.#options.identity.id) return undefined;
+    this.#addresses.learn(record);
+    return checked.contact.peer;
+  }
+
+  /** Whether our user added that peer. */
+  isPal(peer: PeerId): boolean {
+    return this.#connections.get(peer)?.isPal === true;
+  }
+
+  /** Whether our user added that peer, or it added our user. */
+  isNear(peer: PeerId): boolean {
+    const known = this.#connections.get(peer);
+    return known !== undefined && (known.isPal || known.hasAddedUs);
+  }
+
+  /** Handles a change of the friend graph: the user added or dropped a peer, or a peer added or dropped the user. */
+  palChanged(change: PalsEvent): void {
+    const { type, peer } = change;
+    if (type === 'meet') this.#addresses.befriended();
+    if (type === 'part') this.#relayServer?.forget(peer);
+    this.#driver.dispatch({ type: 'PalChanged', change });
+  }
+
+  /** Keeps a link to a peer, or to the node at an address. @returns a function that releases the link */
+  need(target: string, why: LinkReason): () => void {
+    const peer = isPeerId(target) ? target : parseAddress(target).peer;
+    this.#driver.dispatch({ type: 'Needed', target, peer, why });
+    return () => this.#driver.dispatch({ type: 'Released', target, why });
+  }
+
+  #makeLinks(transports: readonly Transport[]): AnyLinks {
+    const {
+      identity,
+      config,
+      clock,
+      makeLinks = (options: LinksOptions): AnyLinks => new Links(options),
+    } = this.#options;
+    const { network, networkKey, limits } = config;
+    return makeLinks({
+      identity,
+      networkId: network,
+      ...(networkKey !== undefined && { networkKey }),
+      transports: transports.map((transport) => withRelayClient(transport, clock)),
+      limits,
+      now: () => clock.now(),
+      addressesOf: (peer) => this.addressesOf(peer),
+      vet: (peer, url) => this.#guard.vet(peer, url),
+      needOf: (peer) => this.#connections.needOf(peer),
+      onVisitor: (visitor) => (this.#relayServer === undefined ? visitor.refuse() : this.#relayServer.visited(visitor)),
+      events: this.#linkEvents(),
+    });
+  }
+
+  #makeHolePuncher(): HolePuncher {
+    const { config, host } = this.#options;
+    const meet = config.direct ? this.#meet : undefined;
+    return new HolePuncher({
+      meet: (meeting) => meet?.(meeting) ?? Promise.reject(new Error('Nobody meets us.')),
+      // An offer comes only from a mutual pal, but this node may not know yet that the peer added it.
+      admits: (peer) => meet !== undefined && this.isPal(peer) && this.#links.isUp(peer),
+      stun: () => [
+        ...config.stun,
+        ...stunServers([...this.#connections.all].flatMap(({ link }) => link?.address ?? [])),
+      ],
+      acceptsMdnsNames: (peer) => this.#links.versionOf(peer) > FIRST_VERSION,
+      signal: (message: SignallingMessage) =>
+        host.deliver(SIGNALLING_AGENT, SIGNAL_WIRE, 'word', message, () => undefined),
+      opened: (peer, connection, begins) => this.#links.add(peer, connection, begins),
+    });
+  }
+
+  #makeDriver(): ConnectionDriver {
+    const { clock, identity, host, events } = this.#options;
+    return new ConnectionDriver({
+      people: this.#connections,
+      clock,
+      identity,
+      links: this.#links,
+      found: (peer, address) => {
+        this.bootstrapFailures.dialled(address);
+        events.emit({ type: 'bootstrapped', peer, address });
+        this.overlays.hostUp(peer);
+      },
+      find: (at, sought) => this.router.find(at, sought),
+      requestReservation: (peer, call) =>
+        host.deliver(
+          RESERVATION_AGENT,
+          RESERVE_WIRE,
+          'wish',
+          { peer, call } satisfies ReservationRequest,
+          () => undefined,
+        ),
+      relayAddressesChanged: () => this.#announce(),
+      holePunch: (peer) => this.#holePuncher.offer(peer),
+    });
+  }
+
+  #ownAddresses(): readonly string[] {
+    return [...this.#directAddresses.direct, ...this.#connections.relayAddresses, ...this.#brokerAddresses.all];
+  }
+
+  #announce(): void {
+    const { identity, events } = this.#options;
+    this.#addresses.announce(this.#ownAddresses());
+    events.emit({ type: 'addresses', addresses: this.addresses.map((url) => formatAddress(url, identity.id)) });
+  }
+
+  /** The handlers of all link events. */
+  #linkEvents(): LinkEvents {
+    const { events } = this.#options;
+    return {
+      onRefused: (reason, host) => events.count({ type: 'refused', reason, host }),
+      onDialFailed: (peer, address, error) => {
+        this.bootstrapFailures.dialled(address, error);
+        events.emit({ type: 'dial-failed', peer, address, error });
+      },
+      onUp: (peer, { dialled, host, isRelayed }) => {
+        if (dialled === undefined && !isRelayed) this.#directAddresses.inboundFrom(host);
+        const at = dialled === undefined ? undefined : parseAddress(dialled).url;
+        // The address of a LAN listener rotates, so it is not remembered.
+        const address = at === undefined || isNearbyAddress(at) ? undefined : at;
+        if (address !== undefined) this.#addresses.worked(peer, address);
+        if (dialled !== undefined && this.isPal(peer)) this.#guard.named([dialled]);
+        events.emit({ type: 'link-up', peer, dialled: dialled !== undefined, via: isRelayed ? 'carried' : 'direct' });
+        this.router.record(peer, this.#addresses.record);
+        this.#driver.dispatch({ type: 'Linked', peer, address, isRelayed });
+        const link = this.#connections.get(peer)?.link;
+        this.#deliverLink({ type: 'up', peer }, () => {
+          // The pals agent has sent its hello by now, and watches must come after it. If the link was replaced
+          // meanwhile, the `onUp` of the new link does this.
+          if (this.#connections.get(peer)?.link !== link) return;
+          this.router.linkUp(peer);
+          this.overlays.linkUp(peer);
+          this.#driver.dispatch({ type: 'Greeted', peer });
+        });
+      },
+      onMoved: (peer, isRelayed) => {
+        events.emit({ type: 'link-moved', peer, via: isRelayed ? 'carried' : 'direct' });
+        this.#driver.dispatch({ type: 'Linked', peer, address: undefined, isRelayed });
+      },
+      onWoken: () => {
+        this.#addresses.woke();
+        this.#directAddresses.refresh();
+        this.#driver.dispatch({ type: 'Woken' });
+      },
+      onMessage: (peer, message) => this.router.received(peer, message),
+      onBulkPiece: (...piece) => this.bulkTransfers.received(...piece),
+      onDrained: (peer) => this.router.drained(peer),
+      onDown: (peer, reason, isBroken) => {
+        this.#driver.dispatch({ type: 'LinkLost', peer, reason, isBroken });
+        events.emit({ type: 'link-down', peer, reason });
+        this.router.linkDown(peer);
+        this.#deliverLink({ type: 'down', peer });
+        this.overlays.linkDown(peer);
+      },
+    };
+  }
+
+  /** Publishes a link change to local agents. Calls `done` once the pals agent has processed it. */
+  #deliverLink(change: LinkChange, done: () => void = () => undefined): void {
+    this.#linkChanges.publish(change);
+    this.#options.host.after('pals', done);
+  }
+
+  #misbehaved(peer: PeerId, reason: string): void {
+    this.#options.events.count({ type: 'misbehaved', peer, reason });
+    this.#links.disconnect(peer, reason);
+  }
+
+  #makeRouter(): MessageRouter {
+    const { clock, config, events, host } = this.#options;
+    return new MessageRouter({
+      clock,
+      limits: config.limits,
+      names: this.#names,
+      links: this.#links,
+      want: (peer, isWanted) => {
+        if (isWanted) this.need(peer, 'request');
+        else this.#driver.dispatch({ type: 'Released', target: peer, why: 'request' });
+      },
+      misbehaved: (peer, reason) => this.#misbehaved(peer, reason),
+      watched: (topic, subscriber, answer) => {
+        subscriber.onEnd(() => this.#driver.dispatch({ type: 'Unused', peer: subscriber.peer }));
+        // Wait for the pals agent: an earlier `hey` on the link may make the peer a mutual pal.
+        host.after('pals', () => {
+          const read = topic();
+          this.#handlerOf(read).watched(read, subscriber, answer);
+        });
+      },
+      poked: (topic, src, mark, payload, answer) => this.#handlerOf(topic).poked(topic, src, mark, payload, answer),
+      unknown: (peer, bytes) => {
+        if (this.overlays.admits(peer, bytes)) events.count({ type: 'ignored', peer, reason: UNKNOWN_TYPE });
+      },
+      record: (peer, record) => this.#learn(peer, record),
+      overlay: (peer, name, payload) => this.overlays.received(peer, name, payload),
+      find: (peer, sought) => {
+        if (this.overlays.admits(peer)) this.#onFind(peer, sought);
+      },
+      barrier: (done) => host.barrier(done),
+    });
+  }
+
+  #handlerOf(topic: string | undefined): RequestHandler {
+    return this.#fairTopics.get(topic) ?? this.#options.host;
+  }
+
+  #recordRenewed(record: Uint8Array): void {
+    for (const peer of this.peers) this.router.record(peer, record);
+    this.overlays.recordChanged(record);
+  }
+
+  #learn(from: PeerId, record: Uint8Array): void {
+    const learnt = this.#addresses.learn(record, from);
+    if (!learnt.ok) this.#options.events.count({ type: 'misbehaved', peer: from, reason: `record: ${learnt.reason}` });
+    else if (learnt.changed) this.#driver.dispatch({ type: 'AddressesChanged', peer: learnt.id });
+  }
+
+  /** Answers a Find with the sought peer's address record, but only if both peers are mutual pals of this node. */
+  #onFind(peer: PeerId, sought: PeerId): void {
+    const isFriend = this.#connections.isMutual(peer) && this.#connections.isMutual(sought);
+    const { record } = this.#addresses.contact(sought);
+    if (isFriend && record !== undefined) this.router.record(peer, record);
+  }
+}

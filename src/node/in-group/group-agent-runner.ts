@@ -1,0 +1,325 @@
+/**
+ * Runs an agent from `withGossip` in a group, from one start until it stops. The group encrypts, stores and replicates
+ * the agent's messages. This class adds exactly-once processing: a transactional outbox for the agent's messages, and a
+ * record of the messages that it has handled. Both are committed together with the agent's own changes.
+ */
+import {
+  refuse,
+  save,
+  type Agent,
+  type AgentEvent,
+  type Bowl,
+  type Effect,
+  type Effects,
+  type FactEffect,
+  type MarkedData,
+  type Report,
+  type Path,
+  type Sign,
+  type Wire,
+} from '../../base/agent.ts';
+import { loaded, type Entry } from '../../groups/messages/message-log.ts';
+import type { PeerId, RumorId } from '../../base/ids.ts';
+import type { RuledMark } from '../../marks/define-marks.ts';
+import { GOSSIP_REVOKED } from '../../marks/name-validation.ts';
+import {
+  GOSSIP_CONFIG_MARK,
+  GOSSIP_PUBLISH_MARK,
+  isReserved,
+  RUMORS_PATH,
+  SOURCE_PATH,
+} from '../../marks/reserved-paths.ts';
+import { copyData, dataIn, encodePayload } from '../../marks/payload-cbor-codec.ts';
+import { rumorId } from '../../marks/rumor-format.ts';
+import { validate } from '../../marks/schema-validation.ts';
+import { innerBowl } from '../../wrapper/effects/wrapped-agent-context.ts';
+import { mapEffects, type Transform } from '../../wrapper/effects/transform-handler-effects.ts';
+import { routeEffects, type StaticSettings } from '../../wrapper/effects/route-effects.ts';
+import { noConfig, type AppLogView, type GroupRun, type LoggedMessage, type Task } from './app-log-view.ts';
+import { ProcessedMessageIds, type MessageName } from './processed-message-ids.ts';
+import { ENTRY_OVERHEAD_BYTES, nameOf, newSession, payloadOf, type AppMessage } from './app-message-codec.ts';
+import { TransactionalOutbox } from './transactional-outbox.ts';
+
+/**
+ * The key of a saved counter: how many messages became invalid after the agent had handled them, as when their author
+ * was removed from the group. Messages with equal data are deduplicated by a hash, and this counter is one of its
+ * inputs. Each increment thus changes all hashes, so the data of an invalidated message can be published again without
+ * being dropped as a duplicate.
+ */
+const REVOCATIONS = '/~/group/revocations';
+
+export type RuleOf = (mark: string) => RuledMark | undefined;
+
+export class GroupAgentRunner implements GroupRun {
+  isInside = false;
+  readonly #inner: Agent;
+  readonly #settings: StaticSettings;
+  readonly #ruleOf: RuleOf;
+  readonly #channel: AppLogView;
+  readonly #session: string;
+  /**
+   * The sequence number of the last message that the agent has published. It counts from 0 again at each start of the
+   * agent.
+   */
+  #number = 0;
+  /**
+   * The number of queued events that will tell the agent that a message which it has handled is no longer valid, as
+   * when its author was removed from the group. Until such an event has run, its message is still recorded as handled,
+   * although it may have become valid again and need a new delivery. While this number is above 0, the record of
+   * handled messages is therefore not used to skip queueing a delivery.
+   */
+  #revoking = 0;
+  readonly #handled: ProcessedMessageIds;
+  readonly outbox: TransactionalOutbox;
+
+  constructor(inner: Agent, settings: StaticSettings, ruleOf: RuleOf, channel: AppLogView, { random, saved }: Bowl) {
+    [this.#inner, this.#settings, this.#ruleOf, this.#channel] = [inner, settings, ruleOf, channel];
+    this.#session = newSession(random);
+    this.#handled = new ProcessedMessageIds(saved, () => channel.me);
+    this.outbox = new TransactionalOutbox(saved, channel);
+  }
+
+  start(arm: 'onInit' | 'onLoad', bowl: Bowl): Effects {
+    return this.#forward(this.#inner[arm]?.(innerBowl(bowl)), bowl);
+  }
+
+  poke(command: MarkedData, bowl: Bowl): Effects {
+    if (command.mark === GOSSIP_CONFIG_MARK) throw noConfig();
+    if (command.mark === GOSSIP_PUBLISH_MARK) return this.#forward(command.data as Effect, bowl);
+    if (this.#inner.onPoke === undefined) return refuse('not-open');
+    return this.#forward(this.#inner.onPoke(command, innerBowl(bowl)), bowl);
+  }
+
+  watch(path: Path, bowl: Bowl): Effects {
+    return isReserved(path) ? refuse('forbidden') : this.#forward(this.#inner.onWatch?.(path, innerBowl(bowl)), bowl);
+  }
+
+  leave(path: Path, bowl: Bowl): Effects {
+    return this.#forward(this.#inner.onLeave?.(path, innerBowl(bowl)), bowl);
+  }
+
+  agent(wire: Wire, sign: Sign, bowl: Bowl): Effects {
+    return this.#forward(this.#inner.onAgent?.(wire, sign, innerBowl(bowl)), bowl);
+  }
+
+  wake(wire: Wire, bowl: Bowl): Effects {
+    return this.#forward(this.#inner.onWake?.(wire, innerBowl(bowl)), bowl);
+  }
+
+  peek(path: Path, bowl: Bowl): unknown {
+    return this.#inner.onPeek?.(path, innerBowl(bowl));
+  }
+
+  fail(error: Error, bowl: Bowl): Effects {
+    this.outbox.failed();
+    return this.#forward(this.#inner.onFail?.(error, innerBowl(bowl)), bowl);
+  }
+
+  added(entries: readonly Entry[]): readonly Task[] {
+    return entries.toSorted(inOrder).flatMap<Task>((entry) => {
+      const message = this.#channel.read(entry);
+      if (message === undefined || (this.#revoking === 0 && this.#handled.has(message))) return [];
+      return (bowl) => (this.#channel.counts(entry) ? this.#deliver(message, bowl) : undefined);
+    });
+  }
+
+  /**
+   * Returns a task that brings the agent in line with the group's message log. The task queues an event for each
+   * message that the agent has not handled yet, and for each handled message that is no longer valid, as when its
+   * author was removed from the group. The task itself waits in the agent's event queue, so it never runs while a
+   * handler is processing a message.
+   */
+  reset(): readonly Task[] {
+    return [() => void this.#channel.queue(this.#reconcile())];
+  }
+
+  /**
+   * Returns the tasks that bring the agent up to date with the group's message log. Some tell the agent that a message
+   * which it handled earlier is no longer valid, as when its author was removed from the group. The others deliver the
+   * messages that the agent has not handled yet.
+   */
+  #reconcile(): readonly Task[] {
+    const channel = this.#channel;
+    const entries = channel.log.entries.map(loaded);
+    const waiting = channel.waiting();
+    const logged = [...entries.flatMap((entry) => channel.read(entry) ?? []), ...waiting];
+    const unsent = this.outbox.review(logged).map((message) => ({ ...message, by: channel.me }));
+    const gone = this.#handled.besides([...logged, ...unsent]);
+    this.#revoking += gone.length;
+    const contentOf = finderIn(gone.length === 0 ? [] : [...channel.revoked(), ...logged]);
+    return [
+      ...gone.map<Task>((name) => (bowl) => this.#revoke(name, contentOf(name), bowl)),
+      ...this.added(entries),
+      ...waiting.map<Task>((message) => (bowl) => this.#deliver(message, bowl)),
+    ];
+  }
+
+  flush(): Promise<void> {
+    return this.outbox.flush();
+  }
+
+  stop(): void {
+    this.outbox.stop();
+  }
+
+  /**
+   * Delivers one message from the group's log to the app's agent. If the app does not know the message's mark, or its
+   * data fail the schema, the message is not recorded as handled, so delivery is tried again when the app next starts.
+   */
+  #deliver(message: LoggedMessage, bowl: Bowl): Effects {
+    if (this.#handled.has(message)) return undefined;
+    const { mark, by, device: src } = message;
+    const rule = this.#ruleOf(mark);
+    const checked = rule && validate(rule.schema, copyData(message.data));
+    if (checked?.ok !== true)
+      return event({ name: 'invalid-data', peer: by, reason: checked?.reason ?? 'unknown-mark' });
+    const rumor = { id: this.#channel.idOf(message), mark, data: checked.value, by, person: by };
+    const effects = this.#inner.onAgent?.(RUMORS_PATH, { type: 'fact', ...rumor }, { ...innerBowl(bowl), src });
+    return this.#forward(effects, bowl, [
+      this.#handled.add([message]),
+      ...(rule!.repeat === true ? [] : [remember(this.#seenId(mark, message.data, by, bowl))]),
+      report({ type: 'received', rumor: { ...rumor, hops: 0, src } }),
+    ]);
+  }
+
+  /**
+   * Tells the agent that a message which it has handled is no longer valid, as when its author was removed from the
+   * group.
+   * @param message `undefined` if the group no longer has its content
+   */
+  #revoke(name: MessageName, message: LoggedMessage | undefined, bowl: Bowl): Effects {
+    this.#revoking -= 1;
+    if (!this.#handled.has(name)) return undefined;
+    const [id, { by }] = [this.#channel.idOf(name), name];
+    const rule = message && this.#ruleOf(message.mark);
+    const checked = rule && validate(rule.schema, message.data);
+    const data = { id, by, ...(checked?.ok === true && { mark: message!.mark, data: checked.value }) };
+    const sign: Sign = { type: 'fact', mark: GOSSIP_REVOKED, data };
+    return this.#forward(this.#inner.onAgent?.(RUMORS_PATH, sign, innerBowl(bowl)), bowl, [
+      this.#handled.delete(name),
+      save(REVOCATIONS, Number(bowl.saved.get(REVOCATIONS) ?? 0) + 1),
+      event({ name: 'revoked', peer: by, count: 1, detail: data }),
+    ]);
+  }
+
+  /**
+   * Passes the effects that the app's agent returned on to the agent host.
+   * @param own the effects that this class adds, which apply even if the agent's handler returns a `refuse` effect,
+   *   which cancels the handler's other effects
+   */
+  #forward(effects: Effects, bowl: Bowl, own: readonly Effect[] = []): Effects {
+    const each: Transform = (given, now) => this.#transform(given, now, own);
+    const whole: Transform = (given, now) => [...own, ...each(given.some(isRefusal) ? [] : given, now)];
+    return mapEffects(effects, bowl, each, own.length === 0 ? each : whole);
+  }
+
+  #transform(given: readonly Effect[], bowl: Bowl, own: readonly Effect[]): readonly Effect[] {
+    const effects = bowl.check(given);
+    const others = effects.flatMap((effect) => {
+      if (!isPublished(effect)) return effect;
+      const paths = effect.paths.filter((path) => path !== SOURCE_PATH);
+      return paths.length === 0 ? [] : { ...effect, paths };
+    });
+    const plain = routeEffects(others, this.#settings, this.#settings.given, bowl, undefined).map((order) => {
+      if ('input' in order) throw noConfig();
+      return order.effect;
+    });
+    const published = effects.filter(isPublished).filter(({ hops }) => hops !== 0);
+    return published.length === 0 ? plain : [...plain, ...this.#publish(published, bowl, own)];
+  }
+
+  /**
+   * Saves the messages that the agent publishes in its transactional outbox, from which they go to the group's log. As
+   * in gossip outside groups, a message with the same mark and data as an earlier one is skipped as a duplicate, unless
+   * the app defined that mark with `repeat: true`.
+   */
+  #publish(facts: readonly FactEffect[], bowl: Bowl, own: readonly Effect[]): readonly Effect[] {
+    const [channel, session, by] = [this.#channel, this.#session, this.#channel.me];
+    const seen = new Set(own.flatMap((effect) => (effect.type === 'remember' ? effect.id : [])));
+    const names: MessageName[] = [];
+    let { bytes } = this.outbox;
+    const effects = facts.flatMap(({ mark, data: given }) => {
+      const rule = this.#ruleOf(mark);
+      const payload = payloadOf(mark, rule?.schema, given);
+      const data = dataIn(payload);
+      const seenId = rule!.repeat === true ? undefined : this.#seenId(mark, data, by, bowl);
+      const rumor = { mark, data: given, hops: 0, src: bowl.our, sent: [], refused: [], passed: false };
+      if (seenId !== undefined && (seen.has(seenId) || bowl.seen(seenId) !== undefined))
+        return report({ type: 'published', rumor: { ...rumor, id: seenId, known: true } });
+      channel.expectWritable(data, bytes + payload.length);
+      bytes += payload.length + ENTRY_OVERHEAD_BYTES;
+      const message: AppMessage = { session, number: (this.#number += 1), mark, data, count: 0 };
+      names.push({ by, session, number: message.number });
+      const id = channel.idOf(names.at(-1)!);
+      if (seenId !== undefined) seen.add(seenId);
+      return [
+        ...this.outbox.add(message, payload.length),
+        ...(seenId === undefined ? [] : [remember(seenId)]),
+        report({ type: 'published', rumor: { ...rumor, id, known: false } }),
+      ];
+    });
+    // Record the messages that the agent has just published as already processed, so that they are not delivered back
+    // to it from the group's log.
+    return names.length === 0 ? effects : [...effects, this.#handled.add(names)];
+  }
+
+  /**
+   * Computes the id under which this device's seen-set records a message. It is a hash that covers the message's mark
+   * (its type) and data, so a second message with the same content is treated as a duplicate.
+   */
+  #seenId(mark: string, data: unknown, by: PeerId, { saved }: Bowl): RumorId {
+    const author = this.#ruleOf(mark)!.signed === true ? by : null;
+    const payload = encodePayload([data, author, saved.get(REVOCATIONS) ?? 0], Infinity);
+    return rumorId(this.#channel.agent, mark, payload);
+  }
+}
+
+/**
+ * Returns a function that finds one of `messages` by its identifier. It supplies the content when an agent is told that
+ * a message which it has processed is no longer valid.
+ *
+ * An identifier consists of the author's person id, a session id (one for each start of the author's app) and a
+ * sequence number. The person id changes if the author's device is later linked to another person. The message then
+ * becomes invalid under its old identifier, and is delivered again under the new one. To find it by the old one, the
+ * function falls back to the session id and the number alone, provided that all messages which match those come from
+ * one person. They may come from several devices, since in a merge each of the person's devices copies the message.
+ */
+function finderIn(messages: readonly LoggedMessage[]): (name: MessageName) => LoggedMessage | undefined {
+  const claims = new Map<string, LoggedMessage[]>();
+  for (const message of messages) {
+    const key = nameOf(message);
+    (claims.get(key) ?? claims.set(key, []).get(key)!).push(message);
+  }
+  return (name) => {
+    const all = claims.get(nameOf(name)) ?? [];
+    const isOfOnePerson = all.every(({ by }) => by === all[0]!.by);
+    return all.find(({ by }) => by === name.by) ?? (isOfOnePerson ? all[0] : undefined);
+  };
+}
+
+/** Compares entries in the group's total order: by Lamport timestamp, time, author and number. */
+function inOrder(a: Entry, b: Entry): number {
+  return (
+    a.order - b.order || a.at - b.at || (a.author === b.author ? a.number - b.number : a.author < b.author ? -1 : 1)
+  );
+}
+
+function isPublished(effect: Effect): effect is FactEffect {
+  return effect.type === 'fact' && effect.paths.includes(SOURCE_PATH);
+}
+
+function isRefusal({ type }: Effect): boolean {
+  return type === 'refuse';
+}
+
+function remember(id: RumorId): Effect {
+  return { type: 'remember', id, hops: 0, delivered: true, relayed: false };
+}
+
+function report(news: Report): Effect {
+  return { type: 'report', report: news };
+}
+
+function event(news: AgentEvent): Effect {
+  return report({ type: 'event', event: news });
+}

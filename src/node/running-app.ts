@@ -1,0 +1,489 @@
+/** The user's handle on a running agent: pokes, reads, and event streams. */
+import { merge, Observable, ReplaySubject, Subject } from 'rxjs';
+import type {
+  Agent,
+  AgentEvent,
+  FactEffect,
+  MarkedData,
+  Publication,
+  Report,
+  Rumor,
+  WrappedObject,
+} from '../base/agent.ts';
+import { expectText } from '../base/argument-checks.ts';
+import { HearsayError } from '../base/errors.ts';
+import { notRunning } from '../runtime/host/agent/errors.ts';
+import type { Explanation, Trace, WhyNot } from '../base/delivery-trace-types.ts';
+import { facadeOf } from '../base/util/public-api-facade.ts';
+import type { Host } from '../runtime/host/host.ts';
+import { isRumorId, type PeerId } from '../base/ids.ts';
+import type { DeclaredAgent, DeclaredApp } from '../marks/define-agent.ts';
+import type { MarkInput, MarkOf, MarkOutput, MarkSchemas, UnknownData } from '../marks/define-marks.ts';
+import { GOSSIP_CONFIG_MARK, GOSSIP_PUBLISH_MARK, SOURCE_PATH } from '../marks/reserved-paths.ts';
+import type { AppMetrics } from '../base/metrics-types.ts';
+import { shouldReport, BoundedCounters } from '../base/util/bounded-counters.ts';
+import type { HeldRoute } from '../wrapper/core/held-rumors.ts';
+import type { GossipConfig } from '../wrapper/config.ts';
+import { CONFIG_PEEK, HELD_PEEKS, REFUSAL_PEEKS } from '../wrapper/saved/peek-paths.ts';
+import type { Calls } from '../wrapper/object/options.ts';
+import type { InPlaceCalls, ShownMarks } from '../wrapper/in-place/args.ts';
+import type { StatePart } from '../wrapper/state/changes.ts';
+import type { GossipInPlace, GossipObject, GossipStore, SchemasOf } from '../wrapper/with-gossip.ts';
+import { callsOf } from './replicated-method-stubs.ts';
+import { copyPlain } from '../marks/deep-copy.ts';
+import type { FriendsStatus } from './status/friends-status.ts';
+import type { OnlineStatus, StatusSource } from './status/status-stream.ts';
+
+/** A running agent. `close()` stops it and keeps what it saved. `await using` closes it too. */
+export interface App extends AsyncDisposable {
+  readonly name: string;
+  /**
+   * Gives the agent a command. Resolves once its changes are committed. Plain data are copied, so you may reuse them.
+   * @throws HearsayError `HEARSAY_REFUSED`, `HEARSAY_OVERLOADED`, `HEARSAY_CLOSED`, or `HEARSAY_AGENT_FAILED` with what
+   *   the handler threw as its cause
+   */
+  poke(mark: string, data?: unknown): Promise<void>;
+  /** Reads from the agent: returns what its `onPeek` returns. */
+  peek(path: string): unknown;
+  /**
+   * Subscribes to a path of the agent. Completes when the agent kicks the subscriber, and fails with `HEARSAY_REFUSED`
+   * when it refuses.
+   */
+  watch(path: string): Observable<MarkedData>;
+  /**
+   * The agent's problems and changes of status: `failed`, `lagged`, `config-differs`, `bad-rumor`, … Each subscriber
+   * first gets the events of the agent's start, 100 at most.
+   */
+  readonly events$: Observable<AgentEvent>;
+  /**
+   * Emits after the agent has handled events, so its state may have changed. Events of one turn emit once. A hot
+   * Observable.
+   */
+  readonly changed$: Observable<void>;
+  close(): Promise<void>;
+}
+
+/** A received or forwarded rumor: one case per mark, and `gossip-unknown` for a rumor that the app cannot read. */
+export type HeardRumor<S extends MarkSchemas> =
+  { [M in MarkOf<S>]: Rumor<M, MarkOutput<S, M>> }[MarkOf<S>] | Rumor<'gossip-unknown', UnknownData>;
+/**
+ * A rumor that this app has published, with the subscribers to which it was sent. Its `data` are the value that the
+ * agent passed in, so they have the input type of the mark's schema, and not the type that the schema parses them to.
+ */
+export type PublishedRumor<S extends MarkSchemas> = {
+  [M in MarkOf<S>]: Rumor<M, MarkInput<S, M>> & Publication;
+}[MarkOf<S>];
+
+/**
+ * A running agent under `withGossip`. Its streams of rumors are hot Observables: a subscriber gets no earlier rumors.
+ */
+export interface GossipApp<S extends MarkSchemas = MarkSchemas> extends App, StatusSource<OnlineStatus> {
+  /**
+   * Publishes a message, as `marks.invent` does in a handler. The agent's own handlers do not get it. Resolves once it
+   * is on disk, and `published$` says who got it.
+   * @param hops how far this message may travel, if that is less than the config allows
+   * @throws HearsayError `HEARSAY_UNKNOWN_MARK`, `HEARSAY_BAD_DATA`, `HEARSAY_TOO_LARGE`, `HEARSAY_OVERLOADED`,
+   *   `HEARSAY_CLOSED`, `HEARSAY_BAD_EFFECT` for `hops` outside 0 to 15, `HEARSAY_REFUSED` while `hops` is 0 in the
+   *   config
+   */
+  publish<M extends MarkOf<S>>(mark: M, data: MarkInput<S, M>, hops?: number): Promise<void>;
+  /**
+   * Changes the app's gossip config, such as `hops`, `hear` and `tell`. Fields that you leave out stay as they are.
+   * Resolves once the change is saved and in effect.
+   * @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_OVERLOADED`, `HEARSAY_CLOSED`
+   */
+  configure(change: Partial<GossipConfig>): Promise<void>;
+  /**
+   * Rumors that the agent published. A rumor's `hops` is the hop count that remains when it reaches this node's
+   * subscribers.
+   */
+  readonly published$: Observable<PublishedRumor<S>>;
+  /** Rumors that the agent received, each once. Their `hops` are those left at this node. */
+  readonly received$: Observable<HeardRumor<S>>;
+  /** Rumors of others that this node forwarded. */
+  readonly relayed$: Observable<HeardRumor<S>>;
+  /** The app's gossip config. A subscriber gets the current one at once, and then each change. */
+  readonly config$: Observable<GossipConfig>;
+  /**
+   * Reports each step that each message takes through this node. A hot Observable, which costs nothing while nobody
+   * subscribes.
+   */
+  readonly trace$: Observable<Trace>;
+  /**
+   * Explains how a message came here, where it went, and which peers did not get it and why.
+   * @returns `undefined` if the message is not among the newest 16,384
+   */
+  explain(id: string): Explanation | undefined;
+}
+
+/** A running object under `withGossip`. In its streams, `mark` is the name of a method and `data` its argument. */
+export interface ObjectApp<M>
+  extends Omit<GossipApp<M extends MarkSchemas ? M : never>, 'publish' | keyof StatusSource>, StatusSource {
+  /**
+   * The object's replicated methods. Each applies its call to the local object, stores the call, and publishes it to
+   * other nodes. If the method throws, nothing is stored or published.
+   * @throws HearsayError `HEARSAY_BAD_DATA` for an argument that does not fit its schema, `HEARSAY_TOO_LARGE`,
+   *   `HEARSAY_AGENT_FAILED` with what the method threw as its cause, `HEARSAY_OVERLOADED`, `HEARSAY_CLOSED`
+   */
+  readonly call: Calls<M>;
+}
+
+/** A running store under `withGossip`. */
+export interface StateApp extends Omit<ObjectApp<{ '~state': (value: unknown) => StatePart }>, 'call'> {
+  /**
+   * Resolves once the changes so far are on disk.
+   * @throws HearsayError why the latest change, or one that was still unsaved, was refused and undone
+   */
+  saved(): Promise<void>;
+}
+
+/** A running object under `inPlace`. In its streams, `data` is a method's argument, or the list of its `args`. */
+export interface InPlaceApp<M> extends Omit<ObjectApp<ShownMarks<M>>, 'call'>, Pick<StateApp, 'saved'> {
+  /** Calls a method of the object, and awaits {@link saved}. */
+  readonly call: InPlaceCalls<M>;
+}
+
+/** The type of app that `node.run` returns for an agent. */
+export type AppOf<A extends Agent> = A extends GossipStore
+  ? StateApp
+  : A extends GossipInPlace<infer M>
+    ? InPlaceApp<M>
+    : A extends GossipObject<infer M>
+      ? ObjectApp<M>
+      : A extends DeclaredAgent<infer P, infer R>
+        ? Omit<UndeclaredAppOf<A>, 'poke' | 'peek'> & DeclaredApp<P, R>
+        : UndeclaredAppOf<A>;
+type UndeclaredAppOf<A extends Agent> = SchemasOf<A> extends infer S extends MarkSchemas ? GossipApp<S> : App;
+
+/**
+ * The names of the properties and methods of the `App` interface. For an agent without gossip, `node.run` returns an
+ * object that exposes only these, which hides the internals of the implementing class.
+ */
+const APP: Readonly<Record<keyof App, true>> = {
+  name: true,
+  poke: true,
+  peek: true,
+  watch: true,
+  events$: true,
+  changed$: true,
+  close: true,
+  [Symbol.asyncDispose]: true,
+};
+const SHARING_APP: Readonly<Record<Exclude<keyof GossipApp, 'publish'>, true>> = {
+  ...APP,
+  configure: true,
+  published$: true,
+  received$: true,
+  relayed$: true,
+  config$: true,
+  trace$: true,
+  explain: true,
+  status: true,
+  status$: true,
+};
+const GOSSIP_APP: Readonly<Record<keyof GossipApp, true>> = { ...SHARING_APP, publish: true };
+const OBJECT_APP: Readonly<Record<keyof ObjectApp<unknown>, true>> = { ...SHARING_APP, call: true };
+
+/**
+ * Events that an agent emits while it starts come before anybody can subscribe, so `events$` replays them to each
+ * subscriber, up to this many (our choice).
+ */
+export const MAX_START_EVENTS = 100;
+
+/**
+ * The fixed gossip config that is shown for a group, which has no config of its own. It has the highest hop limit and
+ * no restrictions, because a group's messages reach all members.
+ */
+const GROUP_CONFIG: GossipConfig = Object.freeze({ hops: 15, hear: 'anybody', tell: 'anybody', pass: false });
+/**
+ * The names of the error events that a peer could trigger with every message that it sends. To avoid flooding the app,
+ * only the 1st, 2nd, 4th, 8th … occurrence of each event is emitted for each peer.
+ */
+const REPEATED: ReadonlySet<string> = new Set(['bad-payload', 'bad-rumor', 'invalid-data']);
+
+/** Implements `App`, `GossipApp` and `ObjectApp`. For an agent without gossip, the rumor streams never emit. */
+export class RunningApp implements App {
+  readonly name: string;
+  /**
+   * True if there is no agent behind this handle, because it stands for a group's broadcast: the in-memory flooding
+   * that carries that group's messages.
+   */
+  readonly isGroup: boolean;
+  /**
+   * The object behind `app.call`, with one function for each replicated method of the object that `withGossip` wraps.
+   * `undefined` for any other app.
+   */
+  readonly call: object | undefined;
+  readonly #wrapped: WrappedObject | undefined;
+  readonly #host: Host;
+  readonly #our: PeerId;
+  /** Returns all pals and connected peers, each with whether it is connected. */
+  readonly #peers: () => ReadonlyMap<PeerId, boolean>;
+  /** The events that the agent emitted while it started, before the user could subscribe. `events$` replays them. */
+  readonly #startEvents = new ReplaySubject<AgentEvent>(MAX_START_EVENTS);
+  readonly #events = new Subject<AgentEvent>();
+  readonly #rumors = {
+    published: new Subject<Rumor & Publication>(),
+    received: new Subject<Rumor>(),
+    relayed: new Subject<Rumor>(),
+  };
+  readonly #config = new ReplaySubject<GossipConfig>(1);
+  /**
+   * Events that `events$` replays to each new subscriber. The only such event is `incomplete`, which reports that an
+   * app in a group is missing messages. It stays in this array until the event `complete` reports that none are missing
+   * any more.
+   */
+  readonly #stickyEvents: AgentEvent[] = [];
+  readonly events$: Observable<AgentEvent> = merge(this.#events, this.#startEvents, this.#stickyEvents);
+  readonly published$: Observable<Rumor & Publication> = this.#watched(this.#rumors.published);
+  readonly received$: Observable<Rumor> = this.#watched(this.#rumors.received);
+  readonly relayed$: Observable<Rumor> = this.#watched(this.#rumors.relayed);
+  /**
+   * True if the user started the agent with `node.run`. False for the node's built-in agents, and for those that
+   * `node.join` starts for topics.
+   */
+  isOfUser = false;
+  /** Set for an app of the user that gossips among friends. */
+  friendsStatus: FriendsStatus | undefined;
+  /** True while `published$`, `received$` or `relayed$` has a subscriber. */
+  isFollowed = false;
+  readonly config$: Observable<GossipConfig> = this.#config.asObservable();
+  readonly #traces = new Subject<Trace>();
+  readonly trace$: Observable<Trace> = this.#watched(this.#traces);
+  /** Rumor counts for metrics. */
+  readonly counts: Record<'published' | 'received' | 'relayed', number> = { published: 0, received: 0, relayed: 0 };
+  readonly #changed = new Subject<void>();
+  readonly changed$: Observable<void> = this.#changed.asObservable();
+  #isChangeDue = false;
+  readonly #closed: () => void;
+  readonly #tally = new BoundedCounters();
+  #isStarted = false;
+  #open = true;
+  #takesPokes = true;
+
+  /**
+   * Creates the handle of a running agent, or of a group's in-memory flooding (its broadcast).
+   * @param closed called once when the app is closed
+   * @param agent `undefined` for a group's broadcast
+   */
+  constructor(
+    name: string,
+    host: Host,
+    our: PeerId,
+    peers: () => ReadonlyMap<PeerId, boolean>,
+    closed: () => void,
+    agent: Agent | undefined,
+  ) {
+    expectText('name', name);
+    this.name = name;
+    this.isGroup = agent === undefined;
+    this.#wrapped = agent?.wrapped;
+    this.call = this.#wrapped && callsOf(this.#wrapped, this);
+    this.#host = host;
+    this.#our = our;
+    this.#peers = peers;
+    this.#closed = closed;
+  }
+
+  poke(mark: string, data?: unknown): Promise<void> {
+    if (typeof mark !== 'string') return new Promise(() => expectText('mark', mark));
+    if (!this.#open || !this.#takesPokes) return Promise.reject(notRunning(this.name));
+    return this.#host.poke(this.name, mark, copyPlain(data));
+  }
+
+  publish(mark: string, data: unknown, hops?: number): Promise<void> {
+    const effect: FactEffect = { type: 'fact', paths: [SOURCE_PATH], mark, data, ...(hops !== undefined && { hops }) };
+    return this.poke(GOSSIP_PUBLISH_MARK, effect);
+  }
+
+  configure(change: Partial<GossipConfig>): Promise<void> {
+    return this.poke(GOSSIP_CONFIG_MARK, change);
+  }
+
+  peek(path: string): unknown {
+    // For an agent that is not wrapped in `withGossip`, `peek` accepts a missing `path`, so that existing code which
+    // calls it without one still works.
+    if (path !== undefined || this.gossips) expectText('path', path);
+    if (!this.#open) throw notRunning(this.name);
+    if (this.isGroup) return path === CONFIG_PEEK ? GROUP_CONFIG : undefined;
+    return this.#host.peek(this.name, path);
+  }
+
+  watch(path: string): Observable<MarkedData> {
+    expectText('path', path);
+    return new Observable((subscriber) =>
+      this.#host.watch(this.name, path, {
+        acked: (refused, error) => {
+          if (refused !== undefined)
+            subscriber.error(
+              error ??
+                new HearsayError('HEARSAY_REFUSED', {
+                  field: path,
+                  message: `The agent \`${this.name}\` refused the watch of ${path}: ${refused}.`,
+                  value: refused,
+                }),
+            );
+        },
+        fact: (mark, data) => subscriber.next({ mark, data }),
+        kicked: () => subscriber.complete(),
+      }),
+    );
+  }
+
+  explain(id: string): Explanation | undefined {
+    expectText('id', id);
+    const read = (path: string): unknown => this.#host.peek(this.name, path);
+    return this.#host.rumors(this.name)?.explain(id, {
+      our: this.#our,
+      // With a malformed id, the path would reach the app's own `onPeek`.
+      held: (of) => (isRumorId(of) ? (read(HELD_PEEKS.of(of)) as HeldRoute | undefined) : undefined),
+      refusal: (peer) => read(REFUSAL_PEEKS.of(peer)) as WhyNot | undefined,
+      peers: this.#peers(),
+    });
+  }
+
+  /** The object that `node.run` returns, which exposes only the public members. */
+  get facade(): App {
+    if (!this.gossips) return facadeOf<App>(this, APP);
+    return this.call === undefined
+      ? facadeOf(this as unknown as GossipApp, GOSSIP_APP)
+      : facadeOf(this as unknown as ObjectApp<unknown>, OBJECT_APP);
+  }
+
+  /** Whether this app floods messages, as a group or an agent under `withGossip` does. */
+  get gossips(): boolean {
+    return this.metrics !== undefined;
+  }
+
+  get status(): OnlineStatus | undefined {
+    return this.friendsStatus?.stream.status;
+  }
+
+  get status$(): Observable<OnlineStatus> | undefined {
+    return this.friendsStatus?.stream.status$;
+  }
+
+  get metrics(): AppMetrics | undefined {
+    const topic = this.#host.broadcast(this.name);
+    const peers = (this.#host.rumors(this.name) ?? topic)?.metrics;
+    return peers && { name: this.name, ...(topic ?? this).counts, peers };
+  }
+
+  /**
+   * Handles a notification from the agent runtime, such as a published or received rumor or a change of the config:
+   * updates the app's counters, and emits it on the app's Observable for that kind of notification. RxJS catches a
+   * subscriber's exception, so a subscriber cannot harm the agent.
+   */
+  report(report: Report): void {
+    switch (report.type) {
+      case 'published':
+        this.counts.published += 1;
+        return this.#rumors.published.next(this.#shown(report.rumor));
+      case 'received':
+      case 'relayed':
+        this.counts[report.type] += 1;
+        return this.#rumors[report.type].next(this.#shown(report.rumor));
+      case 'counted':
+        this.counts[report.what] += report.count;
+        return;
+      case 'config':
+        return this.#config.next(report.config as GossipConfig);
+      case 'chosen':
+        return;
+      case 'event':
+        return this.#reportEvent(report.event);
+    }
+  }
+
+  /** Emits `changed$` after the agent has handled an event, at most once per microtask. */
+  changed(): void {
+    if (this.#isChangeDue || !this.#changed.observed) return;
+    this.#isChangeDue = true;
+    queueMicrotask(() => {
+      this.#isChangeDue = false;
+      this.#changed.next();
+    });
+  }
+
+  /**
+   * Prepares a rumor for streams such as `received$`. If the rumor is a method call of a replicated object, its data
+   * are replaced by just the method's argument, without the call's Lamport timestamp and encoded payload.
+   */
+  #shown<R extends Rumor>(rumor: R): R {
+    const wrapped = this.#wrapped;
+    return wrapped?.methods.includes(rumor.mark) === true ? { ...rumor, data: wrapped.argumentOf(rumor.data) } : rumor;
+  }
+
+  /**
+   * Wraps a stream such as `received$` to track whether it has subscribers, so that the runtime does not build a value
+   * for each rumor while nobody listens.
+   */
+  #watched<T>(stream: Subject<T>): Observable<T> {
+    return new Observable<T>((subscriber) => {
+      const subscription = stream.subscribe(subscriber);
+      this.#updateObservers();
+      return () => {
+        subscription.unsubscribe();
+        this.#updateObservers();
+      };
+    });
+  }
+
+  /**
+   * Makes the runtime produce values for the streams of rumors, such as `received$`, and for `trace$` only while they
+   * have subscribers.
+   */
+  #updateObservers(): void {
+    this.isFollowed = Object.values(this.#rumors).some(({ observed }) => observed);
+    this.#host.rumors(this.name)?.trace(this.#traces.observed ? (step) => this.#traces.next(step) : undefined);
+  }
+
+  /**
+   * Emits an event to the app. A peer can trigger some events, such as `bad-payload`, with every message that it sends.
+   * These are counted for each event name and peer, and only the 1st, 2nd, 4th, 8th … occurrence is emitted.
+   */
+  #reportEvent(event: AgentEvent): void {
+    if (event.name === 'incomplete' && this.#isStarted) this.#stickyEvents[0] = event;
+    if (event.name === 'complete') this.#stickyEvents.length = 0;
+    const count = REPEATED.has(event.name) ? this.#tally.add(`${event.name} ${event.peer}`) : 1;
+    if (shouldReport(count))
+      (this.#isStarted ? this.#events : this.#startEvents).next(count === 1 ? event : { ...event, count });
+  }
+
+  /**
+   * Records that the agent has finished starting. {@link events$} replays the events emitted during startup to late
+   * subscribers, but does not replay those emitted after this call.
+   */
+  started(): void {
+    this.#isStarted = true;
+    this.#startEvents.complete();
+  }
+
+  /** Refuses new pokes. Queued pokes are still handled. */
+  refusePokes(): void {
+    this.#takesPokes = false;
+  }
+
+  /** Completes all of the app's Observables. `peek` still works afterwards. */
+  endStreams(): void {
+    for (const subject of [this.#startEvents, this.#events, this.#config, this.#traces, ...Object.values(this.#rumors)])
+      subject.complete();
+    this.#changed.complete();
+    this.friendsStatus?.end();
+  }
+
+  close(): Promise<void> {
+    if (this.#open) {
+      // Complete the app's Observables before the agent stops, because a subscriber may call `peek` when they complete.
+      this.endStreams();
+      this.#open = false;
+      this.#host.stop(this.name);
+      this.#closed();
+    }
+    return Promise.resolve();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+}

@@ -1,0 +1,542 @@
+/**
+ * The event loop of one agent, which handles one event at a time like an actor. Each event is a transaction: its
+ * changes are committed atomically, and its messages leave after the commit, in event order. I/O adapter.
+ */
+import type {
+  Agent,
+  Bowl,
+  Effect,
+  Effects,
+  Emission,
+  PublishEffect,
+  RawRumor,
+  ReadRumor,
+  Report,
+} from '../../../base/agent.ts';
+import { isPromise, isStream, type Stream } from '../../../base/effect-guards.ts';
+import type { HearsayError } from '../../../base/errors.ts';
+import type { PeerId } from '../../../base/ids.ts';
+import type { SavedAgent } from '../../../store/store.ts';
+import { AgentState } from '../state/agent-state.ts';
+import { NOTHING, type OutgoingEffect, type Transaction } from '../state/transaction.ts';
+import { visibleState } from '../state/visible-state.ts';
+import type { Subscriber } from '../subscriptions/incoming-subscriptions.ts';
+import { Bowls, type BowlsPort } from './bowls.ts';
+import { agentFailed, notRunning, overloaded, tooSlow } from './errors.ts';
+import { handlerOf, callHandler, subscriberOf, type AgentInput, type EventCallback, type EndedEvent } from './event.ts';
+import { EventQueue } from './event-queue.ts';
+import { EventQueuePause } from './event-queue-pause.ts';
+import { HandlerObservables } from './handler-observables.ts';
+
+/** The runner's callbacks into the host. All are synchronous, and only `publish` may throw. */
+export interface RunnerPort extends BowlsPort {
+  /** Registers a new subscriber just before the agent's `onWatch` runs, so that it misses no later fact or rumor. */
+  admit(subscriber: Subscriber): void;
+  /** Requests a turn, in which {@link AgentRunner.work} is called. */
+  scheduleTurn(): void;
+  /**
+   * Accepts the rumors that an event publishes. They leave once the event is on disk.
+   * @throws HearsayError when too many rumors wait for the disk
+   */
+  publish(rumors: readonly PublishEffect[]): void;
+  /**
+   * Removes published rumors from the topic's log before they are sent, because the event that published them could not
+   * be committed.
+   */
+  withdraw(rumors: readonly PublishEffect[]): void;
+  /**
+   * Sends an effect of a committed event.
+   * @param answering the subscriber whose watch caused the event. It receives the facts that name no path
+   */
+  perform(effect: OutgoingEffect, answering: Subscriber | undefined): void;
+  report(report: Report): void;
+  started(): void;
+  /** Signals that the agent's state may have changed. One call may cover several events of the same commit. */
+  changed(): void;
+  /**
+   * Called when the agent begins to restart because its changes could not be written to disk. The host then ends the
+   * agent's subscriptions. {@link started} is called once the agent runs again.
+   */
+  restarted(): void;
+  /** The agent's state was reloaded from disk. */
+  reloaded(state: SavedAgent | undefined): void;
+  /** The agent cannot restart, so the host must stop it. */
+  gaveUp(error: HearsayError): void;
+}
+
+/** The time slice of an agent, after which sockets, timers and other agents get their turn (our choice). */
+const TURN_MS = 10;
+/** The least time that an event uses up of the agent's time slice, so that a turn has at most 256 events. */
+const LEAST_EVENT_MS: number = TURN_MS / 256;
+/** The delay before a restart after a failed commit (our choice). */
+const RESTART_DELAY_MS = 1_000;
+
+export class AgentRunner {
+  readonly name: string;
+  readonly agent: Agent;
+  readonly #port: RunnerPort;
+  readonly #queue: EventQueue;
+  readonly #state: AgentState;
+  readonly #streams: HandlerObservables = new HandlerObservables();
+  readonly #pause: EventQueuePause;
+  readonly #bowls: Bowls;
+  /**
+   * A token that identifies the agent's current run, and is replaced each time that the agent restarts after a failed
+   * commit. Events and subscribers that carry an earlier token are ignored.
+   */
+  #run: object = {};
+  #stopped = false;
+  /**
+   * Set while the method {@link hold} has suspended the agent so that a caller can read the agent's state. No event is
+   * handled meanwhile. `hold` suspends the agent by queueing a barrier event behind all earlier events, and this field
+   * is that barrier event.
+   */
+  #held: AgentInput | undefined;
+  /** How many more ms this agent may spend handling queued events before it must yield to the event loop. */
+  #budgetMs = 0;
+  /**
+   * The latest reading of the clock, in ms. The runner reads the clock when it starts to process the agent's event
+   * queue, and again before each event. Handlers get this value as the current time.
+   */
+  #nowMs = 0;
+
+  constructor(name: string, agent: Agent, state: SavedAgent | undefined, port: RunnerPort) {
+    const { our, clock, limits } = port;
+    this.name = name;
+    this.agent = agent;
+    this.#port = port;
+    this.#queue = new EventQueue(our, limits);
+    this.#state = new AgentState(
+      name,
+      state,
+      port,
+      (wire) => this.enqueue({ handler: 'onWake', wire, src: our }),
+      (event, error) => this.#ended(event, error),
+    );
+    this.#pause = new EventQueuePause(clock);
+    this.#bowls = new Bowls(name, port, (effects, handler) => this.#state.check(effects, handler), {
+      commit: (effects) => this.#commitAhead(effects),
+      renewTimeout: () => this.#pause.renew(),
+    });
+  }
+
+  /**
+   * Queues `onInit`, or `onLoad` if the agent has saved state.
+   * @returns the wires of the timers that were due before the process started. The caller must fire each with
+   *   {@link replayTimer}
+   */
+  start(state: SavedAgent | undefined, answer: EventCallback): readonly string[] {
+    return this.#start(state, answer, true);
+  }
+
+  #start(state: SavedAgent | undefined, answer: EventCallback, hold: boolean): readonly string[] {
+    const started: EventCallback = (refused, error) => {
+      answer(refused, error);
+      if (refused === undefined) this.#port.started();
+    };
+    this.#queue.unshift({ handler: state === undefined ? 'onInit' : 'onLoad', src: this.#port.our, answer: started });
+    const overdue = this.#state.startTimers(state, hold);
+    this.#port.scheduleTurn();
+    return overdue;
+  }
+
+  /** Whether all events so far are handled and committed. */
+  get isIdle(): boolean {
+    return this.#queue.length === 0 && !this.#pause.isActive && !this.#state.isWriting;
+  }
+
+  /**
+   * Queues an event. If the queue is full, the event is dropped, and its `answer` callback gets the reason
+   * `overloaded`.
+   */
+  enqueue(event: AgentInput): void {
+    if (this.#stopped) return event.answer?.('failed', notRunning(this.name));
+    if (this.#queue.admits(event)) this.#push(event);
+    else
+      event.answer?.(
+        'overloaded',
+        overloaded(
+          this.name,
+          `The agent \`${this.name}\` is too far behind to take more events (limits.maxQueuedEvents, limits.maxQueuedBytes).`,
+          this.#queue.length,
+        ),
+      );
+  }
+
+  /**
+   * Parses and validates a received rumor with the agent's `readRumor`.
+   * @returns a reason if it is invalid
+   */
+  read(rumor: RawRumor): ReadRumor | string {
+    try {
+      return this.agent.readRumor?.(rumor, this.#bowls.forReading(this.#state.saved, this.#run)) ?? 'not-heard';
+    } catch (error) {
+      this.#report('failed', undefined, agentFailed(this.name, 'readRumor', error));
+      return 'failed';
+    }
+  }
+
+  /** Queues a rumor, and handles it at once if the agent is idle and its time slice is not used up. */
+  deliverRumor(
+    rumor: ReadRumor,
+    reach: number,
+    from: PeerId | undefined,
+    isDiscreet: boolean,
+    done: (isStuck?: boolean) => void,
+  ): void {
+    const isFree = this.#queue.length === 0;
+    const src = from ?? this.#port.our;
+    this.#queue.push({ handler: 'onRumor', rumor, reach, from, isDiscreet, src, run: this.#run, done });
+    if (!isFree || !this.#next()) this.#port.scheduleTurn();
+  }
+
+  /** Fires a timer that was already overdue when the process started, and calls back once its event is committed. */
+  replayTimer(wire: string, done: () => void): void {
+    this.#state.fire(wire);
+    this.enqueue({ handler: 'barrier', src: this.#port.our, answer: () => done() });
+  }
+
+  /** Suspends the agent while the callback `read` runs: all earlier events are on disk, and later ones wait. */
+  async hold<T>(read: () => Promise<T>): Promise<T> {
+    let barrier!: AgentInput;
+    try {
+      await new Promise((answer) =>
+        this.enqueue((barrier = { handler: 'barrier', holds: true, src: this.#port.our, answer })),
+      );
+      return await read();
+    } finally {
+      if (this.#held === barrier) this.#held = undefined;
+      this.#port.scheduleTurn();
+    }
+  }
+
+  peek(path: string): unknown {
+    return this.agent.onPeek?.(path, this.#bowl(this.#port.our, 'onPeek'));
+  }
+
+  /**
+   * Writes the agent's whole state again after the database was wiped, as when a user clears a browser's site data.
+   * Retries until the write succeeds.
+   */
+  saveAll(): void {
+    if (this.#stopped) return;
+    this.#state.saveAll((error) => {
+      if (error !== undefined) this.#port.clock.after(RESTART_DELAY_MS, () => this.saveAll());
+    });
+  }
+
+  /** Stops the agent for good. Afterwards no handler is called and nothing is sent. */
+  stop(): void {
+    if (this.#stopped) return;
+    this.#stopped = true;
+    this.write();
+    this.#reset(notRunning(this.name));
+    for (const event of this.#queue.takeAll()) event.answer?.('failed', notRunning(this.name));
+  }
+
+  #reset(why: Error): void {
+    this.agent.onStop?.(this.#run);
+    this.#run = {};
+    this.#pause.abandon(why);
+    this.#state.stopTimers();
+    this.#streams.endAll();
+  }
+
+  #push(event: AgentInput): void {
+    this.#queue.push(event);
+    this.#port.scheduleTurn();
+  }
+
+  /** Handles queued events for one time slice. */
+  work(): void {
+    this.#bowls.endReading();
+    this.#budgetMs = TURN_MS;
+    this.#nowMs = this.#port.clock.now();
+    while (this.#next());
+    if (this.#queue.length > 0 && this.#budgetMs < 0) this.#port.scheduleTurn();
+  }
+
+  /** Appends this turn's changes to the store. */
+  write(): void {
+    this.#state.write();
+  }
+
+  /**
+   * Handles one event.
+   * @returns `false` if there is none, if the agent's time slice is used up, or if the agent cannot run now: it is
+   *   stopped or paused, or too many of its events wait for the disk
+   */
+  #next(): boolean {
+    if (this.#stopped || this.#pause.isActive || this.#state.isFull || this.#held !== undefined) return false;
+    if (this.#queue.length === 0) {
+      this.#reportLag();
+      return false;
+    }
+    // Reading the clock costs as much as a small handler. So it is read once per event, and that time serves as both
+    // the end of the previous event and the start of the next.
+    const nowMs = this.#port.clock.now();
+    this.#budgetMs -= Math.max(LEAST_EVENT_MS, nowMs - this.#nowMs);
+    this.#nowMs = nowMs;
+    if (this.#budgetMs < 0) return false;
+    const event = this.#queue.shift()!;
+    if (this.#isCurrent(event)) this.#handle(event);
+    else event.answer?.('failed', notRunning(this.name));
+    return true;
+  }
+
+  /**
+   * Whether a queued event still applies. A fact, ack or kick is stale if the agent has left that subscription, and a
+   * timer's event if the agent has replaced the timer. An `onWatch` is stale if the subscriber is gone, and an
+   * `onLeave` if this run of the agent never accepted the subscriber. A rumor is stale if the agent has restarted since
+   * the rumor was queued.
+   */
+  #isCurrent(event: AgentInput): boolean {
+    switch (event.handler) {
+      case 'onAgent':
+        return event.watch?.left !== true;
+      case 'onWake':
+        return this.#state.wake(event.wire);
+      case 'onWatch':
+        return !event.subscriber.ended;
+      case 'onLeave':
+        return event.subscriber.acceptedBy === this.#run;
+      case 'onRumor':
+        return event.run === this.#run;
+      default:
+        return true;
+    }
+  }
+
+  #reportLag(): void {
+    const count = this.#queue.takeRefused();
+    if (count > 0) this.#port.report({ type: 'event', event: { name: 'lagged', count, reason: 'queue full' } });
+  }
+
+  #handle(event: AgentInput): void {
+    if (event.handler === 'barrier' && event.holds === true) this.#held = event;
+    if (event.handler === 'onWatch') this.#port.admit(event.subscriber);
+    let effects: Effects;
+    try {
+      effects = callHandler(this.agent, event, this.#bowl(event.src, handlerOf(event), this.#nowMs));
+    } catch (error) {
+      return this.#finishFailed(event, error);
+    }
+    // Wrap the result in a native promise, because the `then` of another library's promise may throw synchronously.
+    if (isPromise(effects)) return this.#waitFor(event, Promise.resolve(effects));
+    if (!isStream(effects)) return this.#complete(event, effects);
+    this.#finish(event, NOTHING);
+    this.#follow(event, effects);
+  }
+
+  /** Pauses the agent until the promise settles, for `limits.handlerTimeoutMs` at most. A late result is dropped. */
+  #waitFor(event: AgentInput, promise: Promise<Emission>): void {
+    const { handlerTimeoutMs } = this.#port.limits;
+    const end = this.#pause.begin(handlerTimeoutMs, {
+      late: () => {
+        this.#finishFailed(
+          event,
+          tooSlow(
+            `${this.name}.${handlerOf(event)}`,
+            `A promise from \`${this.name}.${handlerOf(event)}\` took longer than limits.handlerTimeoutMs (${handlerTimeoutMs} ms).`,
+          ),
+        );
+        this.#port.scheduleTurn();
+      },
+      abandoned: (why) => event.answer?.('failed', why),
+    });
+    const over = (act: () => void): void =>
+      end(() => {
+        act();
+        this.#port.scheduleTurn();
+      });
+    promise.then(
+      (emission) => over(() => this.#complete(event, emission)),
+      (error: unknown) => over(() => this.#finishFailed(event, error)),
+    );
+  }
+
+  /** Subscribes to the Observable that a handler returned. Each emission becomes an event of its own. */
+  #follow(event: AgentInput, stream: Stream): void {
+    const of = handlerOf(event);
+    const subscriber = subscriberOf(event);
+    const { src } = event;
+    const { maxTimers } = this.#port.limits;
+    if (this.#streams.size >= maxTimers)
+      return this.#fail(
+        of,
+        src,
+        overloaded(
+          `${this.name}.${of}`,
+          `The agent \`${this.name}\` has ${maxTimers} open Observables, the most it may have.`,
+          this.#streams.size,
+        ),
+      );
+    this.#streams.follow(stream, subscriber, {
+      emitted: (emission) => this.enqueue({ handler: 'emission', of, emission, subscriber, src }),
+      failed: (error) => this.#fail(of, src, error),
+    });
+  }
+
+  #complete(event: AgentInput, emission: Emission): void {
+    const handler = handlerOf(event);
+    let result: Transaction;
+    try {
+      result = this.#state.checked(
+        typeof emission === 'function' ? emission(this.#bowl(event.src, handler)) : emission,
+        handler,
+      );
+      // Publishing appends the rumors to the topic's log at once. If this `try` block throws, the event fails and its
+      // other effects are dropped, but published rumors cannot be withdrawn. So publishing must be the last step of the
+      // event that can throw.
+      if (result.publish.length > 0) this.#port.publish(result.publish);
+    } catch (error) {
+      return this.#finishFailed(event, error);
+    }
+    this.#finish(event, result);
+  }
+
+  #commitAhead(effects: readonly Effect[]): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const run = this.#run;
+      const answer: EventCallback = (_refused, error) =>
+        error === undefined && run === this.#run ? resolve() : reject(error ?? notRunning(this.name));
+      this.#finish({ handler: 'barrier', src: this.#port.our, answer }, this.#state.checked(effects, 'onInit'));
+      this.#port.scheduleTurn();
+    });
+  }
+
+  /** Completes a failed event: its effects are dropped, and a rumor that it delivered is not delivered again. */
+  #finishFailed(event: AgentInput, error: unknown): void {
+    // As after a failed write, the agent restarts, and gets the rumor that it was handling again.
+    if (this.#state.isFailedRead(error)) {
+      this.write();
+      this.#restart(error);
+      return event.answer?.('failed', error);
+    }
+    const failure = agentFailed(this.name, handlerOf(event), error);
+    const isFull = (error as Partial<HearsayError> | undefined)?.code === 'HEARSAY_TOO_LARGE';
+    // An object under `withGossip` is rebuilt by replaying a log of its method calls, so no call may be lost. If that
+    // log has reached its size limit, report the rumor that carries the call as unhandled, so that it is delivered
+    // again after a restart.
+    if (event.handler === 'onRumor' && this.agent.wrapped !== undefined && isFull) event.done(true);
+    else this.#finish(event, NOTHING, failure);
+    if (event.handler === 'onInit' || event.handler === 'onLoad') return;
+    if (event.handler === 'onFail') this.#report('failed', event.src, failure);
+    else this.#fail(handlerOf(event), event.src, failure);
+  }
+
+  #finish(event: AgentInput, result: Transaction, failure?: Error): void {
+    const run = this.#run;
+    const refused = failure === undefined ? result.refused : 'failed';
+    if (event.handler === 'onWatch' && refused === undefined) event.subscriber.acceptedBy = run;
+    if (event.handler === 'onRumor') event.done();
+    if (event.handler === 'emission' && result.refused !== undefined) this.#refuseLate(event, result.refused);
+    this.#state.commit({ event, result, refused, failure, run });
+  }
+
+  /**
+   * Handles a `refuse` effect that a handler's Observable emits. The poke or watch was already accepted when the
+   * handler returned. So a watch is ended now, but a poke cannot be undone, and the app only gets an `effect-ignored`
+   * event.
+   */
+  #refuseLate({ of, src, subscriber }: Extract<AgentInput, { handler: 'emission' }>, refused: string): void {
+    if (subscriber !== undefined) return subscriber.refuseLate(refused);
+    const reason = `An Observable of \`${this.name}.${of}\` emitted refuse('${refused}') too late. Return the refusal, or a promise of it.`;
+    this.#port.report({ type: 'event', event: { name: 'effect-ignored', peer: src, reason } });
+  }
+
+  #ended({ event, result, refused, failure, run }: EndedEvent, error: Error | undefined): void {
+    if (error !== undefined) {
+      if (result.publish.length > 0) this.#port.withdraw(result.publish);
+      if (run === this.#run) this.#restart(error);
+      return event.answer?.('failed', error);
+    }
+    event.answer?.(refused, failure, result.reply);
+    if (run === this.#run && !this.#stopped) this.#performAll(result, subscriberOf(event));
+    this.#port.changed();
+    if (this.#queue.length > 0) this.#port.scheduleTurn();
+  }
+
+  /**
+   * Restarts the agent after a disk read or write has failed or timed out. It discards the agent's state in RAM, which
+   * may include changes that never reached the disk, and reloads the saved values from disk after a delay.
+   */
+  #restart(cause: Error): void {
+    this.#reset(cause);
+    this.#port.restarted();
+    this.#report('store-failed', undefined, cause);
+    this.#pause.begin(RESTART_DELAY_MS, { late: () => this.#reload(), abandoned: () => undefined });
+  }
+
+  #reload(): void {
+    const { store, limits } = this.#port;
+    const late = (): void =>
+      this.#restart(
+        tooSlow(
+          this.name,
+          `Reading the agent \`${this.name}\` from disk took longer than ${limits.handlerTimeoutMs} ms.`,
+        ),
+      );
+    const end = this.#pause.begin(limits.handlerTimeoutMs, { late, abandoned: () => undefined });
+    store.readAgent(this.name, 'stubs').then(
+      (state) => end(() => this.#load(visibleState(this.agent, state))),
+      // Reading the agent's saved state from disk has failed. Try again after an I/O error, which may be transient.
+      // Give up after any other error, such as corrupt data, which is permanent.
+      (error: HearsayError) =>
+        end(() => (error.code === 'HEARSAY_STORE_FAILED' ? this.#restart(error) : this.#giveUp(error))),
+    );
+  }
+
+  #load(state: SavedAgent | undefined): void {
+    // Replace the token that identifies the agent's run, so that wrappers such as `withGossip` rebuild their cached
+    // state. A `peek` after the failed commit may have filled that cache from values that never reached the disk.
+    const run = {};
+    this.#run = run;
+    this.#state.reload(state);
+    this.#port.reloaded(state);
+    const answer: EventCallback = (refused, error) => {
+      // If the agent could not be restarted from its saved state, stop it for good. The exception is another failed
+      // write to the disk during this restart: that has already begun a further restart, and replaced `this.#run`.
+      if (refused !== undefined && run === this.#run) this.#giveUp(error ?? refused);
+    };
+    this.#start(state, answer, false);
+  }
+
+  #giveUp(error: unknown): void {
+    const failure = agentFailed(this.name, 'onLoad', error);
+    this.#report('stopped', undefined, failure);
+    this.#port.gaveUp(failure);
+  }
+
+  #performAll({ later }: Transaction, answering: Subscriber | undefined): void {
+    for (const effect of later) {
+      if (effect.type === 'report') this.#port.report(effect.report);
+      else if (effect.type === 'deliver')
+        this.#push({ handler: 'onAgent', wire: effect.wire, sign: effect.sign, src: effect.src, bytes: effect.bytes });
+      else this.#port.perform(effect, answering);
+    }
+  }
+
+  /**
+   * Reports a handler's failure, and queues `onFail` ahead of all other events, so that the agent learns first that the
+   * handler's effects were dropped.
+   */
+  #fail(handler: string, src: PeerId, error: unknown): void {
+    const failure = agentFailed(this.name, handler, error);
+    this.#report('failed', src, failure);
+    if (this.agent.onFail === undefined || this.#stopped) return;
+    this.#queue.unshift({ handler: 'onFail', error: failure, src });
+    this.#port.scheduleTurn();
+  }
+
+  #report(name: string, peer: PeerId | undefined, error: Error): void {
+    this.#port.report({
+      type: 'event',
+      event: { name, reason: error.message, error, ...(peer !== undefined && { peer }) },
+    });
+  }
+
+  #bowl(src: PeerId, handler: string, nowMs?: number): Bowl {
+    return this.#bowls.of(src, handler, this.#state.saved, this.#run, nowMs);
+  }
+}

@@ -1,0 +1,300 @@
+/**
+ * The state machine of `withGossip`, after Urbit's /lib/gossip, for one run of one agent. It decides whom to hear and
+ * tell, and which rumors to deliver, forward, pass and remember. It follows test/rules.md#gossip. Payloads, hashes, the
+ * clock and the RNG come from outside.
+ *
+ * Subscriptions are in hear-tell-enforcement.ts, the watches of the local pals and overlay in
+ * pals-and-overlay-watches.ts, decisions about rumors in rumor-routing-decisions.ts, and passing in proxy-passing.ts.
+ * `src/runtime/exchange` moves rumors between nodes.
+ *
+ * The caller must perform all effects in order. It must also validate an agent's output (`configChange`, the marks)
+ * before making it an input, because a step cannot be undone. Sans-I/O.
+ */
+import type { AgentLimits, Trust } from '../../base/agent.ts';
+import { assertNever } from '../../base/errors.ts';
+import type { PeerId, RumorId } from '../../base/ids.ts';
+import type { Random } from '../../base/random.ts';
+import {
+  configInEffect,
+  describeDifferences,
+  fromSaved,
+  MIN_HOPS_TO_PASS,
+  sameConfig,
+  toSaved,
+  type GossipConfig,
+} from '../config.ts';
+import { HearTellEnforcement } from './hear-tell-enforcement.ts';
+import type { Refusal } from './hear-tell-peer-policy.ts';
+import { GossipContext } from './gossip-context.ts';
+import type { HeldRoute } from './held-rumors.ts';
+import { PalsAndOverlayWatches } from './pals-and-overlay-watches.ts';
+import type { GossipEffect, Input, Timer, Verdict } from './inputs-and-effects.ts';
+import { ProxyPassing, type RestoredRumor } from './proxy-passing.ts';
+import type { QuarantineEntry } from './quarantine.ts';
+import { RumorRoutingDecisions, type Relaying } from './rumor-routing-decisions.ts';
+
+export interface CoreSetup<Body> extends Omit<AgentLimits, 'maxPayloadBytes' | 'maxQueuedBytes'> {
+  readonly our: PeerId;
+  /** The highest hop limit that the app lets its users choose, 1 to 15. */
+  readonly maxHops: number;
+  /** The config that the app passed to `withGossip`, before any change at run time. */
+  readonly given: GossipConfig;
+  /** The fields of the config that were changed at run time, as they were saved; `undefined` if none was. */
+  readonly persisted: unknown;
+  /** The lowest hop limit (`hops`) with which proxy passing (`pass`) may be turned on. @defaultValue 2 */
+  readonly hopsToPass?: number;
+  /**
+   * Whether the agent saves its whole gossip config when it starts, so that this user keeps these settings even if a
+   * later version of the app has other defaults.
+   * @defaultValue false
+   */
+  readonly pinConfig?: boolean;
+  /**
+   * The peers that the user blocked or labelled, read at each check of `hear` or `tell`. The input `TrustChanged`
+   * signals a change. If absent, no peer is blocked or labelled.
+   */
+  readonly trust?: Trust | undefined;
+  /**
+   * The rumors from disk that were set aside (quarantined) because this version of the app does not know their mark or
+   * their format version. They may be in any order.
+   */
+  readonly quarantined: readonly QuarantineEntry[];
+  /** The rumors from disk that are held for proxy passing, in any order. */
+  readonly held: readonly RestoredRumor<Body>[];
+  /** The RNG for proxy passing. It must be unpredictable, except in tests and simulations. */
+  readonly random: Random;
+}
+
+/** Inputs about a rumor, not about a peer. */
+type RumorInput<Body> = Extract<
+  Input<Body>,
+  {
+    type:
+      | 'Published'
+      | 'FirstAnswerGiven'
+      | 'RumorHeard'
+      | 'RumorPoked'
+      | 'PassAnswered'
+      | 'HeldDelivered'
+      | 'QuarantineRead';
+  }
+>;
+
+export class GossipCore<Body> {
+  readonly #context: GossipContext<Body>;
+  readonly #passing: ProxyPassing<Body>;
+  readonly #rumors: RumorRoutingDecisions<Body>;
+  readonly #audience: HearTellEnforcement<Body>;
+  readonly #localWatches: PalsAndOverlayWatches<Body>;
+  readonly #setup: Pick<CoreSetup<Body>, 'maxHops' | 'given' | 'hopsToPass' | 'pinConfig'>;
+  #persisted: unknown;
+
+  constructor(setup: CoreSetup<Body>) {
+    const { maxHops, given, hopsToPass = MIN_HOPS_TO_PASS, pinConfig = false } = setup;
+    this.#setup = { maxHops, given, hopsToPass, pinConfig };
+    this.#persisted = fromSaved(setup.persisted);
+    this.#context = new GossipContext(setup, this.#inEffect().config);
+    this.#passing = new ProxyPassing(this.#context, setup, setup.held);
+    this.#rumors = new RumorRoutingDecisions(this.#context, this.#passing, setup, setup.quarantined);
+    this.#audience = new HearTellEnforcement(this.#context);
+    this.#localWatches = new PalsAndOverlayWatches(this.#context, this.#audience);
+  }
+
+  get config(): GossipConfig {
+    return this.#context.config;
+  }
+
+  mayTell(peer: PeerId): boolean {
+    return this.#context.mayTell(peer);
+  }
+
+  mayHear(peer: PeerId): boolean {
+    return this.#context.mayHear(peer);
+  }
+
+  isTarget(peer: PeerId): boolean {
+    return this.#context.peers.isPal('targets', peer);
+  }
+
+  /** Why `tell` excludes the peer; `undefined` if it does not. */
+  refusal(peer: PeerId): Refusal | undefined {
+    return this.#context.peers.refusal(this.#context.config.tell, peer);
+  }
+
+  isQuarantined(idStart: string): boolean {
+    return this.#rumors.isQuarantined(idStart);
+  }
+
+  get isHoldingAny(): boolean {
+    return this.#passing.isHoldingAny;
+  }
+
+  /** Diagnostics for a rumor that is held for proxy passing; `undefined` for any other. */
+  heldRoute(id: RumorId): HeldRoute | undefined {
+    return this.#passing.routeOf(id);
+  }
+
+  /**
+   * Decides how long this node waits before it forwards a received rumor, and whether it forwards the rumor for one hop
+   * even if no hops are left. That exception applies to a rumor that this node was holding for proxy passing, since its
+   * subscribers may have no other source for it.
+   */
+  relaying(id: RumorId, verdict: Verdict): Relaying {
+    return this.#rumors.relaying(id, verdict);
+  }
+
+  /** Whether the rumor is held for proxy passing, and the agent has already received it. */
+  isDelivered(id: RumorId): boolean {
+    return this.#passing.isDelivered(id);
+  }
+
+  /**
+   * Advances the state machine by one input. The caller must perform every returned effect, in order.
+   * @param nowMs wall clock, ms since 1970
+   */
+  step(input: Input<Body>, nowMs: number): readonly GossipEffect<Body>[] {
+    this.#context.nowMs = nowMs;
+    this.#dispatch(input);
+    return this.#context.take();
+  }
+
+  #dispatch(input: Input<Body>): void {
+    switch (input.type) {
+      case 'Started':
+        return this.#onStarted();
+      case 'PalChanged':
+        this.#context.peers.apply(input.change, input.peer);
+        return this.#audience.palChanged(input.peer);
+      case 'TrustChanged':
+        return this.#audience.trustChanged();
+      case 'PalsRefused':
+        return this.#localWatches.palsRefused(input.list, input.reason);
+      case 'PalsKicked':
+        return this.#localWatches.palsKicked(input.list);
+      case 'NeighborChanged':
+        this.#context.peers.applyNeighbor(input.change, input.peer);
+        return this.#audience.review(input.peer);
+      case 'OverlayRefused':
+        return this.#localWatches.overlayRefused(input.reason);
+      case 'OverlayKicked':
+        return this.#localWatches.joinOverlay();
+      case 'WatchAsked':
+        return this.#audience.watchAsked(input.peer);
+      case 'SubscriberLeft':
+        return this.#audience.subscriberLeft(input.peer);
+      case 'Configured':
+        return this.#onConfigured(input.change);
+      case 'WatchRefused':
+        return this.#audience.watchRefused(input.peer, input.reason);
+      case 'Kicked':
+        return this.#audience.kicked(input.peer, input.reason);
+      case 'TimerFired':
+        return this.#onTimerFired(input.timer, input.tellers);
+      default:
+        return this.#dispatchRumor(input);
+    }
+  }
+
+  #dispatchRumor(input: RumorInput<Body>): void {
+    switch (input.type) {
+      case 'Published':
+        return this.#rumors.published(input, this.#audience.refusedPals());
+      case 'FirstAnswerGiven':
+        return this.#rumors.firstAnswer(input);
+      case 'RumorHeard':
+        return this.#rumors.received(input);
+      case 'RumorPoked':
+        return this.#rumors.poked(input);
+      case 'PassAnswered':
+        return this.#passing.answered(input.id, input.peer, input.refused);
+      case 'HeldDelivered':
+        return this.#passing.delivered(input.id);
+      case 'QuarantineRead':
+        return this.#rumors.quarantineRead(input);
+      default:
+        return assertNever(input);
+    }
+  }
+
+  #onStarted(): void {
+    const { given, config } = this.#context;
+    if (this.#setup.pinConfig === true) this.#persist({ ...given, ...(this.#persisted as object | undefined) });
+    const differences = describeDifferences(this.#persisted, given);
+    if (differences !== '')
+      this.#context.notice({
+        name: 'config-differs',
+        reason: differences,
+        detail: { code: given, persisted: this.#persisted },
+      });
+    const { clamped } = this.#inEffect();
+    if (clamped.length > 0)
+      this.#context.notice({
+        name: 'config-clamped',
+        reason: clamped.join(', '),
+        detail: { persisted: this.#persisted, inEffect: config },
+      });
+    this.#localWatches.started();
+    this.#useConfig();
+    this.#passing.started();
+  }
+
+  #onConfigured(change: Partial<GossipConfig>): void {
+    const before = this.#context.config;
+    // Merge the change into the config as it was saved, not into the config in effect. The two differ where this
+    // version of the app forbids a saved value, and such a value must stay on disk until the user changes that field.
+    if (!this.#persist({ ...(this.#persisted as object | undefined), ...change })) return;
+    this.#context.config = this.#inEffect().config;
+    this.#useConfig();
+    this.#localWatches.changed(before);
+    this.#audience.reviewAll(before);
+  }
+
+  /**
+   * Saves the config fields that were changed at run time.
+   * @returns whether they differ from the saved ones
+   */
+  #persist(chosen: object): boolean {
+    if (sameConfig(this.#persisted, chosen)) return false;
+    this.#persisted = chosen;
+    this.#context.emit({ type: 'SaveConfig', config: toSaved(chosen) });
+    return true;
+  }
+
+  #inEffect(): ReturnType<typeof configInEffect> {
+    const { maxHops, given, hopsToPass } = this.#setup;
+    return configInEffect(this.#persisted, maxHops, given, hopsToPass);
+  }
+
+  /**
+   * Puts the gossip config into effect: tells the exchange how to forward rumors under it, and reports it to the app.
+   */
+  #useConfig(): void {
+    const { config, given, maxHops } = this.#context;
+    const isSilent = config.hops === 0;
+    this.#context.emit({
+      type: 'Relay',
+      maxHops: isSilent ? 0 : maxHops - 1,
+      isSilent,
+      isDiscreet: config.pass !== false,
+      isPublic: config.tell === 'anybody',
+    });
+    this.#context.emit({ type: 'ReportConfig', config });
+    if (config.pass !== false && (config.pass === 'stem' ? given : config).hops < MIN_HOPS_TO_PASS)
+      this.#context.notice({ name: 'pass-hides-nothing', reason: 'with one hop, `pass` does not hide the author' });
+  }
+
+  #onTimerFired(timer: Timer, tellers: readonly PeerId[] = []): void {
+    switch (timer.of) {
+      case 'hear':
+        return this.#audience.retry(timer.peer);
+      case 'pals':
+        return this.#localWatches.retryPals(timer.list);
+      case 'overlay':
+        return this.#localWatches.retryOverlay();
+      case 'embargo':
+        return this.#passing.embargoEnded(timer.id, tellers);
+      case 'leave':
+        return this.#passing.due(timer.id);
+    }
+  }
+}

@@ -1,0 +1,184 @@
+/**
+ * Routes the wrapped agent's effects: most go to the host unchanged, and some become inputs for the gossip core
+ * (test/rules.md#what-the-inner-agent-returns). An invalid effect throws here, before any input reaches the core,
+ * because changes to the core's state cannot be undone.
+ */
+import type { Bowl, Effect, Effects, FactEffect, Path } from '../../base/agent.ts';
+import { HearsayError } from '../../base/errors.ts';
+import type { PeerId, RumorId } from '../../base/ids.ts';
+import type { EncodeWithHeadroom, MarkCodec } from '../../marks/define-marks.ts';
+import { CONFIG_PATH, GOSSIP_CONFIG_MARK, SOURCE_PATH, isReserved } from '../../marks/reserved-paths.ts';
+import { encodeRumor, encodeRumorInPlace, rumorId } from '../../marks/rumor-format.ts';
+import { configChange, type GossipConfig } from '../config.ts';
+import type { Input } from '../core/inputs-and-effects.ts';
+import type { Body } from '../rumor/decode-body.ts';
+import { NewSubscriberRumors } from './new-subscriber-rumors.ts';
+import { signedAnswer } from './signed-answer.ts';
+
+/**
+ * An effect that the agent inside `withGossip` returned, sorted by its destination: either an `effect` for the host to
+ * carry out, or an `input` for the gossip protocol's state machine.
+ */
+export type RoutedEffect = { readonly effect: Effect } | { readonly input: Input<Body> };
+
+/** The options of `withGossip` that are fixed in code, and never saved. */
+export interface StaticSettings {
+  readonly marks: MarkCodec;
+  readonly encodeBehind: EncodeWithHeadroom | undefined;
+  readonly maxHops: number;
+  /** The config given in code, before changes at run time. */
+  readonly given: GossipConfig;
+  /** The lowest hop limit with which proxy passing (`pass`) may be turned on. */
+  readonly hopsToPass: number;
+  readonly pinConfig: boolean;
+  readonly durable: boolean;
+  readonly pinAudience: boolean;
+  /**
+   * True if `withGossip` wraps an object with the option `by`, which tells each method the verified author of the call.
+   * Proxy passing must then stay off, because it hides a rumor's author.
+   */
+  readonly needsAuthors: boolean;
+}
+
+/**
+ * Validates the wrapped agent's effects, and sorts them into effects for the host and inputs for the gossip core.
+ * @param current the config in effect, which the effects may change
+ * @param serving the peer that is subscribing, if the effects come from the agent's `onWatch` for that peer
+ * @throws HearsayError `HEARSAY_BAD_EFFECT` for a wire, key or path that `withGossip` reserves for itself,
+ *   `HEARSAY_BAD_CONFIG`, and the errors of `marks.encode`
+ */
+export function routeEffects(
+  effects: readonly Effect[],
+  settings: StaticSettings,
+  current: GossipConfig,
+  bowl: Bowl,
+  serving: PeerId | undefined,
+): readonly RoutedEffect[] {
+  let config = current;
+  const routed: RoutedEffect[] = [];
+  const greeting = serving === undefined ? undefined : new NewSubscriberRumors(serving, bowl);
+  for (const effect of effects) {
+    if (effect.type !== 'fact') {
+      const name = namesIn(effect).find(isReserved);
+      if (name !== undefined)
+        throw new HearsayError('HEARSAY_BAD_EFFECT', {
+          field: `${bowl.agent}: ${effect.type}`,
+          rule: 'to use no reserved name (/~/)',
+          value: name,
+        });
+      routed.push({ effect });
+      continue;
+    }
+    if (effect.paths.length === 0 && greeting !== undefined) {
+      const encode = effect.signature === undefined ? ownBody : signedAnswer;
+      const input = greeting.add(() => encode(effect, settings.marks, bowl), effect.hops === 0);
+      if (input !== undefined) routed.push({ input });
+      continue;
+    }
+    for (const one of routeFact(effect, settings, config, bowl)) {
+      routed.push(one);
+      // If this effect changes the gossip config, the handler's later effects are validated against the new config.
+      if ('input' in one && one.input.type === 'Configured') config = { ...config, ...one.input.change };
+    }
+  }
+  const report = greeting?.report();
+  return report === undefined ? routed : [...routed, { effect: report }];
+}
+
+function routeFact(
+  effect: FactEffect,
+  settings: StaticSettings,
+  config: GossipConfig,
+  bowl: Bowl,
+): readonly RoutedEffect[] {
+  const { paths } = effect;
+  const reserved = paths.filter(isReserved);
+  if (reserved.length === 0) return [{ effect }];
+  const ordinary = paths.filter((path) => !isReserved(path));
+  const input = { input: reservedFact(effect, reserved, settings, config, bowl) };
+  return ordinary.length === 0 ? [input] : [{ effect: { ...effect, paths: ordinary } }, input];
+}
+
+function reservedFact(
+  effect: FactEffect,
+  reserved: readonly Path[],
+  settings: StaticSettings,
+  config: GossipConfig,
+  bowl: Bowl,
+): Input<Body> {
+  const bad = (rule: string, value: unknown): HearsayError =>
+    new HearsayError('HEARSAY_BAD_EFFECT', { field: `${bowl.agent}: fact`, rule, value });
+  if (reserved.length > 1) throw bad('to have at most one reserved path', reserved.join(' '));
+  switch (reserved[0]) {
+    case SOURCE_PATH:
+      return publication(effect, settings, config, bowl);
+    case CONFIG_PATH:
+      if (effect.mark !== GOSSIP_CONFIG_MARK)
+        throw bad(`on ${CONFIG_PATH} to have the mark ${GOSSIP_CONFIG_MARK}`, effect.mark);
+      return {
+        type: 'Configured',
+        change: configChange(effect.data, settings.maxHops, config, settings.given, settings.hopsToPass),
+      };
+    default:
+      throw bad(`to have as its reserved path ${SOURCE_PATH} or ${CONFIG_PATH}`, reserved[0]);
+  }
+}
+
+/**
+ * Whether an agent's handler returned just one effect, which publishes a message with a known mark and no hop limit of
+ * its own. In that case `withGossip` takes a fast path: it publishes the message directly, and skips its general code
+ * for processing effects.
+ */
+export function isPublication(effects: Effects, { marks }: StaticSettings): effects is FactEffect {
+  if (typeof effects !== 'object' || effects === null) return false;
+  const { type, paths, mark, hops } = effects as Partial<FactEffect>;
+  const isOnlySource = type === 'fact' && Array.isArray(paths) && paths.length === 1 && paths[0] === SOURCE_PATH;
+  return isOnlySource && hops === undefined && marks.has(mark!);
+}
+
+/**
+ * Encodes a message that the agent publishes, and returns it as an input for the gossip core. The third argument is the
+ * gossip config in effect at the moment of publication.
+ */
+export function publication(
+  effect: FactEffect,
+  settings: StaticSettings,
+  { pass }: GossipConfig,
+  bowl: Bowl,
+): Input<Body> {
+  // Encode the rumor into a buffer from the shared pool only if proxy passing is off. Proxy passing keeps a rumor in
+  // memory until it is published, which would tie up the pooled buffer for too long.
+  const { id, body } = ownBody(effect, settings.marks, bowl, pass === false ? settings.encodeBehind : undefined);
+  const bytes = body.bytes.length;
+  const { hops } = effect;
+  return hops === undefined ? { type: 'Published', id, body, bytes } : { type: 'Published', id, body, bytes, hops };
+}
+
+/**
+ * Encodes a message of the local agent as a rumor, and computes the rumor's id.
+ * @param encodeBehind an encoder that writes into a pooled buffer. Omit it if the rumor may stay in memory for long,
+ *   which would tie up that buffer
+ */
+function ownBody(
+  { mark, data }: FactEffect,
+  marks: MarkCodec,
+  bowl: Bowl,
+  encodeBehind?: EncodeWithHeadroom,
+): { readonly id: RumorId; readonly body: Required<Body> } {
+  const { maxPayloadBytes } = bowl.limits;
+  const { bytes, payload } =
+    encodeBehind === undefined
+      ? encodeRumor(mark, marks.encode(mark, data, maxPayloadBytes, bowl))
+      : encodeRumorInPlace(mark, (ahead) => encodeBehind(ahead, mark, data, maxPayloadBytes, bowl));
+  return { id: rumorId(bowl.agent, mark, payload), body: { shown: { mark, data }, bytes } };
+}
+
+/**
+ * Lists the wires, keys of saved values and paths that an effect names, so that the caller can check that `withGossip`
+ * does not reserve any of them for itself.
+ */
+function namesIn(effect: Exclude<Effect, FactEffect>): readonly string[] {
+  if ('wire' in effect) return [effect.wire];
+  if ('key' in effect) return [effect.key];
+  return 'paths' in effect ? effect.paths : [];
+}
