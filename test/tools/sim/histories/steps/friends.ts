@@ -53,6 +53,7 @@ export const FRIENDS = {
       expectEffect(world, other, 'uninvite', () => pals.placesLeft(link.value) === 0);
       if (by.node !== undefined && (await world.try(by, () => by.node!.pals.redeem(link.value))).is === 'done')
         world.model.broke('links-are-limited', `${by.label} redeemed a link that ${whom} had taken back`);
+      if (by.node !== undefined) expectEffect(world, by, 'redeem', () => !by.node!.pals.waiting().includes(link.value));
       return undefined;
     },
   ),
