@@ -59,6 +59,7 @@ export function mqttTransport(brokers: readonly (string | MqttBroker)[]): Transp
 
 function checkBroker(given: string | MqttBroker): MqttBroker {
   const broker = typeof given === 'string' ? { url: given } : given;
+  expect(!Array.isArray(broker), 'broker', 'to be a URL or an object', 'a list');
   expectObject('broker', broker);
   for (const field of Object.keys(broker))
     expect(BROKER_FIELDS.includes(field), 'broker', `to have no other fields than ${BROKER_FIELDS.join(', ')}`, field);
@@ -68,6 +69,7 @@ function checkBroker(given: string | MqttBroker): MqttBroker {
     expect(fits, field, `to be a string of at most ${MAX_LOGIN_LENGTH} characters`, typeof value);
   }
   expect(password === undefined || username !== undefined, 'username', 'to be given with a `password`', username);
+  expect(typeof broker.url === 'string', 'url', 'to be a string', typeof broker.url);
   const { url, scheme, peer } = parseAddress(broker.url);
   if (!['ws', 'wss'].includes(scheme) || peer !== undefined) {
     const rule = "to be the broker's WebSocket URL, such as wss://broker.example:8884/mqtt";

@@ -188,6 +188,6 @@ function withoutZone(host: string): string {
 
 function bad(rule: string, text: unknown): HearsayError {
   // The user info may hold a password, and the query a token.
-  const value = typeof text === 'string' ? text.replace(/\/\/.*@/, '//…@').replace(/\?.*/s, '?…') : text;
+  const value = typeof text === 'string' ? text.replace(/^(\w+:\/\/)?.*@/s, '$1…@').replace(/\?.*/s, '?…') : text;
   return new HearsayError('HEARSAY_BAD_ADDRESS', { field: 'address', rule, value });
 }
