@@ -14,47 +14,27 @@ export interface BatchPort {
   readonly numbers: AgentNumbers;
   /** Adds packed id records to the seen-set in RAM. */
   remembered(records: Uint8Array): void;
-  /**
-   * Returns a 16-bit hash of the id of the peer that sent a rumor. The seen-set stores it with the rumor's id, so that
-   * when the set is full of recent ids, it can evict those of the peer that sent the most. See
-   * seen/sender-hash-tags.ts.
-   */
+  /** A 16-bit hash of a rumor's sender, by which a flooded seen-set evicts fairly. */
   tagOf(peer: PeerId | undefined): number;
 }
 
 const NONE: readonly never[] = [];
 const NO_IDS = new Uint8Array(0);
 
-/**
- * Allocates the short-lived buffers in which new entries of the seen-set are encoded. Each buffer is needed only until
- * that turn's changes are written to the journal.
- */
+/** Holds the ids of batches until they are written. */
 const slab = new Slab();
 
 export class CommitBatch {
   readonly #port: BatchPort;
   readonly #agents = new Map<string, AgentChanges>();
-  /**
-   * The changes of the agent that was last added to this journal record, cached because a record usually belongs to one
-   * agent.
-   */
+  /** The most recently changed agent, cached because most of a batch belongs to one agent. */
   #last: AgentChanges | undefined;
-  /**
-   * A journal record combines the changes of several events that agents have handled. For each such event, `done` is
-   * the callback to call once the write to the journal has succeeded or failed. If the event logged rumors, `place` is
-   * the index of their entry in this record's list of rumors, and otherwise it is `undefined`.
-   */
+  /** The callback of each appended event. `place` is the index of its rumors in `#rumors`, if it has any. */
   readonly #callbacks: { readonly done: CommitCallback; readonly place: number | undefined }[] = [];
   readonly #rumors: JournalRecord['rumors'][number][] = [];
-  /**
-   * The values that this journal record writes for the node itself, not for an agent, such as the address book. An
-   * empty value deletes its key.
-   */
+  /** The node-wide values that this batch writes. An empty value deletes its key. */
   readonly values: Map<string, Uint8Array> = new Map();
-  /**
-   * The updates of the seen-set that this journal record will write, in the binary format of seen/id-record.ts. There
-   * is one byte array for each agent event that changed the seen-set.
-   */
+  /** Packed id records (seen/id-record.ts): one array for each change that has any. */
   readonly #ids: Uint8Array[] = [];
   /** Callbacks that run once this journal record has been written to disk, or the write has failed. */
   readonly waiting: (() => void)[] = [];
@@ -89,9 +69,7 @@ export class CommitBatch {
       at += ID_RECORD_BYTES;
     }
     this.#port.remembered(bytes);
-    // Each id record has a hash of the peer that sent the rumor, and the seen-set in RAM has just read these hashes.
-    // Before the records go to disk, erase the hash of each rumor whose sender must stay hidden, as with proxy passing,
-    // since the sender could reveal the rumor's author.
+    // The seen-set in RAM has read the tags, so those that must not reach the disk can be erased now.
     entries.forEach((entry, i) => entry.isDiscreet && eraseTag(bytes, i * ID_RECORD_BYTES));
   }
 
@@ -103,10 +81,7 @@ export class CommitBatch {
     };
   }
 
-  /**
-   * Reports the outcome of writing this record to the journal, by calling the callback of each event in it.
-   * @param rumorsAt for each event that logged rumors, the position in the journal at which they were written
-   */
+  /** Calls every commit callback. @param rumorsAt the positions of the rumors, as the journal returned them */
   settle(error: Error | undefined, rumorsAt: readonly number[]): void {
     if (error === undefined) for (const agent of this.#agents.keys()) this.#port.numbers.written(agent);
     for (const { done, place: index } of this.#callbacks) {

@@ -21,17 +21,13 @@ export interface OwnProfile {
 }
 
 /**
- * The data that a device keeps after it has left a group, in case it rejoins. It then continues its sequence numbers
- * and Lamport timestamps from here. It also adds the statements by which it left to the membership log again, since the
- * member who readmits it may never have received them.
+ * The record that a device retains of a group that it left. It needs this if a member who has not received its goodbye
+ * readmits it.
  */
 export interface PastMembership {
   /** The signed statements by which this device removed itself from the group when it left. */
   readonly goodbyes: readonly Uint8Array[];
-  /**
-   * `number` is the sequence number, and `order` the Lamport timestamp, of the last message that this device wrote in
-   * the group before it left.
-   */
+  /** The sequence number of the device's last message. `order` is that message's Lamport timestamp. */
   readonly number: number;
   readonly order: number;
 }
@@ -44,17 +40,11 @@ export interface Member {
   readonly isIn: boolean;
   /** The sequence number of the device's last message that counts. `Infinity` while the device is a member. */
   readonly upTo: number;
-  /**
-   * Set if the device was removed and readmitted as another person: its former person, and the sequence number of the
-   * last message that it wrote as that person.
-   */
+  /** Set if the device was readmitted as another person: its former person, and its last message as theirs. */
   readonly former?: Pick<Member, 'person' | 'upTo'>;
 }
 
-/**
- * A record that a device was removed by another person. There is none if the device left, or if another device of the
- * same person removed it.
- */
+/** The end of a grant by another person's removal. A grant that its own person has ended has none. */
 export interface Expulsion {
   /** The id of the removed device's grant, which the removal ended. */
   readonly grant: string;
@@ -75,9 +65,7 @@ export interface SuccessionProposal {
   readonly owner: PeerId;
   /** The device that signed the succession. */
   readonly by: PeerId;
-  /**
-   * True if a former owner has signed two conflicting successions: this one, and the one that this device has accepted.
-   */
+  /** True if a former owner has signed this succession beside the handover that this device follows. */
   readonly isRival: boolean;
 }
 
@@ -89,39 +77,20 @@ export interface Roles {
   /** Whether this device's role allows it to admit other people. */
   readonly mayInvite: boolean;
   readonly proposals: readonly SuccessionProposal[];
-  /**
-   * Whether the device wrote the message with this sequence number as a reader. A void message is still stored, since
-   * the next message in the hash chain names its hash.
-   */
+  /** Whether the device wrote this message as a reader. A void message is stored, since the next names its hash. */
   isVoid(device: PeerId, number: number): boolean;
-  /**
-   * For each device whose person is or was restricted to the read-only reader role, the sequence numbers of the
-   * messages that are void because the device wrote them in that role, as ascending ranges. The result is computed anew
-   * at each call.
-   */
+  /** The numbers of void messages as ascending ranges, for each restricted device. Computed at each call. */
   voidRanges(): ReadonlyMap<PeerId, readonly (readonly [after: number, upTo: number])[]>;
   /**
-   * Drafts the statement that lets a person in the read-only reader role write again, for this device to sign. The
-   * result is empty if the person is not a reader.
-   * @param devices the person's devices
-   * @param lastOf returns the sequence number of the last message that this node has from a given device
+   * The statement that ends the restrictions of the person with these devices, for this device to sign.
+   * @param lastOf the number of the last message that this node has of a device
    */
   release(devices: readonly PeerId[], lastOf: (device: PeerId) => number): Iterable<object>;
-  /**
-   * Accepts a proposed change of the group's owner, given the id of the statement that proposes it. The acceptance
-   * takes effect once this device has signed a new profile statement that records it, which
-   * {@link MembershipLog.introduce} does.
-   */
+  /** Accepts a proposal. It applies once {@link MembershipLog.introduce} has recorded it. */
   follow(id: string): void;
-  /**
-   * The id of the succession that this device follows, for a newcomer whom it has admitted by an any-member link.
-   * `undefined` if the newcomer's grant already names that succession or a later one.
-   */
+  /** The succession that this device follows, for a newcomer whom it admitted. `undefined` if the grant implies it. */
   reignFor(newcomer: PeerId): string | undefined;
-  /**
-   * Makes this device, as such a newcomer, follow the succession that {@link reignFor} gave it, until its own profile
-   * records one. Call it before the first merge.
-   */
+  /** Follows the succession from {@link reignFor}, until a profile records one. Call it before the first merge. */
   followAdmitter(reign: string | undefined): void;
 }
 
@@ -130,10 +99,7 @@ export interface MembershipLog {
   readonly roles?: Roles;
   /** Whether a member has announced the upgrade to v3. `undefined` except in group protocol v2. */
   readonly isUpgraded?: boolean;
-  /**
-   * Whether a member has signed no profile under the group's current protocol version, so that it may still be in the
-   * topic that the group had before its upgrade.
-   */
+  /** Whether a member has signed no profile under this version, so that it may still be in an earlier topic. */
   isBehind?(device: PeerId): boolean;
   readonly members: ReadonlyMap<PeerId, Member>;
   /** The hashes of the current epoch secrets, sorted so that all members derive the same key. */
@@ -141,25 +107,15 @@ export interface MembershipLog {
   /** All grants that count, ended or not. Each comes after the grant of its signer, so the creator's is first. */
   readonly grants: readonly Grant[];
   isIn(device: PeerId): boolean;
-  /**
-   * Whether a device may get epoch secrets, messages and shared data. It must be a member, and nothing may show that it
-   * is about to be removed, such as a key rotation that excludes it and has arrived ahead of the removal.
-   */
+  /** Whether a device may get keys, messages and shared data: it is in, and no removal of it is pending. */
   mayRead(device: PeerId): boolean;
   /** True if a former member may have the current group key, so that nothing new may be encrypted with it. */
   readonly isKeyStale: boolean;
-  /**
-   * Devices that were removed, but whose removal no longer counts, as when its signer was itself removed concurrently
-   * (see `key-access.ts`). They are formally members again, but are sent no keys or messages. A member
-   * with the right to remove them is expected to sign a new removal.
-   */
+  /** Devices whose removal was undone by a concurrent change. They are members, but get no data until removed again. */
   readonly suspended: readonly PeerId[];
   /** Whether a grant is open only because its removal no longer counts. Group protocol v1 lacks this method. */
   isUndone?(grant: string): boolean;
-  /**
-   * Devices for which an `add` statement exists, but which the membership rules never accepted as members. This
-   * happens, for example, if the member who signed the `add` was concurrently removed from the group.
-   */
+  /** Devices whose `add` never counted, as when its signer was removed concurrently. */
   readonly uncounted: readonly PeerId[];
   /** Those of {@link uncounted} that a removal by this device has kept out, with their names. v1 has none. */
   readonly cutOff?: ReadonlyMap<PeerId, string>;
@@ -167,22 +123,13 @@ export interface MembershipLog {
   isRevoked(grant: string): boolean;
   /** Whether the device has ever signed its profile. */
   hasProfile(device: PeerId): boolean;
-  /**
-   * The people as whom the devices of this device's user were admitted, by the ids of their first grants, according to
-   * the device's newest profile. Empty if that is a single person. Only group protocol v3 has this method.
-   */
+  /** v3 only: the first grants of the people as whom the device's user was admitted, by its profile. Empty for one. */
   aliasesOf?(device: PeerId): readonly string[];
   /** Whether the device is no longer a member because another device removed it, and not because it left. */
   isRemoved(device: PeerId): boolean;
-  /**
-   * Whether the device was removed by another device of the same person that itself stayed in the group, as when a user
-   * removes a lost phone. In group protocol v1, it is also true if the removing device left the group at the same time.
-   */
+  /** Whether a device of the same person removed this one and stayed. In v1, also if the remover left with it. */
   isSingledOut(device: PeerId): boolean;
-  /**
-   * The removals in which one person removed a device of another person. A removal stays in this list even if the
-   * device has since been admitted again. `undefined` in group protocol v1.
-   */
+  /** The removals of devices by other people, also of devices that are back. `undefined` in group protocol v1. */
   readonly expulsions?: readonly Expulsion[];
   /** Whether the device is only the spare key of a backup. */
   isSpare(device: PeerId): boolean;
@@ -190,70 +137,42 @@ export interface MembershipLog {
   /** The device's public key for sealed boxes, if its profile has arrived. */
   sealedBoxKey(device: PeerId): Uint8Array | undefined;
   /**
-   * Whether this device may admit one more device: the group must have room for another grant, and this device must not
-   * have reached the limit on the admissions that one device may sign.
-   * @param isOwn true if the device to admit belongs to the local user
+   * Whether there is room for one more grant by this device.
+   * @param isOwn for another device of the local user
    */
   mayAdd(isOwn?: boolean): boolean;
   mayRemove(device: PeerId): boolean;
   /** How many more removals this device's quota allows it to sign, including the goodbye by which it would leave. */
   readonly removalsLeft: number;
-  /**
-   * Whether a neighbour is not a member of the group, as far as this device knows. Such a peer is not sent the whole
-   * membership log. It gets only the statements that prove its removal or, if there are none, those that prove this
-   * device's membership ({@link proofFor}).
-   */
+  /** Whether a neighbour is no member as far as this device knows, and so gets nothing but {@link proofFor}. */
   isOutside(peer: PeerId): boolean;
-  /**
-   * The signed statements that a non-member may get, by id: those that prove that the peer is no member, or else that
-   * this device is one.
-   */
+  /** The signed statements that prove that the peer is out, or else that this device is in, by id. */
   proofFor(peer: PeerId): ReadonlyMap<string, Uint8Array>;
-  /**
-   * The signed statements that prove which epoch secrets are current: those that introduced each secret by its hash,
-   * preceded by those that admitted their authors. In group protocol v3, the statements that prove who the owner and
-   * the admins are come first.
-   */
+  /** The signed statements that name the {@link secrets}, preceded by those that admitted their authors. */
   readonly keyProof: readonly Uint8Array[];
-  /**
-   * One proof for each valid removal of a device, newest first. A proof is a list of signed statements: those that
-   * admitted the removal's author to the group, followed by the removal itself.
-   */
+  /** For each removal that counts, newest first: the signed statements that admitted its author, then the removal. */
   readonly removalProofs: readonly (readonly Uint8Array[])[];
   /** Whether this device is no longer a member because it left, and was not removed. */
   readonly hasLeft: boolean;
   /** The signed removals by which this device left. */
   readonly goodbyes: readonly Uint8Array[];
-  /**
-   * The signed statements that prove to other members which public key to use when they encrypt sealed boxes for this
-   * device: first the statements that admitted the device, then its profile, which contains that key.
-   */
+  /** This device's signed profile, which has its sealed-box key, preceded by the statements that admitted it. */
   readonly profileProof: readonly Uint8Array[];
 
   /**
-   * The stored statements, by id. Anti-entropy carries them in two replicas: `roll`, the main one, and `more`. In group
-   * protocol v1, `more` has the statements that release 8aa7245 cannot read. In an upgraded group, it has all
-   * statements of v1.
-   * @param isExtended true for the statements of `more`, and false for those of `roll`
+   * The stored statements, by id.
+   * @param isExtended selects the replica `more` in place of `roll`. In v1 it has the statements that release 8aa7245
+   *   cannot read, and in an upgraded group all statements of v1
    */
   signed(isExtended: boolean): ReadonlyMap<string, Uint8Array>;
   /** The id of a signed statement. */
   idOf(signed: Uint8Array): string;
   has(id: string): boolean;
-  /**
-   * Whether the statement with this id is stored, or was received and discarded because it does not count. In both
-   * cases anti-entropy does not request it.
-   */
+  /** Whether the statement is stored, or was received and dropped. Anti-entropy does not request it then. */
   knows(id: string): boolean;
-  /**
-   * Records that a peer sent the statements with these ids, so that anti-entropy does not request again those that the
-   * merge did not store (see {@link knows}). Call it after {@link merge}.
-   */
+  /** Records that a peer sent these statements, for {@link knows}. Call it after {@link merge}. */
   noteReceived(ids: readonly string[]): void;
-  /**
-   * This device's newest statements that nodes of release 8aa7245 cannot read, and so do not forward. Empty except in
-   * group protocol v1.
-   */
+  /** This device's newest statements that release 8aa7245 does not forward. Empty except in group protocol v1. */
   newest(max: number): readonly Uint8Array[];
   /**
    * Adds statements whose signatures the caller has verified.
@@ -264,11 +183,9 @@ export interface MembershipLog {
   // The methods below yield statements for this device to sign. Sign and merge each before asking for the next.
 
   /**
-   * Yields the statement that admits a device, which gives that device a grant.
-   * @param isAutomatic true if the node admits the device without asking its user. If it later turns out that the
-   *   device had been removed without this node knowing, the removal prevails over this grant
-   * @param after a sequence number in the admitted device's message log. In group protocol v3, only the device's
-   *   messages with higher numbers count under the new grant
+   * Yields the `add` that admits a device.
+   * @param isAutomatic true if the user was not asked. A removal that this node had not seen then prevails
+   * @param after in v3, only messages with higher sequence numbers count under the new grant
    * @param under in v3, the grant of this device to sign under
    */
   admit(
@@ -281,29 +198,22 @@ export interface MembershipLog {
     under?: string,
   ): Iterable<object>;
   /**
-   * Removes devices, and rotates the group key if this device stays.
+   * Removes devices, and rotates the key if this device stays.
    * @param devices each with the number of its last message that counts
    * @param newSecret makes an epoch secret, and returns its hash
-   * @param unseen ids of statements by these devices that are to stay valid although no member has seen them yet, such
-   *   as a grant that exists only in a backup file
+   * @param unseen ids of their statements that nobody has seen and that stay valid, such as a backup's grant
    */
   remove(devices: ReadonlyMap<PeerId, number>, newSecret: () => string, unseen: readonly string[]): Iterable<object>;
-  /**
-   * Yields the statement that revokes an unused backup's grant, which is only in the backup file and not yet in the
-   * membership log. Yields nothing if the grant has ended already, or under group protocol v1.
-   */
+  /** Ends the grant of an unused backup, which nobody has seen. Yields nothing if it has ended, or in v1. */
   revoke(grant: string): Iterable<object>;
   /** Rotates the group key: replaces all epoch secrets by a new one. */
   rotateKey(newSecret: () => string): Iterable<object>;
-  /**
-   * Yields the statement that upgrades the group to v3. Only the membership log of group protocol v2 has this method.
-   */
+  /** Announces the upgrade to v3. Only group protocol v2 has it. */
   upgrade?(): Iterable<object>;
   /**
-   * Yields the statements that this device signs without being asked and has not signed yet, such as its profile.
-   * @param key returns this device's public key for sealed boxes
-   * @param hasAppEntries whether the message log has app entries by a device, whose grants are then never
-   *   garbage-collected
+   * Yields the statements that are due without the user asking, such as the profile.
+   * @param key returns this device's sealed-box key
+   * @param hasAppEntries whether a device has app entries, whose grants are then never garbage-collected
    */
   introduce(
     profile: OwnProfile,

@@ -13,10 +13,7 @@ import type { RoleEnforcement } from './role-enforcement.ts';
 import { openProposalsOf } from './owner-proposals.ts';
 import { voidRangesOf } from './void-ranges.ts';
 
-/**
- * Maps each reason for refusing a change of roles to the error code and message that the app gets. General reasons,
- * such as `not-a-member`, are in `core/refusals.ts`. In a message, `$` is replaced with the group's name.
- */
+/** The errors for refusals that only a change of roles can meet. `$` stands for the group's name. */
 export const CHANGE_REFUSALS: Refusals = {
   'owner-only': [
     'HEARSAY_REFUSED',
@@ -56,10 +53,7 @@ export class RoleChangeSigner {
     this.#statements = new RoleStatements(core.port.members);
   }
 
-  /**
-   * Checks that this device may give the person that role. If not, the app's call fails and has no effect.
-   * @returns whether it may
-   */
+  /** Refuses the current event unless this device can give the person that role. @returns whether it can */
   expectToSet(id: PeerId, role: MemberRole): boolean {
     if (!this.#expectRole(role === 'owner' ? 'owner' : undefined)) return false;
     const person = this.#person(id);
@@ -94,8 +88,7 @@ export class RoleChangeSigner {
     const { members, membership } = this.#core.port;
     if (!this.#expectRole()) return;
     const proposal = openProposalsOf(members).findLast(({ person }) => person === id);
-    // The user wants to accept the proposal that makes the person `id` the group's owner. If no such proposal is open,
-    // but that person is the owner already, this is not an error: another device of the user may have just accepted it.
+    // Another device of the user may have accepted the proposal a moment ago.
     if (proposal === undefined)
       return void this.#core.expect(this.#person(id)?.role === 'owner' ? undefined : 'no-proposal');
     this.#roles.follow(proposal.statement);
@@ -104,10 +97,7 @@ export class RoleChangeSigner {
     this.#expectEffect(this.#person(id)?.role === 'owner');
   }
 
-  /**
-   * Checks that the local user, who is leaving the group, may hand its ownership to the person with this id. If not,
-   * the app's call to leave fails and has no effect.
-   */
+  /** Refuses the current event unless the local user can leave the group to that person. */
   expectSuccessor(id: PeerId): void {
     if (this.expectToSet(id, 'owner'))
       this.#core.expect(this.#person(id)!.role === 'owner' ? 'own-successor' : undefined);
@@ -118,9 +108,8 @@ export class RoleChangeSigner {
   }
 
   /**
-   * Returns whether this device is a member of the group and, if `role` is given, has that role. If not, it also makes
-   * the app's current call on the group fail without any effect.
-   * @param role the required role. If omitted, being a member is enough
+   * Refuses the current event unless this device is a member with that role.
+   * @param role by default, any
    */
   #expectRole(role?: 'owner'): boolean {
     const { our, membership } = this.#core.port;

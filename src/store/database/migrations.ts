@@ -24,10 +24,7 @@ type Step = (key: Uint8Array, value: Uint8Array) => Uint8Array | Operation[] | u
 
 /** `STEPS[n]` migrates from schema n + 1 to n + 2. Never change a step that was released. */
 const STEPS: readonly Step[] = [addChecksumsAndWiden, dropLogs, keepAll, keepAll, keepAll, separateCold];
-/**
- * The most entries and bytes that a migration rewrites in one atomic write (our choice). The bytes leave room for a few
- * of the seen-log's batches, which have up to 256 KiB each.
- */
+/** The limits of one migration batch, in entries and in bytes. Our choice: a few full batches of the store. */
 const BATCH_ENTRIES = 1000;
 const BATCH_BYTES: number = 1024 * 1024;
 const NOTHING: Uint8Array = new Uint8Array(0);
@@ -53,10 +50,7 @@ export async function migrate(db: Database, version: number): Promise<void> {
   }
 }
 
-/**
- * Runs or resumes the migration of the database from schema version `from` to the next version.
- * @param after the last database key whose value is already migrated, or an empty key to start from the beginning
- */
+/** Completes the step from schema `from`. @param after the last key that is already migrated */
 async function finish(db: Database, from: number, after: Uint8Array): Promise<void> {
   const step = STEPS[from - 1];
   if (step === undefined) throw damage(`it notes an unknown migration from schema ${from}`);
@@ -92,13 +86,10 @@ function changed(key: Uint8Array, before: Uint8Array, value: ReturnType<Step>): 
 }
 
 /**
- * A migration step that changes no value, and only raises the schema number. It serves format changes that the code of
- * groups applies itself when it opens a group. An earlier release could not read the new format, and the higher number
- * makes that release refuse the database.
- *
- * Schema 3 to 4: a group's documents are stored as hash-linked chains (src/groups/keepers/client/chain-format.ts).
- * Schema 4 to 5: a group's older messages are stored in blocks (src/groups/messages/blocks.ts).
- * Schema 5 to 6: groups may have protocol v3.
+ * Only raises the schema number, so that earlier releases refuse a format that groups migrate themselves.
+ * - 3 to 4: documents are stored as hash-linked chains.
+ * - 4 to 5: older messages are stored in blocks.
+ * - 5 to 6: groups may have protocol v3.
  */
 function keepAll(_key: Uint8Array, value: Uint8Array): Uint8Array {
   return value;
@@ -109,19 +100,15 @@ function separateCold(key: Uint8Array, value: Uint8Array): Uint8Array | Operatio
   return separated(key, value) ?? value;
 }
 
-/**
- * Migrates one database entry from schema 2 to schema 3, which stores rumors in the journal instead of the database.
- * The stored rumors are deleted, not moved, so those that had yet to be delivered to a pal or an agent are lost.
- */
+/** Schema 2 to 3: rumors move to the journal. Those still pending for pals or agents are lost in this step. */
 function dropLogs(key: Uint8Array, value: Uint8Array): Uint8Array | undefined {
   const isOwed = kindOf(key) === 'values' && valueName(key).startsWith('~owed');
   return kindOf(key) === undefined || isOwed ? undefined : value;
 }
 
 /**
- * Migrates a database value from schema 1 to 2. Every value gets a checksum. Every id record of the seen-log also gets
- * three more bytes: two for a hash of the peer that sent the rumor, and one for the number of the local agent that saw
- * the rumor. They are set to zero, because schema 1 recorded neither.
+ * Schema 1 to 2: every value gets a checksum. Every id record gets three bytes for its source and its agent, which are
+ * zero because schema 1 did not record them.
  */
 function addChecksumsAndWiden(key: Uint8Array, value: Uint8Array): Uint8Array {
   return withChecksum(key, kindOf(key) === 'ids' ? widenIdRecords(value) : value);

@@ -22,29 +22,15 @@ import {
 import type { DatabaseHandle } from './database-handle.ts';
 import { SOURCES_KEY, INCARNATION_KEY, MIGRATING_KEY, SCHEMA_KEY, SCHEMA_VERSION, schemaBytes } from './key-layout.ts';
 
-/**
- * The location of a store: a directory for this node alone, or a database that the app supplies, and itself opens and
- * closes. With `wait`, opening waits until no other node uses the directory.
- */
+/** A directory, or a database that the app opens and closes. `wait`: until no other node uses the directory. */
 export type StoreLocation = { readonly dir: string; readonly wait?: boolean } | { readonly level: AnyLevel };
 
-/**
- * A database in the current schema whose header entries are valid: its schema version, its random id and its random
- * secret for keyed hashes.
- */
+/** A database with a valid header and the current schema. */
 export interface OpenedDatabase extends DatabaseHandle {
   readonly incarnation: string;
-  /**
-   * A random secret of this database. It keys the hash of the peers that sent rumors
-   * (seen/sender-hash-tags.ts). It is also XORed into the headers of journal records, so that a peer
-   * cannot forge a record inside a rumor.
-   */
+  /** A random secret that keys the hashes of senders, and masks journal headers against records forged in a rumor. */
   readonly sourcesSecret: Uint8Array;
-  /**
-   * Rewrites the database's header entries (schema version, random id, and secret for keyed hashes) if the database was
-   * wiped while it was open, as when a user clears a browser's site data.
-   * @returns whether it was wiped
-   */
+  /** Rewrites the header if the database was wiped while it was open. @returns whether it was wiped */
   readonly restoreHeader: () => Promise<boolean>;
 }
 
@@ -54,10 +40,7 @@ const INCARNATION_BYTES = 16;
 
 const loadMigrations = /* @__PURE__ */ lazily(() => import('./migrations.ts'));
 
-/**
- * The sublevel prefixes in use in each database that an app supplied (the node's option `store`), so that two nodes
- * cannot share a sublevel. A node's directory has a file lock instead.
- */
+/** The sublevel prefixes in use in each database that a caller opened. Directories use a lock instead. */
 const inUse = new WeakMap<Database, Set<string>>();
 
 /**
@@ -107,19 +90,13 @@ async function openGiven(db: Database): Promise<DatabaseHandle> {
   };
 }
 
-/**
- * The root database of a sublevel, and its prefix there. The pair identifies the sublevel, which object identity
- * cannot: each `sublevel` call makes a new object.
- */
+/** A sublevel's root and prefix. They identify it, since each `sublevel` call makes a new object. */
 function locationOf(db: Database): { readonly root: Database; readonly prefix: string } {
   const { parent, prefix = '' } = db as { readonly parent?: Database | null; readonly prefix?: string };
   return { root: parent ? locationOf(parent).root : db, prefix };
 }
 
-/**
- * Reads the database's header entries (schema version, random id, and secret for keyed hashes), and migrates an earlier
- * schema. An empty database gets a new header first.
- */
+/** Checks the schema, or writes the header of an empty database. */
 async function readHeader(db: Database, where: string): Promise<Header> {
   const stored = await db.get<Uint8Array, Uint8Array>(SCHEMA_KEY, VIEW);
   const version = stored === undefined ? SCHEMA_VERSION : versionOf(stored);
@@ -168,9 +145,8 @@ async function restoreHeader(db: Database, { incarnation, sourcesSecret }: Heade
 }
 
 /**
- * Reads the database's random secret, or creates it if it is missing. With each rumor id, the seen-set stores a hash of
- * the peer that sent the rumor, keyed with this secret. If the secret has to be created anew, the hashes that are
- * already stored no longer match those peers.
+ * Reads the secret, or creates a missing one. With a new secret, ids in the seen-set are no longer attributed to the
+ * peers that sent them.
  */
 async function readSourcesSecret(db: Database): Promise<Uint8Array> {
   const found = await readChecked(db, SOURCES_KEY, 'a secret');

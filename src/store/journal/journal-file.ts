@@ -23,17 +23,12 @@ import { journalKey, journalPosition } from '../database/key-layout.ts';
 import { segmentPlanOf, type Journal, type SegmentPlan, type Rewritten, type Written } from './journal-interface.ts';
 import { gapMarkerOf, encodeRecord, readRecords, type JournalRecord, type JournalVisitor } from './record-format.ts';
 
-/**
- * Records larger than this are written and read on the thread pool, so that a slow disk does not block the event loop.
- */
+/** Larger records are written and read on the thread pool, so that a slow disk does not block the event loop. */
 const SYNC_BYTES: number = 1024 * 1024;
 /** The prefix of a segment's file name. The position of its first record follows. */
 export const JOURNAL_PREFIX = 'journal-';
 const JOURNAL_NAME: RegExp = /^journal-(0|[1-9][0-9]*)$/;
-/**
- * The file name of the redo log that makes it atomic to overwrite journal records in place (`rewrite`). The file holds
- * one record, whose `put` operations map journal positions to their replacement records.
- */
+/** The redo log of a rewrite: one record, whose operations put records at their positions. */
 const REDO_FILE = 'redo';
 const MODE = 0o600;
 
@@ -59,10 +54,8 @@ export class JournalFile implements Journal {
   /**
    * @param keptBytes the minimum size of the newest records that the journal retains
    * @param isSynced whether records survive a power cut
-   * @param secret is XORed into each record's header, so that a peer cannot forge a record inside a rumor
-   * @param folder tells whether this node holds the directory's lock. The lock is released while LevelDB is being
-   *   reopened. `folder.absence` is then a promise that resolves once the lock is held again, and writes wait for it.
-   *   See database/reopener.ts
+   * @param secret masks the record headers, see record-format.ts
+   * @param folder its `absence` is a promise while LevelDB's lock on the directory is released, and writes wait for it
    */
   constructor(
     dir: string,
@@ -125,8 +118,7 @@ export class JournalFile implements Journal {
   async scan(reader: (position: number) => JournalVisitor): Promise<void> {
     for (const { name, from } of [...this.#files]) {
       const bytes = await readFile(name).catch((error: NodeJS.ErrnoException) => {
-        // The segment may have been deleted during the scan. Any other read error is thrown, so that it is not mistaken
-        // for a segment without rumors.
+        // The file may have been dropped meanwhile. Any other failure must not look like a log without rumors.
         if (error.code !== 'ENOENT') throw error;
         return new Uint8Array(0);
       });
@@ -180,8 +172,7 @@ export class JournalFile implements Journal {
   async rewrite(records: readonly Rewritten[]): Promise<void> {
     await this.#folder.absence;
     const starts = (): readonly number[] => this.#files.map(({ from }) => from);
-    // An earlier attempt to overwrite records may have failed and left one torn. Its redo log, the file that holds the
-    // replacement records, is then still there, and is applied first.
+    // A failed rewrite may have left a torn record, so its redo log is applied first.
     if (existsSync(join(this.#dir, REDO_FILE))) await this.#redo(starts());
     if (records.length === 0) return;
     const operations = records.map(
@@ -193,29 +184,20 @@ export class JournalFile implements Journal {
       await writeFile(name, concat(pieces), { mode: MODE, flush: true });
       syncDirectory(this.#dir);
     } catch (error) {
-      // Before journal records are overwritten in place, their new versions are saved to a temporary file, the redo
-      // log. Writing that file has failed. Delete any part of it that was written, since the disk may be full.
+      // Removes the partial redo log, since a full disk needs the space.
       await rm(name, { force: true });
       throw error;
     }
     await this.#redo(starts());
   }
 
-  /**
-   * Applies the redo log: a temporary file with new versions of journal records, which is written first so that
-   * overwriting those records in place survives a crash. Copies each new version over its record in the journal, and
-   * then deletes the redo log. If the redo log itself was only partly written, it is deleted without being applied.
-   * @param starts the journal position at which each segment starts, in ascending order
-   */
+  /** Applies the redo log unless it is torn, and deletes it. @param starts the segments' start positions, in order */
   async #redo(starts: readonly number[]): Promise<void> {
     const name = join(this.#dir, REDO_FILE);
     const records: Rewritten[] = [];
     readRecords(await readFile(name), this.#secret, (at) => ({
       operation: (one) => {
-        // Journal records are overwritten in place only after their replacements have been saved to a separate file,
-        // the redo log. That file is a single record, at offset 0, with the replacements nested in it as values. If a
-        // crash left it half written, `readRecords` scans ahead for an intact record, and finds the nested ones. So
-        // ignore any record at another offset.
+        // In a torn redo log, the scan would find the records nested in its values. Only the outer record is at 0.
         if (at === 0 && one.type === 'put') records.push({ position: journalPosition(one.key), record: one.value });
       },
       rumors: () => undefined,
@@ -272,10 +254,7 @@ export class JournalFile implements Journal {
   }
 }
 
-/**
- * Overwrites records in place in one segment file of the journal, and syncs that file to disk.
- * @param start the journal position at which the segment begins
- */
+/** Overwrites records in one segment, and syncs it. @param start the position of the segment's first record */
 async function overwrite(name: string, start: number, records: readonly Rewritten[]): Promise<void> {
   const file = await open(name, 'r+');
   try {
@@ -319,9 +298,8 @@ function shortfall(written: number, length: number): Error | null {
 }
 
 /**
- * Reads a segment's tail, from offset `first` to `size`, so that a start need not read the whole file of many MiB.
- * After a clean shutdown the database has applied nearly all records, so the tail is short.
- * @returns `undefined` if the tail is too long for a synchronous read, or the read fails
+ * Reads the bytes from `first` to `size`. After a clean shutdown the database has applied nearly all of a file of many
+ * MiB, so this tail is short. @returns `undefined` if it is too long for a synchronous read, or the read fails
  */
 function shortTail(fd: number, first: number, size: number): Uint8Array | undefined {
   if (size - first > SYNC_BYTES) return undefined;
@@ -337,10 +315,7 @@ function readNow(fd: number, into: Uint8Array, position: number): boolean {
   }
 }
 
-/**
- * Truncates a segment to remove a record whose write failed. A record whose sync failed may be complete, but must not
- * be replayed after a restart, since its changes were reported as lost.
- */
+/** Truncates a record whose write failed. It may be complete, but was reported as lost, and must not be replayed. */
 function cutOff(fd: number, length: number): void {
   try {
     ftruncateSync(fd, length);

@@ -43,11 +43,7 @@ export function mergeStates(a: number, b: number): number {
   return Math.max(a & HOPS, b & HOPS) | ((a | b) & FLAGS);
 }
 
-/**
- * Encodes one id record of the seen-set at offset `at`.
- * @param tag the 16-bit hash of the peer that sent the rumor, see sender-hash-tags.ts
- * @param agent the one-byte number that stands for the agent that saw the rumor, see agent-state-persistence.ts
- */
+/** Encodes one id record at offset `at`. `tag` is the sender's 16-bit hash, and `agent` the agent's one-byte number. */
 export function writeIdRecord(
   into: Uint8Array,
   at: number,

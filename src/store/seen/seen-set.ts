@@ -12,23 +12,16 @@ import { IdRing, type IdHashKey } from './id-ring.ts';
 import { mergeStates, packSeen, tagAt, unpackSeen } from './id-record.ts';
 
 /**
- * The number of the seen-set's time buckets (six-hour periods) in 24 hours (our choice). A full seen-set normally
- * evicts its oldest id. But if even that id is younger than this, the set evicts an id from the peer that sent the most
- * rumors instead, so that one flooding peer cannot push out the recent ids from other peers.
+ * Fair eviction applies while a full set has no id older than this: the peer that sent the most ids loses one first.
+ * Our choice: 24 hours.
  */
 const FAIR_BUCKETS: number = (24 * 60 * 60 * 1000) / BUCKET_MS;
-/**
- * A set that is full of recent ids evicts an id from the peer that sent the most, and scans at most this many slots for
- * one. If it finds none, the oldest id is evicted (our choice). A scan of this many slots takes about 10 microseconds.
- */
+/** The most slots scanned for an id of the top source, before the oldest goes (our choice: about 10 µs). */
 const MAX_SEARCHED = 1024;
 
 interface Bucket {
   readonly bucket: number;
-  /**
-   * The seen-set groups rumor ids by the six-hour period in which they arrived. This is the position of the period's
-   * first id, counted over all ids that were ever added to the set, including those that have since been removed.
-   */
+  /** The value of `added` just before the bucket's first id. */
   readonly from: number;
 }
 
@@ -38,32 +31,22 @@ interface SeenColumns extends Record<string, Uint8Array | Uint16Array> {
 }
 
 /**
- * The seen-set in RAM. An id expires with the six-hour bucket of its first arrival, and a duplicate does not refresh
- * it. If the set is full of ids from the last 24 hours, eviction is fair: a new id overwrites an id from the peer that
- * sent the most. The new id inherits the age of the overwritten one, and so expires up to 24 hours early.
+ * The seen-set in RAM. An id expires with the six-hour bucket of its first arrival, which no duplicate refreshes. An id
+ * that replaces a flooder's inherits its age, and so expires up to 24 hours early.
  */
 export class SeenSet {
   readonly #ring: IdRing<SeenColumns>;
   readonly #maxIds: number;
   /** The time buckets, oldest first. A bucket stays until it expires, even if its ids were evicted earlier. */
   readonly #buckets: Bucket[] = [];
-  /**
-   * How many rumor ids in the seen-set came from each peer, keyed by a 16-bit hash of the peer's id. When the set is
-   * full of recent ids, these counts identify the peer that sent the most, whose ids are evicted first.
-   */
+  /** How many ids in the set came from each peer, by the peer's 16-bit hash. */
   readonly #countBySource: Map<number, number> = new Map();
-  /**
-   * The 16-bit hash of the peer that sent the most ids in the set, whose ids are evicted first when the set is full and
-   * all its ids are less than a day old. The choice may be stale, since it is recomputed only when a quarter of that
-   * peer's ids are gone.
-   */
+  /** The tag of the source with the most ids, approximately. Recomputed when that source has lost a quarter of them. */
   #topSource = 0;
   #topSourceCount = 0;
   /**
-   * The position at which the next search for an id to evict starts, in slots after the oldest id in the ring buffer.
-   * When the set is full of recent ids, each new id overwrites one from the peer that has sent the most, which this
-   * search finds. The position is not reset when a different peer has sent the most: a search from the start would
-   * evict the new ids that have just been written to the slots before this position.
+   * The cursor of the scan for an id of the top source, counted from the oldest id. It is not reset when the top source
+   * changes, since the slots that it has passed were just given to new ids.
    */
   #searchFrom = 0;
   #added = 0;
@@ -87,58 +70,38 @@ export class SeenSet {
     return this.#ring.size;
   }
 
-  /**
-   * The number of ids ever appended to the ring buffer that holds the seen-set. Not every new id is appended: when the
-   * set is full and all its ids are less than about a day old, a new id normally overwrites, in place, an id received
-   * from the peer that sent the most. Such an overwrite is not counted.
-   */
+  /** The number of ids ever appended to the ring. Ids that replaced another do not count. */
   get added(): number {
     return this.#added;
   }
 
-  /**
-   * The number of rumor ids that have ever been removed from the oldest end of the seen-set's ring buffer, by expiry or
-   * FIFO eviction. It excludes ids that were overwritten in place: when the set is full and all its ids are less than a
-   * day old, a new id overwrites one from the peer that sent the most.
-   */
+  /** The number of appended slots that have been evicted. Slots are evicted in the order of their addition. */
   get dropped(): number {
     return this.#added - this.#ring.size;
   }
 
-  /**
-   * Returns a rumor's entry in the seen-set, or `undefined` if it has none. The result is frozen, and is shared by all
-   * rumors whose entries have equal fields, so that a lookup need not allocate an object.
-   */
+  /** Looks an id up without allocating: equal states are the same object. */
   get(id: RumorId): Seen | undefined {
     const slot = this.#ring.find(id);
     return slot < 0 ? undefined : unpackSeen(this.#ring.columns.state[slot]!);
   }
 
-  /**
-   * Whether the seen-set contains the rumor id of the id record (an encoded seen-set entry) that starts at offset `at`
-   * of `bytes`.
-   */
+  /** Whether the id of a packed record (id-record.ts) is in the set. */
   hasRecord(bytes: Uint8Array, at: number): boolean {
     return this.#ring.findBytes(bytes, at) >= 0;
   }
 
   /**
-   * Adds a rumor's id to the seen-set. If the id is already there, its entry keeps the higher of the two hop counts,
-   * and stays marked as delivered to the app (`delivered`) or sent to peers (`relayed`) if it was before.
-   * @param tag a 16-bit hash of the id of the peer that sent the rumor, so that a full set can evict the ids of the
-   *   peer that sent the most. See sender-hash-tags.ts
-   * @param bucket the number of the current six-hour period, whose ids expire together. It must not be lower than in
-   *   the previous call
+   * Adds an id. If it is known, the higher hop count wins, and flags stay set.
+   * @param tag the 16-bit hash of the peer that sent the rumor
+   * @param bucket the current time bucket, never below that of the previous call
    */
   merge(entry: Remembered, tag: number, bucket: number): void {
     const state = packSeen(entry);
     this.#merge(this.#ring.find(entry.id), state, tag, bucket);
   }
 
-  /**
-   * Adds the id of an encoded id record (id-record.ts) to the set. If the id is known, the higher hop count wins, and
-   * the flags `delivered` and `relayed` are never cleared.
-   */
+  /** Like {@link merge}, for a packed record (id-record.ts). */
   mergeRecord(bytes: Uint8Array, at: number, bucket: number): void {
     this.#merge(this.#ring.findBytes(bytes, at), bytes[at + ID_BYTES]!, tagAt(bytes, at), bucket);
   }
@@ -214,10 +177,7 @@ export class SeenSet {
     this.#topSource = tag;
   }
 
-  /**
-   * The six-hour time bucket in which the oldest id arrived. It need not be the first in the list of buckets, since a
-   * bucket stays listed after all its ids were evicted.
-   */
+  /** The bucket of the oldest id: the last one that begins at or before it, since empty buckets stay in the list. */
   #oldestBucket(): number {
     const { dropped } = this;
     let found = 0;
@@ -228,10 +188,7 @@ export class SeenSet {
     return found;
   }
 
-  /**
-   * Picks the id to evict from a full set: one from the peer that sent the most ids.
-   * @returns that id's distance from the oldest id; 0, the oldest id itself, if the bounded scan finds none
-   */
+  /** Finds an id of the top source. @returns its distance from the oldest id, or 0 if none is found */
   #oldestOfTopSource(): number {
     const { tag } = this.#ring.columns;
     for (let looked = 0; looked < MAX_SEARCHED; looked += 1) {

@@ -9,15 +9,9 @@ import { Utf8DecodeCache } from '../../../marks/utf8-decode-cache.ts';
 import { MAX_NAME_BYTES } from '../../../marks/name-validation.ts';
 import { MAX_PATH_BYTES } from '../../../marks/reserved-paths.ts';
 
-/**
- * A message between two nodes. The field `sub` identifies a subscription, and `number` a poke or a flush barrier. The
- * requester chooses both: from 0 to 2^32 - 1, and unique among its open requests.
- */
+/** `sub` identifies a subscription, and `number` a poke or a barrier: u32s, unique among the requester's open ones. */
 export type NodeMessage =
-  /**
-   * Subscribes to a path of the receiver's agent. `topic` is a keyed hash of the agent's name, which only nodes that
-   * know the name can recognise (topic-names.ts). Answered by WatchAck.
-   */
+  /** Subscribes to a path of the agent with the blinded name `topic`. Answered by WatchAck. */
   | { readonly type: 'Watch'; readonly sub: number; readonly topic: string; readonly path: string }
   /** The answer to a Watch. `refused` is "" when accepted. */
   | { readonly type: 'WatchAck'; readonly sub: number; readonly refused: string }
@@ -35,40 +29,25 @@ export type NodeMessage =
   | { readonly type: 'PokeAck'; readonly number: number; readonly refused: string }
   /** A signed address record: the sender's own, or that of a peer whose address the receiver asked for with a Find. */
   | { readonly type: 'Record'; readonly record: Uint8Array }
-  /**
-   * A flush barrier. The receiver answers with a BarrierAck once it has processed all earlier messages, and the sender
-   * has answered all of the receiver's subscription requests (Watch).
-   */
+  /** Requests a BarrierAck once the receiver has processed all earlier messages, and its watches are answered. */
   | { readonly type: 'Barrier'; readonly number: number }
   | { readonly type: 'BarrierAck'; readonly number: number }
   /** A HyParView message, such as a Join or a Shuffle, for the overlay of one topic. */
   | { readonly type: 'Overlay'; readonly topic: string; readonly payload: Uint8Array }
   /** Asks for a peer's address. The answer, if there is one, is that peer's Record. */
   | { readonly type: 'Find'; readonly peer: PeerId }
-  /**
-   * A frame of the exchange (src/runtime/exchange) for a subscription: rumors, announcements of large rumors, and
-   * notices of rumors that the sender has dropped.
-   */
+  /** A frame of the exchange (src/runtime/exchange) for a subscription: rumors, offers and losses. */
   | { readonly type: 'Rumors'; readonly sub: number; readonly records: Uint8Array }
-  /**
-   * A subscriber's answers to `Rumors` messages: requests for rumors that were only announced, and acknowledgements of
-   * those received.
-   */
+  /** The subscriber's answers to Rumors: requests and acknowledgements. */
   | { readonly type: 'Receipts'; readonly sub: number; readonly records: Uint8Array };
 
 export type Decoded =
   { readonly ok: true; readonly message: NodeMessage } | { readonly ok: false; readonly reason: string };
 
-/**
- * The reason that decoding gives when it fails because the message has an unknown type. Such a message is no protocol
- * violation: newer versions have more types.
- */
+/** The reason for a message of an unknown type. It is no protocol violation: newer versions have more types. */
 export const UNKNOWN_TYPE = 'unknown-type';
 
-/**
- * Length of a blinded topic name, which is an HMAC-SHA-256. Every poke has one, so the HMAC is truncated to half, which
- * is still too long to guess.
- */
+/** Length of a blinded topic name: half an HMAC-SHA-256, since every poke has one. That is still too long to guess. */
 export const TOPIC_NAME_BYTES = 16;
 
 const utf8 = /* @__PURE__ */ new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
@@ -78,10 +57,7 @@ const knownMarks = /* @__PURE__ */ new Utf8DecodeCache(decodeText);
 /** The longest reason in a refusal or a Kick, in bytes of UTF-8 (our choice). */
 const MAX_REASON_BYTES = 256;
 const MAX_RECORD_BYTES = 512;
-/**
- * The largest HyParView message, in bytes (our choice). A message lists up to eight address records, and the size of a
- * ninth is allowed for its other fields.
- */
+/** Largest overlay message: eight address records, and the size of a ninth for the other fields (our choice). */
 export const MAX_OVERLAY_BYTES: number = 9 * MAX_RECORD_BYTES;
 
 const TYPES = [
@@ -104,10 +80,7 @@ const TYPE_BYTE: Readonly<Record<NodeMessage['type'], number>> = Object.freeze(
   Object.fromEntries(TYPES.map((type, index) => [type, index + 1])) as Record<NodeMessage['type'], number>,
 );
 
-/**
- * Encodes a message. The text that explains a refusal or a Kick is truncated if it is too long; callers must check the
- * lengths of all other fields.
- */
+/** Encodes a message. Truncates reasons that are too long; callers check all other lengths. */
 export function encodeMessage(message: NodeMessage): Uint8Array {
   switch (message.type) {
     case 'Watch':
@@ -151,11 +124,7 @@ export function factHead(sub: number, mark: string): Uint8Array {
   return concat(head('Fact', sub), text(mark, 1));
 }
 
-/**
- * Encodes the header of a `Rumors` message, the wire message that carries a frame of the flooding protocol to a
- * subscriber. The header has only the message type and the subscription's number `sub`, so it is the same for every
- * frame of one subscription.
- */
+/** The encoded header of every `Rumors` message to one subscriber. */
 export function rumorsHead(sub: number): Uint8Array {
   return head('Rumors', sub);
 }
