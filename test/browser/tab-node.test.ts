@@ -24,6 +24,11 @@ interface Setup {
   readonly persists?: boolean;
 }
 
+interface PageGlobals {
+  readonly dispatchEvent: (event: Event) => void;
+  readonly IDBObjectStore: { readonly prototype: { put: unknown } };
+}
+
 /** A list and a counter, so that a lost change and a repeated one both show. */
 const PAGE = `
   import { createStore } from 'zustand/vanilla';
@@ -216,6 +221,23 @@ suite.each([
     await page.run((given) => (start(given), app.saved()), setup);
     expect((await itemsAt(page, 3)).toSorted()).toEqual(['first', 'second', 'stored']);
     expect(await itemsAt(await open(setup), 3)).toHaveLength(3);
+  });
+
+  test.each(['before', 'after'] as const)('a page that closes %s its write has the change once', async (moment) => {
+    const setup = fresh();
+    const page = await open(setup);
+    await page.run(async (when) => {
+      const { dispatchEvent, IDBObjectStore } = globalThis as unknown as PageGlobals;
+      if (when === 'before') IDBObjectStore.prototype.put = () => undefined;
+      add('in flight');
+      await new Promise<void>((next) => queueMicrotask(() => queueMicrotask(next)));
+      dispatchEvent(new Event('pagehide'));
+      // The node lives on here, and finishes the write.
+      if (when === 'after') await tab.use((node) => node.close());
+    }, moment);
+    await page.reload();
+    await page.run((given) => (start(given), app.saved()), setup);
+    expect(await itemsAt(page, 0)).toEqual(['in flight']);
   });
 
   test('a change that waits for the node survives its tab', async () => {

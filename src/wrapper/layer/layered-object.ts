@@ -103,6 +103,7 @@ export class LayeredObject {
 
   #append(mark: string, data: unknown, context: CallContext): void {
     this.onStep?.(['append', mark, data, context]);
+    this.#session.replayed(data);
     this.#session.replica.append(mark, data, context);
     this.#chainLength += 1;
     if (this.#chainLength === MAX_CHAIN && this.form.version !== undefined) this.#save();

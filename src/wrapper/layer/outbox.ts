@@ -18,17 +18,17 @@ export class Outbox {
   /** The calls added since `hold`. */
   #held: (readonly [LogCall, Batch])[] | undefined;
   #write: ((...call: LogCall) => Promise<unknown>) | undefined;
-  #inFlight = 0;
+  readonly #inFlight = new Set<LogCall>();
   /** Resolves when all changes so far are done, with the first error since the outbox was last empty. */
   #drained: Promise<Error | undefined> = Promise.resolve(undefined);
 
   get size(): number {
-    return this.#waiting.length + this.#inFlight + (this.#held?.length ?? 0);
+    return this.#waiting.length + this.#inFlight.size + (this.#held?.length ?? 0);
   }
 
-  /** The calls that have not been handed to the log. */
+  /** The calls that the log has not confirmed. The first ones may be on disk. */
   get unwritten(): readonly LogCall[] {
-    return [...this.#waiting, ...(this.#held ?? [])].map(([call]) => call);
+    return [...this.#inFlight, ...[...this.#waiting, ...(this.#held ?? [])].map(([call]) => call)];
   }
 
   get drained(): Promise<Error | undefined> {
@@ -71,16 +71,16 @@ export class Outbox {
   }
 
   #pump(): void {
-    if (this.#write === undefined || this.#inFlight > WINDOW / 2) return;
-    for (const [call, batch] of this.#waiting.splice(0, WINDOW - this.#inFlight)) {
-      this.#inFlight += 1;
+    if (this.#write === undefined || this.#inFlight.size > WINDOW / 2) return;
+    for (const [call, batch] of this.#waiting.splice(0, WINDOW - this.#inFlight.size)) {
+      this.#inFlight.add(call);
       const written = batch.error === undefined ? this.#write(...call) : Promise.resolve();
-      void written.catch((error: Error) => (batch.error ??= error)).then(() => this.#finish(batch));
+      void written.catch((error: Error) => (batch.error ??= error)).then(() => this.#finish(call, batch));
     }
   }
 
-  #finish(batch: Batch): void {
-    this.#inFlight -= 1;
+  #finish(call: LogCall, batch: Batch): void {
+    this.#inFlight.delete(call);
     this.progress += 1;
     batch.left -= 1;
     if (batch.left === 0) batch.done(batch.error);

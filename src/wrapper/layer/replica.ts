@@ -13,7 +13,7 @@ export type LogCall = readonly [mark: string, data: unknown];
 /** A store's value before and after edits, as text. */
 export type Edit = readonly [before: string, after: string];
 
-/** Own changes that no log has, as JSON. They take the form of calls only once the app has started. */
+/** Own changes that the log has not confirmed, as JSON. They take the form of calls only once the app has started. */
 export interface Unsaved {
   readonly edits: readonly Edit[];
   readonly calls: readonly LogCall[];

@@ -40,6 +40,12 @@ export function appClosed(): HearsayError {
   return new HearsayError('HEARSAY_CLOSED', { field: 'app', message: 'The app is closed, and saves no more changes.' });
 }
 
+/** The id of a change, and the number of its part. */
+function keyOf(data: unknown): string {
+  const { id, at } = Object(data) as { readonly id?: unknown; readonly at?: unknown };
+  return JSON.stringify([id, at]);
+}
+
 export class Session implements ReplicaPort {
   readonly replica: Replica;
   /** The gossip config, as text. */
@@ -55,7 +61,7 @@ export class Session implements ReplicaPort {
   readonly #ownIds = new Set<string>();
   readonly #unwritten = new Map<string, unknown>();
   #reported = new Set<string>();
-  #inherited: Inherited | undefined;
+  #inherited: (Omit<Inherited, 'calls'> & { readonly calls: Map<string, LogCall> }) | undefined;
   #bowl: Pick<Bowl, 'saved' | 'group'> | undefined;
   #phase: 'starting' | 'checked' | 'attached' | 'closed' = 'starting';
   #isDue = false;
@@ -84,7 +90,12 @@ export class Session implements ReplicaPort {
   /** Makes these changes own ones at the next `attach`. */
   inherit(changes: Inherited): void {
     const edits = this.isAttached ? changes.edits : (this.replica.missing?.(changes.edits) ?? []);
-    this.#inherited = { ...changes, edits };
+    this.#inherited = { ...changes, edits, calls: new Map(changes.calls.map((call) => [keyOf(call[1]), call])) };
+  }
+
+  /** An inherited call that the replay shows has reached the disk after all. */
+  replayed(data: unknown): void {
+    this.#inherited?.calls.delete(keyOf(data));
   }
 
   /** Continues with another agent, whose start replays the log. */
@@ -113,7 +124,7 @@ export class Session implements ReplicaPort {
     this.#outbox.open(poke);
     const inherited = this.#inherited;
     this.#inherited = undefined;
-    for (const call of inherited?.calls ?? [])
+    for (const call of inherited?.calls.values() ?? [])
       this.send([call], (error) => error && this.refuse({ reason: 'not-saved', error }));
     if (!this.isAttached) this.replica.attach();
     if (inherited?.edits.length) this.replica.redo?.(inherited.edits);
