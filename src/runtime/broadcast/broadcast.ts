@@ -40,10 +40,7 @@ export interface BroadcastPort {
   seek(peer: PeerId): void;
   /** Schedules a call of {@link Broadcast.serve}, which sends the frames that are due, for the end of the next turn. */
   scheduleTurn(): void;
-  /**
-   * The app's handle on this broadcast. `isFollowed` says whether the app listens for the reports about each published,
-   * received or relayed message. While it is false, those reports are skipped. Without a handle, they are always made.
-   */
+  /** `isFollowed` says whether the app listens for per-message reports. Without an app handle, they are always made. */
   readonly app: { readonly isFollowed: boolean } | undefined;
   report(report: Report): void;
 }
@@ -65,20 +62,13 @@ export interface BroadcastEvents {
    */
   received(mark: string, payload: Uint8Array, from: PeerId): boolean;
   /**
-   * Receives all new messages of one frame at once. If this callback is present, it is called in place of
-   * {@link received}, which takes one message.
+   * Batch form of {@link received} for the new messages of one frame, and preferred if present.
    * @returns for each message, whether it may be forwarded
    */
   receivedAll?(all: readonly BroadcastMessage[], from: PeerId): readonly boolean[];
-  /**
-   * Pre-verifies the signatures of a frame's messages, on platforms where asynchronous WebCrypto is faster than
-   * synchronous verification. Must change no state.
-   */
+  /** Pre-verifies the signatures of a frame's messages, where WebCrypto is faster. Must change no state. */
   preverify?(all: readonly BroadcastMessage[], from: PeerId): Promise<unknown>;
-  /**
-   * Called when a neighbour's delivery receipt arrives. `content` is the bytes that the neighbour passed to
-   * {@link Broadcast.sendReceipt}. They are valid only until this callback returns, so copy them to use them later.
-   */
+  /** Receives the content of a neighbour's {@link Broadcast.sendReceipt}, valid only until the call returns. */
   receivedReceipt?(from: PeerId, content: Uint8Array): void;
   /** Receives a unicast message. Call `answer` once its effects are on disk, or with a reason to refuse it. */
   receivedUnicast(from: PeerId, mark: string, payload: Uint8Array, answer: (refused?: string) => void): void;
@@ -99,10 +89,7 @@ export class Broadcast {
   readonly #overlay = new Set<PeerId>();
   /** This node's subscriptions, by peer. */
   readonly #subscriptions = new Map<PeerId, RemoteWatch>();
-  /**
-   * The peers that have kicked this node, that is, ended its subscription to this topic. For each of them, the map
-   * `#subscriptions` holds, in place of the subscription, a timer that will subscribe again.
-   */
+  /** Peers that ended this node's subscription. Each has a timer in `#subscriptions` that resubscribes. */
   readonly #kicked = new Set<PeerId>();
   readonly #subscribers = new Map<PeerId, RemoteSubscriber>();
   readonly #verifying = new SignaturePreverifyQueue();
@@ -124,11 +111,7 @@ export class Broadcast {
     });
   }
 
-  /**
-   * Joins the topic's overlay, subscribes to the topic at this node's pals, and re-evaluates the subscription requests
-   * that this node refused earlier. Call it only after registering this object as the handler of peers' subscription
-   * requests for the topic.
-   */
+  /** Joins the overlay, subscribes to pals and retries refused watches. Call it once watches are routed here. */
   start(): void {
     const { peers, wireName, join, pals } = this.#port;
     this.#leave = join((type, peer) => {
@@ -189,11 +172,7 @@ export class Broadcast {
     return this.#flooder.sendReceipt(to, content, this.#port.clock.now());
   }
 
-  /**
-   * A delivery receipt for a neighbour normally waits briefly, so that it can share a frame with other data for that
-   * neighbour. This ends the wait: the queued receipts are sent at the end of the current turn of the event loop, or of
-   * the next.
-   */
+  /** Makes pending receipts leave at the end of this turn or the next. */
   hurryReceipts(): void {
     this.#flooder.hurryReceipts();
     this.#port.scheduleTurn();
@@ -234,16 +213,13 @@ export class Broadcast {
       if (!this.#isClosed) this.#events.neighbourDown(peer);
     });
     this.#events.neighbourUp(peer);
-    // This peer has just subscribed to the topic at this node. If it had earlier ended this node's subscription, as a
-    // peer does when it closes the topic, then it has opened the topic again. So resubscribe to it now, without waiting
-    // for the retry timer.
+    // If the peer kicked this node because it stopped, its watch shows that it runs the topic again.
     if (this.#kicked.has(peer)) this.#subscribeTo(peer);
   }
 
   /** Handles a peer's unicast message. */
   poked(from: PeerId, mark: string, payload: Uint8Array, answer: (refused?: string) => void): void {
-    // Preserve the link's order: first deliver the earlier broadcast messages, which may still be queued while their
-    // signatures are verified asynchronously.
+    // A link delivers in order: a poke must not overtake rumors that wait for pre-verification.
     this.#verifying.flush();
     this.#events.receivedUnicast(from, mark, payload, answer);
   }
@@ -271,8 +247,7 @@ export class Broadcast {
 
   #subscribeTo(peer: PeerId): void {
     const { peers, wireName, clock } = this.#port;
-    // If the peer has kicked this node's previous subscription, a timer to resubscribe is stored in that subscription's
-    // place. Cancel the timer, since this call subscribes now.
+    // After a kick, `end` cancels the retry timer.
     if (this.#kicked.delete(peer)) this.#subscriptions.get(peer)?.end();
     const watch = peers.watch(peer, wireName, RUMORS_PATH, {
       acked: (refused) => {
@@ -303,8 +278,7 @@ export class Broadcast {
   }
 
   /**
-   * Delivers the messages of a peer's frame, at once or, on platforms that verify signatures faster asynchronously,
-   * once that verification has finished.
+   * Delivers a frame's messages, at once or after pre-verification.
    * @throws RangeError for a frame that violates the wire protocol
    */
   #receiveFrame(peer: PeerId, frame: Uint8Array): void {
@@ -318,11 +292,7 @@ export class Broadcast {
     this.#verifying.add(copy.length, preverify, () => this.#deliver(peer, copy));
   }
 
-  /**
-   * Parses the messages in a frame, so that their signatures can be verified asynchronously before the frame is
-   * delivered.
-   * @throws RangeError for a malformed frame, so that the link is closed before the frame is queued
-   */
+  /** @throws RangeError for a malformed frame, so that it ends the link before the frame is queued */
   #rumorsIn(frame: Uint8Array): readonly BroadcastMessage[] {
     const rumors: BroadcastMessage[] = [];
     const reader = new RumorFrameReader();
@@ -341,11 +311,7 @@ export class Broadcast {
     this.#flooder.receive(peer, frame, this.#port.clock.now());
   }
 
-  /**
-   * Validates and delivers a new message, for the flooder.
-   * @param half the first half of the message's id, in hex
-   * @returns whether to forward the message; `undefined` if it is malformed or does not match its id
-   */
+  /** See `FlooderPort.read`. */
   #read(half: string, body: Uint8Array, from: PeerId, hops: number): boolean | undefined {
     const read = this.#parse(half, body, from);
     return read && this.#events.received(read.mark, read.payload, from) && this.#count(read, from, hops);
@@ -359,10 +325,7 @@ export class Broadcast {
     return all.map((read, i) => read && verdicts[next++] === true && this.#count(read, from, arrivals[i]!.hops));
   }
 
-  /**
-   * Decodes a received message, and verifies it against `half`, the first half of its id in hex.
-   * @returns `undefined` if the message is malformed or does not match its id, `false` if its format version is unknown
-   */
+  /** @returns `undefined` if the rumor is malformed or does not match its id, `false` if its kind is unknown */
   #parse(
     half: string,
     body: Uint8Array,

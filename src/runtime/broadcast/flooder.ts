@@ -48,16 +48,9 @@ export interface FlooderPort {
    * @returns whether the message may be forwarded; `undefined` if the body does not match the id
    */
   read(id: string, body: Uint8Array, from: PeerId, hops: number): boolean | undefined;
-  /**
-   * Validates and delivers all new messages of a frame at once. If this callback is present, it is called in place of
-   * {@link read}.
-   * @returns for each message, whether it may be forwarded; `undefined` if its body does not match its id
-   */
+  /** Batch form of {@link read} for all new messages of a frame, and preferred if present. Returns one result each. */
   readAll?(arrivals: readonly ReceivedRecord[], from: PeerId): readonly (boolean | undefined)[];
-  /**
-   * Receives the content of a neighbour's Receipt. If this callback is absent, this node does not tell its neighbours
-   * that it reads Receipts, so they send none.
-   */
+  /** Receives the content of a neighbour's Receipt. Without this callback, neighbours send no Receipts. */
   readReceipt?(from: PeerId, content: Uint8Array): void;
   /**
    * Sends a frame to a subscriber.
@@ -81,27 +74,15 @@ interface Message {
   /** The hops left at the peers that receive the message from this node; -1 if it is not forwarded. */
   readonly hops: number;
   readonly isOurs: boolean;
-  /**
-   * The message's author, if it is a neighbour. A neighbour that sends a message without offering it first is taken to
-   * be its author, since all other nodes begin with an Offer.
-   */
+  /** The neighbour that pushed the message without an offer, which only its author does. */
   readonly author: PeerId | undefined;
-  /**
-   * The peers that are known to have this message, or to which this node has already announced its id. This node need
-   * not announce the message to them.
-   */
+  /** The peers that have the message, or were offered it. */
   readonly at: Set<PeerId>;
-  /**
-   * For a message that this node published: the neighbours that confirmed it with an immediate Receipt, as they do when
-   * the topic has little traffic. Once all have confirmed it, this node lists them in a Delivered record to each, so
-   * that they need not offer the message to each other.
-   */
+  /** For this node's own messages: the neighbours that sent a prompt Receipt. Once all have, each gets a Delivered. */
   confirmed?: Set<PeerId>;
 }
 
-/**
- * A message that this node has not received yet, although at least one neighbour has announced its id with an Offer.
- */
+/** A message that was offered and is still missing. */
 interface Wanted {
   readonly id: Uint8Array;
   /** The peers that offered the message. The first `asked` of them were sent a Want. */
@@ -120,51 +101,24 @@ class Neighbour {
   isStalled = false;
   /** Messages waiting to be sent or offered to the peer, in order. */
   queue: Message[] = [];
-  /**
-   * The authors among this node's neighbours to which this peer has its own link, judging by the hop counts of its
-   * Offers. The peer probably gets their messages directly, so Offers of those messages to it are delayed.
-   */
+  /** Authors to which this peer has its own link, judging by its Offers' hops. Offers of their messages are delayed. */
   readonly linkedAuthors = new Set<PeerId>();
-  /**
-   * The deadline for sending the peer the messages in {@link queue}, or Offers of their ids, in ms. Until then, this
-   * node may hold back the Offers of messages that the peer probably gets straight from their authors. `Infinity` if
-   * the queue is empty.
-   */
+  /** The deadline for sending or offering the messages in {@link queue}; `Infinity` if it is empty. */
   queueDueMs: number = Infinity;
-  /**
-   * The peer knows that this node does not need its messages acknowledged: during the current subscription, this node
-   * has sent the peer an Ack with the flag {@link NO_ACKS}, which says so.
-   */
+  /** This node sent the peer an Ack with {@link NO_ACKS} on its current subscription. */
   knowsNoAcks = false;
-  /**
-   * True if the peer's last Ack had the flag {@link NO_ACKS}, which says that the peer does not need its messages
-   * acknowledged. This node stops sending Acks to such a peer, but only after it has sent one with the same flag, so
-   * that the peer can stop, too.
-   */
+  /** The peer's last Ack had {@link NO_ACKS}. Once `knowsNoAcks` is also set, this node stops acknowledging. */
   needsNoAcks = false;
-  /**
-   * The peer understands the two record kinds of delivery receipts, Receipt and Delivered. Its last Ack said so with
-   * the flag {@link READS_RECEIPTS}.
-   */
+  /** The peer's last Ack had {@link READS_RECEIPTS}. */
   readsReceipts = false;
-  /**
-   * The id of the latest message from the peer that was not a duplicate. This node puts the id into the next delivery
-   * receipt (a Receipt record) that it sends to the peer.
-   */
+  /** The id of the last new message from the peer, for the next Receipt to it. */
   lastId: string = NO_ID;
-  /**
-   * The delivery receipts that wait to be sent to the peer, by record kind: at most one Receipt and one Delivered. They
-   * must leave by `recordsDueMs`.
-   */
+  /** The pending Receipt and Delivered records for the peer, by kind. `recordsDueMs` is their deadline. */
   readonly records = new Map<number, { readonly flags: number; readonly body: Uint8Array }>();
   recordsDueMs: number = Infinity;
   /** Ids of the messages for which the peer has sent a Want. */
   asked: Uint8Array[] = [];
-  /**
-   * The number of Rumor and Offer records that this node has received from the peer since it last subscribed to that
-   * peer. The next field, `acked`, counts those of them that this node has acknowledged, or that need no
-   * acknowledgement.
-   */
+  /** The Rumors and Offers received on the current subscription. `acked` counts those that need no further Ack. */
   received = 0;
   acked = 0;
   ackDueMs: number = Infinity;
@@ -176,32 +130,22 @@ class Neighbour {
 /** Message ids retained for deduplication (our choice). */
 const MAX_MESSAGES = 8_192;
 /**
- * The number of newest encoded messages that always stay in memory, to be sent when a peer requests them or when a
- * congested link drains. Older ones stay too, as long as the total is at most {@link MAX_QUEUED} messages and 1 MiB, so
- * that a burst of small messages is not evicted before it is forwarded (our choice).
+ * The newest records retained for Wants and congested links. Up to {@link MAX_QUEUED} stay while they fit into 1 MiB,
+ * so that a burst of small messages is not evicted before it is forwarded (our choice).
  */
 const MAX_RECORDS = 256;
 const MAX_RECORD_BYTES: number = 1_024 * 1_024;
 /** The most messages queued for one peer. A slower peer misses the oldest (our choice). */
 const MAX_QUEUED = 2_048;
 /**
- * `LAZY_MS` is how long this node delays the Offer of a message to a peer that has its own link to the message's
- * author, and so probably gets the message directly. The delay ends early once `MAX_LAZY` Offers are waiting for that
- * peer. That is fewer than the number of recent messages that this node keeps in memory, so it still has an offered
- * message when the peer requests it (our choice).
+ * The delay of Offers to a peer that has its own link to the author. It ends early once `MAX_LAZY` wait: fewer than
+ * `MAX_RECORDS`, so that an offered message is still there when requested (our choice).
  */
 const LAZY_MS = 1_000;
 const MAX_LAZY: number = MAX_RECORDS / 4;
-/**
- * The longest that a Receipt waits for another frame to piggyback on, in ms (our choice). The other members wait 1 s
- * before they send an Offer of the same message to this node. They cancel that Offer if the message's author tells
- * them, in a Delivered record, that it has this node's Receipt. Waiting only half a second leaves time for that.
- */
+/** How long a Receipt waits to piggyback on a frame (our choice: half the delay of the Offers that it can cancel). */
 export const RECEIPT_MS = 500;
-/**
- * A flag of an Ack, in the header byte that other records use for hops: the Ack's sender does not need its own messages
- * to be acknowledged. Only the in-memory flooder uses this flag. The durable exchange always needs Acks.
- */
+/** Flag in the hops byte of an Ack: its sender needs no Acks. The durable exchange needs them, and ignores the byte. */
 const NO_ACKS = 1;
 /** How long a Want may go unanswered before the next offering peer is asked (our choice). */
 const WANT_TIMEOUT_MS = 2_000;
@@ -212,19 +156,14 @@ const writer = new RumorFrameWriter();
 
 export class Flooder {
   readonly #port: FlooderPort;
-  /**
-   * The messages that this node has recently published or received on this topic, used to drop duplicates and to answer
-   * peers' requests. The key is the first half of the message's id, in hex.
-   */
+  /** Known messages, by the first half of their id in hex. */
   readonly #messages = new Map<string, Message>();
   readonly #wanted = new Map<string, Wanted>();
   readonly #neighbours = new Map<PeerId, Neighbour>();
   /** The messages whose encoded bytes (`Message.record`) are still in memory, oldest first. */
   readonly #recent: Message[] = [];
   #recentBytes = 0;
-  /**
-   * Memory for the bytes of received messages. A slab allocator suits them, since they are evicted in arrival order.
-   */
+  /** Memory for received records. A slab suits them, because they are evicted in arrival order. */
   readonly #slab = new Slab();
   #lastReceiptMs = -Infinity;
 
@@ -236,11 +175,7 @@ export class Flooder {
     return [...this.#neighbours].map(([peer, { counts, queue }]) => ({ peer, ...counts, waiting: queue.length }));
   }
 
-  /**
-   * Records that the peer's subscription to this node began or ended. In both cases, it discards the messages and
-   * delivery receipts that wait to be sent to the peer, and resets the flags that control sending to it, such as
-   * whether its link is full.
-   */
+  /** Notes that the peer's subscription to this node began or ended, and resets the sending state. */
   setSubscriber(peer: PeerId, isSubscriber: boolean): void {
     const neighbour = this.#neighbourOf(peer);
     Object.assign(neighbour, {
@@ -255,11 +190,7 @@ export class Flooder {
     this.#forgetIfUnused(peer);
   }
 
-  /**
-   * Records that this node has subscribed to the peer's messages, or is no longer subscribed. Either way, it resets the
-   * count of messages received from that peer, and drops the acknowledgements and requests that were waiting to be sent
-   * to it.
-   */
+  /** Notes that this node's subscription to the peer began or ended, and resets the receiving state. */
   setSubscribedTo(peer: PeerId, isSubscribedTo: boolean): void {
     Object.assign(this.#neighbourOf(peer), {
       isSubscribedTo,
@@ -270,9 +201,7 @@ export class Flooder {
       knowsNoAcks: false,
     });
     if (!isSubscribedTo) for (const { linkedAuthors } of this.#neighbours.values()) linkedAuthors.delete(peer);
-    // This node may have requested a message from this peer with a Want, and the reply may never come now that the
-    // subscription to the peer has begun anew or ended. So make all unanswered Wants time out at once. Each missing
-    // message is then requested from the next peer that offered it.
+    // An outstanding Want may have gone to this peer, so all of them time out now.
     for (const wanted of this.#wanted.values()) wanted.untilMs = 0;
     this.#forgetIfUnused(peer);
   }
@@ -283,10 +212,7 @@ export class Flooder {
     if (neighbour !== undefined) neighbour.isStalled = false;
   }
 
-  /**
-   * Queues a message of this node for flooding to all subscribers.
-   * @param hops how many times in a row the message may be forwarded
-   */
+  /** @param hops how many times in a row the message may be forwarded */
   publish(id: Uint8Array, body: Uint8Array, hops: number): void {
     this.#add(readHex(id, 0, HALF_ID_BYTES), recordOf(id, body), hops, true);
   }
@@ -306,10 +232,7 @@ export class Flooder {
     return true;
   }
 
-  /**
-   * Makes the queued Receipts due at once, so that the next call of {@link serve}, which sends all due frames, includes
-   * them. Normally a Receipt waits a while, in case it can share a frame with other data.
-   */
+  /** Makes pending Receipts leave with the next {@link serve}. */
   hurryReceipts(): void {
     for (const neighbour of this.#neighbours.values()) neighbour.recordsDueMs = 0;
   }
@@ -361,9 +284,7 @@ export class Flooder {
       if (neighbour === undefined || neighbour.asked.length >= MAX_QUEUED)
         throw new RangeError('wants more than it was offered');
       neighbour.asked.push(reader.id);
-      // This node delays its Offers to a peer that probably gets the message directly from the author. But this peer
-      // had to request the message here, so its link to the author may be down. From now on, offer it that author's
-      // messages without that delay.
+      // The peer missed this author's message, so their link may be down. Stop delaying such Offers.
       const { author } = this.#messages.get(readHex(reader.bytes, reader.idAt, HALF_ID_BYTES)) ?? {};
       if (author !== undefined) neighbour.linkedAuthors.delete(author);
     }
@@ -399,18 +320,14 @@ export class Flooder {
     return queue.some(({ author }) => author === undefined || !linkedAuthors.has(author));
   }
 
-  /**
-   * Learns that a neighbour has its own link to a message's author. If the neighbour offers the message with the hop
-   * count that this node would offer, it also got the message straight from the author.
-   */
+  /** An offer with the same hops as this node's shows that the peer also got the message straight from its author. */
   #learnRoute(neighbour: Neighbour, { author, hops }: Message, offeredHops: number): void {
     if (author !== undefined && offeredHops === hops && this.#neighbours.get(author)?.isSubscribedTo === true)
       neighbour.linkedAuthors.add(author);
   }
 
   /**
-   * Processes the record at the reader's position: a Receipt, by which a neighbour confirms messages of this node, or a
-   * Delivered, by which an author lists the peers that have its message.
+   * Processes the Receipt or Delivered record at the reader's position.
    * @returns the body if the record is a Receipt
    */
   #readRecord(from: PeerId): RecordBody | undefined {
@@ -459,10 +376,7 @@ export class Flooder {
     if (!isSubscriber && !isSubscribedTo) this.#neighbours.delete(peer);
   }
 
-  /**
-   * Handles a peer's reply that it no longer has a message which this node requested. The next peer that offered the
-   * message is asked at once.
-   */
+  /** The peer that was asked no longer has the message, so the next peer is asked at once. */
   #gone(id: string): void {
     const wanted = this.#wanted.get(id);
     if (wanted !== undefined) wanted.untilMs = 0;
@@ -487,8 +401,7 @@ export class Flooder {
     const kept = hops < 0 ? undefined : isOurs ? record : this.#slab.copy(record);
     const message: Message = { record: kept, hops, isOurs, author, at: new Set(at) };
     this.#messages.set(id, message);
-    // Evict the oldest messages in batches, not one at a time. Finding the first key of a JavaScript `Map` is slow
-    // after many deletions, because the iterator has to skip the deleted entries.
+    // Evict in batches, because finding the oldest key of a Map skips over all deleted entries.
     if (this.#messages.size > MAX_MESSAGES + MAX_RECORDS) keepNewest(this.#messages, MAX_MESSAGES);
     if (hops < 0) return;
     this.#recentBytes += record.length;

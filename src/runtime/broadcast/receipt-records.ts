@@ -15,11 +15,7 @@ export const RECEIPT = 6;
 export const DELIVERED = 7;
 /** Flag of an Ack: its sender understands the two record kinds of delivery receipts, Receipt and Delivered. */
 export const READS_RECEIPTS = 2;
-/**
- * Flag of a Receipt: it was sent at once, and not held back to share a frame with other records. A node sets the flag
- * if it has sent no other Receipt for a second. Only Receipts with this flag make the author of a message send a
- * Delivered record, which tells the author's neighbours who has that message.
- */
+/** Flag of a Receipt: sent at once, after a second without Receipts. Only such Receipts trigger a Delivered. */
 export const PROMPT = 1;
 /**
  * The most peers that an author can list in one Delivered record as having its message. Only groups of up to this many
@@ -28,10 +24,7 @@ export const PROMPT = 1;
 export const MAX_DELIVERED = 16;
 const PEER_BYTES = 32;
 
-/**
- * The body of a received Receipt or Delivered record. `rest` holds the bytes after the rumor id, and shares its memory
- * with the frame.
- */
+/** The body of a received Receipt or Delivered. `rest` is a view of the frame. */
 export interface RecordBody {
   /** The first 16 bytes of the 32-byte id of the rumor that this Receipt or Delivered record is about, in hex. */
   readonly id: string;
@@ -51,10 +44,7 @@ export function deliveredBody(id: string, peers: readonly PeerId[]): Uint8Array 
   return receiptBody(id, rest);
 }
 
-/**
- * Splits the body of a Receipt or Delivered record into the rumor id and the remaining bytes.
- * @throws RangeError if the body is too short for an id
- */
+/** @throws RangeError if the body is too short for an id */
 export function readBody(body: Uint8Array): RecordBody {
   if (body.length < HALF_ID_BYTES) throw new RangeError('malformed receipt');
   return { id: readHex(body, 0, HALF_ID_BYTES), rest: body.subarray(HALF_ID_BYTES) };

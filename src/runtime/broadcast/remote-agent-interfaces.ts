@@ -5,17 +5,11 @@ import type { PeerId } from '../../base/ids.ts';
 export interface RemoteAgents {
   /** Subscribes to a path at a peer. */
   watch(peer: PeerId, topic: string, path: string, watcher: Watcher): RemoteWatch;
-  /**
-   * Closes the link to a peer that uses too much of a resource that all peers share, such as the table of offered
-   * rumors that have not arrived yet.
-   */
+  /** Closes the link to a peer that exhausts a shared resource. */
   disconnect(peer: PeerId, reason: string): void;
   /** Asks a peer to confirm all earlier messages, which also makes it send its Acks at once. */
   barrier?(peer: PeerId, done: () => void): void;
-  /**
-   * Retries the watches from peers that this node's agent or broadcast refused earlier, since it may accept them now.
-   * By default all are retried; `paths` and `peer` narrow the selection.
-   */
+  /** Calls `Host.watched` again for refused watches. `paths` and `peer` narrow the selection; the default is all. */
   reconsider(topic: string, paths?: readonly string[], peer?: PeerId): void;
   /** Sends a poke to a peer, and calls `answer` exactly once. */
   poke(
@@ -39,11 +33,7 @@ export interface Watcher {
    * @throws RangeError for a frame that violates the wire protocol
    */
   rumors(frame: Uint8Array): void;
-  /**
-   * Called when the link to the peer at which this node subscribes goes down. The subscription does not end: it is
-   * requested again on the next link to that peer, and the callback `acked` then receives the peer's acceptance or
-   * refusal again.
-   */
+  /** The link went down. The subscription survives: it is requested again on the next link, and `acked` runs again. */
   lost(): void;
   kicked(reason: string): void;
 }

@@ -39,9 +39,7 @@ export class SignaturePreverifyQueue {
     else verified.then(ready, ready);
   }
 
-  /**
-   * Delivers all queued frames now, in order, without waiting for the asynchronous verification of their signatures.
-   */
+  /** Delivers all frames now. */
   flush(): void {
     while (this.#waiting.length > 0) this.#deliverNext();
   }

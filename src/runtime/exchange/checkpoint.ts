@@ -16,22 +16,13 @@ import type { TableImage } from './rumor-table.ts';
 
 export interface Checkpoint {
   readonly table: TableImage;
-  /**
-   * The number of the newest rumor that arrived while the topic was restricted to some peers, by a `tell` other than
-   * `anybody`. A new subscriber is sent recent rumors only from after this number.
-   */
+  /** The newest rumor that arrived while `tell` was not `anybody`. See `RumorLog.privateTo`. */
   readonly privateTo: number;
   /**
-   * An upper bound on the peer indexes (columns of the rumor table) in use when the checkpoint was taken. The table
-   * stores each rumor's sender as such an index. After a restart, an index may no longer belong to any known peer, and
-   * recovery then replaces it in the rumors with a placeholder for an unidentified sender. It has to check only the
-   * indexes below this number.
+   * An upper bound on the peer columns in use, so that recovery checks only these for senders that it no longer knows.
    */
   readonly columns: number;
-  /**
-   * The bytes that this topic had written to the journal before the checkpoint. If recovery finds fewer, the journal
-   * was truncated or damaged, and the checkpoint lists rumors that are gone.
-   */
+  /** The total size of all parts before the checkpoint. If the journal has less, it has dropped or lost some. */
   readonly offset: number;
 }
 
@@ -43,10 +34,7 @@ export interface Span {
 
 const FIELDS = 9;
 const FIELDS_BYTES = 8 * FIELDS;
-/**
- * The typed arrays of the rumor table that a checkpoint stores: field name, array type, and elements for each slot of
- * the table. The widest types come first, so that all arrays are aligned.
- */
+/** Name, type and elements per slot of each array. The widest types come first, so that all arrays are aligned. */
 const ARRAYS = [
   ['numbers', Float64Array, 1],
   ['positions', Float64Array, 1],

@@ -21,10 +21,7 @@ export interface RumorRoute {
   readonly peers: readonly PeerExplanation[];
 }
 
-/**
- * Reports where the rumor in a slot of the rumor table came from, which peers have it, and why others do not.
- * @param isSilent whether this node is configured to send no rumors (`hops: 0`)
- */
+/** @param isSilent this node sends no rumors (`hops: 0`) */
 export function routeOf(slot: number, rumors: RumorTable<unknown>, peers: TopicPeers, isSilent: boolean): RumorRoute {
   const [reach, source] = [rumors.reach[slot]!, rumors.source[slot]!];
   const stops =
@@ -67,10 +64,7 @@ export function metricsOf(peers: TopicPeers): readonly PeerMetrics[] {
 
 type PeerState = Omit<PeerExplanation, 'peer'>;
 
-/**
- * Reports how far a rumor's delivery to one peer has got. `had`: the peer sent or offered the rumor to this node.
- * `has`: the rumor is on the peer's disk. `sent`: it is in flight. `undefined` if none of these applies.
- */
+/** The state of a peer that has the rumor, or was sent it; `undefined` for any other peer. */
 function stateAt(
   { column, restoredTo, since }: Peer,
   slot: number,
@@ -80,10 +74,8 @@ function stateAt(
   const hops = told === 0 ? {} : { hops: told - 1 };
   if (rumors.isReceivedFrom(slot, column) || rumors.source[slot] === column + 1) return { state: 'had', ...hops };
   if (told > 0) return { state: rumors.isSettled(slot, column) ? 'has' : 'sent', ...hops };
-  // The journal does not record which peer had which rumor before this node restarted, so infer it. Assume that the
-  // peer has the rumor if three things hold: the rumor was logged after the peer subscribed, the peer's cursor as
-  // restored from disk has reached it, and this node was free to forward it (it has hops left, passed validation, and
-  // is not being delayed by proxy passing).
+  // The journal has only the peer's cursor, so infer that it has each forwardable rumor from its subscription's start
+  // up to that cursor.
   const number = rumors.numbers[slot]!;
   return number > since && number <= restoredTo && rumors.reach[slot]! > 0 && rumors.hold[slot] === Hold.none
     ? { state: 'has' }

@@ -45,10 +45,7 @@ import {
  * least how many hops left.
  */
 export interface RelayTerms {
-  /**
-   * How long this node waits before it forwards the rumor to other peers, in ms. 0 forwards it at once, and `Infinity`
-   * never does.
-   */
+  /** The delay before the rumor may leave this node: 0 for none, `Infinity` for never. */
   readonly delayMs: number;
   /**
    * The minimum number of hops that the rumor has left at this node, however few it arrived with. Usually 0. It is 1
@@ -103,23 +100,20 @@ export interface ExchangeIo<Rumor extends RelayTerms> extends SenderPort {
 export interface ExchangeConfig extends LogConfig, SenderConfig {
   /**
    * Backpressure: while more rumors than this wait for the app, none is acknowledged, so each peer stops when its
-   * window is full. Without this option, forwarding never waits, and an app that falls behind by `maxRumors` loses the
-   * oldest.
+   * window is full. Without it forwarding never waits, and an app that falls behind by `maxRumors` loses the oldest.
    */
   readonly maxUnhanded?: number;
 }
 
 /**
- * When a duplicate of a rumor arrives with more hops left than the earlier copies, the rumor can travel further, so it
- * is offered to peers again after this delay. The delay batches such Offers, because each batch rescans the topic's log
- * for every peer. Only the newest `MAX_EXTENDED` rumors of that log are offered again.
+ * Batches the Offers of rumors whose reach a duplicate raised, because each batch rescans the log for every peer. Only
+ * the newest `MAX_EXTENDED` rumors are offered again.
  */
 const EXTENDED_DELAY_MS = 100;
 const MAX_EXTENDED = 2_048;
 /**
- * The most peers that the exchange remembers (our choice). That is four times a node's default limit of 256 links.
- * Beyond this number, the pal that has been offline longest is forgotten, and rumors are no longer retained for that
- * pal.
+ * The most known peers (our choice: four times a node's default of 256 links). Beyond it, the pal that has been offline
+ * longest is forgotten, and loses its durable subscription.
  */
 const MAX_PEERS = 1_024;
 
@@ -132,10 +126,7 @@ export class Exchange<Rumor extends RelayTerms> {
   maxRelayHops = 14;
   /** While true, no rumor is sent to any peer. The gossip config `hops: 0` sets this flag. */
   isSilent = false;
-  /**
-   * True while proxy passing is on. To hide authors, the journal then does not record which peer sent each rumor, and
-   * that information is erased from RAM within minutes.
-   */
+  /** True under proxy passing: to hide authors, the journal omits each rumor's sender, and RAM drops it in minutes. */
   isDiscreet = false;
   readonly #port: ExchangeIo<Rumor>;
   readonly #offerFromBytes: number;
@@ -158,17 +149,10 @@ export class Exchange<Rumor extends RelayTerms> {
   #delivering = 0;
   /** A rumor up to this number that the app's log lacks counts as new when it comes again. */
   #readmittedTo = 0;
-  /**
-   * A duplicate can raise a rumor's remaining hops, and the rumor must then be offered to peers again. This field is
-   * the number of the oldest rumor that waits for such an Offer, and `#extendedDueMs` is the time at which the Offers
-   * are due.
-   */
+  /** The oldest rumor whose longer reach is not announced yet. `#extendedDueMs` is the time of the announcement. */
   #extendedFrom = Infinity;
   #extendedDueMs = Infinity;
-  /**
-   * For each rumor whose forwarding is delayed, as in proxy passing: the time from which it may be sent to peers. Keyed
-   * by the rumor's number in the topic's log.
-   */
+  /** The release time of each delayed rumor, by rumor number. */
   readonly #delayed = new Map<number, number>();
 
   constructor(config: ExchangeConfig, key: RumorHashKey, port: ExchangeIo<Rumor>) {
@@ -189,10 +173,7 @@ export class Exchange<Rumor extends RelayTerms> {
     this.#spam = new SpamDetector(this.#rumors, this.#peers);
   }
 
-  /**
-   * Sets a callback that is called whenever a rumor is received, sent or acknowledged. With `undefined`, tracing costs
-   * nothing.
-   */
+  /** Sets a callback for each step of each rumor. With `undefined`, tracing costs nothing. */
   set trace(trace: Tracer | undefined) {
     this.#sender.trace = trace;
   }
@@ -213,14 +194,11 @@ export class Exchange<Rumor extends RelayTerms> {
   }
 
   /**
-   * Recovers the topic's state from a checkpoint, a snapshot of the rumor table in the journal. Recovery reads the
-   * journal in parts, each with the entries that this topic wrote in one turn. Call this for a part that begins with a
-   * checkpoint, instead of replaying that part and all earlier ones with {@link restore}.
-   * @param part the bytes of that part. The exchange takes ownership of them
-   * @param span the part's byte range in the journal. `offset` is the total size of this topic's earlier parts
-   * @param spans the byte ranges of all of this topic's parts in the journal, in order
-   * @returns `false` if the checkpoint is malformed, or its rumor table is larger than this topic allows. Then nothing
-   *   has changed
+   * Recovers from a part that begins with a checkpoint. It replaces {@link restore} for that part and all before it.
+   * @param part the exchange takes ownership of these bytes
+   * @param span the part's location. `offset` is the total size of the parts before it
+   * @param spans the locations of all parts, in order
+   * @returns `false` if the checkpoint does not fit. Then nothing has changed
    */
   resume(part: Uint8Array, span: Span & { readonly offset: number }, spans: readonly Span[]): boolean {
     const fits = this.#log.resume(part, span.offset, spans);
@@ -229,10 +207,8 @@ export class Exchange<Rumor extends RelayTerms> {
   }
 
   /**
-   * Rebuilds the exchange's state after a restart, by replaying the entries that it wrote to the journal in one turn.
-   * Call it for each turn, oldest first, before any other method.
-   * @param part the encoded journal entries of that turn
-   * @param position the position of those bytes in the journal
+   * Replays one part of the journal. Call it for all parts, oldest first, before any other method.
+   * @param position the part's position in the journal
    */
   restore(part: Uint8Array, position: number): void {
     const rumors = this.#rumors;
@@ -279,20 +255,13 @@ export class Exchange<Rumor extends RelayTerms> {
     return this.#rumors.last;
   }
 
-  /**
-   * Resets the app's cursor in the topic's log when the app restarts from its saved state, so that later rumors are
-   * delivered to it again.
-   * @param handed the number of the last rumor that counts as delivered to the app
-   */
+  /** Moves the app's cursor back to `handed`, because the app restarts from its saved state. */
   rewind(handed: number): void {
     this.#handed = handed;
     this.#delivering = 0;
   }
 
-  /**
-   * Returns the exchange's state for a peer, and creates it if the peer is unknown. A new peer's cursor starts at the
-   * end of the topic's log, after the rumors that are already there.
-   */
+  /** Finds or adds a peer. A new peer's cursor starts at the end of the log. */
   peer(id: string, isPal: boolean): Peer {
     const peer = this.#peers.get(id) ?? this.#add(id);
     if (peer.isPal !== isPal) this.#setPal(peer, isPal);
@@ -330,8 +299,7 @@ export class Exchange<Rumor extends RelayTerms> {
 
   /**
    * Starts sending to a new subscriber.
-   * @param greetedTo the subscriber receives at least the rumors after this number from the topic's log. Earlier rumors
-   *   are left to the app, which can send its own selection to a new subscriber
+   * @param greetedTo it receives at least the rumors after this number. Earlier ones are left to the app
    */
   startSending(to: Peer, nowMs: number, greetedTo: number = this.last): void {
     this.#sender.start(to, nowMs, greetedTo);
@@ -374,10 +342,7 @@ export class Exchange<Rumor extends RelayTerms> {
     this.#forgetIfUnused(from);
   }
 
-  /**
-   * Counts the rumors that each subscriber has not acknowledged, among those up to number `last` in the topic's log.
-   * Subscribers with none are left out.
-   */
+  /** Counts, for each subscriber that has any, the unacknowledged rumors up to number `last`. */
   unacknowledged(last: number): ReadonlyMap<Peer, number> {
     const told = this.isSilent ? [] : [...this.#peers.all()].filter(({ isSubscriber: isTold }) => isTold);
     const counts = told.map((peer) => [peer, this.#peers.unacknowledged(peer, last)] as const);
@@ -398,13 +363,12 @@ export class Exchange<Rumor extends RelayTerms> {
   }
 
   /**
-   * Publishes a rumor. A rumor's id is the hash of its content, so publishing the same rumor again adds no second one,
-   * and can only raise its remaining hops.
+   * Publishes a rumor. Rumors are content-addressed, so publishing one again can only extend its reach.
    * @param id at least the first 16 bytes of the rumor id
    * @param reach the hops that the rumor may travel, 1 to 15
-   * @param by where the rumor came from: a peer, `'us'` for this node's app, or `'somebody'` for a peer whose identity
-   *   this node no longer has. Unless the rumor came from this node's app, it is also delivered to that app
-   * @param isHidden whether peers must be unable to tell this rumor from one that this node merely forwards
+   * @param by the origin: `us` is this node's app, and `somebody` a peer that is no longer known. Rumors of any origin
+   *   but `us` are also handed to the app
+   * @param isHidden the rumor must be indistinguishable from a forwarded one
    * @returns whether the rumor is new
    */
   publish(
@@ -425,18 +389,14 @@ export class Exchange<Rumor extends RelayTerms> {
     return true;
   }
 
-  /**
-   * Removes a published rumor from the topic's log, because the event that published it failed. Does nothing if the
-   * rumor is already on disk.
-   */
+  /** Withdraws a published rumor that is not on disk yet. */
   withdraw(id: Uint8Array): void {
     const slot = this.#rumors.find(id, 0);
     if (slot >= 0) this.#log.withdraw(slot);
   }
 
   /**
-   * Queues a rumor that the app sends to one new subscriber alone, such as its current state. The rumor need not be in
-   * the topic's log.
+   * Queues a rumor for one new subscriber alone. It need not be in the log.
    * @returns `false` if the subscriber's queue is full
    */
   firstAnswer(to: Peer, id: Uint8Array, body: Uint8Array, hops: number): boolean {
@@ -508,8 +468,7 @@ export class Exchange<Rumor extends RelayTerms> {
   }
 
   /**
-   * Returns the buffers with this turn's journal entries. The caller must write them, report the outcome with
-   * {@link wrote} or {@link failed}, and then call {@link serve} to send the rumors.
+   * Returns the turn's parts of the journal. Write them, then call {@link wrote} or {@link failed}, then {@link serve}.
    */
   record(): readonly Uint8Array[] {
     if (this.#log.isWriting) return this.#log.take();
@@ -521,27 +480,22 @@ export class Exchange<Rumor extends RelayTerms> {
   }
 
   /**
-   * Notes that the journal entries which {@link record} last returned are on disk, so their rumors may be forwarded and
-   * acknowledged.
-   * @param position where the entries begin in the journal
+   * The parts from {@link record} are on disk.
+   * @param position where they begin in the journal
    */
   wrote(position: number): void {
     this.#log.wrote(position);
     this.#recorded();
   }
 
-  /**
-   * Notes that the write to the journal failed. Until a retry succeeds, the node acts as if offline: it neither
-   * acknowledges nor forwards.
-   */
+  /** The write failed. Until a retry succeeds, the node acts as if offline: it neither acknowledges nor forwards. */
   failed(): void {
     this.#log.failed();
   }
 
   /**
-   * Adds a checkpoint of the rumor table to the journal. A checkpoint must be the first entry of a write, so none is
-   * added while other entries wait for the disk.
-   * @param leastRumors skip the checkpoint if fewer rumors than this were written since the last one
+   * Begins the next part with a checkpoint, unless entries wait for the disk.
+   * @param leastRumors skip the checkpoint if it saves recovery the replay of fewer rumors than this
    * @param maxBytes skip the checkpoint if it would be larger than this
    * @returns whether a checkpoint was added
    */
@@ -550,10 +504,7 @@ export class Exchange<Rumor extends RelayTerms> {
     if (log.sinceCheckpoint < leastRumors || this.hasUnwritten || checkpointBytes(this.#rumors.capacity) > maxBytes)
       return false;
     log.checkpoint(this.#peers.columns);
-    // After the checkpoint, write two journal entries with a cursor for each pal whose subscription outlives its link.
-    // Recovery after a restart reads a pal's first such entry as the position in the rumor log at which the pal
-    // subscribed, so this loop writes that position. The calls after the loop write the second entry, with the pal's
-    // current cursor.
+    // Recovery takes a pal's first cursor entry as the number at which its subscription began.
     for (const { id, column, since, isDurable: isOwed } of this.#peers.all())
       if (isOwed) log.entries.cursor(id, column, since);
     this.markCursorsUnsaved();
@@ -602,10 +553,7 @@ export class Exchange<Rumor extends RelayTerms> {
     this.#log.loaded(number, record);
   }
 
-  /**
-   * Advances the app's cursor past a rumor that the app handled asynchronously. Call it once the app is done, whenever
-   * `ExchangeIo.deliver` has returned `false`.
-   */
+  /** Completes a call of `ExchangeIo.deliver` that returned `false`. */
   handled(): void {
     this.#handed = this.#delivering;
     this.#delivering = 0;
@@ -685,11 +633,7 @@ export class Exchange<Rumor extends RelayTerms> {
     this.#wanted.offered(from, record, hops, this.#nowMs);
   }
 
-  /**
-   * Frees room in the table of rumors that peers have offered, but that this node has not received yet. It disconnects
-   * the peer with the most Offers whose rumors are not yet on this node's disk, or throws if that peer is `from`, the
-   * sender of the current Offer.
-   */
+  /** Makes room for a wanted rumor: disconnects the peer with the most open Offers, or throws if that is `from`. */
   #makeRoom(from: Peer): void {
     let most = from;
     for (const peer of this.#peers.all()) if (peer.openCount > most.openCount) most = peer;
@@ -733,25 +677,20 @@ export class Exchange<Rumor extends RelayTerms> {
       this.#nowMs,
     );
     this.#rumors.unread[slot] = rumor;
-    // If this node had to request the rumor, its own subscribers may already have it, so they should get an Offer
-    // instead of the whole rumor. Large rumors always go out as Offers, and so does any rumor whose forwarding was
-    // scheduled with a delay. So a small requested rumor is scheduled that way too, even if its delay is 0 ms.
+    // This node had to request the rumor, so its subscribers may have it. Any delay, even 0 ms, makes it an Offer.
     const isOffered = wanted !== undefined && this.#rumors.sizes[slot]! < this.#offerFromBytes;
     if (rumor.delayMs < Infinity && (rumor.delayMs > 0 || isOffered)) this.#delay(slot, this.#nowMs + rumor.delayMs);
     from.heard += 1;
     this.#receivedCount += 1;
     this.#noteSender(from, slot, hops, false);
     if (wanted === undefined) return;
-    // Other peers may also have sent an Offer of this rumor while this node was waiting for it. Treat each such Offer
-    // like a duplicate of the rumor, because it may have more hops left than the copy that has just arrived.
+    // Record the other peers' offers of this rumor as duplicates, since they may have more hops left.
     for (const offer of wanted.offers)
       if (offer.from !== from || offer.hops > hops) this.#onCopy(offer.from, slot, offer.hops);
     this.#wanted.end(wanted, this.#rumors.numbers[slot]!);
   }
 
-  /**
-   * Raises the hops that a rumor has left (its reach). Peers are told after a delay, since the reach may grow again.
-   */
+  /** Extends a rumor's reach. Peers learn of it after a short delay, since the reach may grow again. */
   #extend(slot: number, reach: number): void {
     const rumors = this.#rumors;
     if (reach <= rumors.reach[slot]! || rumors.hold[slot] === Hold.stays) return;
@@ -769,10 +708,7 @@ export class Exchange<Rumor extends RelayTerms> {
     return hold[slot] !== Hold.stays && numbers[slot]! > last - MAX_EXTENDED;
   }
 
-  /**
-   * Rewinds the cursors of all peers, also of offline ones, so that the rumors whose remaining hops a duplicate has
-   * raised are offered again.
-   */
+  /** Rewinds the cursors of all peers, also of offline ones, so that they are offered the longer reaches. */
   #sendExtended(): void {
     for (const peer of this.#peers.all()) peer.goBack(this.#extendedFrom);
     this.#extendedFrom = this.#extendedDueMs = Infinity;
@@ -805,9 +741,8 @@ export class Exchange<Rumor extends RelayTerms> {
   }
 
   /**
-   * Sends a peer a Want for each rumor that it offered and this node needs, and, if one is due, an Ack for the peer's
-   * rumors that are now on this node's disk.
-   * @param isFree true if another frame is being sent to this peer anyway, so that an Ack can piggyback on it
+   * Acknowledges rumors that are on disk, and sends Wants for offered ones.
+   * @param isFree another frame is leaving, on which the Ack can piggyback
    */
   #reply(to: Peer, mayAck: boolean, isFree: boolean): void {
     const ack = mayAck ? to.ack(this.#log.written, this.#nowMs, isFree || to.asks.length > 0) : undefined;
@@ -853,9 +788,7 @@ export class Exchange<Rumor extends RelayTerms> {
 
   #saveCursors(): void {
     for (const peer of this.#peers.all()) {
-      // When a duplicate of a rumor arrives with more hops left than the first copy, the rumor must be offered to peers
-      // again, even if the node restarts first. So the cursor that is saved for each pal must stay before the oldest
-      // rumor that still has to be offered again.
+      // The saved cursor must not pass a rumor whose longer reach is not announced yet.
       const cursor = Math.min(peer.cursor, this.#extendedFrom - 1);
       if (peer.hasMoved(cursor)) this.#log.entries.cursor(peer.id, peer.column, (peer.savedCursor = cursor));
     }

@@ -7,22 +7,14 @@
  */
 
 const CHECK_INTERVAL_MS = 60_000;
-/**
- * A free rider is a neighbour that receives rumors but hardly forwards any. This node judges a neighbour only after
- * receiving this many new rumors from all peers together (our choice). That is enough: counting duplicates, a correct
- * neighbour sends this node about 13 of those 16, and a free rider fewer than 2.
- */
+/** The new rumors needed to judge a neighbour (our choice: a correct one sends about 13, a free rider under 2). */
 const JUDGE_AFTER = 16;
 /**
- * A neighbour that sends less than this share of the rumors that this node receives counts as a free rider
- * (our choice). The margin is wide: in a topic with many authors, a correct neighbour sends this node four in five of
- * all rumors.
+ * A free rider sends less than this share of the rumors (our choice: among many authors, a correct neighbour sends four
+ * in five).
  */
 const SHARE = 1 / 8;
-/**
- * While at least this many neighbours forward rumors, those that do not (free riders) are tolerated (our choice). If
- * each node had only two forwarding neighbours, the overlay could be partitioned.
- */
+/** With this many forwarding neighbours, free riders are tolerated (our choice: two each allow a partition). */
 const ENOUGH = 3;
 
 export interface Contribution<Neighbour> {
@@ -44,11 +36,9 @@ export class FreeRiderDetector<Neighbour> {
   #nextMs = -Infinity;
 
   /**
-   * Finds the free riders: neighbours that forward almost no rumors to this node. Pals are never reported.
-   * @param heard the number of new rumors that this node has received so far, from all peers together
-   * @param all lists the neighbours, oldest first. Called at most once a minute
-   * @returns the free riders. The list is empty if at least three neighbours (`ENOUGH`) do forward rumors, or if the
-   *   last check was less than a minute ago
+   * Finds the free riders, at most once a minute and only if fewer than `ENOUGH` neighbours forward. Pals are exempt.
+   * @param heard the number of new rumors received so far, from all peers
+   * @param all lists the neighbours, oldest first
    */
   find(nowMs: number, heard: number, all: () => readonly Contribution<Neighbour>[]): readonly Neighbour[] {
     if (nowMs < this.#nextMs) return [];

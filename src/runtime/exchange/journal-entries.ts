@@ -26,36 +26,22 @@ import { giveBack, lend, share } from '../../base/util/buffer-pool.ts';
 import { HEAD_BYTES, HOPS_AT, ID_AT, LENGTH_AT, OFFER, RUMOR, SOURCE_AT } from './rumor-frame-format.ts';
 
 /**
- * Kind of journal entry: it gives the position of the next rumor in the topic's numbered log, and the time, in seconds,
- * at which that rumor and the following ones arrived. A rumor that has no such entry before it takes the position after
- * that of the previous rumor.
+ * Entry kind: the number of the next Rumor, and the second in which it and its successors arrived. Without this entry,
+ * a Rumor has the number after that of the previous one.
  */
 const NUMBER = 6;
-/**
- * Kind of journal entry: a pal's cursor in the topic's log, followed by the pal's peer id. A cursor of -1 means that
- * rumors are no longer retained for the pal.
- */
+/** Entry kind: a pal's cursor, followed by its id. A cursor of -1 ends the pal's durable subscription. */
 const CURSOR = 7;
-/**
- * Kind of journal entry: a rumor that was cancelled before it reached the disk, because the event that published it
- * failed. Recovery skips it.
- */
+/** Entry kind: a Rumor that was withdrawn before it was written. */
 const VOID = 8;
 
 /** Flag in the byte of a Rumor entry that holds its remaining hops: the rumor is never forwarded. */
 export const STAYS = 0x80;
 const REACH = 0x0f;
 const IS_CHECKPOINT = 0x40;
-/**
- * Lets recovery find the checkpoints (snapshots of the rumor table) in the journal. If the entries that a topic wrote
- * in one turn begin with a checkpoint, their first two bytes have this value, read as a little-endian number.
- */
+/** The first two bytes of a part that begins with a checkpoint, little-endian. */
 export const CHECKPOINT_HEAD: number = OFFER | (IS_CHECKPOINT << 8);
-/**
- * The size in bytes of an 8-byte header plus one f64. Two kinds of journal entry begin that way. In one, the f64 is the
- * position of the next rumor in the topic's log, and the rumor's arrival time follows. In the other, it is a pal's
- * cursor in that log, and the pal's peer id follows.
- */
+/** The fixed start of a Number or Cursor entry: an 8-byte header and one f64. */
 export const ENTRY_BYTES = 16;
 const NUMBER_AT = 8;
 const SECOND_BYTES = 4;
@@ -73,27 +59,15 @@ export class JournalEntries {
   #view = new DataView(NOTHING.buffer);
   #start = 0;
   #end = 0;
-  /**
-   * Completed byte ranges of encoded journal entries, to which nothing more is appended. They wait here until
-   * {@link take} hands them out to be written to disk.
-   */
+  /** Full buffers that wait to be written. */
   #full: Part[] = [];
-  /**
-   * The total bytes of the journal entries encoded so far, except those between the offsets `#start` and `#end` of the
-   * buffer that is being filled.
-   */
+  /** The bytes encoded so far, except those between `#start` and `#end` of the current buffer. */
   #before = 0;
 
-  /**
-   * The total bytes of the journal entries that {@link take} has returned for writing to disk since this object was
-   * created. It is also the byte position of the first entry that the next call of `take` will return.
-   */
+  /** The position at which the parts of the next {@link take} begin. */
   taken = 0;
 
-  /**
-   * The total size, in bytes, of all journal entries that this instance has encoded since it was created. That is also
-   * the position at which the next entry will begin.
-   */
+  /** The position at which the next entry begins. */
   get position(): number {
     return this.#before + this.#end - this.#start;
   }
@@ -103,9 +77,8 @@ export class JournalEntries {
   }
 
   /**
-   * Removes and returns the buffers of all entries that wait to be written to the journal. Their bytes do not change
-   * afterwards, unless {@link withdraw} cancels a rumor. Return each buffer to the pool with `giveBack` once it is on
-   * disk.
+   * Takes all parts that wait to be written. Their bytes do not change afterwards, except by {@link withdraw}. Call
+   * `giveBack` on a part's buffer once it is on disk.
    */
   take(): readonly Part[] {
     this.#close();
@@ -116,9 +89,8 @@ export class JournalEntries {
   }
 
   /**
-   * Appends the journal entry of a new rumor.
-   * @returns the encoded rumor, as a view into a buffer from the buffer pool. Once the rumor is no longer cached in
-   *   RAM, the caller must release that buffer by passing it to the pool's function `giveBack`
+   * Appends a Rumor entry.
+   * @returns a view of the record. Call `giveBack` on its buffer when the record leaves RAM
    */
   rumor(id: Uint8Array, idAt: number, body: Uint8Array, reach: number, source: number): Part {
     const at = this.#head(RUMOR, reach, source, body.length, id, idAt, body.length);
@@ -131,19 +103,13 @@ export class JournalEntries {
     this.#head(OFFER, reach, 0, 0, id, 0, 0);
   }
 
-  /**
-   * Appends a checkpoint of the rumor table. It must be the first entry of a write to the journal, so call this only
-   * while no other entries wait ({@link isEmpty}).
-   */
+  /** Appends a checkpoint. It must be the first entry of its part, so call this only while {@link isEmpty}. */
   checkpoint(body: Uint8Array): void {
     const at = this.#head(OFFER, IS_CHECKPOINT, 0, body.length, new Uint8Array(HALF_ID_BYTES), 0, body.length);
     this.#bytes.set(body, at + HEAD_BYTES);
   }
 
-  /**
-   * Appends an entry that states the next rumor's number in the topic's log, its arrival time in seconds, and whether
-   * the topic is open to every subscriber.
-   */
+  /** Appends a Number entry, which gives the next rumor this number. */
   number(number: number, second: number, isPublic: boolean): void {
     const at = this.#entry(NUMBER, Number(isPublic), number, SECOND_BYTES);
     this.#view.setUint32(at + ENTRY_BYTES, second, true);
@@ -181,9 +147,8 @@ export class JournalEntries {
   }
 
   /**
-   * Reserves `bytes` bytes for a journal entry in the buffer `#bytes`. If the entry does not fit, that buffer is first
-   * replaced by a new one.
-   * @returns the entry's offset in `#bytes`
+   * Reserves room for an entry.
+   * @returns its offset in the current buffer
    */
   #claim(bytes: number): number {
     if (this.#end + bytes > this.#bytes.length) {
@@ -206,10 +171,7 @@ export class JournalEntries {
     this.#start = this.#end;
   }
 
-  /**
-   * Returns a view of the current buffer, from offset `from` to the end of its entries. Increments the buffer's
-   * reference count, so that the pool does not reuse it while the view is in use.
-   */
+  /** Returns a view from `from` to the end of the written bytes, and takes a reference on the pooled buffer. */
   #use(from: number): Part {
     share(this.#bytes.buffer);
     return this.#bytes.subarray(from, this.#end);
@@ -217,10 +179,8 @@ export class JournalEntries {
 }
 
 /**
- * Cancels the journal entry of a published rumor before the entry reaches the disk, because the agent's event that
- * published the rumor has failed. It overwrites the entry's type byte with `VOID`, so that the entry is skipped when
- * the journal is replayed at startup.
- * @param record the entry's bytes, as {@link JournalEntries.rumor} returned them
+ * Cancels a Rumor entry that is not on disk yet, by changing its kind to `VOID`, which recovery skips.
+ * @param record as {@link JournalEntries.rumor} returned it
  */
 export function withdraw(record: Uint8Array): void {
   record[0] = VOID;
@@ -241,22 +201,14 @@ export function checkpointIn(part: Uint8Array): Uint8Array {
  */
 export interface EntryReader {
   /**
-   * Receives the journal entry of a new rumor.
-   * @param at the offset of `record` in the buffer that is being decoded
-   * @param reach the hops that the rumor has left at this node
-   * @param source the rumor's sender: its column in the rumor table plus 1, or 0 for this node
+   * @param at the offset of `record` in the part
+   * @param source the sender's column plus 1, or 0 for this node
    * @param stays whether the rumor is never forwarded
    */
   rumor(record: Uint8Array, at: number, reach: number, source: number, stays: boolean): void;
-  /**
-   * Reports a rumor that was cancelled before it reached the disk, because the event that published it failed. Its
-   * number in the topic's log stays unused.
-   */
+  /** A rumor was withdrawn; its number stays empty. */
   skipped(): void;
-  /**
-   * Receives a Number entry, which states the next rumor's number in the topic's log, its arrival time in seconds, and
-   * whether any peer was allowed to receive the topic's rumors then (`tell: 'anybody'`).
-   */
+  /** A Number entry: the next rumor's number and arrival time, and whether `tell` was `anybody` then. */
   number(number: number, second: number, isPublic: boolean): void;
   /** Reports that the remaining hops of a rumor from an earlier journal entry were raised to `reach`. */
   extended(record: Uint8Array, reach: number): void;

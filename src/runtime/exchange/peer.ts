@@ -15,10 +15,7 @@ const WINDOW = 2_048;
  * must fit even when Offers fill that window.
  */
 export const MAX_IN_FLIGHT: number = 2 * WINDOW;
-/**
- * The initial capacity of the ring buffer that tracks the rumors and rumor announcements (Offers) that were sent to a
- * peer and are not acknowledged yet. It doubles as needed.
- */
+/** The initial capacity of the ring of unacknowledged records. It doubles as needed. */
 const INITIAL_RING_SIZE = 64;
 /** A pal's cursor is saved when it has moved this far. After a crash, up to this many rumors are offered again. */
 const SAVE_CURSOR_AT = 64;
@@ -35,10 +32,7 @@ export interface FirstAnswer {
 /** A rumor that the peer offered while this node was missing it. */
 export interface OpenOffer {
   readonly id: Uint8Array;
-  /**
-   * The offered rumor's sequence number in this node's log of the topic, once the rumor has arrived. It is `undefined`
-   * while this node is still waiting for the rumor, and 0 if no peer can supply it any more.
-   */
+  /** The rumor's number once it has arrived; 0 if no peer has it any more; `undefined` while it is wanted. */
   readonly number: number | undefined;
 }
 
@@ -68,10 +62,7 @@ export class Peer {
   lost = 0;
   /** When the peer's last subscription ended, in ms since 1970. */
   awaySinceMs = 0;
-  /**
-   * The number of the rumor in the topic's log after which the peer's subscription began. The peer is not owed that
-   * rumor or earlier ones.
-   */
+  /** The peer's subscription began after the rumor with this number. */
   since: number;
   /** The number of the newest rumor when the peer's current subscription opened. */
   openedAt = 0;
@@ -84,70 +75,40 @@ export class Peer {
   told = 0;
   /** The count of rumors that this peer delivered before any other peer did. */
   heard = 0;
-  /**
-   * The number of rumors that this peer sent or offered when this node already had them. Each rumor counts at most
-   * once.
-   */
+  /** Duplicates that the peer sent or offered. Each rumor counts at most once. */
   copies = 0;
   /** Rumors that did not have to be sent, because the peer had them. */
   spared = 0;
 
-  // The fields below track sending to the peer. `sent` counts the Rumor and Offer records that this node has sent since
-  // the peer last subscribed, and `acked` counts those that the peer has acknowledged.
+  // The Rumors and Offers sent since the peer last subscribed. `acked` counts those that it has acknowledged.
   sent = 0;
   acked = 0;
-  /**
-   * A ring buffer of the Rumors and Offers that the peer has not acknowledged yet, indexed by their sequence numbers in
-   * the subscription. It holds each rumor's number in the topic's log. The parallel ring `#told` has the hop count with
-   * which each was sent, plus 1.
-   */
+  /** A ring indexed by sequence number: the number of each unacknowledged rumor. `#told` has the hops sent, plus 1. */
   #numbers = new Float64Array(INITIAL_RING_SIZE);
   #told = new Uint8Array(INITIAL_RING_SIZE);
-  /**
-   * The rumors that the peer has requested with a Want and not been sent yet, by their numbers in the topic's log.
-   * Requested rumors that are not in that log are in `askedIds`, by id.
-   */
+  /** The peer's unanswered Wants: rumor numbers for rumors in the log, and ids in `askedIds` for all others. */
   readonly asked: number[] = [];
   readonly askedIds: Uint8Array[] = [];
-  /**
-   * The queue of rumors that the app's `onWatch` addressed to this new subscriber alone (first answers). They wait here
-   * until the subscriber's flow-control window has room for them.
-   */
+  /** Rumors for this new subscriber alone, which wait for room in the window. */
   readonly answers: FirstAnswer[] = [];
-  /**
-   * The app can send a new subscriber rumors that are for that subscriber alone ({@link FirstAnswer}). This is the
-   * total size of such rumors in memory for this peer: those not sent yet, and those that were offered and may be
-   * requested.
-   */
+  /** The total size of the {@link FirstAnswer}s that are unsent, or that the peer may still request. */
   answerBytes = 0;
-  /**
-   * The rumors that the app addressed to this new subscriber alone, and that were offered to it and may still be
-   * requested, by id. `#offeredOrder` lists them by sequence number.
-   */
+  /** Offered {@link FirstAnswer}s that may still be requested, by id. `#offeredOrder` has them by sequence number. */
   readonly #offered = new Map<string, FirstAnswer>();
   readonly #offeredOrder: { readonly sequence: number; readonly key: string; readonly bytes: number }[] = [];
 
   // The state for receiving from the peer. Sequence numbers count from the start of this node's subscription.
   received = 0;
-  /**
-   * Two counts of the Rumor and Offer records received from the peer. `recorded` is how many had arrived when the
-   * latest write to the journal began. When that write completes, the count is copied to the next field, `written`.
-   * This node acknowledges no more than `written` records, so that it never acknowledges a rumor that is not on disk
-   * yet.
-   */
+  /** The received records that the latest journal write covers. `written` counts those on disk, and bounds the Ack. */
   recorded = 0;
   written = 0;
   #acknowledged = 0;
   ackDueMs: number = Infinity;
-  /**
-   * The records received from the peer up to this sequence number are acknowledged without the usual delay, because the
-   * peer is waiting for that Ack.
-   */
+  /** The Ack for records up to this count is not delayed, because the peer waits for it. */
   #urgentTo = 0;
   /**
-   * The Offers received from the peer whose rumors this node is still missing. The parallel array `#openSequences`
-   * holds each Offer's position in the stream of records from that peer. This node's cumulative Ack must stop before
-   * the earliest such Offer, because once an Offer is acknowledged, the peer no longer answers a Want for its rumor.
+   * The peer's Offers of missing rumors. The Ack stops before the first of their `#openSequences`, because a peer
+   * answers no Want for an acknowledged Offer.
    */
   readonly #open: OpenOffer[] = [];
   readonly #openSequences: number[] = [];
@@ -171,27 +132,19 @@ export class Peer {
     return this.sent - this.acked < WINDOW && !this.isStalled;
   }
 
-  /**
-   * Whether a rumor that the peer has requested with a Want may be sent now: the link is not full, and fewer than
-   * {@link MAX_IN_FLIGHT} records await the peer's Ack.
-   */
+  /** Whether the reply to a Want may be sent now. */
   get hasRoomForWanted(): boolean {
     return this.sent - this.acked < MAX_IN_FLIGHT && !this.isStalled;
   }
 
-  /**
-   * Whether this peer's position in the topic's log of rumors should be saved to the journal again: the peer is a pal
-   * whose subscription outlives its link, and `cursor` is at least {@link SAVE_CURSOR_AT} rumors past the position that
-   * was last saved.
-   */
+  /** Whether the cursor has moved far enough to be saved. */
   hasMoved(cursor: number): boolean {
     return this.isDurable && cursor >= this.savedCursor + SAVE_CURSOR_AT;
   }
 
   /**
-   * Rewinds the peer's cursor to just before a rumor that the cursor has passed, but that must now be sent. This
-   * happens when the rumor's forwarding delay (proxy passing) ends, or when a duplicate raises its remaining hops. The
-   * journal records raised hops too, so recovery repeats the rewind.
+   * Rewinds the cursor to send a rumor again, because it was released or has a longer reach. The journal records a
+   * longer reach too, so recovery repeats the rewind.
    */
   goBack(number: number): void {
     this.next = Math.min(this.next, number);
@@ -223,11 +176,9 @@ export class Peer {
   }
 
   /**
-   * Gives an outgoing Rumor or Offer the next sequence number, and remembers it until the peer acknowledges it.
-   * @param number the rumor's number in the topic's log; 0 for a rumor that is not sent from that log, such as one that
-   *   the app addressed to this subscriber alone
-   * @param told the hops that the rumor will have left at the peer, plus 1, because the rumor table uses 0 to mean that
-   *   a peer lacks the rumor. Pass 0 if `number` is 0
+   * Gives an outgoing Rumor or Offer the next sequence number, and remembers it until its Ack.
+   * @param number the rumor's number; 0 if it is not sent from the log
+   * @param told the hops left at the peer, plus 1; 0 if `number` is 0
    */
   addInFlight(number: number, told: number): void {
     if (this.sent - this.acked === this.#told.length) this.#grow();
@@ -237,10 +188,7 @@ export class Peer {
     this.sent += 1;
   }
 
-  /**
-   * Retains a rumor that the app sends to this new subscriber alone, so that a Want for it can be answered. Call this
-   * just before {@link addInFlight} gives the rumor's Offer a sequence number.
-   */
+  /** Retains an offered answer for the peer's Want. Call it just before {@link addInFlight} numbers the Offer. */
   offerAnswer(answer: FirstAnswer): void {
     const key = keyOf(answer.record, ID_AT);
     this.#offered.set(key, answer);
@@ -252,10 +200,7 @@ export class Peer {
     return this.#offered.get(keyOf(id, 0));
   }
 
-  /**
-   * Frees the first answers (rumors that the app sent to this subscriber alone) whose Offers the subscriber has
-   * acknowledged. They were retained only in case it requested them with a Want, which it does not do after its Ack.
-   */
+  /** Frees the answers whose Offers the peer has acknowledged, since no Want follows an Ack. */
   dropAnswered(): void {
     for (
       let oldest = this.#offeredOrder[0];
@@ -268,11 +213,7 @@ export class Peer {
     }
   }
 
-  /**
-   * Looks up a Rumor or Offer record that this node has sent to the peer, and that the peer has not yet acknowledged.
-   * @param sequence the record's position among the records sent to this peer
-   * @returns the number that the record's rumor has in this node's log of the topic
-   */
+  /** The number of the rumor in an unacknowledged record. */
   numberAt(sequence: number): number {
     return this.#numbers[sequence % this.#numbers.length]!;
   }
@@ -290,17 +231,14 @@ export class Peer {
     return this.received > this.#acknowledged;
   }
 
-  /**
-   * The number of the peer's offers that cannot be acknowledged yet, because their rumors are not on this node's disk.
-   */
+  /** The number of the peer's offers that still hold back an Ack. */
   get openCount(): number {
     return this.#open.length;
   }
 
   /**
-   * Notes that the last received record is an Offer of a rumor that this node is missing. The cumulative Ack stops
-   * before that Offer while the rumor is still wanted.
-   * @throws RangeError when the peer has more than {@link MAX_IN_FLIGHT} such Offers outstanding
+   * Notes that the last received record offers a missing rumor, which holds back the Ack.
+   * @throws RangeError when the peer exceeds {@link MAX_IN_FLIGHT} open offers
    */
   wait(wanted: OpenOffer): void {
     if (this.#open.length >= MAX_IN_FLIGHT) throw new RangeError('more offers than the window has places');

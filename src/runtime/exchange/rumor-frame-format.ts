@@ -18,10 +18,7 @@ import { HALF_ID_BYTES } from '../../base/ids.ts';
 
 /** Record kind: a rumor. Without a body, it says that the sender no longer has the rumor. */
 export const RUMOR = 1;
-/**
- * Record kind: announces that the sender has a rumor, and with how many hops left. If the receiver already has the
- * rumor with fewer hops, it raises its own count.
- */
+/** Record kind: the sender has this rumor. If the receiver has it too, its reach may grow. */
 export const OFFER = 2;
 /** Record kind: the count of rumors that the receiver missed and the sender no longer has. */
 export const LOST = 3;
@@ -41,8 +38,7 @@ export const HEAD_BYTES = 24;
 const COUNT_BYTES = 8;
 
 /**
- * The most bytes in a frame, unless a single record is larger. The transport fragments messages above 32 KiB, and
- * reassembly costs the receiver.
+ * The bound on a frame, unless one record is larger. Above 32 KiB the transport fragments, which costs the receiver.
  */
 const FRAME_BYTES = 32_000;
 const NOTHING = new Uint8Array(0);
@@ -53,10 +49,7 @@ export class RumorFrameReader {
   view: DataView = new DataView(NOTHING.buffer);
   kind = 0;
   hops = 0;
-  /**
-   * The size of the current record's body in bytes. An Ack or a Lost record has no body, and this field holds its count
-   * of acknowledged records or of lost rumors.
-   */
+  /** The size of the current record's body in bytes, or the count of an Ack or a Lost. */
   length = 0;
   /** The offset of the current record in the frame. */
   at = 0;
@@ -128,9 +121,8 @@ export class RumorFrameWriter {
   }
 
   /**
-   * Appends a Rumor record to the frame.
-   * @param record the rumor's journal entry, which has the same layout as a Rumor record, except for its first four
-   *   bytes. In the frame, those are overwritten with the record type (Rumor), `hops` and two zero bytes
+   * Appends a Rumor.
+   * @param record as the journal stores it; the first four bytes are replaced
    */
   rumor(record: Uint8Array, hops: number): void {
     if (this.#end + record.length > this.#bytes.length) this.#grow(record.length);
@@ -140,11 +132,7 @@ export class RumorFrameWriter {
     this.#end = at + record.length;
   }
 
-  /**
-   * Appends to the frame a record that has a rumor's id but not its bytes. The record either announces the rumor
-   * (Offer), requests it (Want), or answers such a request by saying that this node no longer has the rumor (an empty
-   * Rumor).
-   */
+  /** Appends a record without a body: an Offer, a Want, or a Rumor that is gone. */
   head(kind: number, hops: number, length: number, id: Uint8Array, idAt = 0): void {
     const at = this.#end;
     this.#view.setUint32(at, kind | (hops << 8), true);
@@ -153,29 +141,21 @@ export class RumorFrameWriter {
     this.#end = at + HEAD_BYTES;
   }
 
-  /**
-   * Appends a record that holds only a count: an Ack, or a Lost, which tells a subscriber how many rumors it missed for
-   * good.
-   */
+  /** Appends an Ack, or a Lost, which tells a subscriber how many rumors it missed for good. */
   count(kind: number, count: number): void {
     this.#view.setUint32(this.#end, kind, true);
     this.#view.setUint32(this.#end + LENGTH_AT, count, true);
     this.#end += COUNT_BYTES;
   }
 
-  /**
-   * Appends an extension record, such as a Receipt: one whose kind is above {@link ACK}. Its body must fit the frame.
-   */
+  /** Appends a record of a kind above {@link ACK}. Its body must fit the frame. */
   other(kind: number, body: Uint8Array): void {
     this.count(kind, body.length);
     this.#bytes.set(body, this.#end);
     this.#end += body.length;
   }
 
-  /**
-   * Returns the frame that has been encoded so far, and starts an empty one. The result is a view of the encoder's
-   * buffer and not a copy, so it is valid only until more is written.
-   */
+  /** Returns the finished frame as a view, which the next record overwrites. */
   take(): Uint8Array {
     const frame = this.#bytes.subarray(0, this.#end);
     this.#end = 0;

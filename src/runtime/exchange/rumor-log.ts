@@ -29,39 +29,23 @@ export interface LogPort {
    * {@link RumorLog.loaded}, at once or later.
    */
   load(number: number, position: number, bytes: number): void;
-  /**
-   * Whether to leave out of the journal which peer sent each rumor, and to record its arrival time only to the hour.
-   * True while proxy passing is on, in order to hide the authors of rumors.
-   */
+  /** Whether the journal must omit a rumor's sender and round its arrival time to the hour, to hide its author. */
   isDiscreet(): boolean;
-  /**
-   * Anonymises a rumor's sender: replaces its peer index (`RumorTable.source`) with the placeholder `FRIEND` for this
-   * node or a pal, and with `STRANGER` for any other peer.
-   */
+  /** Anonymises a rumor's `source` to `FRIEND` or `STRANGER`. */
   kindOf(source: number): number;
 }
 
 /** One write to the journal that is in progress. It contains a batch of new entries of a topic's rumor log. */
 interface Write {
   readonly parts: readonly Uint8Array<ArrayBuffer>[];
-  /**
-   * The byte offset at which this batch of journal entries begins, counted over all entries that the topic's rumor log
-   * has encoded in this process. Once the batch is on disk, it is used to convert each rumor's offset into a position
-   * in the journal.
-   */
+  /** The position of the write's first byte, as {@link JournalEntries} counts positions. */
   readonly from: number;
   readonly numbers: readonly number[];
-  /**
-   * The sequence number, in the topic's rumor log, of the newest rumor that is on disk once this write to the journal
-   * completes.
-   */
+  /** The number of the newest rumor that the write covers. */
   readonly last: number;
 }
 
-/**
- * The ring buffer that indexes a topic's rumors normally overwrites its oldest rumor when it is full, but skips a rumor
- * that a pal has not received yet. This is the largest fraction of its slots that such skipped rumors may occupy.
- */
+/** The largest share of the slots for rumors that are due for eviction, but that a pal is still missing. */
 const RETAINED_SHARE = 1 / 4;
 const HOUR_SECONDS = 3_600;
 /** The most rumors that stay cached after a read from the journal, since several peers may ask for the same rumor. */
@@ -85,22 +69,11 @@ export class RumorLog<Rumor> {
   privateTo = 0;
   /** The number of rumors in the journal after the newest checkpoint. Recovery replays them. */
   sinceCheckpoint = 0;
-  /**
-   * An upper bound on the peer indexes (columns) by which the rumors that were reloaded from the journal name their
-   * senders. After the reload, the exchange checks each index below this bound. If an index no longer belongs to a
-   * known peer, it is cleared from the rumors that name it as their sender.
-   */
+  /** An upper bound on the `source` of all recovered rumors, except for `FRIEND` and `STRANGER`. */
   restoredColumns = 0;
-  /**
-   * The total size of this topic's entries in the journal, in bytes: those that were there when the node started, plus
-   * those written since. Each checkpoint records this total, so that a restart can detect that the journal was
-   * truncated.
-   */
+  /** The total size of all parts that recovery read or skipped, and of those written since. */
   #offset = 0;
-  /**
-   * The number of the newest rumor that was written to the journal in discreet mode, which hides a rumor's sender and
-   * exact arrival time. A checkpoint must hide both as well, for all rumors up to this number.
-   */
+  /** The newest rumor written in discreet mode. A checkpoint must hide senders and exact times up to it. */
   #discreetTo = 0;
   #isPublic = false;
   readonly #config: LogConfig;
@@ -110,29 +83,17 @@ export class RumorLog<Rumor> {
   #write: Write | undefined;
   #hasFailed = false;
   /**
-   * Whether the next rumor's sequence number in the topic's log must be written to the journal explicitly. Otherwise it
-   * is omitted, and recovery after a restart takes the previous rumor's number plus one. The first rumor of each write
-   * to the journal always has an explicit number, since earlier writes may be deleted with the journal's oldest
-   * segment.
+   * The next rumor needs a Number entry. The first rumor of each part always does, since the parts before it may be
+   * deleted.
    */
   #isNumberDue = true;
   #second = 0;
-  /**
-   * A new rumor's number determines its slot in the ring buffer, and numbers are skipped if their slots hold older
-   * rumors that a pal has yet to receive. This is the number at which that skipping last stopped. The next search for a
-   * usable number resumes here, instead of checking the same slots again.
-   */
+  /** Caches the last search for a free slot: the slots of the next numbers before this one held pending rumors. */
   #pendingTo = 0;
-  /**
-   * The lowest sequence number in the topic's log whose rumor may still be cached in RAM. Eviction from the cache
-   * resumes at this number. The next field is the total size of the cached rumors, in bytes.
-   */
+  /** The oldest rumor whose record may be in RAM. `#bytesInRam` is the total size of those records. */
   #oldestInRam = 1;
   #bytesInRam = 0;
-  /**
-   * Encoded rumors that were read back from the journal, by their number in the topic's log. A value is `undefined`
-   * while the read is in progress, and empty if the journal no longer has the rumor.
-   */
+  /** Records loaded from the journal, by rumor number. `undefined` while loading, and empty if the record is gone. */
   readonly #loaded = new Map<number, Uint8Array | undefined>();
 
   constructor(config: LogConfig, key: RumorHashKey, port: LogPort) {
@@ -208,8 +169,8 @@ export class RumorLog<Rumor> {
   }
 
   /**
-   * Appends a rumor to the journal again, because the segment with its old entry is about to be deleted. Get `record`
-   * from {@link read}.
+   * Writes a rumor again, because its part of the journal is about to be deleted.
+   * @param record from {@link read}
    */
   rewrite(slot: number, record: Uint8Array): void {
     const { numbers, seconds } = this.rumors;
@@ -218,10 +179,7 @@ export class RumorLog<Rumor> {
     this.#record(slot, record, ID_AT, record.subarray(HEAD_BYTES));
   }
 
-  /**
-   * Removes a rumor from the log and cancels its journal entry, because the event that published it failed. Does
-   * nothing if the rumor is already on disk.
-   */
+  /** Withdraws a rumor, unless it is already on disk. */
   withdraw(slot: number): void {
     const record = this.rumors.records[slot];
     if (record === undefined || this.rumors.numbers[slot]! <= this.written) return;
@@ -229,10 +187,7 @@ export class RumorLog<Rumor> {
     this.forget(slot);
   }
 
-  /**
-   * Returns the buffers of entries to write to the journal, or none while a write is in progress. Report the outcome of
-   * the write with {@link wrote} or {@link failed}.
-   */
+  /** Returns the parts to write, or none while a write is in progress. Answer with {@link wrote} or {@link failed}. */
   take(): readonly Uint8Array[] {
     if (this.#write !== undefined) {
       const isRetry = this.#hasFailed;
@@ -270,10 +225,7 @@ export class RumorLog<Rumor> {
     this.#write = undefined;
   }
 
-  /**
-   * Call this when the rumor log entries that {@link take} last returned could not be written to the journal. The next
-   * call of {@link take} returns them again, so that the write can be retried.
-   */
+  /** The write failed. The next {@link take} returns the same parts. */
   failed(): void {
     this.#hasFailed = this.#write !== undefined;
   }
@@ -282,11 +234,7 @@ export class RumorLog<Rumor> {
     return this.#write !== undefined;
   }
 
-  /**
-   * Returns the encoded rumor in a slot of the rumor table. If its bytes are not in memory, starts to load them from
-   * the journal.
-   * @returns `undefined` until that load has finished, and `null` if the journal no longer has the rumor
-   */
+  /** @returns a rumor's record; `undefined` while it is being read from the journal, `null` if it is gone */
   read(slot: number): Uint8Array | null | undefined {
     const { records, numbers, positions, sizes } = this.rumors;
     const number = numbers[slot]!;
@@ -310,9 +258,8 @@ export class RumorLog<Rumor> {
   }
 
   /**
-   * Begins the next write to the journal with a checkpoint of the rumor table.
-   * @param columns how many peer indexes (columns of the table) are in use. The table stores each rumor's sender as
-   *   such an index
+   * Begins the next part with a checkpoint.
+   * @param columns an upper bound on the `source` of all rumors, except for `FRIEND` and `STRANGER`
    */
   checkpoint(columns: number): void {
     assert(this.entries.isEmpty && !this.isWriting, 'a checkpoint holds only rumors that are on disk');
@@ -329,11 +276,10 @@ export class RumorLog<Rumor> {
   }
 
   /**
-   * Loads the rumor table from a checkpoint, without the rumors that the journal no longer has.
-   * @param part the journal entries of one turn, of which the first is the checkpoint
-   * @param offset the total size of this topic's journal entries before `part`
-   * @param spans the byte ranges of the journal that hold this topic's entries
-   * @returns `false` if the checkpoint is malformed, or its table is too large for this log. Then nothing has changed
+   * Loads the table from the checkpoint at the start of a part, without the rumors that the journal no longer has.
+   * @param offset the total size of the parts before this one
+   * @param spans the locations of all parts
+   * @returns `false` if the checkpoint does not fit this log. Then nothing has changed
    */
   resume(part: Uint8Array, offset: number, spans: readonly Span[]): boolean {
     const checkpoint = decodeCheckpoint(checkpointIn(part), this.#config.maxRumors);
@@ -346,17 +292,12 @@ export class RumorLog<Rumor> {
     if (offset === checkpoint.offset) return true;
     for (let slot = 0; slot < rumors.capacity; slot += 1)
       if (!isWithin(spans, rumors.positions[slot]!)) rumors.drop(slot);
-    // The loaded checkpoint listed rumors that the journal no longer has. Force a new checkpoint, so that later
-    // recoveries need not search the rumor table for those rumors again.
+    // Force a new checkpoint, which saves future recoveries this scan.
     this.sinceCheckpoint = Infinity;
     return true;
   }
 
-  /**
-   * Adds the size of the journal entries being replayed (`part`) to the running total of bytes that this topic has in
-   * the journal. Each checkpoint of the rumor table stores that total. If recovery counts a different total when it
-   * reaches the checkpoint, some earlier entries are no longer in the journal.
-   */
+  /** Counts a replayed part's size. A checkpoint stores the total, so a mismatch shows that entries are gone. */
   restoring(part: Uint8Array): void {
     this.#offset += part.length;
   }
@@ -394,9 +335,8 @@ export class RumorLog<Rumor> {
   }
 
   /**
-   * Finishes rebuilding the topic's log at startup. Call it after all rumors have been replayed from the journal.
-   * @param last the highest rumor number that was assigned before the restart. New rumors get higher numbers, even if
-   *   the journal no longer has the rumor with this one
+   * Ends recovery.
+   * @param last numbers up to this one were used, even if the journal no longer has their rumors
    */
   restored(last: number): void {
     this.rumors.restored(last);
@@ -404,18 +344,14 @@ export class RumorLog<Rumor> {
     this.#oldestInRam = this.rumors.last + 1;
   }
 
-  /**
-   * During recovery, skips the number of a rumor that was cancelled before it reached the disk, because the event that
-   * published it failed.
-   */
+  /** Replays a withdrawn rumor, whose number stays unused. */
   skip(): void {
     this.rumors.last += 1;
   }
 
   /**
-   * Chooses the next rumor's number, which determines its slot in the ring buffer, and frees that slot. Slots whose
-   * rumors a pal is still missing are skipped, but only up to a fixed share of all slots (`RETAINED_SHARE`): then the
-   * oldest rumor is evicted anyway.
+   * Chooses the next number and frees its slot. Slots whose rumors are pending for a pal are skipped, unless they
+   * exceed `RETAINED_SHARE`: then the oldest rumor is evicted.
    */
   #nextNumber(): number {
     const { rumors } = this;
@@ -494,9 +430,7 @@ export class RumorLog<Rumor> {
 }
 
 /**
- * Rounds a time in seconds down to the hour. While proxy passing is on, the arrival times of rumors are saved this way,
- * because comparing exact times from several nodes' disks would show which node had a rumor first, and so reveal its
- * author.
+ * Rounds seconds down to the hour: exact times on several disks would show who had a rumor first, and so its author.
  */
 function hourOf(second: number): number {
   return second - (second % HOUR_SECONDS);

@@ -19,15 +19,9 @@ import {
 } from './rumor-frame-format.ts';
 
 export interface SenderConfig {
-  /**
-   * When this node forwards a rumor of at least this many bytes, it first announces only the rumor's id, and sends the
-   * rumor itself if the subscriber asks for it.
-   */
+  /** Forwarded rumors of this many bytes or more are offered before they are sent. */
   readonly offerFromBytes: number;
-  /**
-   * An app can send rumors to one new subscriber alone, such as its current state. This limits the total bytes of such
-   * rumors that wait to be sent to one subscriber.
-   */
+  /** The most bytes of rumors addressed to one new subscriber alone that may wait for it. */
   readonly maxAnswerBytes: number;
 }
 
@@ -83,32 +77,23 @@ const RECENT_SECONDS = 600;
 const MAX_RECENT = 256;
 const MAX_RECENT_BYTES: number = 256 * 1024;
 
-// All topics share one frame decoder and one frame encoder, which is safe because each frame is processed
-// synchronously.
+// All topics share one reader and one writer, which is safe because each frame is processed synchronously.
 const reader = new RumorFrameReader();
 const writer = new RumorFrameWriter();
 
 export class RumorSender {
   /**
-   * The number of the newest rumor on disk at the end of the last turn. A rumor up to this number that a subscriber has
-   * not been sent is no longer new, and the subscriber may have got it from another peer meanwhile. So the subscriber
-   * is sent an Offer first, unless the rumor is tiny.
+   * The newest rumor on disk after the last turn. Up to it, rumors are offered first (unless tiny), since a subscriber
+   * may have got them elsewhere.
    */
   served = 0;
   /** Called whenever a rumor is received, sent or acknowledged; `undefined` while tracing is off. */
   trace: Tracer | undefined;
   appLog: AppLog | undefined;
-  /**
-   * Rumors with a higher number than this in the topic's log have never been sent to any peer. It is updated at the end
-   * of each turn in which this node has a subscriber to send to, and is then set to the number of the newest rumor on
-   * disk.
-   */
+  /** No rumor after this number had been sent to any peer before this turn. */
   #known = 0;
   /**
-   * The next value of `#known`, the highest log number of any rumor that this node may already have sent. It is copied
-   * there only at the end of the turn, after every subscriber has been served. Otherwise, sending a new rumor to the
-   * first subscriber would make it count as already sent, and the remaining subscribers might get only its id (an
-   * Offer) instead of the whole rumor.
+   * The next `#known`. It applies after the turn, so that all subscribers get a new rumor whole, not just the first.
    */
   #knownNow = 0;
   readonly #log: RumorLog<unknown>;
@@ -123,10 +108,7 @@ export class RumorSender {
     this.#port = port;
   }
 
-  /**
-   * Call this once the topic's log has been reloaded from the journal. The reloaded rumors are not new, so subscribers
-   * are sent an Offer for each, not the whole rumor, unless the rumor is tiny.
-   */
+  /** Ends recovery. Recovered rumors are not new, so they are offered first, unless tiny. */
   restored(): void {
     this.served = this.#known = this.#knownNow = this.#rumors.last;
   }
@@ -155,9 +137,8 @@ export class RumorSender {
   }
 
   /**
-   * The initial cursor of a subscriber that has no saved one. On a topic that anybody may subscribe to, the cursor lies
-   * before the recent rumors, so that the subscriber receives those too. They may not have spread yet: perhaps this
-   * node had no subscriber when they arrived, or its only subscriber left before forwarding them.
+   * The initial cursor of a subscriber without a durable subscription. On a public topic it lies before the recent
+   * rumors: perhaps no peer was there to receive them, or the only subscriber left before it forwarded them.
    */
   #beforeRecent(nowMs: number): number {
     const { last, capacity, seconds, sizes } = this.#rumors;
@@ -178,9 +159,8 @@ export class RumorSender {
   }
 
   /**
-   * Queues a rumor that the app sends to one new subscriber alone (a first answer), unless the subscriber has it
-   * already.
-   * @returns `false` if the first answers that wait for this subscriber would exceed `maxAnswerBytes`
+   * Queues a rumor for one new subscriber alone, unless it has the rumor.
+   * @returns `false` if its queue would exceed `maxAnswerBytes`
    */
   firstAnswer(to: Peer, id: Uint8Array, body: Uint8Array, hops: number): boolean {
     // An app with a log has asked the subscriber, who may have lost what it once acknowledged.
@@ -234,10 +214,7 @@ export class RumorSender {
     this.#known = this.#knownNow;
   }
 
-  /**
-   * Sends or offers rumors from the topic's log while the subscriber's window has room: new ones, missed ones, and
-   * those whose remaining hops were raised since they were sent.
-   */
+  /** Sends or offers the rumors that are new, that the subscriber missed, or whose reach grew. */
   #sendLog(to: Peer): void {
     const rumors = this.#rumors;
     for (
@@ -270,9 +247,8 @@ export class RumorSender {
   }
 
   /**
-   * Whether to send a subscriber the whole rumor at once, instead of announcing its id with an Offer. Small rumors are
-   * sent whole. A large one is sent whole only if this node published it and has not sent it in an earlier turn, so
-   * that no peer can have it yet.
+   * Whether to push the body without an Offer. A large rumor is offered first, unless it is this node's own and no peer
+   * can have it yet.
    */
   #isSentWhole(number: number, slot: number): boolean {
     if (number > this.#known && this.#rumors.source[slot] === 0) return true;
@@ -300,11 +276,7 @@ export class RumorSender {
     to.asked.splice(0, given);
   }
 
-  /**
-   * Answers a peer's Want for a rumor that is not in the topic's log. The rumor may be one that the app addressed to
-   * this peer alone when it subscribed; such rumors are not logged, and are sent from memory. Otherwise this sends a
-   * Rumor record without a body, which tells the peer that the rumor is no longer available.
-   */
+  /** Serves a Want for a rumor outside the log: one addressed to this peer alone, or else an empty Rumor for "gone". */
   #sendWantedAnswer(to: Peer, id: Uint8Array): void {
     const answer = to.offeredAnswer(id);
     if (!writer.hasRoom(answer?.record.length ?? HEAD_BYTES)) this.#flushFrame(to);
@@ -344,8 +316,7 @@ export class RumorSender {
   }
 
   #noteSent(to: Peer, number: number, slot: number, reach: number): void {
-    // If tracing is on, report that the rumor was sent to this peer, unless it has already gone to the peer with the
-    // same hop count. So an Offer that is followed by the rumor itself is reported only once.
+    // A rumor that is first offered and then sent is traced only once.
     if (this.trace !== undefined && this.#rumors.toldOf(slot, to.column) !== reach)
       this.trace('went', this.#rumors.idOf(slot), to, reach - 1, false);
     to.addInFlight(number, reach);
@@ -356,10 +327,7 @@ export class RumorSender {
     to.isStalled = !this.#port.send(to, writer.take());
   }
 
-  /**
-   * Queues a subscriber's Want. A rumor is sent from the topic's log only if it was offered to this peer, and that
-   * Offer is still unacknowledged. Any other rumor in the log is not meant for the peer, or the peer has it already.
-   */
+  /** Only a rumor with an Offer in flight is served from the log. Any other is not meant for the peer, or it has it. */
   #onWant(from: Peer, record: RumorFrameReader): void {
     if (from.asked.length + from.askedIds.length >= MAX_IN_FLIGHT)
       throw new RangeError('wants more than it was offered');

@@ -18,10 +18,7 @@ const WORDS = HALF_ID_BYTES / 4;
 /** The initial room of the table: for this many rumors, and for `FIRST_WIDTH` peers. Both double as needed. */
 const FIRST_CAPACITY = 64;
 const FIRST_WIDTH = 8;
-/**
- * The mask of a byte's low four bits, and the highest hop count that fits in them. The table packs two hop counts into
- * a byte.
- */
+/** The highest value of four bits, and their mask. */
 const NIBBLE = 15;
 
 /** Two secret odd multipliers of the id hash. They prevent hash flooding with crafted ids. */
@@ -33,19 +30,13 @@ export type RumorHashKey = readonly [number, number];
  */
 export const Hold = {
   none: 0,
-  /**
-   * The rumor may be sent only after a delay, which has not yet passed. With proxy passing on, a node delays both its
-   * own rumors and those that it forwards by a random time, so that timing does not reveal which ones it wrote.
-   */
+  /** Delayed at random by proxy passing, so that timing does not tell this node's rumors from forwarded ones. */
   waits: 1,
   /** The rumor is never sent to a peer, because the app refused it. */
   stays: 2,
 } as const;
 
-/**
- * The fields of a {@link RumorTable} that a checkpoint saves in the journal, so that a restart need not replay the
- * rumors before that checkpoint.
- */
+/** The fields of a {@link RumorTable} that a checkpoint saves. */
 export interface TableImage {
   readonly last: number;
   readonly lastRefused: number;
@@ -67,10 +58,7 @@ export class RumorTable<Rumor> {
   last = 0;
   /** The number of the newest rumor that the app refused; 0 if there is none. */
   lastRefused = 0;
-  /**
-   * No rumor that was recovered from the journal has a lower number than this. {@link restored} starts here when it
-   * searches for old rumors that were retained for pals, and so need not scan every slot.
-   */
+  /** A lower bound on the numbers of recovered rumors, so that {@link restored} need not scan every slot. */
   lowest: number = Infinity;
   /** The number of slots: a power of two. */
   capacity = 0;
@@ -78,16 +66,9 @@ export class RumorTable<Rumor> {
   numbers: Float64Array = new Float64Array(0);
   /** The hops that each rumor has left at this node. */
   reach: Uint8Array = new Uint8Array(0);
-  /**
-   * For each rumor: whether it may be sent now, is delayed by proxy passing, or is never sent because the app refused
-   * it. The values are those of {@link Hold}.
-   */
+  /** The {@link Hold} of each rumor. */
   hold: Uint8Array = new Uint8Array(0);
-  /**
-   * The peer that first sent each rumor, as that peer's index in this table (`Peer.column`) plus 1. 0 is this node. The
-   * special values `FRIEND` and `STRANGER` stand for a sender whose identity is no longer recorded: `FRIEND` for this
-   * node or a pal, and `STRANGER` for any other peer.
-   */
+  /** The column of the peer that first sent each rumor, plus 1. 0 is this node; see also `FRIEND` and `STRANGER`. */
   source: Uint16Array = new Uint16Array(0);
   /** The arrival time of each rumor, in seconds since 1970. */
   seconds: Uint32Array = new Uint32Array(0);
@@ -106,25 +87,18 @@ export class RumorTable<Rumor> {
   #table: Int32Array = new Int32Array(0);
   #shift = 0;
   /**
-   * Which peer has which rumor: a matrix with a row for each rumor and a byte for each peer. Each half of the byte
-   * holds the hops that the rumor has left at the peer, plus 1, or 0 if the peer lacks the rumor. The low nibble
-   * includes what is in flight to the peer, and the high nibble only what is known to be on the peer's disk. If both
-   * are equal, nothing is in flight.
+   * A matrix with a row for each rumor and a byte for each peer. The low nibble is the `told` value that was sent or
+   * received, and the high nibble the one that is known to be on the peer's disk. If both are equal, nothing is in
+   * flight.
    */
   #known = new Uint8Array(0);
   /** A bit for each rumor and peer: whether the peer sent or offered the rumor to this node. */
   #receivedFrom = new Uint8Array(0);
   #width = FIRST_WIDTH;
-  /**
-   * The numbers of the rumors that were due for eviction, but are retained because a pal is missing them, ascending.
-   * New rumors skip the numbers that would map to those rumors' slots in the ring buffer.
-   */
+  /** The rumors that are due for eviction but retained for a pal, by ascending number. New numbers skip their slots. */
   #retained: number[] = [];
 
-  /**
-   * Creates an empty rumor table, which grows as rumors are added.
-   * @param maxCapacity the most rumors that the table can hold: a power of two, at least 64
-   */
+  /** @param maxCapacity a power of two, at least 64 */
   constructor(maxCapacity: number, key: RumorHashKey) {
     this.#maxCapacity = maxCapacity;
     this.#key = key;
@@ -137,10 +111,7 @@ export class RumorTable<Rumor> {
     return this.numbers[slot] === number ? slot : -1;
   }
 
-  /**
-   * Finds the first rumor in the table whose number is at least `number`.
-   * @returns its number, or a number beyond the newest rumor's if there is none
-   */
+  /** @returns the lowest number in the table that is at least `number`; more than `last` if there is none */
   from(number: number): number {
     const oldest = this.last - this.capacity + 1;
     if (number < oldest) {
@@ -172,9 +143,8 @@ export class RumorTable<Rumor> {
   }
 
   /**
-   * Returns the number that the next rumor gets in the topic's log. If an older rumor occupies that number's slot in
-   * the ring buffer, the buffer grows until the slot is free. At the maximum capacity the slot may stay occupied, and
-   * the caller must either evict the older rumor, or leave it in place and skip this number.
+   * Returns the next number, and grows the table to free its slot. At the maximum capacity the slot may stay taken: the
+   * caller must then evict its rumor or skip the number.
    */
   next(): number {
     const number = this.last + 1;
@@ -184,9 +154,8 @@ export class RumorTable<Rumor> {
   }
 
   /**
-   * Call this once the rumor table has been reloaded from the journal. It rebuilds the list of rumors that are old
-   * enough to be evicted from the ring buffer, but stay because a pal has not received them yet.
-   * @param last the highest sequence number known to have been assigned in the topic's log. New rumors get higher ones
+   * Ends recovery, and finds the retained rumors.
+   * @param last numbers up to this one were used
    */
   restored(last: number): void {
     this.last = Math.max(this.last, last);
@@ -200,9 +169,8 @@ export class RumorTable<Rumor> {
   }
 
   /**
-   * Copies the rumor table for a checkpoint. The copy must equal the table that a replay of the journal would build, so
-   * it differs from the live table in three ways: no rumor is marked as waiting to be forwarded because of proxy
-   * passing, rumors that failed validation have no hops left, and the fields of unused slots are zeroed.
+   * Copies the table as a replay would rebuild it: no rumor is delayed, refused ones have no reach, and free slots are
+   * blank.
    */
   image(): TableImage {
     const { last, lastRefused, numbers, positions, seconds, sizes, source, reach, hold } = this;
@@ -220,26 +188,17 @@ export class RumorTable<Rumor> {
     return { last, lastRefused, lowest, key: this.#key, ...copy };
   }
 
-  /**
-   * Restores this rumor table, which must be empty, from the snapshot in a checkpoint. The table takes over the
-   * snapshot's typed arrays without copying them.
-   */
+  /** Takes over the arrays of an image. The table must be empty. */
   adopt({ key, ids, table, ...fields }: TableImage): void {
     Object.assign(this, fields);
     [this.#key, this.#ids, this.#table] = [key, ids, table];
     this.#allocate(fields.numbers.length, this.#width);
   }
 
-  /**
-   * Skips `number` in the numbering of the topic's rumors. A rumor's number determines its slot in the ring buffer, so
-   * a new rumor with this number would evict the older rumor in that slot, which a pal has yet to receive.
-   */
+  /** Skips this number, so that the rumor which occupies its slot is retained. */
   retain(number: number): void {
     const retained = this.numbers[number & (this.capacity - 1)]!;
-    // The rumor in this slot of the ring buffer is spared from eviction, because a pal has not received it yet. Add its
-    // sequence number to `#retained`, the ascending list of the numbers of spared rumors. The same rumor can be spared
-    // again each time the ring buffer wraps around, so add a number only if it is greater than the list's last element.
-    // Otherwise it is listed already.
+    // A rumor can be retained again at each wrap-around, so a number that is not higher is already listed.
     if (retained > (this.#retained.at(-1) ?? 0)) this.#retained.push(retained);
     this.last = number;
   }
@@ -253,9 +212,8 @@ export class RumorTable<Rumor> {
   }
 
   /**
-   * Adds a rumor to the table's ring buffer, at the index that follows from the rumor's sequence number. An older rumor
-   * at that index is evicted.
-   * @returns the index
+   * Adds a rumor, evicting the one in its slot.
+   * @returns the slot
    */
   put(
     number: number,
@@ -305,10 +263,7 @@ export class RumorTable<Rumor> {
     return new Uint8Array(this.#ids.buffer, this.#ids.byteOffset + slot * HALF_ID_BYTES, HALF_ID_BYTES);
   }
 
-  /**
-   * Whether the peer in `column` has the rumor in `slot`, as far as this node knows, and how many hops the peer's copy
-   * has left. Returns 0 if the peer lacks the rumor, and otherwise that number of hops plus 1.
-   */
+  /** The hops that the rumor has left at the peer, plus 1; 0 if the peer lacks it. */
   toldOf(slot: number, column: number): number {
     return this.#known[slot * this.#width + column]! & NIBBLE;
   }
@@ -319,21 +274,13 @@ export class RumorTable<Rumor> {
     return known >> 4 === (known & NIBBLE);
   }
 
-  /**
-   * Notes that a Rumor or an Offer was sent to the peer.
-   * @param told the hops that the rumor will have left at the peer, plus 1, since 0 means that the peer lacks the rumor
-   */
+  /** Notes that a Rumor or an Offer was sent to the peer. */
   markInFlight(slot: number, column: number, told: number): void {
     const at = slot * this.#width + column;
     this.#known[at] = (this.#known[at]! & 0xf0) | told;
   }
 
-  /**
-   * Records in the rumor table that a peer has stored a rumor on its disk. `slot` identifies the rumor, and `column`
-   * the peer.
-   * @param told the hops that the rumor has left at that peer, plus 1, because the table uses 0 for a peer that lacks
-   *   the rumor
-   */
+  /** Notes that the rumor is on the peer's disk. */
   settle(slot: number, column: number, told: number): void {
     const at = slot * this.#width + column;
     const known = this.#known[at]!;
@@ -341,11 +288,7 @@ export class RumorTable<Rumor> {
     this.#known[at] = (Math.max(most, known >> 4) << 4) | Math.max(most, known & NIBBLE);
   }
 
-  /**
-   * Forgets that the rumor in `slot` was sent or offered to the peer in `column`, unless the peer has acknowledged that
-   * transmission. Call it when this node stops sending to the peer, since unacknowledged transmissions may not have
-   * arrived.
-   */
+  /** Forgets an unacknowledged Rumor or Offer, because it may not have arrived. */
   clearInFlight(slot: number, column: number): void {
     const at = slot * this.#width + column;
     this.#known[at] = (this.#known[at]! & 0xf0) | (this.#known[at]! >> 4);
@@ -394,11 +337,7 @@ export class RumorTable<Rumor> {
     table[bucket] = slot + 1;
   }
 
-  /**
-   * Removes the rumor in this slot from the hash table that finds rumors by id. That table uses linear probing, so
-   * later entries are shifted back into the emptied bucket where needed (backward-shift deletion). Otherwise a lookup
-   * would stop at the empty bucket and miss them.
-   */
+  /** Backward-shift deletion: empties the slot's bucket and moves up the entries after it, so no probe ends early. */
   #unlink(slot: number): void {
     const table = this.#table;
     const mask = table.length - 1;
@@ -413,10 +352,7 @@ export class RumorTable<Rumor> {
     table[hole] = 0;
   }
 
-  /**
-   * Allocates the arrays that a checkpoint does not save: the cached rumors, and the matrices of which peer has which
-   * rumor.
-   */
+  /** Allocates the arrays that a {@link TableImage} does not include. */
   #allocate(capacity: number, width: number): void {
     this.records = new Array<Uint8Array<ArrayBuffer> | undefined>(capacity).fill(undefined);
     this.unread = new Array<Rumor | undefined>(capacity).fill(undefined);
@@ -459,26 +395,17 @@ export class RumorTable<Rumor> {
   }
 }
 
-/**
- * Copies the few elements that a typed array holds for one rumor. It uses a plain loop, because `set` would need a
- * `subarray`, which allocates.
- */
+/** A plain loop, because a row is short and `set` would allocate a view of it. */
 function copy<Row extends Uint8Array | Int32Array>(from: Row, at: number, into: Row, to: number, count: number): void {
   for (let i = 0; i < count; i += 1) into[to + i] = from[at + i]!;
 }
 
-/**
- * Zeroes the few bytes that a typed array holds for one rumor. It uses a plain loop, because `fill` has ten times the
- * start-up cost.
- */
+/** A plain loop, because a row is short and `fill` has ten times the start-up cost. */
 function clear(bytes: Uint8Array, from: number, to: number): void {
   for (let at = from; at < to; at += 1) bytes[at] = 0;
 }
 
-/**
- * Reads four bytes at offset `at` as a little-endian 32-bit integer. The rumor table stores and compares rumor ids as
- * sequences of such integers.
- */
+/** Reads a 32-bit word, little-endian as in the array of ids. */
 function wordAt(bytes: Uint8Array, at: number): number {
   return bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24);
 }

@@ -14,25 +14,20 @@ import type { TopicPeers } from './topic-peers.ts';
 import { Hold, type RumorTable } from './rumor-table.ts';
 
 /**
- * A peer is checked for spam each time it has sent this many Rumors and Offers. This is also the least number of its
- * rumors that the app must have refused before the peer counts as a spammer for that reason (our choice).
+ * A peer is checked each time it has sent this many records. It takes as many refused rumors to count as a spammer (our
+ * choice).
  */
 const SAMPLE_RECORDS = 64;
-/**
- * How many of the newest rumors are scanned when a peer is checked for spam (our choice). With this bound, checking a
- * peer that sends without pause costs half a second of CPU time a day.
- */
+/** The newest rumors that a check scans (our choice: half a second of CPU time a day, if a peer never pauses). */
 const LOOK_BACK = 1_024;
 /**
- * A peer whose rumors fail the app's schema may be a spammer, or may run a newer version of the app. Once two peers
- * have sent this many such rumors in common, this node assumes that its own version is outdated, and not that they are
- * spammers (our choice).
+ * If two peers sent this many refused rumors in common, this node's app is outdated, and they are no spammers (our
+ * choice).
  */
 const COMMON = 8;
 /**
- * The sample size of the check for a peer that repeats itself. A peer counts as a spammer if, among this many of its
- * Rumors and Offers, fewer than one in eight concern a rumor that it has not sent before. A correct peer needs at most
- * four records for one rumor: an Offer, the Rumor, and further Offers with more hops.
+ * Of this many records from a peer, one in eight must name a rumor that it has not named before. An honest peer needs
+ * up to four records for a rumor: an Offer, the Rumor, and longer reaches.
  */
 const REPEATS = 1_024;
 const NEWS_SHARE = 1 / 8;
@@ -41,9 +36,8 @@ const MAX_REFUSED = 8;
 
 interface PeerSample {
   /**
-   * `received` is how many Rumors and Offers the peer had sent when it was last checked for spam. A second, less
-   * frequent check detects a peer that sends the same rumors again and again. When that check last ran, the peer had
-   * sent `countedFrom` Rumors and Offers in total, which concerned `brought` distinct rumors.
+   * The peer's record count at the last check. `countedFrom` and `brought` are its record count and its count of
+   * distinct rumors at the last check for repetition.
    */
   received: number;
   countedFrom: number;
@@ -55,10 +49,8 @@ export class SpamDetector {
   readonly #peers: TopicPeers;
   readonly #samples = new WeakMap<Peer, PeerSample>();
   /**
-   * For each peer that was recently judged a spammer, the rumors from it that failed validation, by their sequence
-   * numbers in the topic's local log. If a second peer later sends the same rumors, they are probably not spam, but
-   * data from a newer version of the app than this node runs. This map keeps that evidence, because the exchange may
-   * have dropped its state for the first peer by then.
+   * The refused rumors of recent spammers, by number. If a second peer sends the same, they are probably from a newer
+   * app version, and the exchange may have forgotten the first peer by then.
    */
   readonly #refused = new Map<string, ReadonlySet<number>>();
   #isOutdated = false;
@@ -68,16 +60,11 @@ export class SpamDetector {
     this.#peers = peers;
   }
 
-  /**
-   * Whether most of the peer's recent traffic is spam: rumors that the app refuses, or repetitions of rumors that the
-   * peer has sent before. Call it after each frame.
-   */
+  /** Whether most of the peer's recent traffic is spam. Call it after each frame. */
   isUseless(peer: Peer): boolean {
     const { received } = peer;
     let sample = this.#samples.get(peer);
-    // A peer is checked for spam each time a fixed number of further Rumor and Offer records has arrived from it. The
-    // count of those records restarts at 0 with each subscription to the peer, so if it has fallen, the measurement
-    // starts over.
+    // `received` starts from 0 with each subscription.
     if (sample === undefined || received < sample.received)
       this.#samples.set(peer, (sample = { received: 0, countedFrom: received, brought: peer.heard + peer.copies }));
     if (received - sample.received < SAMPLE_RECORDS) return false;
@@ -100,11 +87,8 @@ export class SpamDetector {
     const oldest = Math.max(0, rumors.last - LOOK_BACK);
     if (rumors.lastRefused <= oldest) return false;
     /**
-     * The loop below tallies recent rumors, to decide whether `peer` is sending spam. `useful` counts those from `peer`
-     * that the app did not refuse. The rumors that the app refused are tallied by who sent them:
-     * - `refused`: only `peer` did. These are the evidence of spam.
-     * - `common`: `peer` and at least one other peer did.
-     * - `others`: at least two peers other than `peer` did.
+     * Refused rumors that only this peer sent. `common` counts those that it and others sent, and `others` those that
+     * several other peers sent.
      */
     const refused = new Set<number>();
     let [useful, common, others] = [0, 0, 0];
@@ -119,9 +103,7 @@ export class SpamDetector {
       const senders = this.#otherSenders(peer, slot, number);
       if (senders > 1) others += 1;
       if (hasIt && senders > 0) common += 1;
-      // The app refused this rumor, and the peer being checked for spam is its only known sender. The rumor counts as
-      // spam only if that peer was also the first to send it. Otherwise some other peer sent it too, and the exchange
-      // has since dropped its record of that peer.
+      // With another source, a peer that is now forgotten sent it too, so it is no evidence of spam.
       else if (hasIt && rumors.source[slot] === peer.column + 1) refused.add(number);
     }
     this.#isOutdated ||= common >= COMMON;

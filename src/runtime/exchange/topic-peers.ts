@@ -5,15 +5,9 @@
 import { Peer } from './peer.ts';
 import { Hold, type RumorTable } from './rumor-table.ts';
 
-/**
- * A placeholder for a rumor's sender in the rumor table (`RumorTable.source`). It says only that the rumor came from
- * this node or a pal. With proxy passing the exact sender is not retained, since it could reveal the author.
- */
+/** An anonymous `RumorTable.source`: this node or a pal. Under proxy passing, the sender could reveal the author. */
 export const FRIEND = 0xfffe;
-/**
- * A special value for the field in which the rumor table records the peer that a rumor came from. It means that the
- * sender was not a pal, or that this node no longer knows which peer it was.
- */
+/** An anonymous `source` of a rumor: a peer that is no pal, or no longer known. */
 export const STRANGER = 0xffff;
 
 /** A rumor is retained for offline pals for seven days. */
@@ -21,10 +15,7 @@ const RETENTION_SECONDS = 7 * 24 * 3_600;
 
 export class TopicPeers {
   readonly #rumors: RumorTable<unknown>;
-  /**
-   * The peers by their index (column) in the rumor table's matrix of rumors and peers. A pal retains its index while it
-   * is offline.
-   */
+  /** Peers by column. A pal retains its column while it is offline. */
   readonly #byColumn: (Peer | undefined)[] = [];
   readonly #byId = new Map<string, Peer>();
 
@@ -50,18 +41,15 @@ export class TopicPeers {
   }
 
   /**
-   * Looks up the peer from which this node first received a rumor.
-   * @param source the rumor's sender as the rumor table stores it: the peer's column in that table plus 1, or 0 for
-   *   this node
-   * @returns `undefined` if the sender is this node, or a peer that is no longer known
+   * @param source a value of `RumorTable.source`
+   * @returns the peer that first sent the rumor; `undefined` for this node, or a peer that is no longer known
    */
   senderOf(source: number): Peer | undefined {
     return this.#byColumn[source - 1];
   }
 
   add(id: string): Peer {
-    // Find a free peer index. Unlike indexOf, findIndex also visits the holes of a sparse array: indexes that were
-    // never used.
+    // Unlike indexOf, this also finds columns that were never used.
     const free = this.#byColumn.findIndex((peer) => peer === undefined);
     return this.#put(new Peer(id, free < 0 ? this.#byColumn.length : free, false, this.#rumors.last));
   }
@@ -82,11 +70,9 @@ export class TopicPeers {
   }
 
   /**
-   * Call this once the topic's log has been reloaded from the journal. Each rumor identifies the peer that sent it by
-   * that peer's column in the rumor table, and only peers with a saved cursor get their column back after a restart.
-   * The other columns will be reused for new peers, so this method sets the sender to "unknown peer" in the rumors that
-   * refer to them.
-   * @param columns an exclusive upper bound on the column numbers that the reloaded rumors refer to
+   * Ends recovery: rumors must not point to the columns of peers without a saved cursor, because those columns are
+   * free.
+   * @param columns recovered rumors point only to lower columns
    */
   restored(columns: number): void {
     for (let column = 0; column < columns; column += 1)
@@ -109,21 +95,13 @@ export class TopicPeers {
     return longest;
   }
 
-  /**
-   * Anonymises the record of where a rumor came from: returns the constant {@link FRIEND} if it came from this node or
-   * a pal, and {@link STRANGER} otherwise.
-   * @param source the sender as the rumor table stores it: 0 for this node, a peer's column plus 1, or one of those two
-   *   constants
-   */
+  /** Anonymises a `source`: {@link FRIEND} for this node and its pals, {@link STRANGER} for all others. */
   kindOf(source: number): number {
     if (source === 0 || source >= FRIEND) return source === STRANGER ? STRANGER : FRIEND;
     return this.senderOf(source)?.isPal === true ? FRIEND : STRANGER;
   }
 
-  /**
-   * Whether the rumor in a slot should be retained because a pal is still missing it. Only rumors from this node or a
-   * pal are retained, and for `RETENTION_SECONDS` at most.
-   */
+  /** Whether a pal is still missing the rumor. Only this node's and pals' rumors count, for `RETENTION_SECONDS`. */
   isPending(slot: number, nowMs: number): boolean {
     const { source, seconds } = this.#rumors;
     if (nowMs / 1_000 > seconds[slot]! + RETENTION_SECONDS || this.kindOf(source[slot]!) !== FRIEND) return false;
@@ -131,18 +109,12 @@ export class TopicPeers {
     return false;
   }
 
-  /**
-   * Call it when the rumor in `slot` is evicted from the rumor log. For each pal that was still due to receive the
-   * rumor, it increments the count of rumors that the pal has missed for good.
-   */
+  /** Counts the rumor in that slot as lost for each pal that is missing it. */
   dropped(slot: number): void {
     for (const peer of this.all()) if (this.#lacks(peer, slot)) peer.lost += 1;
   }
 
-  /**
-   * Updates the peer's traffic counters after it sent or offered a rumor that this node already has. Each rumor counts
-   * at most once for each peer.
-   */
+  /** Counts a duplicate from the peer, once for each rumor. */
   countCopy(from: Peer, slot: number): void {
     if (this.#rumors.isReceivedFrom(slot, from.column)) return;
     from.copies += 1;
@@ -160,11 +132,7 @@ export class TopicPeers {
     return count;
   }
 
-  /**
-   * Counts the rumors that a subscriber has yet to acknowledge, up to position `last` in the topic's log. It leaves out
-   * rumors that failed validation on this node, which are never sent, and rumors that are still waiting out the random
-   * delay that proxy passing adds before they are sent.
-   */
+  /** Counts a subscriber's unacknowledged rumors up to `last`, except refused ones and those that `pass` delays. */
   unacknowledged(peer: Peer, last: number): number {
     const rumors = this.#rumors;
     let count = 0;

@@ -15,9 +15,7 @@ const wantTimeoutMs = (bytes: number): number => 1_000 + Math.min(bytes, 2 ** 20
  */
 const DISTRUST_MS = 600_000;
 /**
- * The most rumors that peers have offered and this node has not received yet (our choice). One peer's flow-control
- * window holds 2,048 Offers, so this allows eight full windows. Beyond it, the peer with the most such Offers is
- * disconnected.
+ * The most wanted rumors (our choice: eight full windows). Beyond it, the peer with most open offers loses its link.
  */
 const MAX_WANTED = 16_384;
 
@@ -26,17 +24,11 @@ export interface Wanted {
   readonly key: string;
   readonly id: Uint8Array;
   readonly bytes: number;
-  /**
-   * The peers that offered the missing rumor, in the order of their Offers. The field `next` is the index of the first
-   * one that has not been sent a Want yet.
-   */
+  /** The offers in arrival order. The peers before index `next` were sent a Want. */
   readonly offers: { readonly from: Peer; hops: number }[];
   next: number;
   untilMs: number;
-  /**
-   * The requested rumor's sequence number in this node's log of the topic, once the rumor has arrived. It is
-   * `undefined` while this node still waits for the rumor, and 0 if it gave up because no peer has the rumor any more.
-   */
+  /** The rumor's number once it has arrived; 0 if no peer has it any more; `undefined` while it is wanted. */
   number: number | undefined;
 }
 
@@ -48,10 +40,7 @@ export class WantedRumors {
     return this.#byId.size >= MAX_WANTED;
   }
 
-  /**
-   * Looks up a rumor among those that peers have offered and this node is still missing.
-   * @param record a frame reader, positioned at a record that contains the rumor's id
-   */
+  /** Looks up the rumor that the reader's current record names. */
   find(record: RumorFrameReader): Wanted | undefined {
     return this.#byId.size === 0 ? undefined : this.#byId.get(keyOf(record.bytes, record.idAt));
   }
@@ -80,10 +69,7 @@ export class WantedRumors {
     this.#byId.delete(wanted.key);
   }
 
-  /**
-   * Stops treating a peer as a source of a missing rumor that it had announced, because the link to the peer is down or
-   * the peer no longer has the rumor. If no other peer has announced the rumor, this node stops requesting it.
-   */
+  /** Drops the Offer of a peer whose link is down or that lost the rumor. With no Offer left, the request ends. */
   lost(from: Peer, wanted: Wanted, nowMs: number): void {
     const index = wanted.offers.findIndex((offer) => offer.from === from);
     if (index < 0) return;

@@ -34,12 +34,7 @@ export interface OverlayMembership {
   memberAt?(topic: string, peer: PeerId): void;
   /** Drops this neighbour, so that another peer can take its place in the overlay's active view. */
   dismiss(name: string, peer: PeerId): void;
-  /**
-   * Drops one neighbour from the topic's HyParView overlay, and looks for a replacement. Does nothing unless the active
-   * view is full.
-   * @param peers the neighbours that have been forwarding no rumors. The one that has been a neighbour longest is
-   *   dropped
-   */
+  /** Replaces the longest-standing of these free riders in the HyParView overlay, if the active view is full. */
   replaceOne(name: string, peers: readonly PeerId[]): void;
 }
 
@@ -61,11 +56,7 @@ export class BroadcastRegistry {
     this.#overlays = overlays;
   }
 
-  /**
-   * Loads the values saved under `name`, and opens the broadcast of that name.
-   * @param isWanted whether the broadcast should still be opened. It is called once the values are loaded, because the
-   *   broadcast may have been stopped meanwhile
-   */
+  /** @param isWanted called once loading is done, because the broadcast may have been stopped meanwhile */
   async open(
     name: string,
     { Broadcast, DurableValues }: BroadcastCode,
@@ -145,10 +136,7 @@ export class BroadcastRegistry {
   }
 }
 
-/**
- * The topic name by which peers refer to an agent or a group's broadcast in network messages: a SHA-256 of the network
- * id and `name`, in hex. The name is hashed so that strangers do not learn which agents this node runs.
- */
+/** The wire name of an agent or a broadcast, in hex. It is hashed, so that strangers do not learn which agents run. */
 export function topicOf(networkId: string, name: string): string {
   return primitives().sha256Hex(Buffer.from(`hearsay/1 topic\0${networkId}\0${name}`, 'utf8'));
 }

@@ -13,10 +13,7 @@ export interface PalsLookup {
   isPal(peer: PeerId): boolean;
   /** Whether the user added this peer, or the peer added the user. */
   isNear(peer: PeerId): boolean;
-  /**
-   * A map by peer id, of which only the keys are used. They include every peer that the user added as a pal and every
-   * peer that added the user, but may include other peers as well.
-   */
+  /** Only the keys are used. They include all pals, in either direction, and perhaps other peers. */
   readonly known: ReadonlyMap<PeerId, unknown>;
 }
 
@@ -39,10 +36,7 @@ export interface HostPort {
   lost(peer: PeerId, count: number): void;
   /** Passes a report to the agent's `App`, the handle that `node.run` returned. */
   report(agent: string, report: Report): void;
-  /**
-   * The handle that `node.run` returned for the agent. Its `isFollowed` says whether anybody subscribes to its streams
-   * of rumors, such as `received$`. If there is no handle, the host assumes that somebody does.
-   */
+  /** The agent's app. `isFollowed` says whether anybody reads its rumor streams, and counts as true without an app. */
   app?(agent: string): { readonly isFollowed: boolean; changed(): void } | undefined;
   /** An agent could not restart after a failure of the disk, and has stopped. `Host.run` can start it again. */
   stopped?(agent: string, error: HearsayError): void;

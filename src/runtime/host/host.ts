@@ -35,19 +35,13 @@ export class Host {
   readonly #maxWireBytes: number;
   readonly #running = new Map<string, HostedAgent>();
   readonly #byTopic = new Map<string, HostedAgent>();
-  /**
-   * The agents and broadcasts that are starting, and whose state is still being read from disk, by name. Each value is
-   * a unique object that identifies one attempt to start. Deleting the entry cancels that attempt.
-   */
+  /** A token for each agent or broadcast whose state is being loaded. Removing the token cancels the start. */
   readonly #starting = new Map<string, object>();
   readonly #turns: TurnScheduler;
   #isDroppingRumors = false;
   #peers!: RemoteAgents;
   #agentHost!: AgentHost;
-  /**
-   * The node's built-in sources of facts, such as link changes, which agents can watch by name as if they were agents.
-   * No agent may take one of these names.
-   */
+  /** Built-in sources of facts, which agents watch by name. No agent may take one of these names. */
   #sources: ReadonlyMap<string, LocalSource> = new Map();
   readonly #broadcasts: BroadcastRegistry;
 
@@ -62,10 +56,7 @@ export class Host {
     };
   }
 
-  /**
-   * Gives the host its access to the network. Call this before any agent runs. The host and the network depend on each
-   * other, so the constructor cannot take these arguments.
-   */
+  /** Call this before anything runs. The host and the network depend on each other, so the constructor cannot do it. */
   connect(
     peers: RemoteAgents,
     sources: ReadonlyMap<string, LocalSource> = new Map(),
@@ -94,9 +85,8 @@ export class Host {
 
   /**
    * Starts an agent. Resolves once its first event is committed.
-   * @throws HearsayError `HEARSAY_BAD_CONFIG` for a bad name or a bad access list (the agent's field `open`),
-   *   `HEARSAY_ALREADY_RUNNING`, `HEARSAY_AGENT_FAILED` if `onInit` or `onLoad` threw, `HEARSAY_CLOSED` if it was
-   *   stopped meanwhile
+   * @throws HearsayError `HEARSAY_BAD_CONFIG` for a bad name or `open`, `HEARSAY_ALREADY_RUNNING`,
+   *   `HEARSAY_AGENT_FAILED` if `onInit` or `onLoad` threw, `HEARSAY_CLOSED` if it was stopped meanwhile
    */
   async run(name: string, agent: Agent): Promise<void> {
     expect(isName(name), 'name', 'to be a string of 1 to 64 bytes', name);
@@ -160,11 +150,7 @@ export class Host {
     );
   }
 
-  /**
-   * Frees disk space by dropping the part of the journal before `position`. That part may hold rumors that an agent or
-   * an offline pal has yet to receive, so each agent first copies such rumors to the end of the journal. Nothing is
-   * dropped until a call finds all those copies on disk.
-   */
+  /** Truncates the journal before `position`, once every agent has copied forward the rumors that are still needed. */
   #makeRoomForRumors(position: number): void {
     if (this.#isDroppingRumors) return;
     const isSaved = [...this.#running.values()].map(({ rumors }) => rumors?.saveBefore(position) ?? true);
@@ -173,8 +159,7 @@ export class Host {
     const over = (): void => void (this.#isDroppingRumors = false);
     this.#port.store.dropRumors(position).then((isDropped) => {
       over();
-      // The journal may have exceeded its size limit again while it was being truncated. Its size is checked only at
-      // the end of a turn, so schedule a no-op to make sure that another turn runs.
+      // The journal may have grown again meanwhile, and each turn ends by checking its size.
       if (isDropped) this.#turns.atEnd(() => undefined);
     }, over);
   }
@@ -211,19 +196,12 @@ export class Host {
     });
   }
 
-  /**
-   * The topics of all running agents, and of all open broadcasts (the in-memory flooding that groups use). Each is
-   * given as the id by which peers address it: the SHA-256 of the network's id and the agent's or broadcast's name, in
-   * hex.
-   */
+  /** The wire names of all running agents and open broadcasts. */
   get topics(): Iterable<string> {
     return [...this.#byTopic.keys(), ...this.#broadcasts.wireNames];
   }
 
-  /**
-   * Looks up a broadcast by name. A broadcast is a topic whose messages are flooded in memory, as groups do. Returns
-   * `undefined` if none of that name is open on this node.
-   */
+  /** The open broadcast of this name; `undefined` if there is none. */
   broadcast(name: string): Broadcast | undefined {
     return this.#broadcasts.at(topicOf(this.#port.networkId, name));
   }
@@ -261,8 +239,7 @@ export class Host {
     const open = this.#broadcasts.at(topic);
     if (open !== undefined) return open.watched(subscriber, answer);
     const running = this.#byTopic.get(topic ?? '');
-    // An agent that does not run and a path that is not open to peers get the same refusal, so that strangers do not
-    // learn which agents run.
+    // A missing agent and a closed path get the same answer, so that strangers do not learn which agents run.
     if (running === undefined || !isOpenPath(running.open, subscriber.path)) return answer('forbidden');
     this.#enqueueWatch(running, subscriber, (refused) => {
       answer(this.#reasonFor(subscriber.peer, running, refused));
@@ -272,11 +249,7 @@ export class Host {
     });
   }
 
-  /**
-   * Routes a peer's poke to the agent or the broadcast (a group's in-memory flooding) that runs on the given topic.
-   * @param topic the topic's id, which is a hash of its name. `undefined` if the poke is for a topic that is not open
-   *   on this node
-   */
+  /** Routes a peer's poke to the broadcast or the agent with this wire name. */
   poked(
     topic: string | undefined,
     src: PeerId,
@@ -306,20 +279,14 @@ export class Host {
     return refusalFor(this.#port.pals().isPal(peer), runner.name, refused);
   }
 
-  /**
-   * Tells all running agents and all open broadcasts (the in-memory topics that groups use) that the user added or
-   * dropped this peer as a pal, or that the peer added or dropped the user.
-   */
+  /** Tells all agents and broadcasts that a peer became or ceased to be a pal, in either direction. */
   palChanged(peer: PeerId): void {
     for (const { rumors } of this.#running.values()) rumors?.setPal(peer, this.#port.pals().isPal(peer));
     for (const running of this.#running.values()) running.reviewBacklogs(peer);
     this.#broadcasts.palChanged(peer);
   }
 
-  /**
-   * Tells each gossiping agent that the user blocked, unblocked or labelled a peer, so that it applies `hear` and
-   * `tell` again before any subsequent event.
-   */
+  /** Makes each gossiping agent review its peers after a change of blocks or labels, before any subsequent event. */
   trustChanged(): void {
     for (const running of this.#running.values()) running.reviewBacklogs();
     for (const running of this.#running.values())
@@ -328,9 +295,9 @@ export class Host {
   }
 
   /**
-   * Submits the refused subscriptions to rumors to their agents again, and resolves once they are in the agents' event
-   * queues. It waits only for the pals agent, as each peer's watch does. Waiting for an app's agent would deadlock if
-   * one of its handlers is the caller.
+   * Resubmits refused subscriptions to rumors, and resolves once they are in their agents' queues. It waits only for
+   * the pals agent, as each peer's watch does. Waiting for an app's agent would deadlock if one of its handlers is the
+   * caller.
    */
   readmit(): Promise<void> {
     for (const { topic } of this.#running.values()) this.#peers.reconsider(topic, [RUMORS_PATH]);
@@ -366,10 +333,7 @@ export class Host {
   after(name: string, done: () => void): void {
     const running = this.#running.get(name);
     if (running === undefined) done();
-    // Normally, the `else` branch queues a marker event (`barrier`) behind the agent's other events, and `done` is
-    // called once the marker is reached. If the agent is idle, it is enough to wait for the end of this turn. That
-    // shortcut is not safe for an agent that gossips, since its undelivered rumors wait in the topic's log and not in
-    // its event queue.
+    // An agent that gossips may have rumors waiting even while its runner is idle.
     else if (running.rumors === undefined && running.runner.isIdle) this.#turns.atEnd(done);
     else running.runner.enqueue({ handler: 'barrier', src: this.#port.our, answer: done });
   }
@@ -380,8 +344,8 @@ export class Host {
   }
 
   /**
-   * Delivers a fact from the node itself to an agent, however full the agent's event queue is. Calls `done` once the
-   * agent has committed that event and sent its effects, or at once if the agent does not run.
+   * Delivers a fact from the node itself, however full the queue is. Calls `done` once the event is committed and its
+   * effects are sent, or at once if the agent does not run.
    */
   deliver(name: string, wire: string, mark: string, data: unknown, done: () => void): void {
     const running = this.#running.get(name);
@@ -455,10 +419,7 @@ export class Host {
     });
   }
 
-  /**
-   * Watches an agent on another node. If the watched path is the one that carries rumors, the subscription is also
-   * registered with the watching agent's exchange.
-   */
+  /** Watches an agent on another node. A watch of rumors also registers the subscription with the exchange. */
   #watchPeer(
     from: HostedAgent,
     name: WatchName,

@@ -5,25 +5,13 @@
 import type { Store } from '../../store/store.ts';
 import { takeTurn } from '../../base/util/turn-end.ts';
 
-/**
- * An object that the scheduler calls in a turn of the event loop. It is either an agent, or a group's in-memory
- * flooding service (`Broadcast`), which takes part only to send messages.
- */
+/** A participant in a turn: an agent, or a broadcast, which only sends. */
 export interface TurnTaker {
-  /**
-   * Handles an agent's queued events. This is the first phase of an event-loop turn, before changes are written to the
-   * journal and messages are sent to peers.
-   */
+  /** Phase 1: handles queued events. */
   work?(): void;
-  /**
-   * Appends the agent's changes to the journal. In each turn of the event loop, this is called after the agents have
-   * handled their queued events, and before they send messages to peers.
-   */
+  /** Phase 2: appends changes to the store. */
   write?(): void;
-  /**
-   * Sends messages to peers. This is the last phase of an event-loop turn, after the agents have handled their events
-   * and their changes have been written to disk.
-   */
+  /** Phase 3: sends messages to peers, once the changes are on disk. */
   serve(): void;
 }
 
@@ -34,28 +22,19 @@ export class TurnScheduler {
   #atEnd: (() => void)[] = [];
   #isScheduled = false;
 
-  /**
-   * @param makeRoom called after each turn in which the journal is over its size limit, with the position before which
-   *   the journal should be truncated
-   */
+  /** @param makeRoom called with {@link Store.rumorsToDrop} after each turn in which the journal needs truncating */
   constructor(store: Pick<Store, 'commit' | 'rumorsToDrop'>, makeRoom: (position: number) => void) {
     this.#store = store;
     this.#makeRoom = makeRoom;
   }
 
-  /**
-   * Schedules a participant to run in the next turn of the event loop. An agent then handles its events, writes its
-   * changes and sends its messages. A topic that is flooded only in memory, as a group's is, just sends.
-   */
+  /** Adds an agent or a broadcast to the next turn. */
   schedule(agent: TurnTaker): void {
     this.#due.add(agent);
     this.#schedule();
   }
 
-  /**
-   * Calls `done` once the turn in progress has written its changes and sent its rumors to peers. If no turn is in
-   * progress, schedules one and calls `done` at its end.
-   */
+  /** Calls back at the end of this turn or the next, after its rumors have been sent. */
   atEnd(done: () => void): void {
     this.#atEnd.push(done);
     this.#schedule();

@@ -39,10 +39,7 @@ export interface RunnerPort extends BowlsPort {
    * @throws HearsayError when too many rumors wait for the disk
    */
   publish(rumors: readonly PublishEffect[]): void;
-  /**
-   * Removes published rumors from the topic's log before they are sent, because the event that published them could not
-   * be committed.
-   */
+  /** Withdraws published rumors, because the commit of their event failed. */
   withdraw(rumors: readonly PublishEffect[]): void;
   /**
    * Sends an effect of a committed event.
@@ -53,10 +50,7 @@ export interface RunnerPort extends BowlsPort {
   started(): void;
   /** Signals that the agent's state may have changed. One call may cover several events of the same commit. */
   changed(): void;
-  /**
-   * Called when the agent begins to restart because its changes could not be written to disk. The host then ends the
-   * agent's subscriptions. {@link started} is called once the agent runs again.
-   */
+  /** The agent restarts after a failed commit, so its watches and subscriptions end. {@link started} follows. */
   restarted(): void;
   /** The agent's state was reloaded from disk. */
   reloaded(state: SavedAgent | undefined): void;
@@ -81,23 +75,16 @@ export class AgentRunner {
   readonly #pause: EventQueuePause;
   readonly #bowls: Bowls;
   /**
-   * A token that identifies the agent's current run, and is replaced each time that the agent restarts after a failed
-   * commit. Events and subscribers that carry an earlier token are ignored.
+   * Cancellation token, replaced at each restart after a failed commit. Events and subscribers of other runs are
+   * ignored.
    */
   #run: object = {};
   #stopped = false;
-  /**
-   * Set while the method {@link hold} has suspended the agent so that a caller can read the agent's state. No event is
-   * handled meanwhile. `hold` suspends the agent by queueing a barrier event behind all earlier events, and this field
-   * is that barrier event.
-   */
+  /** The barrier of an active {@link hold}. While it is set, no event is handled. */
   #held: AgentInput | undefined;
   /** How many more ms this agent may spend handling queued events before it must yield to the event loop. */
   #budgetMs = 0;
-  /**
-   * The latest reading of the clock, in ms. The runner reads the clock when it starts to process the agent's event
-   * queue, and again before each event. Handlers get this value as the current time.
-   */
+  /** The time at which the last event, or else the turn, began. */
   #nowMs = 0;
 
   constructor(name: string, agent: Agent, state: SavedAgent | undefined, port: RunnerPort) {
@@ -122,8 +109,7 @@ export class AgentRunner {
 
   /**
    * Queues `onInit`, or `onLoad` if the agent has saved state.
-   * @returns the wires of the timers that were due before the process started. The caller must fire each with
-   *   {@link replayTimer}
+   * @returns the timers that were due before the process started, for {@link replayTimer}
    */
   start(state: SavedAgent | undefined, answer: EventCallback): readonly string[] {
     return this.#start(state, answer, true);
@@ -145,10 +131,7 @@ export class AgentRunner {
     return this.#queue.length === 0 && !this.#pause.isActive && !this.#state.isWriting;
   }
 
-  /**
-   * Queues an event. If the queue is full, the event is dropped, and its `answer` callback gets the reason
-   * `overloaded`.
-   */
+  /** Queues an event. If the queue is full, the answer is `overloaded`. */
   enqueue(event: AgentInput): void {
     if (this.#stopped) return event.answer?.('failed', notRunning(this.name));
     if (this.#queue.admits(event)) this.#push(event);
@@ -263,8 +246,7 @@ export class AgentRunner {
 
   /**
    * Handles one event.
-   * @returns `false` if there is none, if the agent's time slice is used up, or if the agent cannot run now: it is
-   *   stopped or paused, or too many of its events wait for the disk
+   * @returns `false` if there is none, the agent is blocked, or its time slice is used up
    */
   #next(): boolean {
     if (this.#stopped || this.#pause.isActive || this.#state.isFull || this.#held !== undefined) return false;
@@ -272,8 +254,7 @@ export class AgentRunner {
       this.#reportLag();
       return false;
     }
-    // Reading the clock costs as much as a small handler. So it is read once per event, and that time serves as both
-    // the end of the previous event and the start of the next.
+    // Reading the clock takes as long as a small handler, so one reading ends an event and begins the next.
     const nowMs = this.#port.clock.now();
     this.#budgetMs -= Math.max(LEAST_EVENT_MS, nowMs - this.#nowMs);
     this.#nowMs = nowMs;
@@ -285,10 +266,8 @@ export class AgentRunner {
   }
 
   /**
-   * Whether a queued event still applies. A fact, ack or kick is stale if the agent has left that subscription, and a
-   * timer's event if the agent has replaced the timer. An `onWatch` is stale if the subscriber is gone, and an
-   * `onLeave` if this run of the agent never accepted the subscriber. A rumor is stale if the agent has restarted since
-   * the rumor was queued.
+   * Whether a queued event still applies. It is stale if its watch was left, its timer replaced, its subscriber is gone
+   * or was never accepted, or its run is over.
    */
   #isCurrent(event: AgentInput): boolean {
     switch (event.handler) {
@@ -385,9 +364,7 @@ export class AgentRunner {
         typeof emission === 'function' ? emission(this.#bowl(event.src, handler)) : emission,
         handler,
       );
-      // Publishing appends the rumors to the topic's log at once. If this `try` block throws, the event fails and its
-      // other effects are dropped, but published rumors cannot be withdrawn. So publishing must be the last step of the
-      // event that can throw.
+      // Published rumors enter the log at once, so publishing must be the last step that can throw.
       if (result.publish.length > 0) this.#port.publish(result.publish);
     } catch (error) {
       return this.#finishFailed(event, error);
@@ -415,9 +392,7 @@ export class AgentRunner {
     }
     const failure = agentFailed(this.name, handlerOf(event), error);
     const isFull = (error as Partial<HearsayError> | undefined)?.code === 'HEARSAY_TOO_LARGE';
-    // An object under `withGossip` is rebuilt by replaying a log of its method calls, so no call may be lost. If that
-    // log has reached its size limit, report the rumor that carries the call as unhandled, so that it is delivered
-    // again after a restart.
+    // A wrapped object needs every call. If its log is full, the rumor stays unhandled, and returns after a restart.
     if (event.handler === 'onRumor' && this.agent.wrapped !== undefined && isFull) event.done(true);
     else this.#finish(event, NOTHING, failure);
     if (event.handler === 'onInit' || event.handler === 'onLoad') return;
@@ -435,9 +410,8 @@ export class AgentRunner {
   }
 
   /**
-   * Handles a `refuse` effect that a handler's Observable emits. The poke or watch was already accepted when the
-   * handler returned. So a watch is ended now, but a poke cannot be undone, and the app only gets an `effect-ignored`
-   * event.
+   * Handles a refusal that an Observable emits. Its poke or watch was accepted when the handler returned, so only a
+   * subscription can still be ended.
    */
   #refuseLate({ of, src, subscriber }: Extract<AgentInput, { handler: 'emission' }>, refused: string): void {
     if (subscriber !== undefined) return subscriber.refuseLate(refused);
@@ -457,10 +431,7 @@ export class AgentRunner {
     if (this.#queue.length > 0) this.#port.scheduleTurn();
   }
 
-  /**
-   * Restarts the agent after a disk read or write has failed or timed out. It discards the agent's state in RAM, which
-   * may include changes that never reached the disk, and reloads the saved values from disk after a delay.
-   */
+  /** Restarts the agent from its saved values, because those in RAM may never have reached the disk. */
   #restart(cause: Error): void {
     this.#reset(cause);
     this.#port.restarted();
@@ -480,23 +451,20 @@ export class AgentRunner {
     const end = this.#pause.begin(limits.handlerTimeoutMs, { late, abandoned: () => undefined });
     store.readAgent(this.name, 'stubs').then(
       (state) => end(() => this.#load(visibleState(this.agent, state))),
-      // Reading the agent's saved state from disk has failed. Try again after an I/O error, which may be transient.
-      // Give up after any other error, such as corrupt data, which is permanent.
+      // An I/O failure may be transient, so retry. Corruption is permanent.
       (error: HearsayError) =>
         end(() => (error.code === 'HEARSAY_STORE_FAILED' ? this.#restart(error) : this.#giveUp(error))),
     );
   }
 
   #load(state: SavedAgent | undefined): void {
-    // Replace the token that identifies the agent's run, so that wrappers such as `withGossip` rebuild their cached
-    // state. A `peek` after the failed commit may have filled that cache from values that never reached the disk.
+    // A `peek` since the failure may have filled a wrapper's cache with unsaved values. A new token clears it.
     const run = {};
     this.#run = run;
     this.#state.reload(state);
     this.#port.reloaded(state);
     const answer: EventCallback = (refused, error) => {
-      // If the agent could not be restarted from its saved state, stop it for good. The exception is another failed
-      // write to the disk during this restart: that has already begun a further restart, and replaced `this.#run`.
+      // If the disk failed again, another restart is under way.
       if (refused !== undefined && run === this.#run) this.#giveUp(error ?? refused);
     };
     this.#start(state, answer, false);
@@ -517,10 +485,7 @@ export class AgentRunner {
     }
   }
 
-  /**
-   * Reports a handler's failure, and queues `onFail` ahead of all other events, so that the agent learns first that the
-   * handler's effects were dropped.
-   */
+  /** Calls `onFail` before the next event, which must not rely on the dropped effects. */
   #fail(handler: string, src: PeerId, error: unknown): void {
     const failure = agentFailed(this.name, handler, error);
     this.#report('failed', src, failure);

@@ -4,15 +4,10 @@
  */
 import type { Clock } from '../../../base/clock.ts';
 
-/**
- * An agent's event queue is paused while a handler's promise is pending or the agent restarts. These callbacks report
- * that such a pause has timed out (`late`) or was cut short (`abandoned`).
- */
+/** Callbacks for a pause that does not end normally. `late` is called on timeout. */
 export interface PauseEnd {
   late(): void;
-  /**
-   * Called if the agent stops or restarts while its event queue is paused, for example to wait for a handler's promise.
-   */
+  /** The agent stopped or restarted during the pause. */
   abandoned(why: Error): void;
 }
 
@@ -28,10 +23,7 @@ export class EventQueuePause {
     return this.#current !== undefined;
   }
 
-  /**
-   * Pauses the agent's event queue, for `delayMs` at most.
-   * @returns a function that ends the pause and calls its argument, or does nothing if the pause is already over
-   */
+  /** @returns a function that ends the pause and calls `act`, or does nothing if the pause is already over */
   begin(delayMs: number, end: PauseEnd): (act: () => void) => void {
     const over = (act: () => void): void => {
       if (this.#current !== current) return;

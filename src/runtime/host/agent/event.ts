@@ -1,6 +1,4 @@
-/**
- * The events of an agent, and the handler that each one calls.
- */
+/** The events of an agent, and the handler that each one calls. */
 import {
   refuse,
   type Agent,
@@ -27,11 +25,7 @@ export type AgentInput = { readonly src: PeerId; readonly answer?: EventCallback
   | { readonly handler: 'onPoke'; readonly command: MarkedData; readonly bytes: number }
   | { readonly handler: 'onWatch'; readonly path: string; readonly subscriber: Subscriber }
   | { readonly handler: 'onLeave'; readonly path: string; readonly subscriber: Subscriber }
-  /**
-   * Delivers a response to a request or subscription that the agent made: an acknowledgement, a message on the
-   * subscription, or the publisher's notice that it has ended. The field `sign` holds the response, and `watch` the
-   * subscription that it belongs to, if any.
-   */
+  /** `watch` is the subscription that produced the sign. */
   | {
       readonly handler: 'onAgent';
       readonly wire: string;
@@ -40,11 +34,10 @@ export type AgentInput = { readonly src: PeerId; readonly answer?: EventCallback
       readonly watch?: Watch;
     }
   /**
-   * Delivers a received rumor to the agent. `from` is the peer that sent it, if known. `isDiscreet` is true if that
-   * peer's id must not be written to disk, so that the rumor's author stays hidden. `run` identifies the agent's
-   * incarnation when the rumor was queued, and changes at each restart. `done` is called once the agent has handled the
-   * rumor, before the agent's changes are committed. Its argument `isStuck` is true if the rumor could not be applied,
-   * because it is a method call on a logged object whose call log has reached its size limit.
+   * A received rumor. `from` is the sender, if it is known, and `isDiscreet` keeps it off the disk. `run` identifies
+   * the agent's incarnation when the rumor was queued, and changes at each restart. `done` is called once the agent has
+   * handled the rumor, before the commit; `isStuck` means that the rumor is a method call on a logged object, whose
+   * call log is full.
    */
   | {
       readonly handler: 'onRumor';
@@ -64,11 +57,7 @@ export type AgentInput = { readonly src: PeerId; readonly answer?: EventCallback
       readonly emission: Emission;
       readonly subscriber: Subscriber | undefined;
     }
-  /**
-   * A barrier in the event queue, which calls no handler. Its `answer` callback signals that all earlier events are
-   * done. With `holds`, the barrier also suspends the agent, until the code that queued it (`AgentRunner.hold`) has
-   * finished reading the agent's state.
-   */
+  /** Calls no handler. Its `answer` signals that all earlier events are done. With `holds`, subsequent events wait. */
   | { readonly handler: 'barrier'; readonly holds?: true }
 );
 
@@ -108,9 +97,8 @@ export function callHandler(agent: Agent, event: AgentInput, bowl: Bowl): Effect
 }
 
 /**
- * Whether the event may be refused when the agent's event queue is full. Replies to the agent's own requests and
- * incoming watches are never refused, since their numbers are already limited: replies by the requests that the agent
- * has made, and watches by `limits.maxWatchesPerPeer`.
+ * Whether a full queue may refuse the event. Replies to the agent's own requests are bounded by those requests, and
+ * watches by `limits.maxWatchesPerPeer`.
  */
 export function isRefusable(event: AgentInput, our: PeerId): boolean {
   if (event.handler === 'onAgent') return event.sign.type === 'fact' && event.src !== our;

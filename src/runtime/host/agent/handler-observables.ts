@@ -16,12 +16,7 @@ export class HandlerObservables {
     return this.#ends.size;
   }
 
-  /**
-   * Subscribes to an Observable that an agent's handler returned. The subscription lasts until the Observable ends or
-   * {@link endAll} is called.
-   * @param subscriber if the handler was called for a new subscriber to the agent, that subscriber. When it leaves, the
-   *   subscription to the Observable ends too
-   */
+  /** Subscribes to the stream until it ends, its subscriber leaves, or {@link endAll} is called. */
   follow(stream: Stream, subscriber: Subscriber | undefined, port: StreamPort): void {
     const subscription = new Subscription();
     const end = (): void => {

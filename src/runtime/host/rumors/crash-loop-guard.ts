@@ -7,9 +7,8 @@ import { Buffer } from '#platform';
 import type { Store } from '../../../store/store.ts';
 
 /**
- * A rumor or timer is skipped once the process has died this many times while delivering it (our choice). The process
- * may also die for unrelated reasons: with a limit of three, a busy node that was killed a thousand times skipped a
- * harmless message.
+ * The crashes after which a rumor or timer is skipped (our choice: with three, a busy node that was killed a thousand
+ * times skipped a harmless message).
  */
 const MAX_CRASHES = 5;
 
@@ -23,9 +22,7 @@ export class CrashLoopGuard {
   readonly #noteKey: string;
   #note: Promise<Note | undefined> | undefined;
   /**
-   * The rumor or timer being delivered, with the number of times that the process has died while delivering it. Before
-   * a delivery, that number plus one is written to disk, in case the process dies again. A clean shutdown during the
-   * delivery is no crash, so it writes the number from this field back.
+   * The item in progress and its crash count. The disk holds that count plus one, until a clean stop writes this back.
    */
   #current: Note | undefined;
   #isStopped = false;
@@ -36,19 +33,15 @@ export class CrashLoopGuard {
   }
 
   /**
-   * Delivers one item, a rumor or a timer, that is left over from before a restart. First it increments a counter on
-   * disk of how often the process has died while delivering this item.
+   * Delivers a rumor or timer from before a restart, after incrementing its crash counter on disk.
    * @param key identifies the item, also across restarts
    * @param handOver delivers the item, and calls back when its event is over
-   * @param setAside called instead of `handOver` if the item has crashed the process too often, and is therefore
-   *   skipped
+   * @param setAside called instead of `handOver` if the item has crashed the process too often
    */
   async run(key: string, handOver: (done: () => void) => void, setAside: (crashes: number) => void): Promise<void> {
     const note = await (this.#note ??= this.#read());
     if (this.#isStopped) return;
-    // A counter on disk records how often the process has died while delivering one rumor or timer. If there is no
-    // counter for the one being delivered now, assume one crash, since the previous process ended before it had
-    // finished delivering it.
+    // An item without a counter starts at 1: a process has already ended during or before its delivery.
     const crashes = note?.key === key ? note.crashes : 1;
     if (crashes >= MAX_CRASHES) return setAside(crashes);
     this.#current = { key, crashes };
@@ -58,19 +51,13 @@ export class CrashLoopGuard {
     this.#current = undefined;
   }
 
-  /**
-   * Call this on a clean shutdown. The rumor or timer that is being delivered was counted on disk in advance as having
-   * crashed the process, so this method takes that count back.
-   */
+  /** Notes a clean stop, which must not count as a crash for the item in progress. */
   stop(): void {
     this.#isStopped = true;
     if (this.#current !== undefined) this.#write(this.#current);
   }
 
-  /**
-   * Deletes from disk the count of how often the process has died while delivering a rumor or timer. Call it once no
-   * rumor or timer from before the restart is left to deliver.
-   */
+  /** Clears the counter on disk, once no item is left to deliver. */
   end(): void {
     if (this.#note !== undefined && !this.#isStopped) this.#store.writeMeta(this.#noteKey, new Uint8Array(0));
   }

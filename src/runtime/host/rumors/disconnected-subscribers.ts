@@ -19,10 +19,7 @@ export class DisconnectedSubscribers {
     keepNewest(this.#peers.set(peer, { count, atMs }), MAX_PEERS);
   }
 
-  /**
-   * Removes a peer from the list of subscribers that disconnected with rumors unacknowledged. Call it when the peer has
-   * subscribed again, since it then receives the recent rumors anew.
-   */
+  /** Forgets a peer that has subscribed again, since it receives the recent rumors anew. */
   returned(peer: PeerId): void {
     this.#peers.delete(peer);
   }

@@ -25,10 +25,7 @@ export interface AgentRumorsPort extends ObjectExchangePort {
   readonly keepsRumors: boolean;
   /** Forwarded rumors of this many bytes or more are offered before they are sent. */
   readonly offerFromBytes: number;
-  /**
-   * Schedules the agent for the next turn of the event loop, in which it handles its queued events, writes its changes
-   * to the journal and sends its rumors.
-   */
+  /** Requests a turn for the agent. */
   scheduleTurn(): void;
   /** Whether rumors are retained for the peer while it is offline, which holds for a pal that the user added. */
   isTarget(peer: PeerId): boolean;
@@ -41,15 +38,9 @@ export interface AgentRumorsPort extends ObjectExchangePort {
    * had already sent.
    */
   useless(peer: PeerId): void;
-  /**
-   * Reports neighbours that forward almost no rumors to this node, so that the HyParView overlay can replace one of
-   * them with another peer. They are listed from the oldest neighbour to the newest.
-   */
+  /** Reports free riders, oldest neighbour first, so that the overlay can replace one. */
   silent(peers: readonly PeerId[]): void;
-  /**
-   * Whether the app subscribes to any of the streams that notify it of each rumor: `published$`, `received$` or
-   * `relayed$`. If not, the recipients of a published rumor need not be listed, which would cost a pass over all peers.
-   */
+  /** Whether anybody reads the recipients of published rumors. Listing them costs a pass over all peers. */
   isFollowed(): boolean;
   report(report: Report): void;
 }
@@ -60,24 +51,16 @@ export class ExchangeIoAdapter implements ExchangeIo<ReadRumor> {
   /** The peers' subscriptions to this node. `watches` has this node's subscriptions to peers. */
   readonly subscribers: Map<Peer, Subscriber> = new Map();
   readonly watches: Map<Peer, RemoteWatch> = new Map();
-  /**
-   * Rumors up to this number arrived before this process began. One of them may have crashed the previous process, so
-   * they are delivered through crash-loop-guard.ts, which skips a rumor that does so repeatedly.
-   */
+  /** Rumors up to this number arrived before this process began, and are delivered through the crash-loop guard. */
   replayUntil = 0;
   /**
-   * True if delivery of rumors to the agent has stopped. This happens when the agent is an object under `withGossip`
-   * that logs its method calls, and a rumor carries a call that no longer fits within that log's size limit. That rumor
-   * and all later ones stay in the journal or with their senders until the agent restarts.
+   * A wrapped object's log had no room for the last delivered rumor. That rumor and all subsequent ones wait for the
+   * next start, in the journal or at their senders.
    */
   isStuck = false;
   readonly #port: AgentRumorsPort;
   #lagged = 0;
-  /**
-   * Two flags that tell whether the agent handles a rumor synchronously. `#isDone` is set when the agent has finished
-   * with the rumor that the method `deliver` last passed to it. `#isLate` is set when `deliver` returns. If the agent
-   * finishes only after that, the exchange is waiting for it, and must be notified before it delivers the next rumor.
-   */
+  /** Whether the agent has handled the last delivered rumor. `#isLate` is set once `deliver` has returned. */
   #isDone = false;
   #isLate = false;
 
@@ -127,10 +110,7 @@ export class ExchangeIoAdapter implements ExchangeIo<ReadRumor> {
     return this.#isDone;
   }
 
-  /**
-   * Called when the agent has handled a rumor. All deliveries share this one function, because the exchange delivers
-   * one rumor at a time.
-   */
+  /** The completion callback of a delivery. One serves all, because the exchange delivers one rumor at a time. */
   readonly #done = (isStuck = false): void => {
     if (isStuck) return this.#stuck();
     this.#isDone = true;
@@ -142,9 +122,7 @@ export class ExchangeIoAdapter implements ExchangeIo<ReadRumor> {
 
   #stuck(): void {
     this.isStuck = true;
-    // Before it delivers a rumor that is left over from before a restart, the node increments a crash counter on disk,
-    // so that a rumor that keeps crashing the process is eventually skipped. Clear that counter, since this delivery
-    // caused no crash. It failed only because the rumor is a method call on a replicated object whose call log is full.
+    // The rumor stays undelivered, but it has not crashed the process.
     this.#port.replay.end();
     const reason = 'calls of others wait until a start with a higher limits.maxLogBytes or limits.maxSavedBytes';
     this.#port.report({ type: 'event', event: { name: 'incomplete', reason } });
@@ -197,10 +175,7 @@ export class ExchangeIoAdapter implements ExchangeIo<ReadRumor> {
     this.#lagged += 1;
   }
 
-  /**
-   * Emits a `lagged` event if the agent has missed rumors since the last call, with their number. An agent misses a
-   * rumor if it is so slow that the rumor is evicted from the topic's log before the agent has received it.
-   */
+  /** Reports how many rumors the agent has missed since the last report. */
   reportLag(): void {
     if (this.#lagged === 0) return;
     this.object?.lost();

@@ -7,17 +7,10 @@ import { CHECKPOINT_HEAD } from '../../exchange/journal-entries.ts';
 import type { Exchange, RelayTerms } from '../../exchange/exchange.ts';
 import type { RumorPart, Store } from '../../../store/store.ts';
 
-/**
- * At a start, the journal's entries are replayed one recorded turn at a time. The replay yields to the event loop after
- * this many turns (our choice), which take about a millisecond.
- */
+/** The parts of the journal replayed before yielding to the event loop (our choice: about a millisecond). */
 const PARTS_AT_ONCE = 256;
 
-/**
- * Rebuilds an agent's log of rumors from the journal. It loads the newest checkpoint of the rumor table, and replays
- * the journal entries after it. If that checkpoint is missing or cannot be loaded, it replays all of the agent's
- * journal entries.
- */
+/** Rebuilds an agent's log from its newest checkpoint and the entries after it, or from all entries if that fails. */
 export async function readLog(store: Store, agent: string, exchange: Exchange<RelayTerms>): Promise<void> {
   const parts = await store.findRumors(agent);
   const read = ({ position, length }: RumorPart): Promise<Uint8Array | undefined> =>

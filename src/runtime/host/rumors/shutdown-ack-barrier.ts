@@ -8,8 +8,7 @@ export class ShutdownAckBarrier {
   readonly #last: number;
   readonly #nudge: (peer: PeerId) => void;
   /**
-   * How many Rumors and Offers each subscriber had been sent when this node last asked it for an immediate Ack. It is
-   * asked again only once it has been sent more.
+   * Each subscriber's count of sent records when it was last asked for an immediate Ack. Only more records repeat that.
    */
   readonly #nudged = new Map<Peer, number>();
   readonly done: () => void;

@@ -1,6 +1,4 @@
-/**
- * Checks the effects that a handler returned, before any of them is performed.
- */
+/** Checks the effects that a handler returned, before any of them is performed. */
 import { Buffer } from '#platform';
 import type { Deferred, Effect, Emission } from '../../../base/agent.ts';
 import { listOf } from '../../../base/effect-guards.ts';
@@ -101,10 +99,7 @@ const RULES: { readonly [T in Effect['type']]: Readonly<Record<string, FieldRule
 };
 
 const TYPES: readonly string[] = Object.keys(RULES);
-/**
- * The validation rules for the fields of each effect type, converted from objects to arrays, which are faster to
- * iterate.
- */
+/** `RULES` as arrays, which are faster to iterate. */
 const RULE_LISTS: ReadonlyMap<string, readonly (readonly [field: string, rule: FieldRule])[]> = new Map(
   Object.entries(RULES).map(([type, rules]) => [type, Object.entries(rules)]),
 );

@@ -1,6 +1,4 @@
-/**
- * The timers of one agent: one per wire, restored at start.
- */
+/** The timers of one agent: one per wire, restored at start. */
 import type { Clock } from '../../../base/clock.ts';
 import { isReserved } from '../../../marks/reserved-paths.ts';
 import type { TimerChange } from '../../../store/store.ts';
@@ -10,10 +8,7 @@ export class Timers {
   readonly #clock: Clock;
   readonly #fire: (wire: string) => void;
   readonly #waiting = new Map<string, { readonly atMs: number; readonly cancel: () => void }>();
-  /**
-   * The names (wires) of the agent's timers that have fired, but for which the agent's `onWake` handler has not run
-   * yet.
-   */
+  /** The wires of timers that have fired, and whose event the agent has not handled yet. */
   readonly #due = new Set<string>();
   #size = 0;
 
@@ -22,10 +17,7 @@ export class Timers {
     this.#fire = fire;
   }
 
-  /**
-   * The number of waiting timers, without those on reserved wires (`/~/`): they belong to wrappers such as
-   * `withGossip`, which enforce their own bounds.
-   */
+  /** The number of waiting timers, without those on reserved wires: wrappers bound their own. */
   get size(): number {
     return this.#size;
   }
@@ -44,8 +36,7 @@ export class Timers {
   }
 
   /**
-   * Sets the timer on a wire, replacing any earlier one. If the earlier timer has fired and its event is still queued,
-   * that event no longer calls the agent's `onWake`.
+   * Sets or replaces a timer, even one that fired but has not woken the agent.
    * @param atMs ms since 1970; `undefined` cancels
    */
   set(wire: string, atMs: number | undefined): void {
@@ -62,10 +53,7 @@ export class Timers {
     this.#waiting.set(wire, { atMs, cancel });
   }
 
-  /**
-   * Registers a saved timer that was already overdue when the process started, without firing it. The caller fires it
-   * later with {@link fire}.
-   */
+  /** Marks a timer that was overdue when the process started. Call {@link fire} for it afterwards. */
   markDue(wire: string): void {
     this.#due.add(wire);
   }

@@ -42,8 +42,7 @@ export const NOTHING: Transaction = Object.freeze({
 type SaveEffect = Extract<Effect, { type: 'save' }>;
 
 /**
- * A `save` effect that a wrapper such as `withGossip` had validated in advance, with `Bowl.check`. It caches its
- * encoded value, so that the commit need not encode again.
+ * A save effect that has passed `Bowl.check`. It caches its encoded value, so that the commit need not encode again.
  */
 export class CheckedSave implements SaveEffect {
   readonly type = 'save';
@@ -65,10 +64,7 @@ function encode({ key, value }: SaveEffect, maxSavedBytes: number): Uint8Array {
   return encodePayload(value, isReserved(key) ? Infinity : maxSavedBytes);
 }
 
-/**
- * Sorts an event's effects into the changes to commit, and the effects to perform after the commit.
- * @throws HearsayError `HEARSAY_BAD_DATA` or `HEARSAY_TOO_LARGE` for a value that cannot be saved
- */
+/** @throws HearsayError `HEARSAY_BAD_DATA` or `HEARSAY_TOO_LARGE` for a value that cannot be saved */
 export function transaction(effects: readonly Effect[], clock: Pick<Clock, 'now'>, maxSavedBytes: number): Transaction {
   let saves: readonly ValueChange[] = NONE;
   let timers: readonly TimerChange[] = NONE;

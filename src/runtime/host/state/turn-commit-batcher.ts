@@ -7,23 +7,14 @@ import type { NodeLimits } from '../../../base/limits.ts';
 import type { Remembered, ValueChange, Store, TimerChange } from '../../../store/store.ts';
 import type { AgentInput, EndedEvent } from '../agent/event.ts';
 
-/**
- * The events that one agent has handled in one turn of the event loop, and their changes to its persistent state, which
- * are written to the journal together.
- */
+/** The events of one turn, and what they change. */
 interface Batch {
   /**
-   * The events that have a callback to call or messages to send once this batch, the changes of one turn, is on disk.
-   * The batch's first event is listed even if it has neither, and so is the first event after each restart of the
-   * agent. A failed write is reported only to the listed events, so this ensures that the failure is noticed and
-   * restarts the agent.
+   * The events with a callback or outgoing effects, and the first of the batch and of each run, so that a failed write
+   * is always noticed.
    */
   readonly events: EndedEvent[];
-  /**
-   * The number of the agent's events in this batch, which is one write to the journal. It can exceed the length of the
-   * batch's `events` list, which omits most events that have no callback to call and no messages to send after the
-   * write.
-   */
+  /** The number of all events in the batch, including those that `events` omits. */
   count: number;
   readonly counted: Record<CountReport['what'], number>;
   readonly saves: ValueChange[];
@@ -41,26 +32,18 @@ export class TurnCommitBatcher {
   readonly #keepsRumors: boolean;
   readonly #ended: (event: EndedEvent, error: Error | undefined) => void;
   readonly #report: (report: CountReport) => void;
-  /**
-   * Collects the agent's handled events and their state changes, until {@link write} appends the changes to the journal
-   * together.
-   */
+  /** The batch that collects events until the next {@link write}. */
   #open: Batch | undefined;
-  /**
-   * The writes that were appended to the journal and are not on disk yet, oldest first. Each holds a batch of the
-   * agent's handled events with their state changes.
-   */
+  /** The batches that were appended to the store and are not on disk yet, in order. */
   readonly #written: Batch[] = [];
   #bytes = 0;
   /** The number of events that wait for the disk. */
   #events = 0;
 
   /**
-   * @param keepsRumors whether the ids of the agent's rumors are added to the seen-set on disk
-   * @param ended reports the outcome of the agent's events, in order: it is called once an event's changes are on disk,
-   *   or with an error if the write failed. It may be skipped for an event that sends no messages and whose result no
-   *   caller awaits. But it is always called for the first event of each write, and for the first event after a restart
-   *   of the agent, so that every failed write is noticed
+   * @param keepsRumors whether rumor ids are added to the seen-set on disk
+   * @param ended called for the events in order, once they are on disk, or with an error if the write failed. It is
+   *   skipped for an event without a callback or outgoing effects that follows one of the same batch and run
    */
   constructor(
     agent: string,
@@ -90,10 +73,7 @@ export class TurnCommitBatcher {
     return this.#events > 0;
   }
 
-  /**
-   * Adds an event that the agent has handled to the batch that the next {@link write} commits to disk. An event that
-   * changed no persistent state needs no write of its own, and completes as soon as all earlier events are on disk.
-   */
+  /** Adds an event to the next {@link write}. An event without changes only waits for the events before it. */
   commit(ended: EndedEvent): void {
     const isChange = this.#isChange(ended);
     let batch = this.#open ?? (isChange ? undefined : this.#written.at(-1));
@@ -125,16 +105,13 @@ export class TurnCommitBatcher {
   }
 
   #isChange({ event: { handler }, result: { saves, timers, remember }, refused }: EndedEvent): boolean {
-    // Two handlers need a write even if they change nothing. After `onInit`, the disk must record that the agent has
-    // run, so that its next start calls `onLoad` instead. After `onWake`, the timer that fired must be deleted.
+    // Even without changes, `onInit` must be recorded so that the next start calls `onLoad`, and `onWake` must delete
+    // its timer.
     if (handler === 'onWake' || (handler === 'onInit' && refused === undefined)) return true;
     return saves.length + timers.length > 0 || (this.#keepsRumors && (handler === 'onRumor' || remember.length > 0));
   }
 
-  /**
-   * Appends one batch to the journal, with all changes that the agent's event handlers have made since this method was
-   * last called: saved values, timers, and additions to the seen-set.
-   */
+  /** Appends the open batch to the store. */
   write(): void {
     if (this.#open === undefined) return;
     const { saves, timers, remember } = this.#open;
@@ -143,10 +120,7 @@ export class TurnCommitBatcher {
     this.#store.append({ agent: this.#agent, saves, timers, remember }, this.#done);
   }
 
-  /**
-   * Called each time the journal has written, or failed to write, the changes from a batch of the agent's events.
-   * Writes complete in order, so each call is for the oldest batch that is still waiting for its result.
-   */
+  /** Completes the oldest batch, since the store answers in the order of the appends. */
   readonly #done = (error?: Error): void => {
     const { events, bytes, count: all, counted } = this.#written.shift()!;
     this.#bytes -= bytes;

@@ -10,26 +10,17 @@ export interface Access {
   readonly maxPokeBytes: number;
 }
 
-/**
- * The built-in agents that every node runs (`carrier` handles relay reservations). Their refusal reasons need no hiding
- * from peers, since they cannot reveal which apps a node runs.
- */
+/** The agents that every node runs, so their refusals reveal nothing. */
 const ALWAYS_RUNNING: readonly string[] = ['carrier', 'pals'];
 /**
  * The size limit of a peer's poke to a built-in agent that every node runs, such as `pals`. The longest valid one has
  * about 130 bytes.
  */
 const MAX_OWN_POKE_BYTES = 256;
-/**
- * The reasons for refusing a poke or a subscription from which a peer could tell that this node runs the requested
- * agent. To hide which apps the node runs, a peer that is not a pal is given the reason `forbidden` instead.
- */
+/** Refusal reasons that would reveal that an agent runs. A peer that is not a pal gets `forbidden` instead. */
 const REVEALING: readonly string[] = ['failed', 'gossip-forbidden', 'gossip-rejected', 'not-open', 'overloaded'];
 
-/**
- * Reads an agent's field `open`, which lists the marks that peers may poke and the paths that they may watch.
- * @throws HearsayError `HEARSAY_BAD_CONFIG` if these are not lists of strings
- */
+/** @throws HearsayError `HEARSAY_BAD_CONFIG` if `open` does not hold lists of strings */
 export function accessOf(name: string, { open }: Agent): Access {
   const lists = { pokes: open?.pokes ?? [], paths: open?.paths ?? [] };
   for (const [field, list] of Object.entries(lists)) {
@@ -53,9 +44,8 @@ export function isOpenPath({ paths }: Access, path: string): boolean {
 }
 
 /**
- * The refusal reason that is sent to a peer. For a peer that is not a pal, reasons that come from the runtime, such as
- * `overloaded`, become `forbidden`, so that the peer cannot tell whether the agent runs. Reasons that the agent itself
- * gave pass unchanged.
+ * The refusal reason that is sent to a peer. Strangers cannot tell a running agent from one that does not run, unless
+ * the agent gives reasons of its own.
  */
 export function refusalFor(isPal: boolean, agent: string, refused: string | undefined): string | undefined {
   if (refused === undefined || isPal || ALWAYS_RUNNING.includes(agent)) return refused;

@@ -27,10 +27,7 @@ export interface FactSink {
   kicked(reason: string): void;
 }
 
-/**
- * One incoming subscription to an agent. Its state is `asked` until the agent has accepted it and the changes of that
- * event are committed, and then `open` until it ends.
- */
+/** One subscription: `asked` until the agent's answer is committed, then `open` until it ends. */
 export class Subscriber {
   readonly peer: PeerId;
   readonly path: string;
@@ -120,10 +117,7 @@ export class Subscriber {
     this.#end('cut');
   }
 
-  /**
-   * Ends a subscription that the agent first accepted and then refused. The subscriber is kicked with `reason`, and the
-   * agent's `onLeave` handler is called.
-   */
+  /** Refuses a subscription that was already accepted: the subscriber receives a kick, and the agent its `onLeave`. */
   refuseLate(reason: string): void {
     this.#end('left', reason);
   }

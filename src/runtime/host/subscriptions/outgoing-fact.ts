@@ -1,14 +1,9 @@
-/**
- * A fact on its way to any number of subscribers. It is encoded once.
- */
+/** A fact on its way to any number of subscribers. It is encoded once. */
 import type { Mark, MarkedData } from '../../../base/agent.ts';
 import type { NodeLimits } from '../../../base/limits.ts';
 import { encodeToSend } from '../../../marks/payload-cbor-codec.ts';
 
-/**
- * The bytes by which a payload on a link may exceed `limits.maxPayloadBytes`, so that the largest rumor still fits when
- * it is wrapped in a poke (our choice).
- */
+/** The bytes allowed above `limits.maxPayloadBytes`, so that the largest rumor fits in a poke (our choice). */
 const HEADER_BYTES = 128;
 
 /** The largest payload that crosses a link, in bytes. */
@@ -16,10 +11,7 @@ export function maxWireBytes({ maxPayloadBytes }: NodeLimits): number {
   return maxPayloadBytes + HEADER_BYTES;
 }
 
-/**
- * A fact that an agent sends to its subscribers. Its data are encoded only on demand, because subscribers within this
- * process take them unencoded.
- */
+/** Encodes its data lazily, because subscribers within this process need no bytes. */
 export class OutgoingFact {
   readonly mark: Mark;
   readonly data: unknown;

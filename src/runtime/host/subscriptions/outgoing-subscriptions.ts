@@ -4,10 +4,7 @@ import type { PeerId } from '../../../base/ids.ts';
 /** One outgoing subscription. It lasts until the agent leaves it, or has handled its kick. */
 export interface Watch {
   readonly path: string;
-  /**
-   * The watched agent's last answer was a refusal. It may still accept later, since its node remembers refused watches,
-   * and retries them when the agent starts or asks for that.
-   */
+  /** The last answer was a refusal. An acceptance may still follow. */
   refused: boolean;
   kicked: boolean;
   /**
@@ -28,8 +25,7 @@ export class OutgoingSubscriptions {
   readonly #byName = new Map<string, Watch>();
 
   /**
-   * Begins a subscription. It replaces an earlier one with the same wire, peer and agent, if that one was refused or
-   * kicked, or has another path.
+   * Begins a subscription, replacing one of that name that was refused or kicked, or has another path.
    * @returns `undefined` if the same subscription is active already
    */
   begin(name: WatchName, path: string): Watch | undefined {
@@ -49,10 +45,7 @@ export class OutgoingSubscriptions {
     leave(watch);
   }
 
-  /**
-   * Forgets a subscription that its publisher has ended, once the subscribing agent has been told so. A newer
-   * subscription under the same name is left in place.
-   */
+  /** Removes a watch once the agent has handled its kick. A newer watch of the same name stays. */
   forget(name: WatchName, watch: Watch): void {
     const key = keyOf(name);
     if (this.#byName.get(key) === watch) this.#byName.delete(key);

@@ -21,10 +21,7 @@ export class RumorSubscriberTracker {
     return [...this.#open.keys()];
   }
 
-  /**
-   * Registers a listener. Its `up` is called at once for each peer that subscribes to the agent's rumors. From then on
-   * the listener is told whenever a peer subscribes or leaves.
-   */
+  /** Calls `up` for each current subscriber, then reports every change. */
   subscribe(port: ListenersPort): void {
     this.#ports.add(port);
     for (const peer of this.peers) port.up(peer);
