@@ -21,8 +21,7 @@ export async function createNode(given: NodeOptions): Promise<HearsayNode> {
 }
 
 /**
- * Copies the bytes of the option `backup`, since the caller may reuse them as soon as `createNode` returns its promise.
- * Invalid options are refused later.
+ * Copies the backup, since the caller may reuse its memory once the call returns. Invalid options are refused later.
  */
 function withOwnBackup(given: NodeOptions): NodeOptions {
   const data: unknown = (given as NodeOptions | undefined)?.backup?.data;

@@ -12,10 +12,9 @@ import type { NetworkLayer } from '../network/peers/network-layer.ts';
 import type { RunningApp } from './running-app.ts';
 
 /**
- * If this device joined a group without becoming the inviter's pal, keeps it connected to the member who admitted it
- * and, if that is somebody else, to the member who made the invite. Whenever a connection to either comes up, this
- * device joins the group's HyParView overlay through that member.
- * @param app the handle of the service that floods the group's messages. The connections are maintained until it closes
+ * Maintains links to the member who admitted this device and to the inviter, and joins the overlay through them
+ * whenever a link comes up.
+ * @param app the handle of a group's broadcast. The links are maintained until it closes
  */
 export function linkAsGuest(
   peers: NetworkLayer,

@@ -91,10 +91,7 @@ export function logEvents(given: Logger, clock: Clock, topic: string, events$: L
   });
 }
 
-/**
- * Wraps a logger so that lines with the same text share a rate limit. After some were skipped, the next line that is
- * logged with that text says how many.
- */
+/** Rate-limits a logger by text. The next line with the same text reports how many were skipped. */
 function bounded(logger: Logger, clock: Clock): Logger {
   const kinds = new Map<string, { readonly lines: TokenBucket; skipped: number }>();
   const write = (level: Level) => (fields: LogFields, text: string) => {
@@ -115,8 +112,7 @@ function bounded(logger: Logger, clock: Clock): Logger {
 function ofError(error: Error | undefined): LogFields {
   if (!(error instanceof HearsayError)) return {};
   const { code, field, rule, value } = error;
-  // An error's `value` may quote app data, so it is not logged. A failed handshake is the exception, because its
-  // `value` is a reason from a fixed list.
+  // An error's `value` may quote app data, so it is logged only for a failed handshake, whose reasons are fixed.
   return {
     code,
     field,

@@ -97,10 +97,7 @@ export abstract class NodeCore<Part extends GroupsPart> {
     },
     readmit: () => this.#host.readmit(),
   };
-  /**
-   * The peer and the reason of the last link that ended. If that peer stops being a topic's neighbour right afterwards,
-   * the event `NeighborDown` gives this reason.
-   */
+  /** The last link that ended. It gives `NeighborDown` its reason, if the peer stops being a neighbour next. */
   #linkEnd: { readonly peer: PeerId; readonly reason: string } | undefined;
   #closing: Promise<void> | undefined;
   #control: Promise<ControlServer | undefined> | undefined;
@@ -229,8 +226,7 @@ export abstract class NodeCore<Part extends GroupsPart> {
     await this.#run(RESERVATION_AGENT, reservationAgent(this.#peers.reservationPort));
     await this.#run(SIGNALLING_AGENT, signallingAgent(this.#peers.signallingPort));
     await this.part.startKeepers?.();
-    // Start the pals agent after the agents for relays, hole punching and the keeper: once it runs, links to pals come
-    // up, and those agents must be ready.
+    // Start pals after the agents above, because links to pals come up from now on.
     const [{ incarnation }, { limits }, { devicesOf }] = [this.#store, this.#options, this.#known];
     const random = this.#random.fork('pals');
     const verdict: GroupsPart['verdict'] = (...asked) => this.part.verdict(...asked);
@@ -280,8 +276,7 @@ export abstract class NodeCore<Part extends GroupsPart> {
     const answer = this.answerRequests(dir);
     const afterStart: Answer = (line) => started.then(() => answer(line));
     this.#control = openControl(dir, this.#given.name, afterStart).catch((error: HearsayError) => {
-      // The control socket did not open. Report that one turn after the node has started, by when the caller of
-      // `createNode` has had a chance to subscribe.
+      // Report the failure one turn after the start, by when the caller has had a chance to subscribe.
       void started.then(
         () => nextTurn(() => this.#events.emit({ type: 'no-commands', error })),
         () => undefined,
@@ -308,8 +303,7 @@ export abstract class NodeCore<Part extends GroupsPart> {
   }
 
   async #close(): Promise<void> {
-    // Complete `events$` first, because a subscriber may react to any event by calling the node, which is about to be
-    // shut down. The logger still gets the later events.
+    // Complete `events$` first, because a subscriber may use the node on any event. The logger still gets the rest.
     this.#subscribed.complete();
     this.waitingInvites.close();
     this.#host.cancelStarts();
@@ -318,8 +312,7 @@ export abstract class NodeCore<Part extends GroupsPart> {
     const noCommands = this.#control?.then((control) => control?.refuse());
     const hidden = this.#nearby.close();
 
-    // From this point of the shutdown, the node's apps refuse pokes. Groups are exempt for now, so that Yjs documents
-    // can still save their last changes to them.
+    // Apps refuse pokes from here on. Groups are exempt for now, so that Yjs documents can save their last changes.
     for (const app of this.#apps.values()) if (!app.isGroup) app.refusePokes();
     const unsaved = this.part.finish?.();
     if (unsaved !== undefined) await this.#waits.atMost((done) => void unsaved.then(done, done));
@@ -330,8 +323,7 @@ export abstract class NodeCore<Part extends GroupsPart> {
     for (const app of this.#apps.values()) app.refusePokes();
     await quiet;
 
-    // Leave all topics and ignore further messages from peers, so that the agents get no more input and can be stopped.
-    // The agents' last changes go to disk when the store closes.
+    // No more input arrives, so agents can stop. Their last changes go to disk when the store closes.
     this.#peers.leave();
     const apps = [...this.#apps.values()].reverse();
     for (const app of apps) app.endStreams();
@@ -347,8 +339,8 @@ export abstract class NodeCore<Part extends GroupsPart> {
   }
 
   /**
-   * Runs an agent. After the node's start, an agent that gossips first waits until this device has learned from the
-   * user's other devices which peers are blocked, and which gossip config the user chose.
+   * Runs an agent. After the node's start, one that gossips first waits for blocks and config from the user's other
+   * devices.
    */
   async #runTrusted(name: string, agent: Agent): Promise<RunningApp> {
     if (agent.onRumor !== undefined && this.part.learnsTrust !== undefined) await this.part.learnsTrust;
@@ -356,9 +348,8 @@ export abstract class NodeCore<Part extends GroupsPart> {
   }
 
   /**
-   * Creates a handle (`RunningApp`), registers it under `name`, and then calls `start`. This starts either an agent or
-   * a group's broadcast, the component that floods the group's messages in memory.
-   * @param agent the agent being started, or `undefined` when starting a group's broadcast
+   * Registers the handle of an agent or a broadcast, and starts it.
+   * @param agent `undefined` for a group's broadcast
    */
   async #start<T>(
     name: string,
@@ -385,8 +376,7 @@ export abstract class NodeCore<Part extends GroupsPart> {
     if (this.#logger !== undefined) logCode.logApp(this.#logger, this.#clock, app);
     try {
       const started = await start();
-      // `events$` replays the events of the app's start to late subscribers. Keep collecting those until the next turn,
-      // by when the caller has had a chance to subscribe.
+      // Collect start events until the next turn, by when the caller has had a chance to subscribe.
       nextTurn(() => app.started());
       return { app, started };
     } catch (error) {
@@ -488,9 +478,7 @@ export async function startCore<Node extends NodeCore<GroupsPart>>(
   try {
     node = new Class({ given, options: { ...options, name }, clock, identity, store, dir, events, surroundings });
     await node.start();
-    // Creating the node may have produced warnings about damaged data on disk, or about ignored parts of addresses.
-    // Emit them in the next turn of the event loop, so that the caller of `createNode` can first subscribe to the
-    // node's events.
+    // Emit the start's warnings in the next turn, so that the caller of `createNode` can subscribe first.
     nextTurn(() => {
       reportDamage((error) => events.emit({ type: 'damaged', error }));
       for (const { address, part } of options.ignored) events.emit({ type: 'address-part-ignored', address, part });

@@ -259,9 +259,8 @@ const DURABILITIES: ReadonlySet<unknown> = new Set([undefined, 'process', 'power
 const CARRIES: ReadonlySet<unknown> = new Set(['pals', 'anybody', false]);
 const NEARBIES: ReadonlySet<unknown> = new Set(['pals', false]);
 /**
- * The valid ranges of the HyParView settings in the option `overlay`. The active view holds at least 2 peers, or the
- * overlay could not be connected, and at most 16, because a node asks no more than that at a time to be its neighbours.
- * The bounds of the shuffle interval are our choice.
+ * The valid ranges of `overlay`. An active view under 2 cannot connect the overlay, and a node asks at most 16 peers at
+ * a time. The bounds of the shuffle interval are our choice.
  */
 const OVERLAY_RANGES: ReadonlyMap<string, readonly [min: number, max: number]> = new Map([
   ['activeViewSize', [2, 16]],
@@ -477,10 +476,7 @@ function expectUser({ name, link, showCode, allowGroupAccess = false }: NodeOpti
   expect(showCode === undefined || typeof showCode === 'function', 'showCode', 'to be a function', showCode);
 }
 
-/**
- * Checks that a value is a valid display name.
- * @throws HearsayError `HEARSAY_BAD_CONFIG`
- */
+/** @throws HearsayError `HEARSAY_BAD_CONFIG` */
 export function expectPersonName(name: unknown): void {
   expect(isPersonName(name), 'name', 'to be 1 to 64 bytes, without control characters', name);
 }

@@ -155,10 +155,7 @@ export type AppOf<A extends Agent> = A extends GossipStore
         : UndeclaredAppOf<A>;
 type UndeclaredAppOf<A extends Agent> = SchemasOf<A> extends infer S extends MarkSchemas ? GossipApp<S> : App;
 
-/**
- * The names of the properties and methods of the `App` interface. For an agent without gossip, `node.run` returns an
- * object that exposes only these, which hides the internals of the implementing class.
- */
+/** The members that the public facade of an app exposes. */
 const APP: Readonly<Record<keyof App, true>> = {
   name: true,
   poke: true,
@@ -184,35 +181,20 @@ const SHARING_APP: Readonly<Record<Exclude<keyof GossipApp, 'publish'>, true>> =
 const GOSSIP_APP: Readonly<Record<keyof GossipApp, true>> = { ...SHARING_APP, publish: true };
 const OBJECT_APP: Readonly<Record<keyof ObjectApp<unknown>, true>> = { ...SHARING_APP, call: true };
 
-/**
- * Events that an agent emits while it starts come before anybody can subscribe, so `events$` replays them to each
- * subscriber, up to this many (our choice).
- */
+/** The most start events that `events$` replays to each subscriber (our choice). */
 export const MAX_START_EVENTS = 100;
 
-/**
- * The fixed gossip config that is shown for a group, which has no config of its own. It has the highest hop limit and
- * no restrictions, because a group's messages reach all members.
- */
+/** The config that a group reports. Its messages reach all members, however many hops away they are. */
 const GROUP_CONFIG: GossipConfig = Object.freeze({ hops: 15, hear: 'anybody', tell: 'anybody', pass: false });
-/**
- * The names of the error events that a peer could trigger with every message that it sends. To avoid flooding the app,
- * only the 1st, 2nd, 4th, 8th … occurrence of each event is emitted for each peer.
- */
+/** Events that a peer can trigger with every message. Only the 1st, 2nd, 4th, 8th … is emitted for each peer. */
 const REPEATED: ReadonlySet<string> = new Set(['bad-payload', 'bad-rumor', 'invalid-data']);
 
 /** Implements `App`, `GossipApp` and `ObjectApp`. For an agent without gossip, the rumor streams never emit. */
 export class RunningApp implements App {
   readonly name: string;
-  /**
-   * True if there is no agent behind this handle, because it stands for a group's broadcast: the in-memory flooding
-   * that carries that group's messages.
-   */
+  /** Whether this is the handle of a group's broadcast, which has no agent. */
   readonly isGroup: boolean;
-  /**
-   * The object behind `app.call`, with one function for each replicated method of the object that `withGossip` wraps.
-   * `undefined` for any other app.
-   */
+  /** The object behind `app.call`; `undefined` unless `withGossip` wraps an object. */
   readonly call: object | undefined;
   readonly #wrapped: WrappedObject | undefined;
   readonly #host: Host;
@@ -228,20 +210,13 @@ export class RunningApp implements App {
     relayed: new Subject<Rumor>(),
   };
   readonly #config = new ReplaySubject<GossipConfig>(1);
-  /**
-   * Events that `events$` replays to each new subscriber. The only such event is `incomplete`, which reports that an
-   * app in a group is missing messages. It stays in this array until the event `complete` reports that none are missing
-   * any more.
-   */
+  /** The `incomplete` event until `complete` follows, so that late subscribers receive it too. */
   readonly #stickyEvents: AgentEvent[] = [];
   readonly events$: Observable<AgentEvent> = merge(this.#events, this.#startEvents, this.#stickyEvents);
   readonly published$: Observable<Rumor & Publication> = this.#watched(this.#rumors.published);
   readonly received$: Observable<Rumor> = this.#watched(this.#rumors.received);
   readonly relayed$: Observable<Rumor> = this.#watched(this.#rumors.relayed);
-  /**
-   * True if the user started the agent with `node.run`. False for the node's built-in agents, and for those that
-   * `node.join` starts for topics.
-   */
+  /** True if `node.run` started the agent, so it is neither a service of the node nor a topic. */
   isOfUser = false;
   /** Set for an app of the user that gossips among friends. */
   friendsStatus: FriendsStatus | undefined;
@@ -262,7 +237,6 @@ export class RunningApp implements App {
   #takesPokes = true;
 
   /**
-   * Creates the handle of a running agent, or of a group's in-memory flooding (its broadcast).
    * @param closed called once when the app is closed
    * @param agent `undefined` for a group's broadcast
    */
@@ -369,11 +343,7 @@ export class RunningApp implements App {
     return peers && { name: this.name, ...(topic ?? this).counts, peers };
   }
 
-  /**
-   * Handles a notification from the agent runtime, such as a published or received rumor or a change of the config:
-   * updates the app's counters, and emits it on the app's Observable for that kind of notification. RxJS catches a
-   * subscriber's exception, so a subscriber cannot harm the agent.
-   */
+  /** Emits a report of the host. RxJS catches a subscriber that throws, so it cannot harm the agent. */
   report(report: Report): void {
     switch (report.type) {
       case 'published':
@@ -405,19 +375,13 @@ export class RunningApp implements App {
     });
   }
 
-  /**
-   * Prepares a rumor for streams such as `received$`. If the rumor is a method call of a replicated object, its data
-   * are replaced by just the method's argument, without the call's Lamport timestamp and encoded payload.
-   */
+  /** Replaces the data of an object's call by its argument, without the Lamport timestamp and the payload. */
   #shown<R extends Rumor>(rumor: R): R {
     const wrapped = this.#wrapped;
     return wrapped?.methods.includes(rumor.mark) === true ? { ...rumor, data: wrapped.argumentOf(rumor.data) } : rumor;
   }
 
-  /**
-   * Wraps a stream such as `received$` to track whether it has subscribers, so that the runtime does not build a value
-   * for each rumor while nobody listens.
-   */
+  /** Wraps a stream to track its subscribers, so that no reports are built while it has none. */
   #watched<T>(stream: Subject<T>): Observable<T> {
     return new Observable<T>((subscriber) => {
       const subscription = stream.subscribe(subscriber);
@@ -429,19 +393,13 @@ export class RunningApp implements App {
     });
   }
 
-  /**
-   * Makes the runtime produce values for the streams of rumors, such as `received$`, and for `trace$` only while they
-   * have subscribers.
-   */
+  /** Turns per-rumor reports and tracing on or off, depending on which streams have subscribers. */
   #updateObservers(): void {
     this.isFollowed = Object.values(this.#rumors).some(({ observed }) => observed);
     this.#host.rumors(this.name)?.trace(this.#traces.observed ? (step) => this.#traces.next(step) : undefined);
   }
 
-  /**
-   * Emits an event to the app. A peer can trigger some events, such as `bad-payload`, with every message that it sends.
-   * These are counted for each event name and peer, and only the 1st, 2nd, 4th, 8th … occurrence is emitted.
-   */
+  /** Emits an event, sampling those in `REPEATED` by name and peer. */
   #reportEvent(event: AgentEvent): void {
     if (event.name === 'incomplete' && this.#isStarted) this.#stickyEvents[0] = event;
     if (event.name === 'complete') this.#stickyEvents.length = 0;
@@ -450,10 +408,7 @@ export class RunningApp implements App {
       (this.#isStarted ? this.#events : this.#startEvents).next(count === 1 ? event : { ...event, count });
   }
 
-  /**
-   * Records that the agent has finished starting. {@link events$} replays the events emitted during startup to late
-   * subscribers, but does not replay those emitted after this call.
-   */
+  /** Ends the recording of events for {@link events$}. */
   started(): void {
     this.#isStarted = true;
     this.#startEvents.complete();

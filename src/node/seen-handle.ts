@@ -19,10 +19,7 @@ export interface SeenHandle {
 
 const loadTransfer = /* @__PURE__ */ lazily(() => import('../store/seen/seen-export-import.ts'));
 
-/**
- * The most entries of the seen-set that `SeenHandle.restore` writes to the store in one commit. An import of the
- * seen-set from a file uses the same batch size.
- */
+/** The number of entries in one commit, the same as for a transfer from a file. */
 const BATCH_SIZE = 1000;
 
 export function seenHandle(store: Store, agent: string): SeenHandle {

@@ -18,8 +18,7 @@ export class ShutdownDrain {
   readonly #nudge: (peer: PeerId) => void;
 
   /**
-   * Creates the helper by which a closing node or topic waits for queued events and for acknowledgements from peers.
-   * Each such wait lasts `timeoutMs` at most.
+   * @param timeoutMs the bound on each wait
    * @param nudge asks a peer to acknowledge at once what it has received
    */
   constructor(host: Host, clock: Clock, timeoutMs: number, nudge: (peer: PeerId) => void) {
@@ -29,10 +28,7 @@ export class ShutdownDrain {
     this.#nudge = nudge;
   }
 
-  /**
-   * Starts an asynchronous operation by calling `wait` with a completion callback. Resolves when that callback is
-   * called, or when the timeout given to the constructor expires, whichever comes first.
-   */
+  /** Waits until `wait` calls back, or the timeout expires. */
   atMost(wait: Wait): Promise<void> {
     return new Promise((resolve) => {
       const cancel = this.#clock.after(this.#timeoutMs, resolve);

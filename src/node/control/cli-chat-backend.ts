@@ -25,14 +25,10 @@ import { isMeantAsLink } from './control-channel.ts';
 import { removeMember } from './remove-member.ts';
 import { changeRole, leaveGroup, rolesOf, type RoleChange, type ShownRoles } from './role-change-requests.ts';
 
-/**
- * How many of the latest stored messages the `chat` command prints when it starts (our choice). They fill about one
- * screen.
- */
+/** How many stored messages a chat shows first (our choice: a screen). */
 const LATEST = 20;
 /**
- * To learn whether an attachment is on this computer, the chat waits this long for its first progress event (our
- * choice). A stored file emits one within this time. A file whose download was never requested emits none.
+ * How long to wait for a file's progress (our choice). A local file reports it in time, and an unrequested one never.
  */
 const PROGRESS_MS = 1_000;
 
@@ -49,9 +45,7 @@ export interface ChatGroup {
   send(text: string): Promise<unknown>;
   invite(options: ChatInvite): Promise<string>;
   /**
-   * Changes the group's members or roles, or mutes or unmutes a person. Offline members can prevent a removal, a
-   * demotion to reader or a change of owner, unless the caller overrides that check with the type `remove-now` or with
-   * `now: true`.
+   * Changes the group's members, roles or mutes. `remove-now` and `now: true` override the check for offline members.
    * @returns the names of the offline members that prevented the change; empty if the change was made
    */
   change(change: ChatChange): Promise<readonly string[]>;
@@ -61,10 +55,9 @@ export interface ChatGroup {
   /** Whether the attachment is complete on this computer, so {@link find} needs no peer. */
   has(attachment: Attachment): Promise<boolean>;
   /**
-   * Emits the names of the members who have not confirmed the user's latest message, among those who are online now or
-   * were online after it was sent. Only presence since the subscription began is considered. The stream exists only if
-   * the node runs in the chat command's own process, where the node stops when the chat does. The list is empty in
-   * groups without receipts.
+   * Emits the names of the members who are missing a message that the user sent while, or before, they were online. It
+   * counts from the subscription on. Present only if the node ends with the command, and empty in groups without
+   * receipts.
    */
   readonly lacking$?: Observable<readonly string[]>;
 }
@@ -139,10 +132,7 @@ export async function enter(node: HearsayNode, nameOrLink: string, as?: string):
   };
 }
 
-/**
- * Applies a change that the user asked for in the chat: leaving, muting, removing a member, or changing a role.
- * @returns the names of the offline members if they prevented the change; empty on success
- */
+/** @returns the names of the offline members if they prevented the change; empty on success */
 export async function changeGroup(group: Group, change: ChatChange): Promise<readonly string[]> {
   if (change.type === 'leave') await leaveGroup(group, true, change.successor);
   else if (change.type === 'mute' || change.type === 'unmute')
@@ -155,8 +145,7 @@ export async function changeGroup(group: Group, change: ChatChange): Promise<rea
 
 /**
  * Lists the members who are missing the user's messages.
- * @param due for each person, the id of the user's newest message at the time when that person was last seen online.
- *   This function updates the map
+ * @param due by person: the id of the user's last new message when they were last online. This call updates it
  */
 function lackingIn(group: Group, due: Map<string, string>): readonly string[] {
   const { history, people } = group;
@@ -205,9 +194,7 @@ export function updatesOf(group: Group): Observable<ChatUpdate> {
 
 function changesIn(latest: readonly Message[], history: readonly Message[]): readonly ChatUpdate[] {
   const pairs = latest.map((before) => [before, history.findLast(({ id }) => id === before.id)] as const);
-  // A message that disappears from the history is normally reported as deleted by its author. If all recent messages
-  // disappear at once, assume instead that an upgrade to group protocol v3 has replaced the history, and report
-  // nothing.
+  // If all messages vanish at once, an upgrade to group protocol v3 has replaced the history: report no deletions.
   if (pairs.length > 1 && pairs.every(([, now]) => now === undefined)) return [];
   return pairs.flatMap(([before, now]): readonly ChatUpdate[] => {
     if (now === undefined) return before.from.me ? [] : [{ type: 'taken-back', ...before }];

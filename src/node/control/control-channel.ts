@@ -4,10 +4,7 @@ import { join } from 'node:path';
 import { FolderSocket } from '../../store/database/folder-socket.ts';
 import { NamedPipe } from './named-pipe.ts';
 
-/**
- * The most bytes in one request on the control socket. A request's longest field, an invite, has at most 6,000
- * characters.
- */
+/** The bound on one request. Its longest field, an invite, has at most 6,000 characters. */
 export const MAX_REQUEST_BYTES = 16_384;
 
 export interface ControlChannel {
@@ -23,9 +20,7 @@ export function controlChannel(dir: string): ControlChannel {
   return process.platform === 'win32' ? new NamedPipe(folder) : new FolderSocket(folder);
 }
 
-/**
- * Whether an argument is meant as an invite link, even a malformed one, and not as the name of a group or a peer id.
- */
+/** Whether an argument is meant as a link, even as a wrong one, and not as the name of a group or a peer id. */
 export function isMeantAsLink(text: string): boolean {
   return /hearsay(:|%3a)|:\/\//i.test(text);
 }

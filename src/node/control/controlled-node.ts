@@ -13,11 +13,7 @@ import type { RemotePort } from './remote-config.ts';
 
 /** The name of the local agent that answers a peek with the URL of the node's web page, if the node serves one. */
 export const PAGE = 'page';
-/**
- * The name of the agent that holds those flags of `hearsay up` which `hearsay config set` can change at run time:
- * `period` (the time between the random messages that the command publishes), `update` (whether to dial introduced
- * peers) and `connect` (peers to dial).
- */
+/** The agent that holds the flags of `hearsay up` which `hearsay config set` can change at run time. */
 export const UP = 'hearsay/up';
 
 /** The address of a node's web page. */
@@ -37,10 +33,7 @@ export interface PalOutlook extends PalLinkStatus {
   readonly name?: string;
 }
 
-/**
- * The components of a node that are needed to serve its control socket, through which the `hearsay` command queries and
- * configures the running node.
- */
+/** The parts of a node from which `controlPortOf` builds its {@link ControlPort}. */
 export interface NodeParts {
   readonly node: HearsayNode;
   /** A live view of the running apps, topics and groups, by name. */
@@ -67,10 +60,7 @@ export interface ControlPort {
   readonly groups: () => ReadonlyMap<string, SavedGroup>;
   /** The address of the node's web page, if it serves one. */
   readonly page: () => PageAddress | undefined;
-  /**
-   * For each pal, the state of its link, and the node's next attempt to connect or to replace a relayed link by a
-   * direct one.
-   */
+  /** For each pal, the state of its link, and the next attempt to connect or to make a relayed link direct. */
   readonly outlook: () => readonly PalOutlook[];
   /** How much this node stores as a keeper for friends' groups; `undefined` if it is no keeper. */
   readonly kept: () => KeeperUsage | undefined;

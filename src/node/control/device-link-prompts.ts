@@ -5,10 +5,7 @@
 import { filter, firstValueFrom, Observable, Subject, takeUntil } from 'rxjs';
 import type { Me, Newcomer } from '../../groups/devices/me-types.ts';
 
-/**
- * The replies to a `link` request: first the invite link for a new device, then each device that asks to be admitted
- * with it.
- */
+/** The replies to a `link` request: first the link, then each device that asks to be admitted with it. */
 export type DeviceLinkUpdate =
   { readonly type: 'link'; readonly link: string } | ({ readonly type: 'newcomer' } & Newcomer);
 
@@ -20,21 +17,14 @@ export interface LinkAnswer {
 
 export class DeviceLinkPrompts {
   readonly #me: Pick<Me, 'link' | 'devices' | 'devices$'>;
-  /**
-   * The pending prompts that ask the user whether a new device is their own. Each key is the confirmation code that
-   * this device and the new one both show, and each value is the function that takes the user's answer. The map is
-   * bounded, because `node.me.link` limits the number of valid invite links, and of devices that may use each link.
-   */
+  /** The open prompts, by the confirmation code that both devices show. `node.me.link` bounds their number. */
   readonly #asked = new Map<string, (isOurs: boolean) => Promise<void>>();
 
   constructor(me: Pick<Me, 'link' | 'devices' | 'devices$'>) {
     this.#me = me;
   }
 
-  /**
-   * Creates an invite link for a new device of the user, and emits each device that uses it. Once the subscriber has
-   * unsubscribed, the link admits no device.
-   */
+  /** Creates a link, which admits no device once its subscriber has unsubscribed. */
   open(): Observable<DeviceLinkUpdate> {
     return new Observable((subscriber) => {
       const codes: string[] = [];
@@ -62,20 +52,14 @@ export class DeviceLinkPrompts {
     });
   }
 
-  /**
-   * Passes on the user's answer to whether the new device that shows the confirmation code `code` is theirs. After a
-   * yes, it resolves when that device is online.
-   */
+  /** Answers a prompt. After a yes, it resolves when the new device is online. */
   async answer({ code, isOurs }: LinkAnswer): Promise<void> {
     const answer = this.#asked.get(code);
     this.#asked.delete(code);
     await answer?.(isOurs);
   }
 
-  /**
-   * Resolves once a device that has been added to the user's devices since this call is online. Rejects if `left$`
-   * emits first, which means that the client of the control socket has disconnected.
-   */
+  /** Resolves once the user has another device, and it is online. Rejects if the client leaves first. */
   #another(left$: Observable<void>): Promise<unknown> {
     const before = new Set(this.#me.devices.map(({ id }) => id));
     const isHere = filter((devices: Me['devices']) => devices.some(({ id, online }) => online && !before.has(id)));

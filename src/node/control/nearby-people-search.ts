@@ -11,10 +11,7 @@ export class NearbyPeopleSearch {
   readonly #node: HearsayNode;
   /** The people with whom the user has begun to pair during this search of the local network, by peer id. */
   readonly #greeted = new Map<string, Greeted>();
-  /**
-   * A subscription to `node.nearby$`, which keeps the search of the local network running between the command's
-   * requests.
-   */
+  /** The subscription that sustains the search between two requests. */
   #search: Subscription | undefined;
 
   constructor(node: HearsayNode) {

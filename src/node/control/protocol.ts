@@ -13,10 +13,7 @@ import type { ChatChange } from './cli-chat-backend.ts';
 /** The schema of a short string, such as a peer id, a topic or a label. The handler validates the content. */
 const text = z.string().max(512);
 
-/**
- * All requests. The comment on each request names its result, unless the result is `null`. `request-handler.ts`
- * declares the larger types.
- */
+/** All requests. Each comment names the result, unless it is `null`. `request-handler.ts` declares the larger types. */
 export type ControlRequest =
   /**
    * `status` returns the node's status (`NodeStatus`), and `peers` one `PeerRow` for each peer. `nearby` starts a
@@ -69,10 +66,7 @@ export type ControlRequest =
     }
   /** Sends a message, and returns once it is on disk. */
   | { readonly do: 'say'; readonly group: string; readonly text: string }
-  /**
-   * Changes a group's members, roles or mutes. Returns the names of the offline members if they prevented the change,
-   * and otherwise an empty list.
-   */
+  /** Returns the names of the offline members if they prevented the change, and otherwise an empty list. */
   | { readonly do: 'change-group'; readonly group: string; readonly change: ChatChange }
   /**
    * Lists the user's backups (`SavedBackup`). With `revoke`, it instead revokes the backup of that id, and returns the
@@ -83,10 +77,7 @@ export type ControlRequest =
   | { readonly do: 'devices'; readonly remove?: string | undefined }
   /** Sends a local file, given by its absolute path. */
   | { readonly do: 'send-file'; readonly group: string; readonly path: string }
-  /**
-   * `find-file` waits until this node has downloaded the whole attached file, and returns its local path. `has-file`
-   * returns whether this node already has the whole file.
-   */
+  /** `find-file` returns the local path of an attachment once it is complete. `has-file` says whether it is now. */
   | { readonly do: 'find-file' | 'has-file'; readonly group: string; readonly attachment: Attachment }
   /** `config-get` and `config-set` both return an agent's gossip config, the latter after applying `change`. */
   | ({ readonly do: 'config-get' } & ConfigTarget)

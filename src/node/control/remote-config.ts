@@ -7,10 +7,7 @@ import { CONFIG_PATH, GOSSIP_CONFIG_MARK } from '../../marks/reserved-paths.ts';
 import type { NetworkLayer } from '../../network/peers/network-layer.ts';
 import { CONFIG_PATH as UNRESERVED_PATH } from '../topics/legacy-config-endpoint.ts';
 
-/**
- * How long to wait for another node to send the gossip config of one of its agents. It equals the default of
- * `limits.pokeTimeoutMs`.
- */
+/** How long to wait for the remote config. It equals the default of `limits.pokeTimeoutMs`. */
 const ANSWER_TIMEOUT_MS = 30_000;
 
 export interface RemotePort {
@@ -45,10 +42,8 @@ export async function remoteConfig(
     if (refused !== undefined) throw refusal(peer, agent, refused);
   }
   let answer = await read(port, peer, topic, CONFIG_PATH);
-  // If the peer refuses `/~/gossip/config`, the path at which `withGossip` serves an agent's config, try `/config`. Two
-  // kinds of config are served only at `/config`: the settings of the command `hearsay up`, and the config of a
-  // `node.join` topic on a node of release 9ff840f. `/config` is tried second because it is not a reserved path, so an
-  // app may serve unrelated data there.
+  // The settings of `hearsay up`, and topics under release 9ff840f, are only at the unreserved path. It comes second,
+  // because an app may use that path for something else.
   if ('refused' in answer && answer.refused === 'forbidden') answer = await read(port, peer, topic, UNRESERVED_PATH);
   if ('config' in answer) return answer.config;
   if (change !== undefined) return change;

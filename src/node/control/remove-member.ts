@@ -6,10 +6,7 @@ import { HearsayError } from '../../base/errors.ts';
 import type { Group } from '../../groups/group-types.ts';
 import type { PeerId } from '../../base/ids.ts';
 
-/**
- * Removes a person from a group. Unless `now` is set, members who are offline prevent the removal.
- * @returns the names of the offline members if they prevented the removal; empty on success
- */
+/** @returns the names of the offline members if they prevented the removal; empty on success */
 export function removeMember(
   group: Pick<Group, 'remove'>,
   person: PeerId,
@@ -19,10 +16,7 @@ export function removeMember(
   return orAway(group.remove(person, { now, ...(unfriend && { unfriend }) }));
 }
 
-/**
- * Waits for a change of a group's membership, and turns a failure due to offline members into a result.
- * @returns the names of the offline members that prevented the change; empty on success
- */
+/** @returns the names of the offline members if they made the call fail; empty on success */
 export async function orAway(call: Promise<void>): Promise<readonly string[]> {
   try {
     await call;

@@ -65,10 +65,7 @@ export interface PeerRow {
 /** A row of `pals list`: one person. */
 export interface PalRow extends PeerRow {
   readonly connected: boolean;
-  /**
-   * Whether the peer acknowledged that the user added it as a pal. Absent if it has not answered, or the user has not
-   * added it.
-   */
+  /** Whether the peer acknowledged being added. Absent if it has not answered, or the user has not added it. */
   readonly acknowledged?: boolean;
   readonly lists: readonly string[];
   /**
@@ -87,10 +84,7 @@ export class RequestHandler {
   readonly #search: NearbyPeopleSearch;
   readonly #linking: DeviceLinkPrompts;
 
-  /**
-   * Creates the handler for one node's control socket.
-   * @param startedMs the node's start time, from `performance.now()`
-   */
+  /** @param startedMs the node's start time, from `performance.now()` */
   constructor(port: ControlPort, startedMs: number) {
     this.#port = port;
     this.#node = port.node;
@@ -125,10 +119,7 @@ export class RequestHandler {
     }
   }
 
-  /**
-   * Executes one request from the control socket, and returns its result.
-   * @throws HearsayError from this node, or from another one whose config was asked for
-   */
+  /** @throws HearsayError from this node, or from another one whose config was asked for */
   async #handle(request: ControlRequest): Promise<unknown> {
     if (isAboutMe(request)) return this.#me(request);
     const { pals } = this.#node;

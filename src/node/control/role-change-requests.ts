@@ -9,11 +9,7 @@ import { peerId } from '../../base/ids.ts';
 import { orAway } from './remove-member.ts';
 
 export type RoleChange =
-  /**
-   * Sets a person's role. Demoting a person to a reader, who may not write, invalidates any messages of theirs that
-   * this device has not received. So the demotion fails while members who may have such messages are offline, unless
-   * `now` is true.
-   */
+  /** Demotion to reader invalidates messages not yet received, so it fails while members are offline, unless `now`. */
   | {
       readonly type: 'role';
       readonly person: string;
@@ -22,9 +18,8 @@ export type RoleChange =
     }
   | { readonly type: 'inviters'; readonly inviters: Inviters }
   /**
-   * Makes `person` the group's owner. Role changes that the current owner made on other devices are lost if this device
-   * has not received them. So the request fails while members who may have seen such changes are offline, unless `now`
-   * is true.
+   * Changes the owner. Role changes not yet received would be lost, so it fails while members who may have seen some
+   * are offline, unless `now`.
    */
   | { readonly type: 'hand-over'; readonly person: string; readonly now: boolean }
   | { readonly type: 'take-over'; readonly now: boolean }
@@ -52,28 +47,18 @@ const REFUSALS: ReadonlyMap<unknown, string> = new Map([
   ['nobody', 'That person is no longer in the group.'],
 ]);
 
-/**
- * Returns who may invite to a group, and the pending proposals for a new owner.
- * @returns `undefined` for a group without roles
- */
+/** @returns `undefined` for a group without roles */
 export function rolesOf(group: Group): ShownRoles | undefined {
   const { inviters, proposals } = group;
   return shownGroupOf(group).protocol.roles && { inviters, proposals };
 }
 
-/**
- * Applies a change of a group's roles, and rewrites the error of a refusal in everyday words.
- * @returns the names of the offline members, if the change was not made because it needs all members online; empty on
- *   success
- */
+/** @returns the names of the offline members if they prevented the change; empty on success */
 export function changeRole(group: Group, change: RoleChange): Promise<readonly string[]> {
   return inEverydayWords(orAway(perform(group, change)));
 }
 
-/**
- * Leaves a group, and rewrites the error of a refusal in everyday words.
- * @param successor the next owner, if the owner leaves and names one
- */
+/** @param successor the next owner, if the owner leaves and names one */
 export function leaveGroup(group: Group, everywhere: boolean, successor: string | null | undefined): Promise<void> {
   return inEverydayWords(
     group.leave({ everywhere, successor: typeof successor === 'string' ? peerId(successor) : successor }),

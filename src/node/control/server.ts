@@ -14,10 +14,7 @@ import type { ControlReply } from './protocol.ts';
 
 /** The most concurrent clients (our choice: enough for a person with a few terminals). */
 const MAX_CONNECTIONS = 16;
-/**
- * How long a client may take to send its request (our choice). The client runs on the same machine as the node, so it
- * normally needs far less.
- */
+/** How long a client may take to send its request (our choice: client and node are on one machine). */
 const REQUEST_TIMEOUT_MS = 5_000;
 /** Backpressure: once a client has left this many bytes unread, further replies are queued (our choice). */
 const MAX_UNREAD_BYTES: number = 4 * 2 ** 20;
@@ -76,8 +73,7 @@ export async function openControl(
  * @returns `undefined` if the file system does not provide the information
  */
 export async function folderId(dir: string): Promise<string | undefined> {
-  // Identify the node's directory by the inode number and the creation time of its `db` folder. The inode number alone
-  // is not enough: once the original has been deleted, the file system may give the same number to a copy.
+  // A copy may reuse the inode number of a deleted original, but not its birth time.
   const found = await stat(join(dir, 'db')).catch(() => undefined);
   return found && `${found.ino}/${found.birthtimeMs}`;
 }

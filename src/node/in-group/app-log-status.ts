@@ -6,18 +6,12 @@ import type { AgentEvent } from '../../base/agent.ts';
 import type { GroupHandle } from '../../groups/api/group-handle.ts';
 import type { InGroup } from '../run-agent-options.ts';
 
-/**
- * Apps in a group get the event `nearly-full` once their messages take up this fraction of the group's storage quota
- * for such messages (our choice).
- */
+/** Apps get `nearly-full` at this share of the group's quota for app messages (our choice). */
 const NEARLY_FULL_SHARE = 0.8;
 
 export class AppLogStatus {
   readonly #group: GroupHandle;
-  /**
-   * The warnings (`incomplete`: app messages are missing; `nearly-full`: they take most of their storage quota) that
-   * applied at the last call of {@link changes}, so that each is reported only when it begins to apply.
-   */
+  /** The warnings at the last call of {@link changes}, so that each is reported only when it begins. */
   #reported: readonly string[];
 
   constructor(group: GroupHandle) {
@@ -34,10 +28,7 @@ export class AppLogStatus {
     return { usedBytes: log.bytes, maxBytes };
   }
 
-  /**
-   * The warnings that apply now: `incomplete` if this device is missing app messages, and `nearly-full` if the group's
-   * apps have used most of their quota.
-   */
+  /** The warnings that apply now. */
   get warnings(): readonly AgentEvent[] {
     const { storage } = this;
     const warnings: AgentEvent[] = [];
@@ -50,11 +41,7 @@ export class AppLogStatus {
     return warnings;
   }
 
-  /**
-   * Returns the events to emit to the app: `incomplete` (this device is missing app messages) and `nearly-full` (they
-   * take most of their storage quota) if those have become true since the last call, and `complete` once the missing
-   * app messages have arrived.
-   */
+  /** Returns the warnings that are new since the last call, and `complete` once the log is repaired. */
   changes(): readonly AgentEvent[] {
     const [before, { warnings }] = [this.#reported, this];
     this.#reported = warnings.map(({ name }) => name);

@@ -28,34 +28,18 @@ export interface LoggedMessage extends AppMessage {
  */
 export type Task = (bowl: Bowl) => Effects;
 
-/**
- * The wire (the local name of a subscription) that is reserved for passing functions to the agent of an app in a group.
- * The agent calls each function that arrives on it, so the function runs like one of the agent's own event handlers.
- */
+/** The wire on which the agent gets a {@link Task}. */
 export const TASK_WIRE = '/~/group/task';
 
-/**
- * An app that is running in a group, from one start until it stops. It turns changes of the group's log into tasks:
- * functions that run as events of the app's agent.
- */
+/** A run of an app in a group. It turns changes of the group's log into tasks for the agent. */
 export interface GroupRun extends WrappedRun {
   /** True while one of the replicated object's methods is executing. */
   readonly isInside: boolean;
-  /**
-   * Handles new entries of the group's message log.
-   * @returns functions that deliver the entries to the app. The caller must have the app's agent run each function as
-   *   it would run an event handler
-   */
+  /** Returns the tasks that deliver new entries of the log to the app. */
   added(entries: readonly Entry[]): readonly Task[];
-  /**
-   * Returns the functions that bring the app up to date after entries stopped being valid, as when their author was
-   * removed from the group, or after the group's log was replaced. Each is to run as an event of the app's agent.
-   */
+  /** Returns the tasks that update the app after entries were revoked, or the log was replaced. */
   reset(revoked: readonly Entry[]): readonly Task[];
-  /**
-   * Resolves once each message that the agent has published and saved has been appended to the group's log, or refused
-   * by the group.
-   */
+  /** Resolves once the group has accepted or refused all messages that the agent has committed. */
   flush(): Promise<void>;
   stop(): void;
 }
@@ -86,10 +70,7 @@ export class AppLogView {
     return this.#group.shell!;
   }
 
-  /**
-   * The name of the group's topic, which is used to identify the group's message log. It changes when the user's
-   * private group (one that never had another member) is replaced by a friend's group in a merge.
-   */
+  /** Identifies the log. The name changes when a private group is merged into a friend's. */
   get logName(): string {
     return this.#shell.name;
   }
@@ -111,26 +92,17 @@ export class AppLogView {
     return ownerOf(this.#shell.members, device);
   }
 
-  /**
-   * The void entries: those that members wrote while their role was reader. They are in the group's log, but have no
-   * effect. `undefined` in a group without roles.
-   */
+  /** The entries that readers wrote, which are in the log but have no effect. `undefined` in a group without roles. */
   get voids(): VoidRanges | undefined {
     return this.#group.protocol.roles?.voidRangesOf(this.#shell.members);
   }
 
-  /**
-   * Whether an entry is still in the group's log and not void. That can change between the entry's arrival and its
-   * delivery to the app, for example if its author is removed from the group.
-   */
+  /** Whether an entry is still in the log and not void. A notification of it may predate its revocation. */
   counts(entry: Entry): boolean {
     return this.log.get(entry.author, entry.number) !== undefined && this.voids?.hides(entry) !== true;
   }
 
-  /**
-   * Decodes an entry of the group's log as a message of this app.
-   * @returns `undefined` if the entry is void, or belongs to another app
-   */
+  /** @returns `undefined` if the entry is void, or belongs to another app */
   read(entry: Entry): LoggedMessage | undefined {
     return this.voids?.hides(entry) === true ? undefined : this.readRevoked(entry);
   }
@@ -139,19 +111,12 @@ export class AppLogView {
     return this.#signed(messageIn(this.app, entry), entry.author);
   }
 
-  /**
-   * This device's messages from a group that the current one replaced, as in a merge. They wait to be appended to the
-   * current group's log.
-   */
+  /** This device's messages from the group that this one replaced, which wait to be appended again. */
   waiting(): readonly LoggedMessage[] {
     return pendingCopiesIn(this.#shell).flatMap((said) => this.#signed(messageIn(this.app, said), this.our) ?? []);
   }
 
-  /**
-   * This app's messages that no longer count. Some were written by a member in the reader role. The others became
-   * invalid when their author was removed from the group; the group stores only the newest of these, so older ones are
-   * not listed.
-   */
+  /** This app's void messages, and those that a removal revoked, of which the group stores only the newest. */
   revoked(): readonly LoggedMessage[] {
     const { apps } = this.#shell;
     const { voids } = this;

@@ -18,9 +18,8 @@ import type { Schema } from '../../marks/schema-validation.ts';
 import type { Random } from '../../base/random.ts';
 
 /**
- * A message of an app in a group. It is identified by its author's person, a random id for each start of the author's
- * app (`session`), and a sequence number within that start. Its position in the group's log does not identify it,
- * because it can be appended twice: after a crash, in the repair of a fork, or when one group is merged into another.
+ * A message is identified by its author's person, `session` and `number`, not by its position in the log: it can be
+ * appended twice, after a crash, in the repair of a fork, or in a merge.
  */
 export interface AppMessage {
   /**
@@ -41,10 +40,7 @@ export interface AppMessage {
  * previous entry, sequence numbers and timestamps, the mark, and the message's identifier.
  */
 export const ENTRY_OVERHEAD_BYTES = 384;
-/**
- * The levels of CBOR nesting that a log entry adds around an app's data: the entry's body, and the array `[mark, count,
- * data]`.
- */
+/** The nesting depth that an entry adds around the data: its body, and the array with the mark. */
 const ENTRY_DEPTH = 2;
 const ID = /^~([0-9a-f]{12})\/([1-9]\d{0,14})\/(.+)$/s;
 
@@ -67,10 +63,7 @@ export function entryContentOf(app: string, { session, number, mark, data, count
   return { data: body, changes: { id: `${APP_ENTRY}${session}/${number}/${app}`, isTakenBack: false } };
 }
 
-/**
- * Decodes an entry of a group's log as a message of the app named `app`.
- * @returns `undefined` for an entry of another app, or a malformed one
- */
+/** @returns `undefined` for an entry of another app, or a malformed one */
 export function messageIn(app: string, { data: body, changes }: MessageFields): AppMessage | undefined {
   const id = ID.exec(changes?.id ?? '');
   if (id?.[3] !== app || !Array.isArray(body)) return undefined;
@@ -87,8 +80,7 @@ export function payloadOf(mark: string, schema: Schema | undefined, data: unknow
   if (schema === undefined)
     throw new HearsayError('HEARSAY_UNKNOWN_MARK', { field: 'mark', rule: 'to have a schema', value: mark });
   const checked = checkToSend(schema, data);
-  // Encode `undefined` as an empty payload. A method call on a replicated object is published with the method's
-  // argument as its data, so the data are `undefined` if the method takes no argument.
+  // A method may take no argument.
   if (checked.ok && checked.toSend === undefined) return new Uint8Array(0);
   if (checked.ok) return encodePayload(checked.toSend, HARD_MAX_PAYLOAD_BYTES - ENTRY_OVERHEAD_BYTES, ENTRY_DEPTH);
   const rule = `to fit the schema of \`${mark}\` (${checked.reason})`;

@@ -40,12 +40,7 @@ import { ProcessedMessageIds, type MessageName } from './processed-message-ids.t
 import { ENTRY_OVERHEAD_BYTES, nameOf, newSession, payloadOf, type AppMessage } from './app-message-codec.ts';
 import { TransactionalOutbox } from './transactional-outbox.ts';
 
-/**
- * The key of a saved counter: how many messages became invalid after the agent had handled them, as when their author
- * was removed from the group. Messages with equal data are deduplicated by a hash, and this counter is one of its
- * inputs. Each increment thus changes all hashes, so the data of an invalidated message can be published again without
- * being dropped as a duplicate.
- */
+/** Counts revocations. It salts the seen-set, so that the data of a revoked message can be published again. */
 const REVOCATIONS = '/~/group/revocations';
 
 export type RuleOf = (mark: string) => RuledMark | undefined;
@@ -57,16 +52,11 @@ export class GroupAgentRunner implements GroupRun {
   readonly #ruleOf: RuleOf;
   readonly #channel: AppLogView;
   readonly #session: string;
-  /**
-   * The sequence number of the last message that the agent has published. It counts from 0 again at each start of the
-   * agent.
-   */
+  /** The number of this device's last message in this session. */
   #number = 0;
   /**
-   * The number of queued events that will tell the agent that a message which it has handled is no longer valid, as
-   * when its author was removed from the group. Until such an event has run, its message is still recorded as handled,
-   * although it may have become valid again and need a new delivery. While this number is above 0, the record of
-   * handled messages is therefore not used to skip queueing a delivery.
+   * Queued revocations. Their messages still count as handled but may be valid again, so while there are any, that
+   * record cannot skip a delivery.
    */
   #revoking = 0;
   readonly #handled: ProcessedMessageIds;
@@ -123,21 +113,12 @@ export class GroupAgentRunner implements GroupRun {
     });
   }
 
-  /**
-   * Returns a task that brings the agent in line with the group's message log. The task queues an event for each
-   * message that the agent has not handled yet, and for each handled message that is no longer valid, as when its
-   * author was removed from the group. The task itself waits in the agent's event queue, so it never runs while a
-   * handler is processing a message.
-   */
+  /** Reconciles within an event, so that no handler is halfway through a message. */
   reset(): readonly Task[] {
     return [() => void this.#channel.queue(this.#reconcile())];
   }
 
-  /**
-   * Returns the tasks that bring the agent up to date with the group's message log. Some tell the agent that a message
-   * which it handled earlier is no longer valid, as when its author was removed from the group. The others deliver the
-   * messages that the agent has not handled yet.
-   */
+  /** Makes the set of handled messages equal to that in the log: revokes what is gone, and delivers what is new. */
   #reconcile(): readonly Task[] {
     const channel = this.#channel;
     const entries = channel.log.entries.map(loaded);
@@ -162,10 +143,7 @@ export class GroupAgentRunner implements GroupRun {
     this.outbox.stop();
   }
 
-  /**
-   * Delivers one message from the group's log to the app's agent. If the app does not know the message's mark, or its
-   * data fail the schema, the message is not recorded as handled, so delivery is tried again when the app next starts.
-   */
+  /** Delivers a message. One with an unknown mark or invalid data stays unhandled, and is retried at the next start. */
   #deliver(message: LoggedMessage, bowl: Bowl): Effects {
     if (this.#handled.has(message)) return undefined;
     const { mark, by, device: src } = message;
@@ -183,8 +161,7 @@ export class GroupAgentRunner implements GroupRun {
   }
 
   /**
-   * Tells the agent that a message which it has handled is no longer valid, as when its author was removed from the
-   * group.
+   * Tells the agent that a handled message no longer counts.
    * @param message `undefined` if the group no longer has its content
    */
   #revoke(name: MessageName, message: LoggedMessage | undefined, bowl: Bowl): Effects {
@@ -203,9 +180,8 @@ export class GroupAgentRunner implements GroupRun {
   }
 
   /**
-   * Passes the effects that the app's agent returned on to the agent host.
-   * @param own the effects that this class adds, which apply even if the agent's handler returns a `refuse` effect,
-   *   which cancels the handler's other effects
+   * Forwards the inner agent's effects to the host.
+   * @param own this run's effects, which apply even if the handler refuses
    */
   #forward(effects: Effects, bowl: Bowl, own: readonly Effect[] = []): Effects {
     const each: Transform = (given, now) => this.#transform(given, now, own);
@@ -228,11 +204,7 @@ export class GroupAgentRunner implements GroupRun {
     return published.length === 0 ? plain : [...plain, ...this.#publish(published, bowl, own)];
   }
 
-  /**
-   * Saves the messages that the agent publishes in its transactional outbox, from which they go to the group's log. As
-   * in gossip outside groups, a message with the same mark and data as an earlier one is skipped as a duplicate, unless
-   * the app defined that mark with `repeat: true`.
-   */
+  /** Adds messages to the outbox. As in gossip, duplicates are skipped, unless their mark has `repeat: true`. */
   #publish(facts: readonly FactEffect[], bowl: Bowl, own: readonly Effect[]): readonly Effect[] {
     const [channel, session, by] = [this.#channel, this.#session, this.#channel.me];
     const seen = new Set(own.flatMap((effect) => (effect.type === 'remember' ? effect.id : [])));
@@ -258,15 +230,11 @@ export class GroupAgentRunner implements GroupRun {
         report({ type: 'published', rumor: { ...rumor, id, known: false } }),
       ];
     });
-    // Record the messages that the agent has just published as already processed, so that they are not delivered back
-    // to it from the group's log.
+    // Mark own messages as handled, so that they are not delivered back to this device.
     return names.length === 0 ? effects : [...effects, this.#handled.add(names)];
   }
 
-  /**
-   * Computes the id under which this device's seen-set records a message. It is a hash that covers the message's mark
-   * (its type) and data, so a second message with the same content is treated as a duplicate.
-   */
+  /** The id under which these data are deduplicated in this device's seen-set. */
   #seenId(mark: string, data: unknown, by: PeerId, { saved }: Bowl): RumorId {
     const author = this.#ruleOf(mark)!.signed === true ? by : null;
     const payload = encodePayload([data, author, saved.get(REVOCATIONS) ?? 0], Infinity);

@@ -12,16 +12,10 @@ import { AppLogView, notInGroups, TASK_WIRE, type GroupRun, type Receipt, type T
 import { LoggedObjectRunner } from './logged-object-runner.ts';
 import { unloggedRun } from './object-without-replay.ts';
 
-/**
- * The most tasks, such as deliveries of group messages, in the agent's event queue at once, so that pokes are not
- * starved (our choice). An agent handles at most this many events in one turn of the event loop.
- */
+/** The most tasks in the agent's queue at once, so that pokes are not starved (our choice: the events of one turn). */
 const MAX_QUEUED_TASKS = 256;
 
-/**
- * Wraps the data of a poke while it is in the agent's queue. If the poke's handler publishes a message, it sets
- * `stored` to a promise that resolves once the message is on disk, so that the caller of the poke can wait for that.
- */
+/** Wraps the data of a poke in the agent's queue, so that the handler can attach the promise of its write. */
 export class Poke implements Receipt {
   readonly data: unknown;
   stored?: Promise<void>;
@@ -35,22 +29,13 @@ export class InGroupAppHost {
   readonly #host: Pick<Host, 'after' | 'deliver'>;
   readonly #channel: AppLogView;
   run: GroupRun | undefined;
-  /**
-   * The tasks that wait to run as events of the agent: at most one for each entry of the group's log, and one for each
-   * message that the agent has published and that is not in that log yet.
-   */
+  /** The pending tasks: at most one for each entry of the log, and one for each message in the outbox. */
   readonly #tasks: { readonly run: GroupRun; readonly task: Task; done?: () => void }[] = [];
   #isPumping = false;
-  /**
-   * For each device that has written app messages, the person to whom it belonged at the last check. It serves to
-   * detect that a device has since been linked to another person.
-   */
+  /** The person of each authoring device at the last check, to detect when one changes. */
   #people = new Map<PeerId, PeerId>();
 
-  /**
-   * Creates the host of one app in one group.
-   * @param agent the name under which the agent of `app` runs
-   */
+  /** @param agent the name under which the agent of `app` runs */
   constructor(host: Pick<Host, 'after' | 'deliver'>, group: GroupHandle, our: PeerId, app: string, agent: string) {
     this.#host = host;
     this.#channel = new AppLogView(app, agent, group, our, (tasks) => this.#queue(tasks));
@@ -87,8 +72,7 @@ export class InGroupAppHost {
           ? (sign.data as Task)(there(bowl))
           : agent.onAgent?.(wire, sign, there(bowl)),
       onWake: (wire, bowl) => agent.onWake?.(wire, there(bowl)),
-      // After a failed write to disk, the agent is stopped and then restarted from its saved values. It has no state in
-      // between, so queries (peeks) get no answer until it has started again.
+      // After a failed write, the agent has no state until it restarts, so peeks get no answer.
       onPeek: (path, bowl) => (started?.run === bowl.run ? agent.onPeek?.(path, there(bowl)) : undefined),
       onFail: (error, bowl) => agent.onFail?.(error, there(bowl)),
       onStop: (over) => {
@@ -119,8 +103,7 @@ export class InGroupAppHost {
 
   /** Resolves once the agent has handled all messages that the group has now. */
   async caughtUp(): Promise<void> {
-    // Queue an empty task and wait for it, twice. Just after the agent starts, the first empty task may be behind the
-    // event that queues the group's stored messages for delivery. Only the second one is then behind those deliveries.
+    // Wait twice: just after a start, the first wait may be ahead of the deliveries of the stored messages.
     await this.#queue([() => undefined]);
     await this.#queue([() => undefined]);
   }
@@ -143,28 +126,20 @@ export class InGroupAppHost {
           : unloggedRun(target, code, channel, bowl);
     this.run = run;
     this.#hasOtherPeople();
-    // If the app is an agent, queue an extra event in which it receives the messages of the group's log that it has not
-    // handled yet. If the app is an object whose method calls are logged, no such event is needed: the object replays
-    // the calls in the group's log while it handles its first event.
+    // An agent catches up with the group's log in a separate, queued event. A logged object needs none, because it
+    // replays that log in its first event.
     if (run instanceof GroupAgentRunner) void this.#queue(run.reset());
     return run;
   }
 
-  /**
-   * Whether any device now belongs to a different person than at the previous call of this method, as happens when a
-   * user links an existing device to their others. It checks the local device, and every device that has written a
-   * message of this app.
-   */
+  /** Whether an author, or this device, belongs to another person than at the last call. */
   #hasOtherPeople(): boolean {
     const [channel, before] = [this.#channel, this.#people];
     this.#people = new Map([channel.our, ...channel.log.lines.keys()].map((one) => [one, channel.personOf(one)]));
     return [...this.#people].some(([device, person]) => (before.get(device) ?? person) !== person);
   }
 
-  /**
-   * Queues functions (tasks) to run as events of the agent. Resolves once those events are committed, or the app has
-   * stopped or restarted. Tasks that are queued later do not delay the promise.
-   */
+  /** Resolves once the events of these tasks are committed, or the run is over. Later tasks do not hold it up. */
   #queue(tasks: readonly Task[]): Promise<void> {
     const { run } = this;
     if (run === undefined || tasks.length === 0) return Promise.resolve();
@@ -179,8 +154,7 @@ export class InGroupAppHost {
     this.#isPumping = true;
     while (this.#tasks.length > 0) {
       for (const { run, task, done = () => undefined } of this.#tasks.splice(0, MAX_QUEUED_TASKS)) {
-        // A task is a function that runs as an event of the agent, for example to deliver a group message. The agent's
-        // event queue survives a restart of the agent, so skip any task that was created before the latest restart.
+        // The agent's queue outlives a run, so the tasks of a previous run are skipped.
         const current: Task = (bowl) => (this.run === run ? task(bowl) : undefined);
         this.#host.deliver(this.#channel.agent, TASK_WIRE, 'task', current, done);
       }

@@ -84,9 +84,7 @@ export class LoggedCalls implements ReplicaLog<GroupCall> {
     return log === channel.logName && Object.entries(prefixes).every(holds);
   }
 
-  /**
-   * Returns the method calls in the given log entries that the replicated object has not applied yet, in replay order.
-   */
+  /** The calls in these entries that the object is missing, in order. */
   newIn(entries: readonly Entry[]): readonly GroupCall[] {
     const calls = new Map<string, GroupCall>();
     const prefixes = this.#covered?.prefixes;

@@ -35,8 +35,7 @@ export function unloggedRun(
   const agent: Agent = {
     onPoke({ mark, data: given }) {
       const data = generated.pin(mark, given);
-      // Validate the method call and check the group's quota before the method runs: this object stores its own state,
-      // so the call could not be undone if the group refused it afterwards.
+      // Check before the method runs: this object stores its own state, so a refused call could not be undone.
       const payload = payloadOf(mark, schemas.get(mark), data);
       channel.expectWritable(data, run.outbox.bytes + payload.length);
       const applied = invoke(mark, checked(schemas.get(mark)!, dataIn(payload)), channel.me);

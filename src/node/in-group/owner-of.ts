@@ -10,10 +10,7 @@ import { claimantOf, isUnanswered, type Grant } from '../../groups/membership/gr
 import type { MembershipLog } from '../../groups/membership/membership-log.ts';
 import type { PeerId } from '../../base/ids.ts';
 
-/**
- * A cache, keyed by a group's list of grants. It covers the new devices that a person has admitted as their own, but
- * that have not signed their agreement yet, and maps each to that person's id.
- */
+/** A cache by list of grants: the person of each admitted device that has yet to sign its agreement. */
 const found = new WeakMap<readonly Grant[], ReadonlyMap<PeerId, PeerId>>();
 
 export function ownerOf({ members, grants }: Pick<MembershipLog, 'members' | 'grants'>, device: PeerId): PeerId {
@@ -26,7 +23,6 @@ function claimsIn(grants: readonly Grant[]): ReadonlyMap<PeerId, PeerId> {
   const devices = new Map(grants.map(({ id, device }) => [id, device]));
   const settled = new Set(grants.filter((grant) => !isUnanswered(grant)).map(({ device }) => device));
   const claimed = grants.filter(({ device }) => !settled.has(device));
-  // If several people have claimed a device, it maps to the one whose grant comes first in the list. The grants are
-  // reversed because a Map keeps the last value for a key.
+  // Reversed, so that a device's first grant wins.
   return new Map(claimed.reverse().map((grant) => [grant.device, devices.get(claimantOf(grant))!]));
 }

@@ -4,15 +4,9 @@ import type { PeerId } from '../../base/ids.ts';
 import type { LoggedMessage } from './app-log-view.ts';
 import { adding, has, numbersIn, without, type Ranges } from './sequence-ranges.ts';
 
-/**
- * The key prefix of the saved values. An author's person id and a session (one start of the author's app) follow. The
- * value holds the sequence numbers of that session's handled messages, as ranges.
- */
+/** The key prefix. A person and a session follow, and the value holds the handled numbers of that session. */
 const HANDLED = '/~/group/handled/';
-/**
- * Stands for the person id of this device's user in the keys of saved values. The id itself would not be a stable key:
- * it changes when the user's private group is merged into a friend's.
- */
+/** Stands in keys for this device's user, whose id changes when a private group is merged into a friend's. */
 const ME = 'me';
 
 export type MessageName = Pick<LoggedMessage, 'by' | 'session' | 'number'>;
@@ -21,10 +15,7 @@ export class ProcessedMessageIds {
   readonly #saved: Bowl['saved'];
   readonly #me: () => PeerId;
 
-  /**
-   * Reads from an agent's saved values which of the group's messages the agent has already processed.
-   * @param saved a live view of those values, valid until the agent stops
-   */
+  /** @param saved the agent's saved values, as a live view for one run */
   constructor(saved: Bowl['saved'], me: () => PeerId) {
     this.#saved = saved;
     this.#me = me;
@@ -34,11 +25,7 @@ export class ProcessedMessageIds {
     return has(this.#at(this.#keyOf(name)), name.number);
   }
 
-  /**
-   * Returns the effect that saves the sequence numbers of messages that the agent has processed.
-   * @param names the identifiers of one or more messages. All must have the same author, and come from the same start
-   *   of that author's app (the field `session`)
-   */
+  /** @param names one or more messages, all of one person and session */
   add(names: readonly MessageName[]): Effect {
     const key = this.#keyOf(names[0]!);
     return save(
@@ -53,10 +40,7 @@ export class ProcessedMessageIds {
     return rest.length === 0 ? forget(key) : save(key, rest);
   }
 
-  /**
-   * Lists the ids of the group messages that the app's agent has processed, except for the ids in the argument `names`.
-   * The caller uses it to find processed messages that have since disappeared from the group's log.
-   */
+  /** Lists the handled messages that are not in `names`. */
   besides(names: readonly MessageName[]): readonly MessageName[] {
     const present = new Set(names.map((name) => `${this.#keyOf(name)}/${name.number}`));
     return [...this.#saved.keys()].flatMap((key) => {
@@ -74,10 +58,7 @@ export class ProcessedMessageIds {
 
   #keyOf({ by, session }: Omit<MessageName, 'number'>): string {
     const key = `${HANDLED}${by}/${session}`;
-    // The sequence numbers of processed messages are saved under a key that contains their author's person id. For the
-    // user's own messages, the key contains `me` instead, because the user's person id can change. There is one
-    // exception: this device may have processed a person's messages, and later been linked as a device of that same
-    // person. The key with that person's id then exists already, and stays in use.
+    // This device may have handled a person's messages before it was linked to that person. That key stays in use.
     return by === this.#me() && !this.#saved.has(key) ? `${HANDLED}${ME}/${session}` : key;
   }
 }

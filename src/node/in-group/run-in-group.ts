@@ -67,10 +67,7 @@ function checkedGroup(name: string, agent: Agent, given: unknown): GroupHandle {
   return group as GroupHandle;
 }
 
-/**
- * Starts an app's agent in a group, and returns the app's public handle.
- * @param closed called once the app has stopped
- */
+/** @param closed called once the app has stopped */
 async function start(
   port: InGroupPort,
   name: string,
@@ -115,18 +112,13 @@ async function start(
   });
   await host.caughtUp();
   await status.start();
-  // The app emits events while it starts, before the caller of this function can subscribe to `events$`. So those
-  // events are buffered, and replayed to each subscriber. Keep buffering until the next turn of the event loop, by
-  // which time the caller has had a chance to subscribe.
+  // Buffer start events until the next turn, by when the caller has had a chance to subscribe to `events$`.
   nextTurn(() => (isEarly = false));
   const events$ = defer(() => concat(from([...early, ...log.warnings]), events));
   return facadeInGroup({ name, running, wrapped: agent.wrapped, group, host, log, status: status.stream, events$ });
 }
 
-/**
- * Returns the name under which an app's agent runs for this group: the app's name with a random suffix, chosen at the
- * first start. The group saves the name, so that `leave()` can delete the agent's state.
- */
+/** The agent name of an app in this group. The group saves it, so that `leave()` can delete the agent's state. */
 async function agentName(port: InGroupPort, name: string, group: GroupHandle): Promise<string> {
   const saved = group.shell!.savedValue(APP_AGENTS + name) as string | undefined;
   if (saved !== undefined) return saved;

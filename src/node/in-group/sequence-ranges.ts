@@ -8,11 +8,7 @@ export function has(ranges: Ranges = [], number: number): boolean {
   return at >= 0 && (at % 2 === 1 || ranges[at] === number);
 }
 
-/**
- * Returns a copy of a set of integers, which is stored as sorted ranges, with `number` added. If `number` closes the
- * gap between two ranges, they are merged into one.
- * @param number must not be in the set yet
- */
+/** @param number must not be in the set yet */
 export function adding(ranges: Ranges = [], number: number): Ranges {
   const found = ranges.findIndex((end) => end > number);
   const at = found === -1 ? ranges.length : found;

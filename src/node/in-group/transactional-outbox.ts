@@ -17,16 +17,10 @@ interface UnsentMessage extends AppMessage {
 export class TransactionalOutbox {
   readonly #saved: Bowl['saved'];
   readonly #channel: AppLogView;
-  /**
-   * The size of each message that is not in the group's log yet, by the key of its saved value. It includes messages
-   * whose save to the outbox has not been committed yet.
-   */
+  /** The size of each message that is not in the group's log yet, by key. It includes uncommitted messages. */
   readonly #sizes = new Map<string, number>();
   #bytes = 0;
-  /**
-   * The storage keys of the app's outgoing messages that are safely on this device's disk, but have yet to be appended
-   * to the group's message log.
-   */
+  /** The keys of the committed messages that still have to be appended to the log. */
   readonly #due = new Set<string>();
   #appending: Promise<unknown> = Promise.resolve();
   #isStopped = false;
@@ -44,10 +38,7 @@ export class TransactionalOutbox {
     }
   }
 
-  /**
-   * An upper bound on the bytes that the messages now in the outbox will take once they are appended to the group's
-   * log.
-   */
+  /** An upper bound on the bytes that the waiting messages will take in the log. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -67,9 +58,7 @@ export class TransactionalOutbox {
       if (this.#sizes.has(key)) this.#due.add(key);
       void this.flush();
     };
-    // The message may be appended to the group's log only once its copy in the outbox is on disk. The host performs an
-    // event's effects only after it has committed the event's writes. So the agent sends itself a fact that carries the
-    // function `committed`, and runs that function to append the message when the fact arrives.
+    // Append only once the outbox is on disk: the host performs `deliver` after it has committed the event.
     const sign = { type: 'fact', mark: 'task', data: committed } as const;
     return [
       save(key, { ...message, bytes } satisfies UnsentMessage),
@@ -77,17 +66,13 @@ export class TransactionalOutbox {
     ];
   }
 
-  /**
-   * Call this when an event of the agent has failed, which discards the event's writes. The messages that the event
-   * added to the outbox were never saved, so this stops counting their bytes against the group's storage quota.
-   */
+  /** Releases the quota of the messages that a failed event had added. */
   failed(): void {
     for (const key of this.#sizes.keys()) if (!this.#saved.has(key)) this.#uncount(key);
   }
 
   /**
-   * Recovers the outbox, in which an agent's outgoing messages are saved until they are appended to the group's log.
-   * Removes the messages that were already appended before a crash, and tries again to append the others.
+   * Forgets the messages that reached the log before a crash, and retries the others.
    * @returns all messages in the outbox
    */
   review(logged: readonly LoggedMessage[]): readonly AppMessage[] {
@@ -98,11 +83,7 @@ export class TransactionalOutbox {
     return this.#keys.map((key) => this.#at(key)!);
   }
 
-  /**
-   * An agent's outgoing messages are first saved with its state, as a transactional outbox. This appends those that
-   * have reached the disk to the group's message log. Never rejects: if an append fails, the message stays saved for a
-   * retry, and the app gets the event `not-sent`.
-   */
+  /** Appends the due messages. Never rejects: a message that the group refuses stays, and the app gets `not-sent`. */
   async flush(): Promise<void> {
     const keys = this.#isStopped ? [] : [...this.#due];
     this.#due.clear();
@@ -118,8 +99,7 @@ export class TransactionalOutbox {
   async #append(key: string): Promise<void> {
     const message = this.#at(key)!;
     const appending = this.#channel.append(message);
-    // Subtract the message from the outbox's total of bytes that are waiting to be appended to the group's log. The
-    // size of that log now includes the message, which would otherwise count twice against the group's storage quota.
+    // The log's size now includes the message, which must not count twice against the quota.
     this.#uncount(key);
     try {
       await appending;

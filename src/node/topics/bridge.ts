@@ -83,10 +83,7 @@ export interface BridgeEnd {
   readonly allMessages$: Observable<TopicMessage>;
   /** Emits when this side of the bridge has closed for good. */
   readonly ended$: Observable<unknown>;
-  /**
-   * The messages that the topic on this side of the bridge has queued, but not yet emitted on `allMessages$`. The
-   * bridge copies them before it closes.
-   */
+  /** The messages that this end has accepted, and that `allMessages$` has yet to emit. */
   backlog?(): TopicBacklog | undefined;
   /**
    * Whether the topic on this side of the bridge has already seen these bytes, so that they need not be copied to it.
@@ -99,16 +96,12 @@ export interface BridgeEnd {
 }
 
 /**
- * One direction of a bridge. `waitMs` delays each message, and the bridge skips it if another bridge between the same
- * topics has copied it meanwhile. That avoids duplicates in a network such as gossipsub.
+ * One direction of a bridge. Each message waits for `waitMs`, and is skipped if another bridge has copied it meanwhile.
+ * That avoids duplicates in a network such as gossipsub.
  */
 type Direction = readonly [from: BridgeEnd, to: BridgeEnd, options: BridgeOptions, waitMs?: number];
 
-/**
- * A bridge can delay each message, in case another bridge between the same topics copies it first. This is the most
- * messages that it delays at a time (our choice). At the default limit of 64 KiB for each message, they take at most
- * about 64 MB.
- */
+/** The most delayed messages in one bridge (our choice: about 64 MB at the default limit of 64 KiB each). */
 const MAX_WAITING = 1_000;
 
 export class TopicBridge implements Bridge {
@@ -216,8 +209,7 @@ export const bridge: BridgeMaker = Object.assign(
       other: Topic,
       options: { readonly there?: BridgeOptions; readonly back?: BridgeOptions } = {},
     ): Bridge => {
-      // Refuse a `filter` that is not inside the options of a direction, `there` or `back`: it would be ignored, and
-      // the bridge would copy every message.
+      // A top-level `filter` would be ignored, and everything would cross.
       expectOptions(options, ['there', 'back']);
       const { there = {}, back = {} } = options;
       return new TopicBridge([directionOf(one, other, there), directionOf(other, one, back)]);
@@ -245,10 +237,7 @@ export function expectOptions(options: object, known: readonly string[]): void {
   }
 }
 
-/**
- * Checks that a topic can be one side of a bridge, and returns its internal handle.
- * @throws HearsayError `HEARSAY_BAD_CONFIG` if the topic is not from `node.join`
- */
+/** @throws HearsayError `HEARSAY_BAD_CONFIG` if the topic is not from `node.join` */
 export function endOf(field: string, topic: Topic): TopicHandle {
   if (topic instanceof TopicHandle) return topic;
   throw notBridgeable(field, topic);
@@ -269,8 +258,7 @@ function notBridgeable(field: string, topic: Topic): HearsayError {
 function accepts(filter: (bytes: Uint8Array) => unknown, bytes: Uint8Array): boolean {
   const answer = filter(bytes);
   if (typeof (answer as Partial<PromiseLike<unknown>> | null | undefined)?.then !== 'function') return Boolean(answer);
-  // The app's callback that selects the messages to bridge has returned a promise, which is not allowed. Nothing awaits
-  // that promise, so catch its rejection: an unhandled one would end the process.
+  // An unhandled rejection would end the process.
   Promise.resolve(answer).catch(() => undefined);
   throw new HearsayError('HEARSAY_ASYNC_VALIDATOR', {
     field: 'filter',
@@ -278,10 +266,7 @@ function accepts(filter: (bytes: Uint8Array) => unknown, bytes: Uint8Array): boo
   });
 }
 
-/**
- * Copies the bytes returned by the app's callback that transforms bridged messages (the bridge's option `map`), because
- * that callback may reuse its buffer for the next message.
- */
+/** Copies the result of `map`, which may reuse its buffer for the next message. */
 function copyOf(bytes: unknown): Uint8Array {
   if (isBytes(bytes)) return new Uint8Array(bytes);
   throw new HearsayError('HEARSAY_BAD_DATA', { field: 'map', rule: 'to return a Uint8Array', value: typeof bytes });

@@ -30,10 +30,7 @@ export function gossiper(config: Partial<GossipConfig>, onListener: () => void):
   return withGossip(inner, { ...config, marks: topicMarks });
 }
 
-/**
- * The text of a received rumor, or `undefined` if the rumor is not a topic message. Bytes that are not UTF-8 become
- * replacement characters.
- */
+/** The text of a message, or `undefined` for anything else. Bytes that are not UTF-8 become replacement characters. */
 export function textOf(heard: Heard<TopicMarks>): string | undefined {
   const content = contentOf(heard);
   return content && Buffer.from(content.bytes).toString();

@@ -12,10 +12,7 @@ import { readConfig } from '../../wrapper/gossip-config-accessors.ts';
  */
 export const CONFIG_PATH = '/config';
 
-/**
- * Answers a peer's watch of `/config`: a peer in this node's option `admins` gets the topic's gossip config, and any
- * other is refused. A watch of a path below `/config` is always refused. Returns `undefined` for other paths.
- */
+/** Answers a watch of `/config`, which only `admins` may read. Refuses paths below it; `undefined` for all others. */
 export function shownConfig(path: Path, bowl: Bowl): Effect | undefined {
   if (path !== CONFIG_PATH && !path.startsWith(`${CONFIG_PATH}/`)) return undefined;
   return path === CONFIG_PATH && bowl.admin ? fact([], 'config', readConfig(bowl)) : refuse('forbidden');

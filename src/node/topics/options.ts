@@ -5,22 +5,14 @@ import { isName, MAX_NAME_BYTES } from '../../marks/name-validation.ts';
 import { formatAddress, readAddress } from '../../transport/address/address.ts';
 import type { JoinOptions } from './topic-types.ts';
 
-/**
- * The options of `node.join` after validation, with defaults filled in and the bootstrap addresses converted to URLs.
- */
+/** The options with their defaults, and all addresses as URLs. */
 export type CheckedJoin = Required<JoinOptions>;
 
-/**
- * The bytes to allow for encoding when the app publishes a message on a topic. The CBOR type and length prefixes and a
- * nonce take 21 bytes, which is rounded up here.
- */
+/** The bytes that a payload adds to a message, rounded up from 21: CBOR heads and a nonce. */
 const OVERHEAD_BYTES = 32;
 const KNOWN: readonly string[] = ['name', 'bootstrap', 'hops', 'maxMessageBytes', 'repeat'];
 
-/**
- * Validates the options of `node.join`, and fills in defaults.
- * @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_BAD_ADDRESS`
- */
+/** @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_BAD_ADDRESS` */
 export async function checkJoin(given: JoinOptions, { maxPayloadBytes }: NodeLimits): Promise<CheckedJoin> {
   expect(typeof given === 'object' && given !== null, 'options', 'to be an object with a `name`', given);
   const most = Math.max(0, maxPayloadBytes - OVERHEAD_BYTES);

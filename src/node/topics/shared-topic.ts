@@ -23,13 +23,11 @@ export interface TopicsPort {
   /** Sets a timer. The result cancels it. */
   after(delayMs: number, run: () => void): () => void;
   /**
-   * Resolves once the agent `name` has handled its queued events and sent its messages, or after
-   * `limits.closeTimeoutMs`.
+   * Resolves once the agent of that name has handled its queue and sent its messages, or after `limits.closeTimeoutMs`.
    */
   settled(name: string): Promise<void>;
   /**
-   * Waits until the agent `name` has handled its queued events and sent its messages, and then until the connected
-   * neighbours have acknowledged them.
+   * Like `settled`, and then waits until the connected neighbours have acknowledged the agent's messages.
    * @returns for each neighbour, the messages still unacknowledged after `limits.closeTimeoutMs`
    */
   flush(name: string): Promise<ReadonlyMap<PeerId, number>>;
@@ -55,27 +53,14 @@ export interface TopicsPort {
   linkEnd(peer: PeerId): string | undefined;
 }
 
-/**
- * An app may call `node.join` several times for one topic, and gets a separate object from each call. These are the
- * events that concern the topic as a whole, and so are emitted by all of those objects.
- */
+/** The events that all handles of a topic emit. */
 export type SharedEvent = Extract<TopicEvent, { type: 'NeighborUp' | 'NeighborDown' | 'Missed' | 'Undelivered' }>;
 
-/**
- * The messages that a topic's agent has queued, but not yet emitted, when a bridge from that topic begins to close. The
- * bridge copies them before it closes.
- */
+/** The messages that a topic has accepted and not yet emitted, at the moment when a bridge begins to close. */
 export interface TopicBacklog {
-  /**
-   * A bridge copies messages from this topic into another, and finishes copying the queued ones when it is asked to
-   * close. Returns whether it must still copy this message: false only if this node published the message after the
-   * bridge was asked to close.
-   */
+  /** Whether a message belongs to the backlog. False for one that this node sent after the backlog was taken. */
   has(message: TopicMessage): boolean;
-  /**
-   * Resolves once the topic has emitted all messages that it had queued when a bridge out of it began to close. The
-   * bridge waits for this, so that it copies them first.
-   */
+  /** Resolves once the whole backlog is emitted. */
   readonly done: Promise<void>;
 }
 
@@ -87,17 +72,11 @@ export class SharedTopic {
   readonly #holders = new Set<object>();
   /** The topics whose messages are being copied into this topic, with one element for each bridge that copies them. */
   readonly #feeds = new Set<{ readonly source: SharedTopic }>();
-  /**
-   * The messages that the topic's agent has been asked to publish, by rumor id. A value is `undefined` until the agent
-   * reports the result of publishing that message.
-   */
+  /** Messages that the agent is publishing, with the result once there is one. */
   readonly #publishing = new Map<RumorId, Publication | undefined>();
   /** The pokes that ask the topic's agent to publish a message, and that it has not answered yet. */
   readonly #pokes = new Set<Promise<void>>();
-  /**
-   * The reason why the HyParView overlay dropped each neighbour. It is stored until that neighbour's subscription to
-   * this topic ends, when the app receives it in a `NeighborDown` event.
-   */
+  /** The overlay's reasons for dropping peers whose subscription has not ended yet. */
   readonly #reasons = new Map<PeerId, string>();
   readonly #ready: Promise<TopicApp>;
   readonly #onClose: (closed: Promise<void>) => void;
@@ -105,10 +84,7 @@ export class SharedTopic {
   #closing: Promise<void> | undefined;
   #awaitingNeighbor: Promise<readonly PeerId[]> | undefined;
   #wasJoined = false;
-  /**
-   * Whether this topic still accepts messages that bridges copy into it from other topics. When the topic begins to
-   * close, this stays true until those bridges have delivered the messages that they had pending.
-   */
+  /** False once the topic is closing and its bridges have copied their last messages. */
   #isPublishing = true;
   /** True once the topic is closing and the app's subscriptions to it receive no new messages. */
   #isEnding = false;
@@ -160,37 +136,24 @@ export class SharedTopic {
     if (this.neighbors.includes(peer)) this.#reasons.set(peer, reason);
   }
 
-  /**
-   * Keeps the topic open until `holder`, such as a handle from `node.join`, is passed to {@link release} or
-   * {@link leave}.
-   */
+  /** Keeps the topic open until `holder` is released. */
   hold(holder: object): void {
     this.#holders.add(holder);
   }
 
-  /**
-   * Ends one holder's use of the topic, such as a handle's. If it was the last holder, the topic closes, and the
-   * promise resolves once it has.
-   */
+  /** Releasing the last holder closes the topic. Resolves once that is done. */
   release(holder: object): Promise<void> {
     if (!this.#holders.delete(holder) || this.#holders.size > 0) return Promise.resolve();
     return this.close();
   }
 
-  /**
-   * Drops one reference to this reference-counted topic, and closes the topic if it was the last. Unlike
-   * {@link release}, this waits for the neighbours to acknowledge this node's messages even if the topic stays open.
-   * @param holder the object that held the reference, such as a handle from `node.join`
-   */
+  /** Like {@link release}, but waits for the neighbours' acknowledgements also if the topic stays open. */
   async leave(holder: object): Promise<void> {
     this.#holders.delete(holder);
     await (this.#holders.size === 0 || this.isClosed ? this.close() : this.#flush());
   }
 
-  /**
-   * The messages that the topic's agent has accepted, but not yet handed to local subscriptions. A bridge that is
-   * closing waits for them, so that it can still copy them. `undefined` if there are none.
-   */
+  /** The messages that are accepted and not yet emitted; `undefined` if there are none. */
   backlog(): TopicBacklog | undefined {
     if (this.#closing !== undefined) return { has: () => true, done: this.#closing };
     if (this.#publishing.size === 0) return undefined;
@@ -211,10 +174,7 @@ export class SharedTopic {
     return () => void this.#feeds.delete(feed);
   }
 
-  /**
-   * Resolves once the agent that gossips this topic's messages has started. Rejects with the error of `node.run` if it
-   * could not be started.
-   */
+  /** Resolves once the agent runs. Rejects with the errors of `node.run`. */
   async ready(): Promise<void> {
     await this.#ready;
   }
@@ -248,9 +208,7 @@ export class SharedTopic {
   }
 
   /**
-   * Publishes a message in the topic.
-   * @param isCopy the message comes from a bridge, which may still deliver its last messages while this topic or its
-   *   node closes
+   * @param isCopy the message comes from a bridge, which may deliver its backlog while this topic or its node closes
    */
   async publish(request: PublishRequest, isCopy: boolean): Promise<Published> {
     if (isCopy ? !this.#isPublishing : this.isClosed) return refused(request, 'left');
@@ -302,10 +260,7 @@ export class SharedTopic {
     this.#events.next({ type: 'NeighborDown', peer, reason });
   }
 
-  /**
-   * Waits until the topics that are bridged into this one, directly or through other topics, have emitted the messages
-   * that their agents had queued.
-   */
+  /** Waits until the topics that feed this one, also over several bridges, have emitted their backlog. */
   async #catchUp(visited: Set<SharedTopic>): Promise<void> {
     visited.add(this);
     const waits = [...this.#feeds].map(async ({ source }) => {
@@ -324,15 +279,11 @@ export class SharedTopic {
 
   async #close(): Promise<void> {
     const app = await this.#ready.catch(() => undefined);
-    // Flush and close the agent that runs this topic only if it started. If its start failed, a different agent may be
-    // running on this node under the same name. Flushing, which waits for peers to acknowledge the messages sent, and
-    // the other steps of closing look the agent up by name, so they would act on that other agent.
+    // If the agent never started, its name may belong to another agent, which must not be touched.
     if (app !== undefined) {
       await this.#flush();
       this.#isEnding = true;
-      // Wait until the topic's agent has passed all messages that arrived before the close began to this object's queue
-      // of unread messages. The next line saves that queue to disk, so that the app gets them when it joins the topic
-      // again.
+      // Wait for the messages that arrived before the close, so that they are saved as unread for the next join.
       await this.#port.settled(this.name);
       await this.#hold(this.#inbox.close());
       await app.close();
@@ -374,8 +325,7 @@ function reasonOf(error: unknown): Published['reason'] {
 
 /**
  * Watches an agent until it stops. An agent kicks its watchers when it restarts after a failed commit, and refuses them
- * once it has stopped. The `repeat` operator of RxJS is avoided, because it would add the schedulers of RxJS to every
- * browser bundle.
+ * once it has stopped. RxJS's `repeat` would add its schedulers to every browser bundle.
  */
 function keepWatching<T>(watch$: Observable<T>, next: (value: T) => void): void {
   watch$.subscribe({ next, complete: () => keepWatching(watch$, next), error: () => undefined });

@@ -11,26 +11,18 @@ export class SubscriptionFanOut {
   readonly #held: UnreadQueue<TopicMessage>;
   readonly #missed: (count: number) => void;
   #readers = 0;
-  /**
-   * For each delivered message, the number of the app's subscriptions to the topic that received it, less those that
-   * closed with it still unread. If that number drops to 0, the message is kept for the next subscription.
-   */
+  /** For each delivered message, the subscriptions that have not returned it unread. At 0, it goes to the next one. */
   readonly #holders = new WeakMap<TopicMessage, number>();
   /** Emits all messages, including this node's own. */
   readonly messages$: Observable<TopicMessage> = new Observable((subscriber) => {
-    // Messages that arrived while the app had no subscription to the topic are delivered in a microtask, so that all
-    // subscriptions that it makes together get them, and not only the first.
+    // Deliver in a microtask, so that all subscriptions made together get the held messages.
     if (this.#held.length > 0) void Promise.resolve().then(() => this.#handOut());
     this.#readers += 1;
     subscriber.add(() => void (this.#readers -= 1));
     return this.#messages.subscribe(subscriber);
   });
 
-  /**
-   * Creates the fan-out of one topic's messages to the app's subscriptions, of which there are none yet.
-   * @param missed called with the number of messages that arrived while there was no subscription, and were dropped
-   *   from the queue to make room for newer ones
-   */
+  /** @param missed called with the number of held messages that were evicted by newer ones */
   constructor(limits: UnreadLimits, missed: (count: number) => void) {
     this.#held = new UnreadQueue(limits, ({ bytes }) => bytes.length);
     this.#missed = missed;
@@ -42,10 +34,7 @@ export class SubscriptionFanOut {
     else if (!message.ours) this.#held.push(message);
   }
 
-  /**
-   * Receives the messages that were still unread when the app closed one of its subscriptions to the topic. A message
-   * that no other subscription got is queued for delivery again.
-   */
+  /** Takes back a closed subscription's unread messages. Those that no other subscription got are queued again. */
   takeBack(unread: readonly TopicMessage[]): void {
     for (const message of unread) {
       const holders = this.#holders.get(message)! - 1;

@@ -13,10 +13,7 @@ import { CONFIG_PATH, shownConfig } from './legacy-config-endpoint.ts';
 export const SAY = 'say';
 /** The path that emits each message once, as a {@link TopicMessage}, whether it is local, remote or from a bridge. */
 export const MESSAGES = '/messages';
-/**
- * The mark of the poke that asks the topic's agent to save received messages that the app has not read. The agent emits
- * them first when the app next subscribes.
- */
+/** The mark of a poke that saves unread messages. The agent emits them first when the app next subscribes. */
 export const HOLD = 'hold';
 /**
  * The reason with which a topic's agent refuses a request to publish a message that it has already published or
@@ -35,10 +32,8 @@ export interface PublishRequest {
 const HELD = 'held/';
 
 /**
- * Creates the agent that runs a topic of `node.join`. Its gossip config allows the maximum number of hops, because each
- * author sets the hop limit of its own messages.
- * @param isEnding returns true once this node is closing the topic, and the app gets no more messages from it. From
- *   then on, the agent saves each received message, and delivers it when the app next subscribes to the topic
+ * Creates the agent. Its config allows the most hops, because each author limits its own messages.
+ * @param isEnding true once the topic is closing. The agent then saves each received message for the next subscription
  */
 export function topicAgent(isEnding: () => boolean): GossipAgent<TopicMarks> {
   let late = 0;
@@ -46,10 +41,7 @@ export function topicAgent(isEnding: () => boolean): GossipAgent<TopicMarks> {
     open: { paths: [CONFIG_PATH] },
     onWatch: (path, bowl) => (path === MESSAGES ? takeHeld(bowl) : shownConfig(path, bowl)),
     onPoke: ({ mark, data }, bowl) => {
-      // When a topic closes, it sends its agent a poke with the mark `HOLD`, which contains the received messages that
-      // the app has not read. Save each under a number: when the app next subscribes, they are emitted in ascending
-      // order of those numbers. The numbers here are negative, so that these messages come before newer ones that
-      // arrive while the topic is closing, which are saved under positive numbers.
+      // Negative numbers sort these messages before the ones that arrive while the topic closes.
       if (mark === HOLD)
         return (data as readonly TopicMessage[]).map((message, i, all) => hold(i - all.length, message));
       return mark === SAY ? publishOnce(data as PublishRequest, bowl) : refuse('not-open');
@@ -78,10 +70,7 @@ function takeHeld({ saved }: Bowl): readonly Effect[] {
   });
 }
 
-/**
- * Publishes a message unless its id is already in the seen-set. Otherwise, bridges that copy messages between topics in
- * a cycle would pass the same message around forever.
- */
+/** Publishes each message only once, so that loops of bridges end. */
 function publishOnce({ id, message }: PublishRequest, bowl: Bowl): Effect | readonly Effect[] {
   if (bowl.seen(id) !== undefined) return refuse(KNOWN);
   return [invent(message, message.hops), messageFact(message)];

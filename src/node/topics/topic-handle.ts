@@ -56,8 +56,7 @@ export class TopicHandle implements Topic {
       map(({ bytes }) => bytes),
       takeUntil(this.#ended),
     );
-    // Stop reporting changes of the topic's neighbours once the app has left the topic through this object, so that the
-    // `Left` event, which announces that, is the last one on `events$`.
+    // `#left` ends the other streams, so `Left` is the last event.
     this.events$ = merge(defer(() => this.#neighborEvents()).pipe(takeUntil(this.#left)), this.#lagged, this.#left);
     this.#ending = shared.events$.subscribe({ complete: () => void this.leave() });
   }
@@ -86,8 +85,7 @@ export class TopicHandle implements Topic {
       false,
     );
     const { accepted, sent, refused, passed } = published;
-    // If the message was published while this node had no neighbour in the topic, wait for the first neighbour. That
-    // peer will still get the message, because a new subscriber is sent the topic's recent messages.
+    // There was no neighbour. Wait for the first one, which receives recent messages on subscribing.
     return accepted && !passed && sent.length + refused.length === 0
       ? { ...published, sent: await this.#shared.firstNeighbors() }
       : published;
@@ -119,17 +117,13 @@ export class TopicHandle implements Topic {
     return this.#shared.messages$;
   }
 
-  /**
-   * The topic's messages that this node has queued but not yet delivered to the app. A bridge from this topic into
-   * another uses this to finish copying those messages before it closes.
-   */
+  /** For bridges: the messages that are accepted and not yet emitted. */
   backlog(): TopicBacklog | undefined {
     return this.#shared.backlog();
   }
 
   /**
-   * Registers a bridge from `source` into this topic, so that this topic closes only after the bridge has copied the
-   * messages that `source` has queued but not yet emitted.
+   * For bridges: makes leaving wait for the backlog of `source`.
    * @returns a function that undoes this
    */
   feedFrom(source: TopicHandle): () => void {
@@ -147,8 +141,7 @@ export class TopicHandle implements Topic {
   }
 
   /**
-   * Publishes in this topic a copy of a message from another topic. A bridge between two topics calls it to forward
-   * each message.
+   * Publishes a message of another topic, for bridges.
    * @throws HearsayError `HEARSAY_TOO_LARGE`
    */
   publishCopy(message: TopicMessage): Promise<Published> {
@@ -176,10 +169,7 @@ export class TopicHandle implements Topic {
     return this.#shared.publish({ id, message: { bytes, nonce, hops, ours } }, isCopy);
   }
 
-  /**
-   * Emits an event for each current neighbour, then one whenever a neighbour comes or goes. The first of them is
-   * preceded by `Joined`, which says that the topic has found a neighbour.
-   */
+  /** The current neighbours, then each change. `Joined` comes before the first neighbour. */
   #neighborEvents(): Observable<TopicEvent> {
     const { wasJoined, neighbors } = this.#shared;
     let joined = wasJoined;

@@ -30,10 +30,7 @@ export interface TopicMessage extends TopicContent {
   readonly ours: boolean;
 }
 
-/**
- * The size of the nonce that makes a topic's message differ from earlier ones with equal bytes. 128 random bits do not
- * collide.
- */
+/** 128 random bits do not collide. */
 const NONCE_BYTES = 16;
 
 export type TopicMarks = {
@@ -49,7 +46,10 @@ export function withNonce(bytes: Uint8Array): TopicContent {
   return { bytes, nonce: primitives().randomBytes(NONCE_BYTES) };
 }
 
-/** The id of a message in a topic. @throws HearsayError `HEARSAY_TOO_LARGE` */
+/**
+ * The id of a message in a topic.
+ * @throws HearsayError `HEARSAY_TOO_LARGE`
+ */
 export function idOf(topic: string, { bytes, nonce }: TopicContent, maxPayloadBytes: number): RumorId {
   const [mark, data] = nonce === undefined ? (['bytes', bytes] as const) : (['bytes-again', [nonce, bytes]] as const);
   return rumorId(topic, mark, topicMarks.encode(mark, data, maxPayloadBytes));

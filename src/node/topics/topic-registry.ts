@@ -19,18 +19,13 @@ export class TopicRegistry {
     this.#port = port;
   }
 
-  /**
-   * Implements `node.join`: returns a new handle, and opens the topic unless it is open already.
-   * @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_BAD_ADDRESS`, `HEARSAY_CLOSED`, and what `node.run` throws
-   */
+  /** @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_BAD_ADDRESS`, `HEARSAY_CLOSED`, and what `node.run` throws */
   async join(given: JoinOptions): Promise<Topic> {
     const { checkJoin, SharedTopic: Shared, TopicHandle } = await load();
     const options = await checkJoin(given, this.#port.limits);
     if (this.#closed) throw closed();
     const shared = this.#shared(options.name, Shared);
-    // A topic closes when the last object that uses it is released. This empty object counts as one such user while
-    // `join` waits for the topic to be ready, so the topic stays open even if the app leaves it through all other
-    // `Topic` objects in the meantime.
+    // Keeps the topic open until there is a handle, even if others leave.
     const joining = {};
     shared.hold(joining);
     try {

@@ -1,6 +1,4 @@
-/**
- * The public types of topics: `node.join` broadcasts bytes to everybody who joins the same name.
- */
+/** The public types of topics: `node.join` broadcasts bytes to everybody who joins the same name. */
 import type { Observable } from 'rxjs';
 import type { Publication } from '../../base/agent.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
@@ -23,7 +21,10 @@ export interface JoinOptions {
    * @defaultValue 15
    */
   readonly hops?: number;
-  /** The longest message that this handle sends, in bytes. @defaultValue `limits.maxPayloadBytes` less 32, so 65,504 */
+  /**
+   * The longest message that this handle sends, in bytes.
+   * @defaultValue `limits.maxPayloadBytes` less 32, so 65,504
+   */
   readonly maxMessageBytes?: number;
   /**
    * Whether the same bytes can be sent again, as a new message. Otherwise they count as one message for 14 days.
