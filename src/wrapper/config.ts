@@ -58,8 +58,7 @@ export { MAX_HOPS };
 const WHOS: readonly unknown[] = ['anybody', 'pals', 'targets', 'mutuals'];
 
 /**
- * Validates the option `maxHops` of `withGossip`, the highest hop limit that users of the app may choose. It is 15 if
- * not given.
+ * Checks `maxHops`, which is 15 if not given.
  * @throws HearsayError `HEARSAY_BAD_CONFIG`
  */
 export function hopCeiling(maxHops: unknown = MAX_HOPS): number {
@@ -192,9 +191,8 @@ export function sameConfig(one: unknown, other: unknown): boolean {
 }
 
 /**
- * Compares an agent's gossip config as saved on disk with the one that the app passes in code, and describes the fields
- * that differ, as in "hops: saved 1, given 2". Fields that were not saved are skipped. Returns an empty string if none
- * differ.
+ * Describes the saved fields that differ from the config given in code, as in "hops: saved 1, given 2". Empty if there
+ * are none.
  */
 export function describeDifferences(saved: unknown, given: GossipConfig): string {
   const show = (value: unknown): string => {
@@ -228,10 +226,7 @@ function ruleBroken(field: string, value: unknown, maxHops: number): string | un
   }
 }
 
-/**
- * Returns the label if the value is exactly `{ label }`. Any other field makes the value invalid, because a newer
- * release might use that field to narrow the set of peers.
- */
+/** Returns the label if the value is exactly `{ label }`. An unknown second field might narrow the audience. */
 function labelOf(value: unknown): string | undefined {
   const label = fieldOf(value, 'label');
   return isName(label) && Object.keys(value as object).length === 1 ? label : undefined;
@@ -241,10 +236,7 @@ function isSame(one: unknown, other: unknown): boolean {
   return one === other || (labelOf(one) !== undefined && labelOf(one) === labelOf(other));
 }
 
-/**
- * Copies and freezes a `hear` or `tell` policy of the form `{ label }`, so that the caller cannot change it afterwards.
- * Any other value is returned as it is.
- */
+/** Copies and freezes a `{ label }`, so that the caller cannot change it afterwards. */
 function frozen(value: unknown): unknown {
   const label = labelOf(value);
   return label === undefined ? value : Object.freeze({ label });

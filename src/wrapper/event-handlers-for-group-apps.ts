@@ -4,9 +4,8 @@ import type { StaticSettings } from './effects/route-effects.ts';
 import type { CheckedObject } from './object/options.ts';
 
 /**
- * The event handlers of an app that `withGossip` wraps. An instance lasts from the app's start until it stops or
- * restarts. `GossipRun` implements them for an app that gossips among friends, and the node supplies another
- * implementation for an app that runs in a group.
+ * The event handlers of a wrapped app, from a start to the next stop or restart. `GossipRun` implements them for gossip
+ * among friends, and the node for an app in a group.
  */
 export interface WrappedRun {
   start(arm: 'onInit' | 'onLoad', bowl: Bowl): Effects;
@@ -23,10 +22,7 @@ export interface WrappedRun {
 export interface Wrapped {
   readonly inner: Agent;
   readonly code: StaticSettings;
-  /**
-   * The object and its options, if `withGossip` was given a plain object instead of an agent. The field `inner` then
-   * holds the agent that was generated for that object.
-   */
+  /** Set if `withGossip` wraps an object. `inner` is then the agent that was generated for it. */
   readonly target: CheckedObject | undefined;
 }
 

@@ -1,6 +1,4 @@
-/**
- * Lets an agent under `withGossip` read and change its config.
- */
+/** Lets an agent under `withGossip` read and change its config. */
 import { fact, type Bowl, type Effect } from '../base/agent.ts';
 import { expectObject } from '../base/argument-checks.ts';
 import { HearsayError } from '../base/errors.ts';
@@ -32,10 +30,7 @@ export function readConfig(bowl: Bowl): GossipConfig {
 /** By `bowl.run`. A field of the bowl would not reach the wrappers around `withGossip`, which get theirs first. */
 const readers = new WeakMap<object, () => GossipConfig>();
 
-/**
- * Registers the function through which {@link readConfig} gets a running agent's gossip config.
- * @param run the agent's `bowl.run`, a token that identifies it until it stops or restarts
- */
+/** Lets {@link readConfig} answer for the agent whose `bowl.run` is `run`. */
 export function provideConfig(run: object, read: () => GossipConfig): void {
   readers.set(run, read);
 }

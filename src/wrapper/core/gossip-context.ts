@@ -7,10 +7,7 @@ import { HearTellPeerPolicy } from './hear-tell-peer-policy.ts';
 import { OutgoingWatches } from './outgoing-watches.ts';
 import type { GossipEffect } from './inputs-and-effects.ts';
 
-/**
- * The shared empty list of effects. It is not frozen, because a loop that sees both frozen and ordinary arrays
- * allocates memory on every iteration.
- */
+/** The shared empty list. It is not frozen, because a loop over frozen and other arrays allocates in every step. */
 const NOTHING: readonly never[] = [];
 
 export class GossipContext<Body> {

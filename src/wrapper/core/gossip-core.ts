@@ -41,7 +41,10 @@ export interface CoreSetup<Body> extends Omit<AgentLimits, 'maxPayloadBytes' | '
   readonly given: GossipConfig;
   /** The fields of the config that were changed at run time, as they were saved; `undefined` if none was. */
   readonly persisted: unknown;
-  /** The lowest hop limit (`hops`) with which proxy passing (`pass`) may be turned on. @defaultValue 2 */
+  /**
+   * The lowest hop limit (`hops`) with which proxy passing (`pass`) may be turned on.
+   * @defaultValue 2
+   */
   readonly hopsToPass?: number;
   /**
    * Whether the agent saves its whole gossip config when it starts, so that this user keeps these settings even if a
@@ -54,10 +57,7 @@ export interface CoreSetup<Body> extends Omit<AgentLimits, 'maxPayloadBytes' | '
    * signals a change. If absent, no peer is blocked or labelled.
    */
   readonly trust?: Trust | undefined;
-  /**
-   * The rumors from disk that were set aside (quarantined) because this version of the app does not know their mark or
-   * their format version. They may be in any order.
-   */
+  /** The quarantined rumors from disk, in any order. */
   readonly quarantined: readonly QuarantineEntry[];
   /** The rumors from disk that are held for proxy passing, in any order. */
   readonly held: readonly RestoredRumor<Body>[];
@@ -134,11 +134,7 @@ export class GossipCore<Body> {
     return this.#passing.routeOf(id);
   }
 
-  /**
-   * Decides how long this node waits before it forwards a received rumor, and whether it forwards the rumor for one hop
-   * even if no hops are left. That exception applies to a rumor that this node was holding for proxy passing, since its
-   * subscribers may have no other source for it.
-   */
+  /** Decides a received rumor's forwarding delay and minimum hops: see {@link Relaying}. */
   relaying(id: RumorId, verdict: Verdict): Relaying {
     return this.#rumors.relaying(id, verdict);
   }
@@ -240,8 +236,7 @@ export class GossipCore<Body> {
 
   #onConfigured(change: Partial<GossipConfig>): void {
     const before = this.#context.config;
-    // Merge the change into the config as it was saved, not into the config in effect. The two differ where this
-    // version of the app forbids a saved value, and such a value must stay on disk until the user changes that field.
+    // Merge into the saved config: a saved value that this version forbids must stay until the user changes it.
     if (!this.#persist({ ...(this.#persisted as object | undefined), ...change })) return;
     this.#context.config = this.#inEffect().config;
     this.#useConfig();
@@ -265,9 +260,7 @@ export class GossipCore<Body> {
     return configInEffect(this.#persisted, maxHops, given, hopsToPass);
   }
 
-  /**
-   * Puts the gossip config into effect: tells the exchange how to forward rumors under it, and reports it to the app.
-   */
+  /** Puts the config into effect in the host, and reports it to the app. */
   #useConfig(): void {
     const { config, given, maxHops } = this.#context;
     const isSilent = config.hops === 0;

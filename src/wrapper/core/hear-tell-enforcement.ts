@@ -6,10 +6,7 @@ import type { PeerId } from '../../base/ids.ts';
 import type { GossipConfig } from '../config.ts';
 import type { GossipContext } from './gossip-context.ts';
 
-/**
- * The reason that this node sends to a peer when it refuses or ends that peer's subscription, because the `tell` policy
- * does not allow forwarding rumors to the peer. The string is taken from Urbit.
- */
+/** The reason for refusing or ending a subscription that `tell` does not allow (Urbit's string). */
 export const FORBIDDEN = 'gossip-forbidden';
 /** The delay before subscribing again to a peer that ended this node's subscription, in ms (Urbit's value). */
 const KICKED_RETRY_MS = 15_000;
@@ -18,10 +15,7 @@ export class HearTellEnforcement<Body> {
   readonly #context: GossipContext<Body>;
   /** The pals and overlay neighbours whose subscription to this node the `tell` policy refused or ended. */
   readonly #refused: Set<PeerId> = new Set();
-  /**
-   * For each peer, when this node last resubscribed at once after the peer had ended its subscription. This time
-   * rate-limits such retries. The map has only peers that `hear` allows.
-   */
+  /** When this node last subscribed again without delay after a kick. It has only peers that `hear` allows. */
   readonly #askedAgainMs: Map<PeerId, number> = new Map();
 
   constructor(context: GossipContext<Body>) {
@@ -40,8 +34,7 @@ export class HearTellEnforcement<Body> {
       return this.#context.emit({ type: 'Refuse', reason: FORBIDDEN });
     }
     subscribers.set(peer, (subscribers.get(peer) ?? 0) + 1);
-    // When a peer's agent stops, it ends this node's subscription to it. That peer now subscribes here, which shows
-    // that its agent runs again, so resubscribe without waiting for the retry timer.
+    // If the peer kicked this node because its agent stopped, its watch shows that the agent runs again.
     if (!hearing.retry(peer)) return;
     this.#context.emit({ type: 'CancelTimer', timer: { of: 'hear', peer } });
     this.#context.emit({ type: 'Watch', peer });
@@ -54,10 +47,7 @@ export class HearTellEnforcement<Body> {
     else subscribers.delete(peer);
   }
 
-  /**
-   * Reports that a peer has refused this node's request to subscribe to its rumors. The request is not withdrawn,
-   * because the peer can still accept it later, once its `tell` policy allows that.
-   */
+  /** Reports a refusal. The watch stays open, because the peer may still accept it. */
   watchRefused(peer: PeerId, reason: string): void {
     if (this.#context.outgoing.watches(peer)) this.#context.notice({ name: 'watch-refused', peer, reason });
   }
@@ -66,9 +56,8 @@ export class HearTellEnforcement<Body> {
     const { outgoing: hearing, nowMs } = this.#context;
     if (!hearing.kicked(peer)) return;
     this.#context.notice({ name: 'kicked', peer, reason });
-    // If the peer's `tell` policy ended this node's subscription, subscribe again at once, unlike Urbit. Even if the
-    // peer refuses the new request, the request stays open, so the peer can accept it as soon as its policy allows. The
-    // retry is rate-limited, or a peer that keeps accepting and ending subscriptions could cause a busy loop.
+    // Unlike Urbit, subscribe again at once: a refused watch stays open, so the peer can accept it as soon as its
+    // policy allows. This is rate-limited, or a peer that accepts and kicks could cause a busy loop.
     const isFirst = Math.abs(nowMs - (this.#askedAgainMs.get(peer) ?? -Infinity)) >= KICKED_RETRY_MS;
     if (reason !== FORBIDDEN || !isFirst)
       return this.#context.emit({ type: 'SetTimer', timer: { of: 'hear', peer }, delayMs: KICKED_RETRY_MS });

@@ -13,9 +13,8 @@ type ListName = PalsList | 'neighbors';
 export type Refusal = 'blocked' | 'not-a-pal' | 'not-mutual' | 'no-label';
 
 /**
- * Holds the lists of peers to which the `hear` and `tell` policy is applied: targets, leeches and overlay neighbours.
- * They never contain this node. They need no size limit here, because the friend graph limits the number of targets and
- * leeches (the node's limit `maxPals`), and HyParView limits the number of neighbours.
+ * Holds the lists of targets, leeches and overlay neighbours, which never contain this node. `maxPals` bounds targets
+ * and leeches, and the overlay bounds neighbours.
  */
 export class HearTellPeerPolicy {
   readonly #our: PeerId;
@@ -51,7 +50,10 @@ export class HearTellPeerPolicy {
     this.#set('neighbors', peer, change === 'up');
   }
 
-  /** Empties the list of targets, leeches or neighbours. @returns the peers that were on it */
+  /**
+   * Empties the list of targets, leeches or neighbours.
+   * @returns the peers that were on it
+   */
   clear(list: ListName): readonly PeerId[] {
     const peers = [...this.#lists[list]];
     this.#lists[list].clear();
@@ -62,18 +64,14 @@ export class HearTellPeerPolicy {
     return [...new Set(Object.values(this.#lists).flatMap((list) => [...list]))];
   }
 
-  /**
-   * Whether the `hear` policy `whos` makes this node subscribe to the peer. For `hear`, the value `anybody` covers only
-   * the peers that this node knows of: targets, leeches and overlay neighbours.
-   */
+  /** Whether this node subscribes to the peer. Here `anybody` means the targets, leeches and neighbours. */
   mayHear(whos: Whos, peer: PeerId): boolean {
     const isKnown = whos !== 'anybody' || Object.values(this.#lists).some((list) => list.has(peer));
     return isKnown && this.mayTell(whos, peer);
   }
 
   /**
-   * Whether the `tell` policy `whos` allows the peer to subscribe to this node's rumors. The policy `anybody` allows
-   * every peer that the user has not blocked, even one that this node did not know before.
+   * Whether the peer may subscribe to this node. Here `anybody` means every peer that is not blocked, even a new one.
    */
   mayTell(whos: Whos, peer: PeerId): boolean {
     return this.refusal(whos, peer) === undefined;

@@ -15,10 +15,7 @@ export interface HeldRumor<Body> {
   deadlineMs: number;
   /** The hops that the rumor will have left at its receivers. */
   hops: number;
-  /**
-   * The peer that handed the rumor to this node as a proxy. It is this node's own id if this node wrote the rumor, or
-   * restored it from disk after a restart.
-   */
+  /** The peer that passed the rumor here. It is this node's id for its own rumors, and after a restart. */
   from: PeerId;
   /** The proxy to which the rumor was passed. */
   successor: PeerId | undefined;
@@ -29,15 +26,9 @@ export interface HeldRumor<Body> {
   readonly tried: Set<PeerId>;
   /** The local agent has received or published the rumor, so it must not be delivered again. */
   delivered: boolean;
-  /**
-   * In proxy passing, a node waits for a random delay before it passes a held rumor to the next proxy or publishes it.
-   * True while this rumor is waiting out that delay.
-   */
+  /** The rumor's random delay before it leaves is still running. */
   leaving: boolean;
-  /**
-   * The result of the random choice between passing the rumor on and publishing it. If true, the rumor goes to a proxy
-   * after a short random delay, provided that a proxy is connected then.
-   */
+  /** After its delay, the rumor goes to a proxy if there is one. */
   isToPass: boolean;
 }
 
@@ -51,10 +42,7 @@ export interface HeldRoute {
   readonly proxy: PeerId | undefined;
 }
 
-/**
- * One peer's quota of the rumors that this node holds as a proxy, as a share of the limits on their number (`maxHeld`)
- * and total size (`maxHeldBytes`) (our choice).
- */
+/** One peer's share of `maxHeld` and `maxHeldBytes` (our choice). */
 const SHARE = 1 / 8;
 
 export interface HeldLimits {
@@ -86,19 +74,13 @@ export class HeldRumors<Body> {
     return this.#rumors.get(id);
   }
 
-  /**
-   * Whether this node has room to hold one more rumor of this size for proxy passing. With `bytes` 0, it only checks
-   * that the rumors already held are within the limits.
-   */
+  /** Whether there is room for another rumor of this size. With 0, whether the held rumors are within the limits. */
   fits(bytes: number): boolean {
     const { maxHeld, maxHeldBytes } = this.#limits;
     return this.#rumors.size + Math.sign(bytes) <= maxHeld && this.#bytes + bytes <= maxHeldBytes;
   }
 
-  /**
-   * Whether this node has room to hold one more rumor as a proxy for the peer. The rumors of all peers together may
-   * fill `maxHeld` and `maxHeldBytes`, and those of one peer an eighth of each.
-   */
+  /** Whether the peer may pass one more rumor. All peers together may fill the capacity, and each an eighth of it. */
   admits(from: PeerId, bytes: number): boolean {
     let [count, held] = [1, bytes];
     for (const rumor of this.#rumors.values()) {
@@ -110,10 +92,7 @@ export class HeldRumors<Body> {
     return this.fits(bytes) && count <= Math.ceil(maxHeld * SHARE) && held <= maxHeldBytes * SHARE;
   }
 
-  /**
-   * The held rumor to evict when there are too many: the oldest that came from a peer or, if all are this node's own,
-   * the oldest of those.
-   */
+  /** The next rumor to evict: the oldest that came from a peer, or else the oldest. */
   surplus(our: PeerId): HeldRumor<Body> | undefined {
     for (const rumor of this.#rumors.values()) if (rumor.from !== our) return rumor;
     return this.#rumors.values().next().value;

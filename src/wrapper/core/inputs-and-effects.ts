@@ -25,19 +25,13 @@ export type RequestedOverlayRole = 'member' | 'leaf';
  * other field names the peer, list of pals or rumor that it concerns.
  */
 export type Timer =
-  /**
-   * The three retry timers. `hear` subscribes again to a peer's rumors, `pals` to one of the pals agent's lists, and
-   * `overlay` to the topic's overlay neighbours.
-   */
+  /** `hear`, `pals` and `overlay` retry the watch of a peer, a list of pals or the overlay. */
   | { readonly of: 'hear'; readonly peer: PeerId }
   | { readonly of: 'pals'; readonly list: PalsList }
   | { readonly of: 'overlay' }
   /** Ends the embargo of a rumor held for proxy passing: this node publishes it, unless another node has done so. */
   | { readonly of: 'embargo'; readonly id: RumorId }
-  /**
-   * The timer for the short random delay that hides a rumor's author in proxy passing. When it fires, the rumor goes to
-   * a proxy, or is published.
-   */
+  /** Sends a held rumor to a proxy, or publishes it. */
   | { readonly of: 'leave'; readonly id: RumorId };
 
 /** The result of checking a rumor against its schema. */
@@ -64,9 +58,7 @@ export type Input<Body> =
   | { readonly type: 'OverlayKicked' }
   /** A peer wants to subscribe to this node's rumors, and the inner agent allows it. */
   | { readonly type: 'WatchAsked'; readonly peer: PeerId }
-  /**
-   * One of the peer's subscriptions to this node's rumors ended, because the peer unsubscribed or its link was lost.
-   */
+  /** The peer ended one of its subscriptions, or was lost. */
   | { readonly type: 'SubscriberLeft'; readonly peer: PeerId }
   /** The agent publishes a rumor. `hops` is an optional limit below that of the config. */
   | {
@@ -110,17 +102,11 @@ export type Input<Body> =
       readonly bytes: number;
       readonly body: Body;
     }
-  /**
-   * A rumor was delivered to the local app while this node holds it for proxy passing, that is, while the node still
-   * waits to see it published.
-   */
+  /** The agent has received a rumor that this node holds for proxy passing. */
   | { readonly type: 'HeldDelivered'; readonly id: RumorId }
   /** The proxy accepted or refused the rumor. */
   | { readonly type: 'PassAnswered'; readonly id: RumorId; readonly peer: PeerId; readonly refused: boolean }
-  /**
-   * The agent has now received a rumor that had been set aside because its mark or format version was unknown. The
-   * saved copy can be deleted.
-   */
+  /** The agent has received a quarantined rumor, so the saved copy can be deleted. */
   | { readonly type: 'QuarantineRead'; readonly id: RumorId }
   | { readonly type: 'WatchRefused'; readonly peer: PeerId; readonly reason: string }
   /** The peer ended this node's subscription. A lost link is not a kick: the host subscribes again by itself. */
@@ -140,17 +126,11 @@ export type GossipEffect<Body> =
   | { readonly type: 'Watch'; readonly peer: PeerId }
   | { readonly type: 'Leave'; readonly peer: PeerId }
   | { readonly type: 'SetTimer'; readonly timer: Timer; readonly delayMs: number }
-  /**
-   * Cancels a timer that is no longer needed. That matters because the host saves timers across restarts, and limits
-   * how many an agent may have.
-   */
+  /** Timers outlive the process and count against a limit, so useless ones are cancelled. */
   | { readonly type: 'CancelTimer'; readonly timer: Timer }
   /** Ends all of a peer's subscriptions to this node's rumors. */
   | { readonly type: 'Kick'; readonly peer: PeerId; readonly reason: string }
-  /**
-   * Has the host re-evaluate the subscription requests that this node refused, since `tell` may allow them now. It
-   * applies to the requests of `peer`, or to all if no peer is given.
-   */
+  /** Evaluates refused watches again: those of `peer`, or all. */
   | { readonly type: 'Reconsider'; readonly peer?: PeerId }
   /** Refuses the watch or the poke being served. */
   | { readonly type: 'Refuse'; readonly reason: string }
@@ -174,12 +154,8 @@ export type GossipEffect<Body> =
       readonly isPublic: boolean;
     }
   /**
-   * Sends a rumor to all subscribers.
-   *
-   * - `from` is the peer that handed the rumor to this node as a proxy, or else this node's own id.
-   * - `had` is true if the local agent already has the rumor. If false, the rumor is also delivered locally, as if it
-   *   had come from a peer.
-   * - `isHidden` is true if peers must not be able to tell the rumor from one that this node only forwards.
+   * Sends a rumor to all subscribers. `from` is the peer that passed it here, or this node. `had`: the agent already
+   * has it; otherwise `RumorHeard` follows. `isHidden`: it must be indistinguishable from a forwarded rumor.
    */
   | {
       readonly type: 'Publish';
@@ -217,16 +193,10 @@ export type GossipEffect<Body> =
       readonly body: Body;
     }
   | { readonly type: 'ForgetQuarantined'; readonly id: RumorId }
-  /**
-   * Saves the gossip config as the user chose it, including values that this version of the app forbids and so does not
-   * apply.
-   */
+  /** Saves the config as it was chosen, even where this code forbids a value. */
   | { readonly type: 'SaveConfig'; readonly config: unknown }
   | { readonly type: 'ReportConfig'; readonly config: GossipConfig }
-  /**
-   * Reports to the app that it published a rumor. `passed`: the rumor goes through a proxy first. `refused`: the pals
-   * to which it is not sent, because `tell` excludes them.
-   */
+  /** Reports a publication. `passed`: it goes through a proxy first. `refused`: the pals that `tell` keeps out. */
   | {
       readonly type: 'ReportPublished';
       readonly id: RumorId;

@@ -5,10 +5,7 @@
  */
 import type { PeerId } from '../../base/ids.ts';
 
-/**
- * Tracks this node's subscription to each peer that `hear` allows. The number of pals and neighbours therefore bounds
- * its size.
- */
+/** One state for each peer that `hear` allows, so the number of pals and neighbours bounds its size. */
 export class OutgoingWatches {
   /** The state of the subscription to each peer. `kicked` means that the peer ended it, and a retry is due. */
   readonly #states: Map<PeerId, 'watching' | 'kicked'> = new Map();
@@ -17,18 +14,14 @@ export class OutgoingWatches {
     return this.#states.keys();
   }
 
-  /**
-   * Whether this node has asked to subscribe to the peer, and that request still stands. A refused request also stands,
-   * because the peer may accept it later.
-   */
+  /** Whether this node has an open watch at the peer, which may have refused it for now. */
   watches(peer: PeerId): boolean {
     return this.#states.get(peer) === 'watching';
   }
 
   /**
-   * Notes whether `hear` allows the peer, so that this node should subscribe to it.
-   * @returns the action to take, if any: `watch` to subscribe, `leave` to unsubscribe, or `rest` to cancel the timer
-   *   that would resubscribe
+   * Notes whether `hear` allows the peer.
+   * @returns the action to take, if any. `rest` cancels the retry timer
    */
   review(peer: PeerId, wanted: boolean): 'watch' | 'leave' | 'rest' | undefined {
     const state = this.#states.get(peer);
@@ -51,11 +44,7 @@ export class OutgoingWatches {
     return watched;
   }
 
-  /**
-   * Marks this node as subscribing again to a peer that had ended its subscription.
-   * @returns whether the caller should send the request: false if `hear` no longer allows the peer, or if this node has
-   *   already resubscribed
-   */
+  /** @returns whether to subscribe again: not if the peer is no longer wanted, or was subscribed to meanwhile */
   retry(peer: PeerId): boolean {
     const waits = this.#states.get(peer) === 'kicked';
     if (waits) this.#states.set(peer, 'watching');

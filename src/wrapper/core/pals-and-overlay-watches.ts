@@ -8,19 +8,13 @@ import type { HearTellEnforcement } from './hear-tell-enforcement.ts';
 import type { GossipContext } from './gossip-context.ts';
 import type { RequestedOverlayRole, PalsList } from './inputs-and-effects.ts';
 
-/**
- * The delay before subscribing again to this node's own list of pals or of overlay neighbours, after that subscription
- * was refused (Urbit's value for pals).
- */
+/** The delay before retrying a refused local watch (Urbit, for pals). */
 const LOCAL_RETRY_MS = 60_000;
 
 export class PalsAndOverlayWatches<Body> {
   readonly #context: GossipContext<Body>;
   readonly #audience: HearTellEnforcement<Body>;
-  /**
-   * The lists of pals (`targets`, `leeches`) whose retry timer is running, because the pals agent refused this agent's
-   * subscription to them.
-   */
+  /** The lists of pals whose watch was refused, and whose retry timer is running. */
   readonly #palsRetries: Set<PalsList> = new Set();
   /** True if the subscription to this node's list of overlay neighbours was refused, and a timer will retry it. */
   #overlayRetry = false;
@@ -78,10 +72,7 @@ export class PalsAndOverlayWatches<Body> {
     this.joinOverlay();
   }
 
-  // The agent subscribes to this node's lists of pals and of overlay neighbours. If such a subscription is refused, a
-  // timer calls `retryPals` or `retryOverlay` to try again. The host saves timers across restarts, so a timer from
-  // before a restart may still fire, although the agent has subscribed afresh on starting. Both methods therefore act
-  // only if a retry was scheduled since the agent last started.
+  // Timers survive restarts, so this and `retryOverlay` act only if a retry was scheduled since the last start.
 
   retryPals(list: PalsList): void {
     if (this.#palsRetries.delete(list)) this.#context.emit({ type: 'WatchPals', list });
@@ -104,10 +95,7 @@ export class PalsAndOverlayWatches<Body> {
   }
 }
 
-/**
- * This node's role in the topic's overlay: `member` if both `hear` and `tell` are `anybody`, `leaf` if only one is, and
- * `undefined` if neither is, so that the node stays out.
- */
+/** The overlay role that a policy implies; `undefined` if the node stays out of the overlay. */
 function overlayRole({ hear, tell }: GossipConfig): RequestedOverlayRole | undefined {
   if (hear !== 'anybody' && tell !== 'anybody') return undefined;
   return hear === tell ? 'member' : 'leaf';

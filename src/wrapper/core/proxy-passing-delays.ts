@@ -14,10 +14,7 @@ export const EMBARGO_MIN_MS = 5_000;
 export const EMBARGO_MEAN_MS = 15_000;
 export const EMBARGO_MAX_MS = 110_000;
 
-/**
- * With proxy passing, each outgoing rumor is delayed by a random time to hide its author (our choice). The delay is
- * exponentially distributed with a mean of 250 ms, and capped at 2 s. Only one delay in 3,000 reaches that cap.
- */
+/** Outgoing rumors wait 250 ms on average, at most 2 s (our choice: one in 3,000 would wait longer). */
 export const LEAVE_MEAN_MS = 250;
 export const LEAVE_MAX_MS = 2_000;
 
@@ -33,10 +30,7 @@ export function leaveMs(random: Random): number {
   return Math.min(LEAVE_MAX_MS, exponentialMs(random, LEAVE_MEAN_MS));
 }
 
-/**
- * Draws an exponentially distributed delay, by inverse transform sampling. Adding 1 to the random number avoids a
- * division by 0, so the delay is finite.
- */
+/** Inverse transform sampling of an exponential distribution. The divisor is never 0, so the result is finite. */
 function exponentialMs(random: Random, meanMs: number): number {
   return Math.round(Math.log(RANDOM_RANGE / (random.below(RANDOM_RANGE) + 1)) * meanMs);
 }

@@ -19,10 +19,7 @@ export type RestoredRumor<Body> = Pick<
   'id' | 'body' | 'bytes' | 'deadlineMs' | 'hops' | 'successor' | 'delivered'
 >;
 
-/**
- * A rumor that enters proxy passing at this node. `from` is the peer that passed it here, or this node's id for its own
- * rumors.
- */
+/** A rumor to pass. `from` is this node's id for its own rumors. */
 export type Passed<Body> = Pick<HeldRumor<Body>, 'id' | 'body' | 'bytes' | 'hops' | 'from' | 'delivered'>;
 
 export class ProxyPassing<Body> {
@@ -68,9 +65,8 @@ export class ProxyPassing<Body> {
   }
 
   /**
-   * Whether the peer is within its quota of rumors that this node holds as a proxy. If not, the peer finds another
-   * proxy. Without a quota, one peer could fill all the room for held rumors, and so force this node to publish others
-   * early.
+   * Whether the peer may pass one more rumor to this node. If not, it finds another proxy. Without a quota, a peer
+   * could force the early publication of held rumors by filling the capacity.
    */
   admits(from: PeerId, bytes: number): boolean {
     return this.#held.admits(from, bytes);
@@ -80,10 +76,7 @@ export class ProxyPassing<Body> {
     return this.#held.get(id)?.delivered === true;
   }
 
-  /**
-   * Restarts the timers after which held rumors are published (embargoes), with enough time for subscribers to
-   * reconnect.
-   */
+  /** Resumes the embargoes after a restart, with enough time for subscribers to reconnect. */
   started(): void {
     const { nowMs } = this.#context;
     for (const rumor of this.#held.all()) {
@@ -95,10 +88,9 @@ export class ProxyPassing<Body> {
   }
 
   /**
-   * Starts holding a rumor for proxy passing. After a random delay it goes to a proxy, or to all subscribers. A rumor
-   * that is already held came back in a loop, and is sent on again after a new delay.
-   * @param isBeingDelivered true if the local agent is about to receive the rumor. The caller must afterwards record
-   *   that it did, by calling {@link delivered}
+   * Holds a rumor. After a random delay it goes to a proxy, or to all subscribers. A rumor that is already held came
+   * back in a loop, and takes another route.
+   * @param isBeingDelivered the agent is about to receive the rumor, and {@link delivered} follows
    * @returns whether the rumor goes to a proxy first
    */
   take(given: Passed<Body>, isBeingDelivered = false): boolean {
@@ -166,10 +158,7 @@ export class ProxyPassing<Body> {
     this.#leaveLater(rumor);
   }
 
-  /**
-   * Sends a rumor to a proxy, or publishes it, now that the random delay which hides its author is over. Does nothing
-   * if this node no longer holds the rumor, or no such delay was running for it.
-   */
+  /** Passes or publishes a rumor whose random delay is over. Does nothing if the rumor was not waiting. */
   due(id: RumorId): void {
     const rumor = this.#held.get(id);
     if (rumor?.leaving !== true) return;
@@ -177,8 +166,7 @@ export class ProxyPassing<Body> {
     const { config, subscribers } = this.#context;
     const proxy = config.pass === false ? undefined : this.proxies.next(rumor);
     if (proxy === undefined) {
-      // Without subscribers, as right after a start, publishing would lose the rumor. In that case this node keeps
-      // holding it, and publishes it when the timeout for proxy passing (the embargo) ends.
+      // Without subscribers, as right after a start, the rumor would be lost. So it stays until the embargo ends.
       if (subscribers.size > 0) this.#release(rumor);
       return;
     }
@@ -189,9 +177,8 @@ export class ProxyPassing<Body> {
   }
 
   /**
-   * Handles the end of the wait for a proxy to publish a rumor (the embargo). This node then publishes the rumor
-   * itself, unless a peer other than the proxy has sent it meanwhile.
-   * @param tellers the peers that sent or announced the rumor meanwhile
+   * Publishes a held rumor, unless others have it.
+   * @param tellers the peers that sent or offered the rumor meanwhile
    */
   embargoEnded(id: RumorId, tellers: readonly PeerId[]): void {
     const rumor = this.#held.get(id);
@@ -205,18 +192,14 @@ export class ProxyPassing<Body> {
     this.#release(rumor);
   }
 
-  /**
-   * Stops holding a rumor that is now known to have been published, and resets the failure count of the proxy to which
-   * it was passed.
-   */
+  /** Stops holding a rumor that other peers have, and credits its proxy. */
   #arrived({ id, successor }: HeldRumor<Body>): void {
     if (successor !== undefined) this.proxies.succeeded(successor);
     this.#drop(id);
   }
 
   #again(rumor: HeldRumor<Body>, { from, hops }: Passed<Body>): void {
-    // The local agent published a rumor that this node already holds for proxy passing. The rumor continues its walk
-    // through the proxies, and must not be delivered to the agent that wrote it.
+    // The local agent published a rumor that is already being passed.
     if (from === this.#context.our) {
       rumor.delivered = true;
       return;
@@ -224,8 +207,7 @@ export class ProxyPassing<Body> {
     rumor.from = from;
     rumor.hops = Math.max(rumor.hops, hops);
     rumor.tried.add(from);
-    // This node already holds the rumor that was just passed to it, but saves it again as if it were new. Without the
-    // disk write, the acknowledgement would leave sooner, and so tell the sender that this node already held the rumor.
+    // Save as for a new rumor, so that the timing of the reply does not reveal that this node had it.
     this.#save(rumor);
     this.#leaveLater(rumor);
   }
@@ -260,9 +242,8 @@ export class ProxyPassing<Body> {
   }
 
   /**
-   * Saves a rumor that is held for proxy passing, in a form that does not reveal its author. With `pass: 'stem'`, the
-   * flag `delivered` (the local agent already has the rumor) would give away that this node is the author, so it is
-   * saved as false. The price is that after a restart the agent receives its own rumor.
+   * Saves a held rumor without revealing its author. So under `stem`, `delivered` is never saved, and after a restart
+   * the agent receives its own rumor.
    */
   #save({ id, hops, successor, deadlineMs, delivered, body }: HeldRumor<Body>): void {
     this.#context.emit({
@@ -279,8 +260,7 @@ export class ProxyPassing<Body> {
   #leaveLater(rumor: HeldRumor<Body>): void {
     if (rumor.leaving) return;
     rumor.leaving = true;
-    // Decide now whether the rumor will go to a proxy, although it leaves only after a delay, because the app is told
-    // at once whether its message goes through a proxy.
+    // Toss the coin now, so that the report of the publication can include the result.
     rumor.isToPass = this.proxies.toss();
     this.#context.emit({
       type: 'SetTimer',

@@ -19,23 +19,19 @@ export const MISS_MS: number = 30 * 60_000;
 export const MAX_FAILURES = 3;
 export const BLOCKED_MS: number = 24 * 60 * 60_000;
 /**
- * With the option `pass: 'stem'`, a node uses the same peers as the next step of proxy passing for a period, called an
- * epoch. An epoch lasts 10 minutes plus a random time of up to 60 s, so that nodes do not all choose new peers at the
- * same moment (our choice).
+ * Under `pass: 'stem'`, routes last for an epoch: 10 minutes plus up to 60 s at random, so that nodes do not change
+ * them together (our choice).
  */
 export const EPOCH_MIN_MS = 600_000;
 export const EPOCH_SPREAD_MS = 60_000;
 /**
- * With `pass: 'stem'`, each node draws its role anew about every ten minutes: one node in five publishes the rumors
- * passed to it, and the other four pass them on. So each proxy passes a rumor on with probability 0.8, as
- * test/rules.md#stem requires.
+ * In each epoch, one node in five publishes the rumors passed to it, and the other four pass them on. That gives the
+ * probability of 0.8 in test/rules.md#stem.
  */
 export const DIFFUSERS_ONE_IN = 5;
 /**
- * The most peers in each of the three maps that proxy passing maintains (our choice): peers that refused to be a proxy,
- * peers that did not get a rumor published in time as a proxy, and peers that pass rumors to this node, each with the
- * proxy that gets those rumors next. The limit is well above a node's default of 256 links. It is needed because with
- * `tell: 'anybody'` strangers can be proxies.
+ * The most peers in each map (our choice: well above the default of 256 links). Under `tell: 'anybody'`, strangers can
+ * be proxies.
  */
 export const MAX_REMEMBERED = 1_000;
 
@@ -44,9 +40,8 @@ interface Epoch {
   readonly endMs: number;
   readonly diffuses: boolean;
   /**
-   * Maps each peer that passes rumors to this node to the proxy that gets those rumors next. This node's id maps to the
-   * proxy for its own rumors. At `MAX_REMEMBERED` entries, further peers are not added. Evicting old entries instead
-   * would let peers force this node to change the proxy for its own rumors.
+   * The next proxy for each peer that rumors come from, and under this node's id for its own rumors. When the map is
+   * full, a new peer's route is not remembered, so no peer can evict this node's own route.
    */
   readonly successors: Map<PeerId, PeerId>;
 }
@@ -64,10 +59,7 @@ export class ProxySelector<Body> {
     this.#random = context.random;
   }
 
-  /**
-   * Decides whether a rumor goes to a proxy instead of being published. With `pass: 'stem'` it always does. Otherwise
-   * the chance is one half, as in Urbit, even for this node's own rumors.
-   */
+  /** Whether a rumor goes through a proxy: Urbit's coin toss, also for own rumors. Under `stem` it always does. */
   toss(): boolean {
     const { config, random } = this.#context;
     return config.pass === 'stem' || random.below(2) === 1;
@@ -78,10 +70,7 @@ export class ProxySelector<Body> {
     return this.#candidates().length > 0;
   }
 
-  /**
-   * Chooses the peer to which this node passes the rumor next in proxy passing. Returns `undefined` if this node should
-   * publish the rumor itself instead. The choice may be random, so two calls can give different results.
-   */
+  /** Chooses the next proxy; `undefined` means that the rumor is published. Each call may draw from the RNG. */
   next(rumor: HeldRumor<Body>): PeerId | undefined {
     return this.#context.config.pass === 'stem' ? this.#stem(rumor) : this.#coin(rumor);
   }
@@ -103,10 +92,7 @@ export class ProxySelector<Body> {
     remember(this.#failures, peer, { count, untilMs: nowMs + BLOCKED_MS });
   }
 
-  /**
-   * Resets the count of a peer's failures as a proxy, because this node passed it a rumor and then saw that rumor
-   * published.
-   */
+  /** Clears a peer's failures, because a rumor that was passed to it was published. */
   succeeded(peer: PeerId): void {
     this.#failures.delete(peer);
   }
@@ -180,10 +166,7 @@ function remember<Value>(map: Map<PeerId, Value>, peer: PeerId, value: Value): v
   keepNewest(map, MAX_REMEMBERED);
 }
 
-/**
- * Whether the period of `lengthMs` for which a peer is not used as a proxy is over. It also counts as over if the clock
- * was set back to before its start.
- */
+/** Whether a penalty of `lengthMs` has expired. It also expires if the clock was set back to before its start. */
 function isOver(untilMs: number, nowMs: number, lengthMs: number): boolean {
   return nowMs >= untilMs || nowMs < untilMs - lengthMs;
 }

@@ -42,9 +42,8 @@ export class Quarantine {
   }
 
   /**
-   * Sets an unreadable rumor aside, and evicts the oldest such rumors to make room.
-   * @returns the ids of the evicted rumors, and the new rumor's sequence number (`order`), which is `undefined` if the
-   *   rumor alone exceeds `maxQuarantinedBytes`
+   * Adds a rumor, and evicts the oldest to make room.
+   * @returns the evicted rumors, and the new entry's `order`: `undefined` if it is larger than the whole quarantine
    */
   add(id: RumorId, bytes: number): { readonly order: number | undefined; readonly dropped: readonly RumorId[] } {
     const { maxQuarantined, maxQuarantinedBytes } = this.#limits;

@@ -11,19 +11,14 @@ import type { Input, Verdict } from './inputs-and-effects.ts';
 import type { ProxyPassing } from './proxy-passing.ts';
 import { Quarantine, type QuarantineEntry, type QuarantineLimits } from './quarantine.ts';
 
-/**
- * The reason that this node gives a peer when it refuses a rumor that the peer hands it for proxy passing. The string
- * is the same as in Urbit's `/lib/gossip`.
- */
+/** The reason for refusing to be a rumor's proxy, as in Urbit's `/lib/gossip`. */
 export const REJECTED = 'gossip-rejected';
 
 type In<Body, T extends Input<Body>['type']> = Extract<Input<Body>, { type: T }>;
 
 /**
- * How to forward a received rumor. `delayMs` is the wait before it is forwarded. `leastReach` is a lower bound on its
- * remaining hops: with 1, it is forwarded even if it arrived without hops left. The value 1 is used when a flooded copy
- * arrives of a rumor that this node still holds for proxy passing. This node may then never publish the held rumor, so
- * the copy may be its subscribers' only chance to get it.
+ * How to forward a received rumor. `leastReach` is a lower bound on its remaining hops: 1 for a flooded copy of a held
+ * rumor, which may be the subscribers' only chance to get it.
  */
 export interface Relaying {
   readonly delayMs: number;
@@ -49,21 +44,14 @@ export class RumorRoutingDecisions<Body> {
     this.#quarantine = new Quarantine(limits, quarantined);
   }
 
-  /**
-   * Decides when a received rumor is forwarded. With `pass` on, it is delayed like this node's own rumors, so that
-   * timing does not reveal the author.
-   */
+  /** With `pass` on, forwarded rumors are delayed like own ones, so that timing does not reveal the author. */
   relaying(id: RumorId, verdict: Verdict): Relaying {
     const { config, random } = this.#context;
     if (!isRelayed(verdict)) return NEVER;
-    // This node may be holding a rumor for proxy passing when it receives the same rumor by flooding. That shows that
-    // the rumor has been published, so this node stops holding it, and will not publish it itself. Its subscribers may
-    // have no other source for the rumor, so forward the received copy for one hop, even if it has no hops left.
+    // A held rumor goes to the subscribers even without hops left, since they may not get it from any other node.
     const leastReach = config.hops > 0 && this.#passing.has(id) ? 1 : 0;
     if (config.pass === false) return leastReach === 0 ? AT_ONCE : { delayMs: 0, leastReach };
-    // With proxy passing on, peers must not be able to tell a forwarded rumor from one that this node wrote. So the
-    // forwarding delay is at least 1 ms. The exchange then first announces the rumor by its id, as it does this node's
-    // own rumors, whereas it would send an undelayed rumor in full at once.
+    // At least 1 ms, because a delayed rumor leaves as an Offer, like an own one, and an undelayed one in full.
     return { delayMs: Math.max(1, leaveMs(random)), leastReach };
   }
 
@@ -76,9 +64,8 @@ export class RumorRoutingDecisions<Body> {
     // With 0 hops, send nothing. Urbit's /lib/gossip decrements the hops before it checks for 0, and crashes.
     if (config.hops === 0 || most === 0)
       return this.#context.emit({ type: 'Remember', id, hops: 0, delivered: true, relayed: false });
-    // With `pass: 'stem'`, the stricter mode of proxy passing, a new rumor starts with the hop limit that the app's
-    // code passed to `withGossip`, which is the same for all users. A limit that the user has set is not used, since
-    // the rumor carries its hop count, and an unusual count could identify the author: test/rules.md#same-start.
+    // Under `stem`, start with the hops given in code, since a user's unusual limit could identify the author:
+    // test/rules.md#same-start.
     const hops = Math.min(most, config.pass === 'stem' ? given.hops : config.hops) - 1;
     if (config.pass === false)
       this.#context.emit({ type: 'Publish', id, hops, body, from: our, had: true, isHidden: false });
@@ -102,9 +89,7 @@ export class RumorRoutingDecisions<Body> {
     this.#passing.proxies.responded(from);
     this.#passing.publishedCopyReceived(id, from, hops);
     if (verdict.type !== 'unknown') return;
-    // This rumor has an unknown kind or mark, so it is quarantined: saved until a later version of the app can read it.
-    // With proxy passing on, the saved copy must not record which peer sent it, since that could reveal its author.
-    // This node's own id is saved as the sender instead, and stands for "sender unknown".
+    // With `pass`, the disk must not name the sender. This node's own id stands for a sender that is not known.
     const { config, our } = this.#context;
     this.#addToQuarantine(id, config.pass === false ? from : our, bytes, body);
   }
@@ -115,9 +100,7 @@ export class RumorRoutingDecisions<Body> {
    */
   poked({ id, from, hops: onWire, seen, verdict, bytes, body }: In<Body, 'RumorPoked'>): void {
     const { config, maxHops } = this.#context;
-    // A peer asks this node to be a rumor's proxy. Check that the peer is within its quota of rumors held at this node
-    // before checking whether the rumor is a duplicate. In the other order, a peer over its quota would be refused only
-    // for new rumors, which would reveal whether this node had already seen the rumor.
+    // Check the quota before looking the rumor up, so that a refusal does not reveal whether it is known.
     const hasRoom = config.pass === false || this.#passing.admits(from, bytes);
     if (!this.#context.mayHear(from) || config.hops === 0 || !hasRoom)
       return this.#context.emit({ type: 'Refuse', reason: REJECTED });
@@ -164,8 +147,7 @@ export class RumorRoutingDecisions<Body> {
 }
 
 /**
- * Whether a rumor is forwarded. A rumor with an unknown mark is forwarded without a schema check. A rumor with an
- * unknown format version (`kind`) is not, because a newer protocol may have other forwarding rules for it.
+ * Rumors of an unknown mark are forwarded unchecked. Rumors of an unknown kind may have other rules, so they are not.
  */
 function isRelayed(verdict: Verdict): boolean {
   return verdict.type === 'valid' || (verdict.type === 'unknown' && verdict.what === 'mark');

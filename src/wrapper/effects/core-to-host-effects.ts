@@ -39,10 +39,7 @@ interface CountEffect {
   readonly report: CountReport;
 }
 
-/**
- * Preallocated effects that only tell the host to count a published, received or forwarded rumor. They replace the full
- * report of a rumor while nobody subscribes to the app's streams of rumors.
- */
+/** Preallocated reports that only count a rumor, used while nobody reads the app's rumor streams. */
 export const COUNTED: Readonly<Record<CountReport['what'], CountEffect>> = {
   published: counted('published'),
   received: counted('received'),
@@ -106,10 +103,7 @@ type RumorEffect = Extract<
   { type: 'Relay' | 'Remember' | 'Publish' | 'Answer' | 'Deliver' | 'ReportConfig' | 'ReportPublished' | 'Notice' }
 >;
 
-/**
- * Translates one of the gossip core's effects on rumors, such as publishing or delivering one, into an effect for the
- * host. These host effects are privileged: a wrapper may return them, but an app's own agent may not.
- */
+/** Translates the effects that only wrappers may return to the host. */
 function rumorEffect(effect: RumorEffect, { our, seen, isFollowed }: Bowl): Effect {
   switch (effect.type) {
     case 'Relay': {

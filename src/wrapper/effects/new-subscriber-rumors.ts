@@ -67,10 +67,7 @@ export class NewSubscriberRumors {
     return { type: 'report', report: { type: 'event', event } };
   }
 
-  /**
-   * Adds a rumor's size to the total queued for the new subscriber. Throws if the total would exceed
-   * `limits.maxQueuedBytes`, beyond which the host would end the subscription of what looks like a slow reader.
-   */
+  /** Enforces `limits.maxQueuedBytes`, beyond which the host would kick the subscriber as a slow reader. */
   #reserve(bytes: number): void {
     const { maxQueuedBytes } = this.#bowl.limits;
     if (this.#bytes + bytes > maxQueuedBytes)

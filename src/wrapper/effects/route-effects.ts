@@ -15,10 +15,7 @@ import type { Body } from '../rumor/decode-body.ts';
 import { NewSubscriberRumors } from './new-subscriber-rumors.ts';
 import { signedAnswer } from './signed-answer.ts';
 
-/**
- * An effect that the agent inside `withGossip` returned, sorted by its destination: either an `effect` for the host to
- * carry out, or an `input` for the gossip protocol's state machine.
- */
+/** An effect of the wrapped agent, by destination: an `effect` for the host, or an `input` for the gossip core. */
 export type RoutedEffect = { readonly effect: Effect } | { readonly input: Input<Body> };
 
 /** The options of `withGossip` that are fixed in code, and never saved. */
@@ -124,11 +121,7 @@ function reservedFact(
   }
 }
 
-/**
- * Whether an agent's handler returned just one effect, which publishes a message with a known mark and no hop limit of
- * its own. In that case `withGossip` takes a fast path: it publishes the message directly, and skips its general code
- * for processing effects.
- */
+/** The fast path: whether a handler returned one message to publish and nothing else, which needs no routing. */
 export function isPublication(effects: Effects, { marks }: StaticSettings): effects is FactEffect {
   if (typeof effects !== 'object' || effects === null) return false;
   const { type, paths, mark, hops } = effects as Partial<FactEffect>;
@@ -136,29 +129,21 @@ export function isPublication(effects: Effects, { marks }: StaticSettings): effe
   return isOnlySource && hops === undefined && marks.has(mark!);
 }
 
-/**
- * Encodes a message that the agent publishes, and returns it as an input for the gossip core. The third argument is the
- * gossip config in effect at the moment of publication.
- */
+/** Encodes a message to publish as an input for the core. The config is the one in effect at publication. */
 export function publication(
   effect: FactEffect,
   settings: StaticSettings,
   { pass }: GossipConfig,
   bowl: Bowl,
 ): Input<Body> {
-  // Encode the rumor into a buffer from the shared pool only if proxy passing is off. Proxy passing keeps a rumor in
-  // memory until it is published, which would tie up the pooled buffer for too long.
+  // A message that waits for a proxy is held too long for a pooled buffer.
   const { id, body } = ownBody(effect, settings.marks, bowl, pass === false ? settings.encodeBehind : undefined);
   const bytes = body.bytes.length;
   const { hops } = effect;
   return hops === undefined ? { type: 'Published', id, body, bytes } : { type: 'Published', id, body, bytes, hops };
 }
 
-/**
- * Encodes a message of the local agent as a rumor, and computes the rumor's id.
- * @param encodeBehind an encoder that writes into a pooled buffer. Omit it if the rumor may stay in memory for long,
- *   which would tie up that buffer
- */
+/** @param encodeBehind encodes into a pooled buffer. `undefined` if the message may be held for long */
 function ownBody(
   { mark, data }: FactEffect,
   marks: MarkCodec,
@@ -173,10 +158,7 @@ function ownBody(
   return { id: rumorId(bowl.agent, mark, payload), body: { shown: { mark, data }, bytes } };
 }
 
-/**
- * Lists the wires, keys of saved values and paths that an effect names, so that the caller can check that `withGossip`
- * does not reserve any of them for itself.
- */
+/** The wires, keys and paths in which an effect could use a reserved name. */
 function namesIn(effect: Exclude<Effect, FactEffect>): readonly string[] {
   if ('wire' in effect) return [effect.wire];
   if ('key' in effect) return [effect.key];

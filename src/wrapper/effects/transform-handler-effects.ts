@@ -14,11 +14,9 @@ import { innerBowl } from './wrapped-agent-context.ts';
 export type Transform = (effects: readonly Effect[], bowl: Bowl) => readonly Effect[];
 
 /**
- * Transforms the effects that a handler of a wrapped agent returns, whether directly, in a promise or as an Observable.
- * @param each transforms the effects of each emission, if the handler returned an Observable
- * @param whole transforms effects that were returned directly or in a promise, and may add effects of the wrapper. If
- *   it differs from `each`, it is also called once for an Observable, with an empty list, and the effects that it adds
- *   are emitted first.
+ * @param each for each emission of an Observable
+ * @param whole for a value or a promise's result. It may add the wrapper's own effects. For an Observable, these come
+ *   before the first emission.
  */
 export function mapEffects(effects: Effects, bowl: Bowl, each: Transform, whole: Transform = each): Effects {
   if (isStream(effects)) {

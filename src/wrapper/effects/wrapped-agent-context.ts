@@ -6,10 +6,7 @@ export function innerBowl(bowl: Bowl): Bowl {
   return { ...bowl, saved: new InnerSaved(bowl.saved) };
 }
 
-/**
- * A read-only view of the agent's saved values that hides those which `withGossip` saves for itself. Iterating builds a
- * filtered copy, whereas reading one key copies nothing.
- */
+/** The values that the wrapped agent saved. Iterating copies them; single reads do not. */
 class InnerSaved implements ReadonlyMap<string, unknown> {
   readonly #all: ReadonlyMap<string, unknown>;
 

@@ -39,17 +39,11 @@ export interface Call {
   readonly isLocal?: true;
 }
 
-/**
- * A method call on a replicated object, as the data of a rumor. The agent that runs the object passes local calls to
- * `withGossip` in this form for publishing, and receives the calls of other nodes in the same form.
- */
+/** A method call as the data of a rumor, passed in both directions between the object's agent and `withGossip`. */
 export interface CallMessage {
   readonly count: number;
   readonly payload: Uint8Array;
-  /**
-   * The decoded argument of the method call. The app's streams of published and received rumors show it as the rumor's
-   * data.
-   */
+  /** The method's argument, for the app's streams. */
   readonly data?: unknown;
 }
 
@@ -104,10 +98,7 @@ export class CallCodec implements MarkCodec {
     return marks.encode(method, { count, nonce, data } satisfies Body, bowl.limits.maxPayloadBytes, bowl);
   }
 
-  /**
-   * Returns a call's payload without encoding it again. The object's agent has already encoded the call with
-   * {@link payloadOf}, because it stores the same bytes in its call log.
-   */
+  /** Returns the payload that the agent already encoded with {@link payloadOf}, since its log stores the same bytes. */
   encode(mark: Mark, message: unknown): Uint8Array {
     const { payload } = (message ?? {}) as Partial<CallMessage>;
     expect(isBytes(payload), 'mark', 'to be published with `app.call`', mark);
@@ -119,8 +110,7 @@ export class CallCodec implements MarkCodec {
     const found = (isSigned ? this.#signed : this.#unsigned).decode(mark, payload, agent);
     if (found.verdict !== 'valid') return found;
     const { count, data } = found.data as Body;
-    // Copy `payload`, because it is a view into the buffer of a network frame, which is overwritten after `decode`
-    // returns.
+    // `payload` is part of a frame, which is overwritten after this call.
     return { ...found, data: { count, data, payload: new Uint8Array(payload) } satisfies CallMessage };
   }
 
@@ -153,11 +143,7 @@ function bodySchema(argument: Schema): Schema {
   };
 }
 
-/**
- * Validates a value against a schema.
- * @returns the schema's output
- * @throws Error with the schema's reason
- */
+/** @returns the schema's output @throws Error with the schema's reason */
 export function checked(schema: Schema, data: unknown): unknown {
   const result = validate(schema, data);
   if (!result.ok) throw new Error(result.reason);

@@ -89,8 +89,7 @@ export interface CheckedObject {
   readonly object: object;
   readonly schemas: ReadonlyMap<string, Schema>;
   /**
-   * The object's original methods, captured when it was wrapped. The app may later overwrite them on the object with
-   * the functions of `app.call`, and applying a call must still run the originals.
+   * The methods as they were when the object was wrapped: the app may later overwrite them with those of `app.call`.
    */
   readonly methods: ReadonlyMap<string, (...given: readonly unknown[]) => unknown>;
   readonly reset: (() => unknown) | undefined;

@@ -8,9 +8,8 @@ import { isBytes } from '../../base/util/is-bytes.ts';
 import { decodePayload, encodePayload } from '../../marks/payload-cbor-codec.ts';
 
 /**
- * Every value of the object's state that is not a simple scalar is encoded as an array whose first element is one of
- * these type tags. `bare` is an object without a prototype. `again` is a back-reference to an object that was already
- * encoded, by its index in the order of encoding.
+ * The type tag that begins the array of each encoded non-scalar. `bare` is an object without a prototype, and `again` a
+ * back-reference by index in the order of encoding.
  */
 const Tag = { array: 0, object: 1, bare: 2, bytes: 3, again: 4, undefined: 5, minusZero: 6 } as const;
 

@@ -7,10 +7,7 @@ import { GOSSIP_UNKNOWN } from '../../marks/name-validation.ts';
 import type { Verdict } from '../core/inputs-and-effects.ts';
 import { KNOWN_KINDS, type WireRumor } from '../../marks/rumor-format.ts';
 
-/**
- * A rumor's mark and decoded data, as they are delivered to the agent. If the rumor is signed, `by` is the id of its
- * author, verified by the signature.
- */
+/** A rumor's data as the agent sees them. `by` is the proven author of a signed message. */
 export interface ShownData extends MarkedData {
   readonly by?: PeerId;
   readonly signature?: Uint8Array;
@@ -19,10 +16,7 @@ export interface ShownData extends MarkedData {
 export interface Body {
   /** The mark and data that the agent receives. Unreadable or invalid data come under the mark `gossip-unknown`. */
   readonly shown: ShownData;
-  /**
-   * The encoded rumor. It is absent if the rumor came over a link and this version of the app can decode it, because
-   * the exchange then stores its bytes.
-   */
+  /** The encoded rumor. Absent for a readable rumor that came over a link, because the exchange stores its bytes. */
   readonly bytes?: Uint8Array;
 }
 

@@ -20,19 +20,9 @@ import { parsePassed } from './proxy-passing-format.ts';
 export interface ReceivedRumor extends ReadRumor {
   /** The hops that the rumor has left at this node. */
   readonly hops: number;
-  /**
-   * True if, when this copy arrived, the node was holding the rumor for proxy passing and the agent had already
-   * received it. This is recorded on arrival, because the node may stop holding the rumor before this copy is
-   * delivered.
-   */
+  /** The agent already had the rumor on arrival, since it was held for passing. Its embargo may end before delivery. */
   readonly had: boolean;
-  /**
-   * A token that lets delivery skip a second duplicate check, or `undefined` if the rumor was a duplicate on arrival.
-   * The token is an empty object, compared by identity. `withGossip` has one current token, stores it here when the
-   * rumor arrives, and makes a new one after events that might have added a waiting rumor to the seen-set. If this
-   * token is still the current one on delivery, and this node has not published the same rumor meanwhile, the rumor is
-   * still new.
-   */
+  /** If the rumor was new on arrival, the token of `GossipRun` at that time. It is still new while the token lasts. */
   readonly newSince: object | undefined;
   readonly verdict: Verdict;
   readonly body: Body;
@@ -61,11 +51,8 @@ export class RumorValidator {
   }
 
   /**
-   * Parses and validates a received rumor. Its bytes lie in the buffer of a network frame, which is reused after this
-   * call.
-   * @param newSince `undefined` if the rumor is a duplicate. Otherwise an object that works like a version number of
-   *   the seen-set, and is compared by identity. It is passed on in the result. If the version is still the same when
-   *   the rumor is delivered to the agent, the caller need not look the rumor up in the seen-set again
+   * Validates a rumor inside a frame, which is overwritten after this call.
+   * @param newSince see {@link ReceivedRumor}
    */
   read(
     { bytes, idAt, bodyAt, end, hops, from }: RawRumor,
@@ -131,10 +118,7 @@ export class RumorValidator {
     };
   }
 
-  /**
-   * The rumors that were set aside as unknown (quarantined) and that this version of the app can read. `unreadable` has
-   * the keys of the saved values that are damaged.
-   */
+  /** Rumors in quarantine that this code can read, and the keys of damaged entries. */
   readable(bowl: Bowl): {
     readonly rumors: readonly { readonly id: RumorId; readonly from: PeerId }[];
     readonly unreadable: readonly string[];

@@ -14,9 +14,8 @@ import {
 import { mergeRegisters, nextVersion, type Registers } from '../../base/trust-settings-crdt.ts';
 
 /**
- * Tracks the fields of one agent's gossip config that the user set. Each has a version, by which the latest choice
- * among the user's devices wins. This class saves only the versions. The gossip core saves the values in the same
- * event, so the two stay consistent on disk.
+ * The config fields that the user chose for one agent, each with a version. The gossip core saves the values, in the
+ * same event in which {@link save} saves the versions.
  */
 export class ConfigChoices {
   readonly #our: PeerId;
@@ -27,10 +26,7 @@ export class ConfigChoices {
     this.#all = choicesIn((key) => saved.get(key), our);
   }
 
-  /**
-   * Records that the user set these config fields on this device. Each field gets a higher version, so that it
-   * overrules earlier choices on the user's other devices.
-   */
+  /** The user chose these fields on this device. */
   choose(change: object, nowMs: number): void {
     for (const [field, value] of Object.entries(change))
       this.#all = { ...this.#all, [field]: [value, nextVersion(this.#all[field]?.[1], this.#our, nowMs)] };

@@ -21,10 +21,7 @@ export function heldValue({
   return { rumor: passedRumor(bytesOf(body), hops), successor: successor ?? null, deadlineMs, delivered };
 }
 
-/**
- * Reads the rumors held for proxy passing from the agent's saved values. `unreadable` has the keys of the values that
- * are damaged, or invalid for this version of the app.
- */
+/** The held rumors, and the keys of entries that are damaged or invalid for this code. */
 export function readHeld(
   marks: MarkCodec,
   { saved, limits, agent }: Pick<Bowl, 'saved' | 'limits' | 'agent'>,

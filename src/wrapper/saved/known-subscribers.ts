@@ -3,10 +3,7 @@ import { forget, save, type Bowl, type Effect } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { SUBSCRIBER_KEYS } from './reserved-names.ts';
 
-/**
- * The most past subscribers that are remembered, so that `onWatch` can tell a returning one from a new one (our
- * choice). It equals the number of pals that a node may have by default.
- */
+/** The most subscribers that are remembered (our choice: the default of `limits.maxPals`). */
 export const MAX_KNOWN_SUBSCRIBERS = 10_000;
 
 export function hasSubscribed({ saved }: Bowl, peer: PeerId): boolean {

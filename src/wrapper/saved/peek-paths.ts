@@ -12,13 +12,7 @@ import { PrefixedNames } from './prefixed-names.ts';
 export const CONFIG_PEEK: Path = `/x${CONFIG_PATH}`;
 /** Whether proxy passing holds any rumor. */
 export const HOLDING_PEEK: Path = '/x/~/gossip/holding';
-/**
- * The paths, one for each peer, at which a read-only query to the agent (a peek) returns why the `tell` policy forbids
- * forwarding rumors to that peer, for example because the peer is blocked or is not a pal.
- */
+/** Peeking here says why `tell` excludes a peer. */
 export const REFUSAL_PEEKS: PrefixedNames<PeerId> = new PrefixedNames('/x/~/gossip/refusal/', isPeerId);
-/**
- * The paths, one for each rumor held for proxy passing, at which a read-only query to the agent (a peek) returns where
- * that rumor came from and went to.
- */
+/** Peeking here reads the `HeldRoute` of a rumor that is held for proxy passing. */
 export const HELD_PEEKS: PrefixedNames<RumorId> = new PrefixedNames('/x/~/gossip/held/', isRumorId);

@@ -17,9 +17,8 @@ export interface SavedRumor {
 }
 
 /**
- * Reads the quarantined rumors from the agent's saved values. Also returns the keys of those that cannot be parsed,
- * which can happen if another release of hearsay saved them, or if `limits.maxPayloadBytes` has been lowered since they
- * were saved.
+ * The quarantined rumors, and the keys of unreadable entries: another release may have saved them, or
+ * `limits.maxPayloadBytes` may be lower now.
  */
 export function readQuarantine({ saved, limits }: Bowl): {
   readonly entries: readonly SavedRumor[];

@@ -8,10 +8,7 @@ import { CONFIG_PATH, HELD_PATH, RUMORS_PATH } from '../../marks/reserved-paths.
 import type { PalsList, Timer } from '../core/inputs-and-effects.ts';
 import { PrefixedNames } from './prefixed-names.ts';
 
-/**
- * The wires (local names) of the two subscriptions by which `withGossip` follows this node's friend lists: the peers
- * that this node has added (`targets`), and the peers that have added it (`leeches`).
- */
+/** The wires of the watches of targets and leeches. */
 export const PALS_WIRES: PrefixedNames<PalsList> = new PrefixedNames('/~/gossip/pals/', isPalsList);
 /** The wires of the subscriptions to other peers' rumors. */
 export const HEAR_WIRES: PrefixedNames<PeerId> = new PrefixedNames(`${RUMORS_PATH}/`, isPeerId);
