@@ -143,7 +143,10 @@ function bodySchema(argument: Schema): Schema {
   };
 }
 
-/** @returns the schema's output @throws Error with the schema's reason */
+/**
+ * @returns the schema's output
+ * @throws Error with the schema's reason
+ */
 export function checked(schema: Schema, data: unknown): unknown {
   const result = validate(schema, data);
   if (!result.ok) throw new Error(result.reason);
