@@ -12,8 +12,8 @@ import crypto, {
   scrypt,
   sign,
   verify,
+  type KeyObject,
 } from 'node:crypto';
-import type { KeyObject } from 'node:crypto';
 import { assert } from '../errors.ts';
 import { keepNewest } from '../util/fifo-eviction.ts';
 import { MAX_UNPOOLED_BYTES, lend } from '../util/buffer-pool.ts';

@@ -601,6 +601,7 @@ export class NetworkLayer {
 
   #makeRouter(): MessageRouter {
     const { clock, config, events, host } = this.#options;
+    const handlerOf = (topic: string | undefined): RequestHandler => this.#fairTopics.get(topic) ?? host;
     return new MessageRouter({
       clock,
       limits: config.limits,
@@ -616,10 +617,10 @@ export class NetworkLayer {
         // Wait for the pals agent: an earlier `hey` on the link may make the peer a mutual pal.
         host.after('pals', () => {
           const read = topic();
-          this.#handlerOf(read).watched(read, subscriber, answer);
+          handlerOf(read).watched(read, subscriber, answer);
         });
       },
-      poked: (topic, src, mark, payload, answer) => this.#handlerOf(topic).poked(topic, src, mark, payload, answer),
+      poked: (topic, src, mark, payload, answer) => handlerOf(topic).poked(topic, src, mark, payload, answer),
       unknown: (peer, bytes) => {
         if (this.overlays.admits(peer, bytes)) events.count({ type: 'ignored', peer, reason: UNKNOWN_TYPE });
       },
@@ -630,10 +631,6 @@ export class NetworkLayer {
       },
       barrier: (done) => host.barrier(done),
     });
-  }
-
-  #handlerOf(topic: string | undefined): RequestHandler {
-    return this.#fairTopics.get(topic) ?? this.#options.host;
   }
 
   #recordRenewed(record: Uint8Array): void {
