@@ -40,7 +40,7 @@ function unreachedIn({ keepers, people }: Pick<Group, 'keepers' | 'people'>): re
   return people.filter(({ id }) => complete.every(({ unusedBy }) => unusedBy?.includes(id))).map(({ name }) => name);
 }
 
-/** Of the keepers that have all messages, the one that lacks the fewest files. Otherwise the first. */
+/** Picks the keeper that has all messages and lacks the fewest files, or else the first. */
 function bestOf(keepers: readonly Keeper[]): Keeper | undefined {
   const lacking = ({ notKept = [] }: Keeper): number => notKept.length;
   return keepers.filter(({ hasAll }) => hasAll).sort((a, b) => lacking(a) - lacking(b))[0] ?? keepers[0];

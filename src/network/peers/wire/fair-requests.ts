@@ -13,7 +13,7 @@ type Answer = (refused?: string) => void;
 export const MAX_IN_PROGRESS = 16;
 /** The unanswered pokes and open subscriptions of one range. */
 export const MAX_RANGE_BYTES: number = 8 * 2 ** 20;
-/** What each request counts beside its payload. */
+/** The overhead charged for each request, beside its payload. */
 export const REQUEST_BYTES = 1_024;
 
 interface Range {
