@@ -1,6 +1,6 @@
 /**
  * The wrapper around real agents, in a small host: its life cycle and its config. The core's decisions are in
- * core/core.test.ts.
+ * core/gossip-core.test.ts.
  */
 import { describe, expect, test } from '@jest/globals';
 import { of } from 'rxjs';
