@@ -43,7 +43,6 @@ import { copyPlain } from '../marks/deep-copy.ts';
 import type { CorePort, GroupsPart, NodeSetup } from './groups-part.ts';
 import { createInvites } from './invites-wiring.ts';
 import type * as logging from './logger.ts';
-import { metricsOf } from './metrics.ts';
 import { createNearby } from './nearby-wiring.ts';
 import { checkOptions, expectPersonName, type CheckedOptions, type NodeOptions } from './options.ts';
 import { withOffline, type NodeReach } from './offline-delivery-status.ts';
@@ -488,4 +487,17 @@ export async function startCore<Node extends NodeCore<GroupsPart>>(
     await (node ?? store).close();
     throw error;
   }
+}
+
+function metricsOf(peers: NetworkLayer, events: NodeEvents, seen: number, apps: Iterable<RunningApp>): NodeMetrics {
+  const total = (type: NodeEvent['type']): number => events.total(type);
+  return {
+    links: peers.peers.length,
+    ...peers.links.traffic,
+    failedDials: total('dial-failed'),
+    refused: total('refused'),
+    lost: total('dropped'),
+    seen,
+    apps: [...apps].flatMap((app) => app.metrics ?? []),
+  };
 }

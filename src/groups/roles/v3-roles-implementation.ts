@@ -1,7 +1,7 @@
 /** The code for the roles of group protocol v3, which `protocol-versions.ts` hands to the groups of that version. */
 import { proposalsOf } from './owner-proposals.ts';
 import { RoleEnforcement } from './role-enforcement.ts';
-import { REFUSALS } from './role-errors.ts';
+import type { Refusals } from '../core/refusals.ts';
 import { voidRangesOf } from './void-ranges.ts';
 
 export interface RolesImplementation {
@@ -12,3 +12,20 @@ export interface RolesImplementation {
 }
 
 export const ROLE_SUPPORT: RolesImplementation = { RoleEnforcement, proposalsOf, REFUSALS, voidRangesOf };
+
+const REFUSALS: Refusals = {
+  reader: ['HEARSAY_REFUSED', 'You can only read in "$". Ask the owner or an admin to make you a member.'],
+  'may-not-invite': ['HEARSAY_REFUSED', 'Your role in "$" does not allow inviting. Ask the owner or an admin.'],
+  'not-yours': [
+    'HEARSAY_REFUSED',
+    'You cannot remove this person from "$". The owner removes anybody, admins remove members and readers, and members remove those of them whom they let in. Mute hides what a person writes.',
+  ],
+  'no-removals-left': [
+    'HEARSAY_OVERLOADED',
+    'This device has 1,024 removals on record in "$", which is all that it can sign. Do it on another device, or ask another admin.',
+  ],
+  full: [
+    'HEARSAY_OVERLOADED',
+    'There is no more room in "$": it has 256 devices or 2,048 admissions on record, or this device has signed as many as it may. Remove somebody, or ask another member to invite.',
+  ],
+};

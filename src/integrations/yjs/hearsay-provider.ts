@@ -1,5 +1,4 @@
 /** A Yjs provider that syncs a document and its awareness through a group. */
-import type { Awareness } from 'y-protocols/awareness';
 import type * as Y from 'yjs';
 import { expectKey, expectMethods } from '../../base/argument-checks.ts';
 import { implementationOf } from '../../base/util/public-api-facade.ts';
@@ -7,7 +6,7 @@ import { documentGroupOf, type DocumentGroup } from '../../groups/api/group-inte
 import type { Group } from '../../groups/group-types.ts';
 import { AwarenessSync } from './awareness-sync.ts';
 import { DocumentReplica } from './document-replica.ts';
-import { awarenessOf } from './awareness-factory.ts';
+import { removeAwarenessStates, type Awareness } from 'y-protocols/awareness';
 import { DisconnectedEditSaver } from './disconnected-edit-saver.ts';
 import { ProviderEmitter } from './provider-emitter.ts';
 import { yjsOf } from './imported-yjs.ts';
@@ -196,4 +195,22 @@ export class HearsayProvider extends ProviderEmitter {
     this.emit('sync', [true]);
     this.emit('synced', [{ synced: true }]);
   }
+}
+
+/**
+ * Yjs replaces a document's client id when it finds that another client has used it, such as a fixed id per user. The
+ * awareness must follow, because editors take every other client id for another person.
+ */
+function awarenessOf(doc: Y.Doc): Awareness {
+  const awareness = new Awareness(doc);
+  doc.on('afterTransactionCleanup', () => {
+    const { clientID: before } = awareness;
+    if (doc.clientID === before) return;
+    const state = awareness.getLocalState();
+    removeAwarenessStates(awareness, [before], 'local');
+    awareness.meta.delete(before);
+    awareness.clientID = doc.clientID;
+    awareness.setLocalState(state);
+  });
+  return awareness;
 }

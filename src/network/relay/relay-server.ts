@@ -13,7 +13,7 @@ import { reservationIdIn } from '../../transport/address/url-paths.ts';
 import type { Visitor } from '../../transport/transport.ts';
 import { reservationIdOf, KEEPALIVE_MS, TAG_BYTES } from './relay-protocol.ts';
 import { Circuit } from './circuit.ts';
-import { circuitToEvict } from './circuit-eviction.ts';
+import { maxBy } from '../../base/util/fair-eviction.ts';
 import { StandbyConnection } from './standby-connection.ts';
 
 /** The peers for which this node acts as a circuit relay: the user's pals, anybody who asks, or nobody. */
@@ -353,4 +353,24 @@ export class RelayServer {
     }
     this.#cancelRound = this.#callees.size === 0 ? undefined : this.#clock.after(KEEPALIVE_MS, () => this.#round());
   }
+}
+
+/**
+ * The circuit that a full relay evicts: the newest of the address range with the most, if that has more than the
+ * caller's would have. So one range cannot lock out the others. Reservations and standby connections go likewise.
+ * @param calls oldest first
+ * @param shortCalls a range's recent short circuits. They count too, or reopening could take all slots
+ */
+function circuitToEvict<Call extends { readonly hostPrefix: string }>(
+  calls: readonly Call[],
+  hostPrefix: string,
+  shortCalls: (hostPrefix: string) => number = () => 0,
+): Call | undefined {
+  const shares = new Map<string, number>();
+  for (const call of calls)
+    shares.set(call.hostPrefix, (shares.get(call.hostPrefix) ?? shortCalls(call.hostPrefix)) + 1);
+  const [busiest, most] = maxBy([...shares], ([, share]) => share) ?? ['', 0];
+  return most > (shares.get(hostPrefix) ?? shortCalls(hostPrefix)) + 1
+    ? calls.findLast((call) => call.hostPrefix === busiest)
+    : undefined;
 }

@@ -6,14 +6,15 @@
 import type { Bowl, Effect, Effects, FactEffect, Path } from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
-import type { EncodeWithHeadroom, MarkCodec } from '../../marks/define-marks.ts';
 import { CONFIG_PATH, GOSSIP_CONFIG_MARK, SOURCE_PATH, isReserved } from '../../marks/reserved-paths.ts';
 import { encodeRumor, encodeRumorInPlace, rumorId } from '../../marks/rumor-format.ts';
 import { configChange, type GossipConfig } from '../config.ts';
 import type { Input } from '../core/inputs-and-effects.ts';
 import type { Body } from '../rumor/decode-body.ts';
 import { NewSubscriberRumors } from './new-subscriber-rumors.ts';
-import { signedAnswer } from './signed-answer.ts';
+import { concat } from '../../base/util/concat.ts';
+import { isBytes } from '../../base/util/is-bytes.ts';
+import { signatureIn, type EncodeWithHeadroom, type MarkCodec } from '../../marks/define-marks.ts';
 
 /** An effect of the wrapped agent, by destination: an `effect` for the host, or an `input` for the gossip core. */
 export type RoutedEffect = { readonly effect: Effect } | { readonly input: Input<Body> };
@@ -163,4 +164,27 @@ function namesIn(effect: Exclude<Effect, FactEffect>): readonly string[] {
   if ('wire' in effect) return [effect.wire];
   if ('key' in effect) return [effect.key];
   return 'paths' in effect ? effect.paths : [];
+}
+
+const BLANK_SIGNATURE = new Uint8Array(64);
+
+/** @throws HearsayError `HEARSAY_BAD_DATA` unless the author signed just these data, and those of `marks.encode` */
+function signedAnswer(
+  { mark, data, signature }: FactEffect,
+  marks: MarkCodec,
+  { our, agent, limits }: Bowl,
+): { readonly id: RumorId; readonly body: Required<Body> } {
+  const blank = marks.encode(mark, data, limits.maxPayloadBytes, { our, sign: () => BLANK_SIGNATURE });
+  if (isBytes(signature) && signature.length === signatureIn(marks, mark, blank)?.length) {
+    const payload = concat([signature, blank.subarray(signature.length)]);
+    const found = marks.decode(mark, payload, agent);
+    if (found.verdict === 'valid' && found.by !== undefined) {
+      const body = { shown: { mark, data, by: found.by }, bytes: encodeRumor(mark, payload).bytes };
+      return { id: rumorId(agent, mark, payload), body };
+    }
+  }
+  throw new HearsayError('HEARSAY_BAD_DATA', {
+    field: 'signature',
+    message: `An answer under \`${mark}\` does not match its signature. Give \`heard.signature\` with the data as their author sent them.`,
+  });
 }

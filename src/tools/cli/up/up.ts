@@ -21,7 +21,8 @@ import { Shutdown } from '../shutdown.ts';
 import { note, print, type Terminal } from '../terminal-output.ts';
 import { encodingWarning, expectWholeLine, textStream } from '../input-text-decoding.ts';
 import { MemberLinks } from './member-links.ts';
-import { openInBrowser } from './open-browser.ts';
+import { spawn } from 'node:child_process';
+import { env, platform } from 'node:process';
 import { verboseLogger } from './verbose-logger.ts';
 import { addressOf, configs, nodeOptions, passwordWarnings, type UpOptions } from './options.ts';
 import { randomMessage } from './random-message-generator.ts';
@@ -249,4 +250,21 @@ function reasonOf(error: unknown): string {
   const inner = error instanceof HearsayError && error.cause instanceof HearsayError ? error.cause : error;
   if (inner instanceof HearsayError) return `${inner.message} (${inner.code})`;
   return inner instanceof Error ? inner.message : String(inner);
+}
+
+/** Opens a URL in the default browser. Failures are ignored, because `hearsay up` also prints the URL. */
+function openInBrowser(url: string): void {
+  const [program, ...args] = opener();
+  if (program !== undefined)
+    spawn(program, [...args, url], { stdio: 'ignore', detached: true })
+      .on('error', () => undefined)
+      .unref();
+}
+
+function opener(): readonly string[] {
+  // Open no browser in an SSH session, since the user's desktop is on another computer.
+  if (env['SSH_CONNECTION'] !== undefined) return [];
+  if (platform === 'darwin') return ['open'];
+  if (platform === 'win32') return ['rundll32', 'url.dll,FileProtocolHandler'];
+  return env['DISPLAY'] === undefined && env['WAYLAND_DISPLAY'] === undefined ? [] : ['xdg-open'];
 }

@@ -12,7 +12,8 @@ import type { ShownApp } from '../gossip-app-observer.ts';
 import { friendPageOf } from './friend-page.ts';
 import { DisplayNames } from '../display-names.ts';
 import { NodeBackend } from '../node-backend.ts';
-import { KEY, pageAgent } from './page-agent.ts';
+import { randomBytes } from 'node:crypto';
+import { save, type Agent } from '../../../base/agent.ts';
 import { serve } from './page-server.ts';
 import { DemoModeToggle } from '../demo-mode-toggle.ts';
 import { DEFAULT_CHAT } from '../default-gossip-app.ts';
@@ -126,4 +127,15 @@ function check(node: HearsayNode, options: PageOptions): void {
     port,
   );
   expect(typeof practise === 'boolean', 'practise', 'to be a boolean', practise);
+}
+
+const KEY_BYTES = 16;
+const KEY = '/key';
+
+/** The key lasts as long as the node's directory, so an open page reconnects after a restart. */
+function pageAgent(address: () => PageAddress | undefined): Agent {
+  return {
+    onInit: () => save('key', randomBytes(KEY_BYTES).toString('base64url')),
+    onPeek: (path, { saved }) => (path === KEY ? saved.get('key') : address()),
+  };
 }
