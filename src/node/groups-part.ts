@@ -27,7 +27,7 @@ export interface NodeSetup extends Pick<Storage, 'store' | 'identity' | 'dir'> {
 
 export interface CorePort extends NodeSetup {
   readonly host: Host;
-  readonly peers: NetworkLayer;
+  readonly networkLayer: NetworkLayer;
   readonly apps: ReadonlyMap<string, RunningApp>;
   /** `undefined` if the user has no name. */
   givenName(): string | undefined;

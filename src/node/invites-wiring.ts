@@ -12,7 +12,7 @@ import type { Identity } from '../transport/identity.ts';
  */
 export function createInvites(
   pals: PalsCommandPort,
-  peers: NetworkLayer,
+  networkLayer: NetworkLayer,
   identity: Identity,
   clock: Clock,
   limits: NodeLimits,
@@ -24,13 +24,13 @@ export function createInvites(
       identity,
       name,
       now: () => clock.now(),
-      addresses: () => peers.reachableAt(),
-      explainNoAddress: () => peers.bootstrapFailures.explainNoAddress(),
-      addressesOf: (peer) => peers.addressesOf(peer),
-      connect: (addresses, peer) => peers.connect(addresses, peer),
+      addresses: () => networkLayer.reachableAt(),
+      explainNoAddress: () => networkLayer.bootstrapFailures.explainNoAddress(),
+      addressesOf: (peer) => networkLayer.addressesOf(peer),
+      connect: (addresses, peer) => networkLayer.connect(addresses, peer),
       barrier: (peer) =>
         new Promise((resolve, reject) =>
-          peers.router.barrier(peer, (error) => (error === undefined ? resolve() : reject(error))),
+          networkLayer.router.barrier(peer, (error) => (error === undefined ? resolve() : reject(error))),
         ),
     },
     limits,

@@ -24,7 +24,7 @@ interface KeeperPort {
 export async function runKeepers(
   options: CheckedOptions,
   store: Store,
-  peers: NetworkLayer,
+  networkLayer: NetworkLayer,
   stores: MemberHostedStores,
   { registry, events, name, devicesOf, run }: KeeperPort,
 ): Promise<void> {
@@ -33,12 +33,14 @@ export async function runKeepers(
   if (!keep && storeForAnybody === undefined) return;
   const { keeperForAnybody, keeperForMembers, keeperOn } = await loadKeeper();
   const about = (peer: PeerId) =>
-    peers.isPal(peer) ? { ...(name() !== undefined && { name: name()! }), addresses: peers.addresses } : {};
+    networkLayer.isPal(peer)
+      ? { ...(name() !== undefined && { name: name()! }), addresses: networkLayer.addresses }
+      : {};
   const keeper =
     storeForAnybody === undefined
-      ? keeperOn(store, { isFriend: (peer) => peers.isPal(peer), devicesOf, about })
-      : keeperForAnybody(store, storeForAnybody, { about, rangeOf: (peer) => peers.links.rangeOf(peer) });
-  if (storeForAnybody !== undefined) peers.queueFairly(registry.topic);
+      ? keeperOn(store, { isFriend: (peer) => networkLayer.isPal(peer), devicesOf, about })
+      : keeperForAnybody(store, storeForAnybody, { about, rangeOf: (peer) => networkLayer.links.rangeOf(peer) });
+  if (storeForAnybody !== undefined) networkLayer.queueFairly(registry.topic);
   await run(KEEPER, keeper);
   if (keep) await run(MEMBERS, keeperForMembers(store, stores));
 }

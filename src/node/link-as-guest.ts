@@ -17,7 +17,7 @@ import type { RunningApp } from './running-app.ts';
  * @param app the handle of a group's broadcast. The links are maintained until it closes
  */
 export function linkAsGuest(
-  peers: NetworkLayer,
+  networkLayer: NetworkLayer,
   events$: Observable<NodeEvent>,
   network: string,
   groups: ReadonlyMap<string, SavedGroup>,
@@ -26,12 +26,12 @@ export function linkAsGuest(
   const { guestOf, invitedBy } =
     [...groups.values()].find((one) => one.guestOf !== undefined && topicOfGroup(one) === app.name) ?? {};
   for (const { id, addresses } of [guestOf ?? [], invitedBy ?? []].flat()) {
-    const join = (): void => peers.overlays.memberAt(topicOf(network, app.name), id);
+    const join = (): void => networkLayer.overlays.memberAt(topicOf(network, app.name), id);
     // Join in a microtask, because `link-up` is emitted before the link is fully set up.
     const linkUps = events$.subscribe((event) => event.type === 'link-up' && event.peer === id && queueMicrotask(join));
-    peers.told(id, addresses);
-    const release = peers.need(id, Symbol('guest'));
-    if (peers.peers.includes(id)) join();
+    networkLayer.told(id, addresses);
+    const release = networkLayer.need(id, Symbol('guest'));
+    if (networkLayer.peers.includes(id)) join();
     linkUps.add(release);
     app.events$.subscribe({ complete: () => linkUps.unsubscribe() });
   }

@@ -81,8 +81,8 @@ export abstract class NodeCore<Part extends GroupsPart> {
   readonly #apps = new Map<string, RunningApp>();
   readonly #userApps: UserApps;
   readonly #host: Host;
-  readonly #peers: NetworkLayer;
-  readonly #waits: ShutdownDrain;
+  readonly #networkLayer: NetworkLayer;
+  readonly #drain: ShutdownDrain;
   readonly #topics: TopicRegistry;
   readonly #nearby: Nearby;
   readonly #known: PeopleLookup = {
@@ -117,7 +117,7 @@ export abstract class NodeCore<Part extends GroupsPart> {
     this.#random = surroundings?.random ?? seededRandom(Buffer.from(primitives().randomBytes(16)).toString('hex'));
     this.#host = this.#makeHost();
     const { transports } = given;
-    this.#peers = new NetworkLayer({
+    this.#networkLayer = new NetworkLayer({
       identity,
       config: options,
       transports,
@@ -129,15 +129,15 @@ export abstract class NodeCore<Part extends GroupsPart> {
       makeLinks: surroundings?.makeLinks,
       opened: () => this.#nearby.topicOpened(),
     });
-    this.#host.connect(this.#peers.router, this.#peers.sources, this.#peers.overlays);
-    const { router } = this.#peers;
-    this.#waits = new ShutdownDrain(this.#host, clock, options.limits.closeTimeoutMs, (peer) =>
+    this.#host.connect(this.#networkLayer.router, this.#networkLayer.sources, this.#networkLayer.overlays);
+    const { router } = this.#networkLayer;
+    this.#drain = new ShutdownDrain(this.#host, clock, options.limits.closeTimeoutMs, (peer) =>
       router.barrier(peer, () => undefined),
     );
     this.part = makePart({
       ...setup,
       host: this.#host,
-      peers: this.#peers,
+      networkLayer: this.#networkLayer,
       apps: this.#apps,
       givenName: () => this.#name,
       name: () => this.name,
@@ -148,13 +148,15 @@ export abstract class NodeCore<Part extends GroupsPart> {
     });
     this.#topics = this.#makeTopics();
     this.#userApps = this.#makeUserApps();
-    this.#nearby = createNearby(this, options, clock, this.#peers, events, (name, agent) => this.#run(name, agent));
+    this.#nearby = createNearby(this, options, clock, this.#networkLayer, events, (name, agent) =>
+      this.#run(name, agent),
+    );
     this.waitingInvites = new WaitingInvites(store, clock, events, ({ link, group }) =>
       group ? this.part.accept(link, group) : this.pals.redeem(link),
     );
     events.stream.subscribe((event) => {
       if (event.type === 'link-down') this.#linkEnd = event;
-      if (event.type === 'link-down' && this.#peers.isPal(event.peer)) this.#nearby.missed();
+      if (event.type === 'link-down' && this.#networkLayer.isPal(event.peer)) this.#nearby.missed();
       if (event.type === 'neighbor-down') this.#nearby.missed();
       if (event.type === 'neighbor-down') this.#topics.neighborDown(event.topic, event.peer, event.reason);
       this.#subscribed.next(event);
@@ -178,28 +180,28 @@ export abstract class NodeCore<Part extends GroupsPart> {
   }
 
   get addresses(): readonly string[] {
-    return this.#peers.addresses.map((url) => formatAddress(url, this.id));
+    return this.#networkLayer.addresses.map((url) => formatAddress(url, this.id));
   }
 
   get reach(): NodeReach {
     const apps = [...this.#apps.values()].filter((app) => app.isOfUser && app.gossips);
     return withOffline(
-      this.#peers.reach,
+      this.#networkLayer.reach,
       this.part.offlineText,
       apps.map(({ name }) => name),
     );
   }
 
   get peers(): readonly PeerId[] {
-    return this.#peers.peers;
+    return this.#networkLayer.peers;
   }
 
   links(): readonly Link[] {
-    return this.#peers.links.list();
+    return this.#networkLayer.links.list();
   }
 
   metrics(): NodeMetrics {
-    return metricsOf(this.#peers, this.#events, this.seenCount, this.#apps.values());
+    return metricsOf(this.#networkLayer, this.#events, this.seenCount, this.#apps.values());
   }
 
   get nearby$(): Observable<readonly NearbyPerson[]> {
@@ -221,9 +223,9 @@ export abstract class NodeCore<Part extends GroupsPart> {
   }
 
   async #startAgents(): Promise<void> {
-    await this.#peers.open();
-    await this.#run(RESERVATION_AGENT, reservationAgent(this.#peers.reservationPort));
-    await this.#run(SIGNALLING_AGENT, signallingAgent(this.#peers.signallingPort));
+    await this.#networkLayer.open();
+    await this.#run(RESERVATION_AGENT, reservationAgent(this.#networkLayer.reservationPort));
+    await this.#run(SIGNALLING_AGENT, signallingAgent(this.#networkLayer.signallingPort));
     await this.part.startKeepers?.();
     // Start pals after the agents above, because links to pals come up from now on.
     const [{ incarnation }, { limits }, { devicesOf }] = [this.#store, this.#options, this.#known];
@@ -231,11 +233,11 @@ export abstract class NodeCore<Part extends GroupsPart> {
     const verdict: GroupsPart['verdict'] = (...asked) => this.part.verdict(...asked);
     const palsOptions = { incarnation, random, limits, devicesOf, verdict, name: () => this.#name };
     const pals = await this.#run('pals', new PalsAgent(palsOptions));
-    const invites = createInvites(pals, this.#peers, this.#identity, this.#clock, limits, () => this.#name);
+    const invites = createInvites(pals, this.#networkLayer, this.#identity, this.#clock, limits, () => this.#name);
     this.pals = new PalsHandle(pals, invites, this.#known, this.waitingInvites);
     this.#followPals(pals);
     await this.part.start(this.pals, invites);
-    await this.#peers.start();
+    await this.#networkLayer.start();
     await this.#nearby.start();
     await this.waitingInvites.resume();
   }
@@ -253,7 +255,7 @@ export abstract class NodeCore<Part extends GroupsPart> {
     // Apps end a removed pal's subscriptions in the next turn. Postpone the end of this turn, so that their kicks leave
     // with the `bye` that tells the pal of its removal. Otherwise the pal would disconnect before the kicks arrive.
     postponeTurnEnd();
-    this.#peers.palChanged(change);
+    this.#networkLayer.palChanged(change);
     this.#host.palChanged(change.peer);
     this.part.palChanged?.(change);
     if (change.type === 'meet') this.#nearby.missed();
@@ -264,7 +266,7 @@ export abstract class NodeCore<Part extends GroupsPart> {
    * `hearsay relay` reports its load.
    */
   get dialling(): Pick<NetworkLayer, 'contact' | 'discover' | 'recordOf' | 'learnRecord' | 'need' | 'relayed'> {
-    return this.#peers;
+    return this.#networkLayer;
   }
 
   /** Returns the handler of the `hearsay` command's requests. It gets none before the node has started. */
@@ -314,21 +316,21 @@ export abstract class NodeCore<Part extends GroupsPart> {
     // Apps refuse pokes from here on. Groups are exempt for now, so that Yjs documents can save their last changes.
     for (const app of this.#apps.values()) if (!app.isGroup) app.refusePokes();
     const unsaved = this.part.finish?.();
-    if (unsaved !== undefined) await this.#waits.atMost((done) => void unsaved.then(done, done));
+    if (unsaved !== undefined) await this.#drain.atMost((done) => void unsaved.then(done, done));
 
     // Groups announce that this device goes offline, and agents drain their queues, while the links are still up.
     const goodbyes = this.part.close?.();
-    const quiet = Promise.all([hidden, this.#topics.close(), this.#waits.drain(this.#apps), noCommands]);
+    const quiet = Promise.all([hidden, this.#topics.close(), this.#drain.drain(this.#apps), noCommands]);
     for (const app of this.#apps.values()) app.refusePokes();
     await quiet;
 
     // No more input arrives, so agents can stop. Their last changes go to disk when the store closes.
-    this.#peers.leave();
+    this.#networkLayer.leave();
     const apps = [...this.#apps.values()].reverse();
     for (const app of apps) app.endStreams();
     for (const app of apps) await app.close();
     await goodbyes;
-    await this.#peers.close();
+    await this.#networkLayer.close();
     await this.#store.close().finally(async () => (await this.#control)?.close());
     this.#events.close();
   }
@@ -367,7 +369,7 @@ export abstract class NodeCore<Part extends GroupsPart> {
       name,
       this.#host,
       this.id,
-      () => this.#peers.known,
+      () => this.#networkLayer.known,
       () => this.#apps.delete(name),
       agent,
     );
@@ -404,7 +406,7 @@ export abstract class NodeCore<Part extends GroupsPart> {
       sign: (agent, message) => signAs(this.#identity, agent, message),
       lost: (peer, count) => this.#events.count({ type: 'dropped', peer, reason: 'owed-too-long' }, count),
       isAdmin: (peer) => peer === this.id || this.#options.admins.has(peer),
-      pals: () => this.#peers,
+      pals: () => this.#networkLayer,
       trust,
       audienceOf: (config) => {
         const policy = HearTellPeerPolicy.current(this.id, trust);
@@ -439,7 +441,7 @@ export abstract class NodeCore<Part extends GroupsPart> {
       log: (name, events$) => this.#logger && logCode.logEvents(this.#logger, this.#clock, name, events$),
       personOf: (device) => this.part.personOf(device) ?? device,
       nameOf: (device) => this.#host.peek(PALS, `/name/${device}`) as string | undefined,
-      barrier: (peer, done) => this.#peers.router.barrier(peer, done),
+      barrier: (peer, done) => this.#networkLayer.router.barrier(peer, done),
     });
   }
 
@@ -447,13 +449,13 @@ export abstract class NodeCore<Part extends GroupsPart> {
     return new TopicRegistry({
       limits: this.#options.limits,
       after: (delayMs, run) => this.#clock.after(delayMs, run),
-      settled: (name) => this.#waits.atMost((done) => this.#host.after(name, done)),
-      flush: (name) => this.#waits.flush(name),
+      settled: (name) => this.#drain.atMost((done) => this.#host.after(name, done)),
+      flush: (name) => this.#drain.flush(name),
       poke: (name, mark, data) => this.#host.poke(name, mark, data),
       run: (name, agent) => this.#runTrusted(name, agent),
       listeners: (name) => this.#host.listeners(name)?.peers ?? [],
       listen: (name, port) => this.#host.listeners(name)?.subscribe(port),
-      contact: (addresses) => this.#peers.contact(addresses),
+      contact: (addresses) => this.#networkLayer.contact(addresses),
       linkEnd: (peer) =>
         this.#linkEnd?.peer === peer && !this.peers.includes(peer) ? this.#linkEnd.reason : undefined,
     });
@@ -489,11 +491,16 @@ export async function startCore<Node extends NodeCore<GroupsPart>>(
   }
 }
 
-function metricsOf(peers: NetworkLayer, events: NodeEvents, seen: number, apps: Iterable<RunningApp>): NodeMetrics {
+function metricsOf(
+  networkLayer: NetworkLayer,
+  events: NodeEvents,
+  seen: number,
+  apps: Iterable<RunningApp>,
+): NodeMetrics {
   const total = (type: NodeEvent['type']): number => events.total(type);
   return {
-    links: peers.peers.length,
-    ...peers.links.traffic,
+    links: networkLayer.peers.length,
+    ...networkLayer.links.traffic,
     failedDials: total('dial-failed'),
     refused: total('refused'),
     lost: total('dropped'),

@@ -33,41 +33,46 @@ export class NodeGroups implements GroupsPart {
   readonly #memberStores: MemberHostedStores;
 
   constructor(core: CorePort) {
-    const { identity, options, host, peers, events } = core;
+    const { identity, options, host, networkLayer, events } = core;
     this.core = core;
-    this.#keepers = new KeeperRegistry(identity.id, peers.router, topicOf(options.network, KEEPER), peers);
+    this.#keepers = new KeeperRegistry(
+      identity.id,
+      networkLayer.router,
+      topicOf(options.network, KEEPER),
+      networkLayer,
+    );
     this.#memberStores = new MemberHostedStores(
       identity.id,
       host,
-      peers.router,
+      networkLayer.router,
       topicOf(options.network, MEMBERS),
       (error) => events.emit({ type: 'damaged', error }),
     );
   }
 
   startKeepers(): Promise<void> {
-    const { options, store, peers, events, givenName, run } = this.core;
+    const { options, store, networkLayer, events, givenName, run } = this.core;
     const devicesOf = (peer: PeerId): readonly PeerId[] => this.devicesOf(peer);
     const port = { registry: this.#keepers, events, name: givenName, devicesOf, run };
-    return runKeepers(options, store, peers, this.#memberStores, port);
+    return runKeepers(options, store, networkLayer, this.#memberStores, port);
   }
 
   async start(pals: PalsHandle, invites: Invites): Promise<void> {
-    const { options, store, identity, dir, clock, host, peers, events, takeName, givenName } = this.core;
+    const { options, store, identity, dir, clock, host, networkLayer, events, takeName, givenName } = this.core;
     const port = this.#portOf(pals, invites);
     this.manager = new GroupManager(port);
     await this.manager.start(dir === undefined ? undefined : await folderId(dir));
     const { background } = this.manager.running;
-    peers.overlays.onDeclined = (isTopic) => background.asked((name) => isTopic(topicOf(options.network, name)));
+    networkLayer.overlays.onDeclined = (isTopic) => background.asked((name) => isTopic(topicOf(options.network, name)));
     this.me = new MeHandle(port, {
       directory: this.manager.directory,
       running: this.manager.running,
-      peers: peers.router,
+      peers: networkLayer.router,
       topic: topicOf(options.network, ME),
       rename: takeName,
-      linked: () => peers.peers,
+      linked: () => networkLayer.peers,
       events$: events.stream,
-      device: () => ({ store, identity, dir, limits: options.limits, peers, nowMs: clock.now() }),
+      device: () => ({ store, identity, dir, limits: options.limits, peers: networkLayer, nowMs: clock.now() }),
       givenName,
       trustChanged: () => host.trustChanged(),
       hold: (app, read) => host.hold(app, read),
@@ -77,7 +82,7 @@ export class NodeGroups implements GroupsPart {
 
   #portOf(pals: PalsHandle, invites: Invites): GroupManagerPort {
     const { core } = this;
-    const { options, store, identity, dir, clock, host, peers, events, apps, run } = core;
+    const { options, store, identity, dir, clock, host, networkLayer, events, apps, run } = core;
     return {
       our: identity.id,
       get name() {
@@ -90,15 +95,15 @@ export class NodeGroups implements GroupsPart {
       groupProtocol: options.groupProtocol,
       newSecret: core.surroundings?.newSecret ?? newSecret,
       keepers: this.#keepers,
-      files: { dir, bulkTransfers: peers.bulkTransfers },
+      files: { dir, bulkTransfers: networkLayer.bulkTransfers },
       memberStores: this.#memberStores,
-      connect: (addresses, peer) => peers.connect(addresses, peer),
+      connect: (addresses, peer) => networkLayer.connect(addresses, peer),
       waitFor: core.waitFor,
       run,
       sign: identity.sign.bind(identity),
       open: async (name, code, begin) => {
         const { app, started } = await core.open(name, () => host.openBroadcast(name, code, begin));
-        linkAsGuest(peers, events.stream, options.network, this.manager!.directory.groups, app);
+        linkAsGuest(networkLayer, events.stream, options.network, this.manager!.directory.groups, app);
         return started;
       },
       erase: (name) => eraseAgent(store, name),

@@ -231,7 +231,7 @@ export class RunningApp implements App {
   readonly changed$: Observable<void> = this.#changed.asObservable();
   #isChangeDue = false;
   readonly #closed: () => void;
-  readonly #tally = new BoundedCounters();
+  readonly #counters = new BoundedCounters();
   #isStarted = false;
   #open = true;
   #takesPokes = true;
@@ -403,7 +403,7 @@ export class RunningApp implements App {
   #reportEvent(event: AgentEvent): void {
     if (event.name === 'incomplete' && this.#isStarted) this.#stickyEvents[0] = event;
     if (event.name === 'complete') this.#stickyEvents.length = 0;
-    const count = REPEATED.has(event.name) ? this.#tally.add(`${event.name} ${event.peer}`) : 1;
+    const count = REPEATED.has(event.name) ? this.#counters.add(`${event.name} ${event.peer}`) : 1;
     if (shouldReport(count))
       (this.#isStarted ? this.#events : this.#startEvents).next(count === 1 ? event : { ...event, count });
   }

@@ -11,8 +11,7 @@ export interface RolesImplementation {
   readonly voidRangesOf: typeof voidRangesOf;
 }
 
-export const ROLE_SUPPORT: RolesImplementation = { RoleEnforcement, proposalsOf, REFUSALS, voidRangesOf };
-
+/** For the calls that only a group with roles refuses, or that need another explanation there. */
 const REFUSALS: Refusals = {
   reader: ['HEARSAY_REFUSED', 'You can only read in "$". Ask the owner or an admin to make you a member.'],
   'may-not-invite': ['HEARSAY_REFUSED', 'Your role in "$" does not allow inviting. Ask the owner or an admin.'],
@@ -29,3 +28,5 @@ const REFUSALS: Refusals = {
     'There is no more room in "$": it has 256 devices or 2,048 admissions on record, or this device has signed as many as it may. Remove somebody, or ask another member to invite.',
   ],
 };
+
+export const ROLE_SUPPORT: RolesImplementation = { RoleEnforcement, proposalsOf, REFUSALS, voidRangesOf };

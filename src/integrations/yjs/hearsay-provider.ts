@@ -6,7 +6,7 @@ import { documentGroupOf, type DocumentGroup } from '../../groups/api/group-inte
 import type { Group } from '../../groups/group-types.ts';
 import { AwarenessSync } from './awareness-sync.ts';
 import { DocumentReplica } from './document-replica.ts';
-import { removeAwarenessStates, type Awareness } from 'y-protocols/awareness';
+import { Awareness, removeAwarenessStates } from 'y-protocols/awareness';
 import { DisconnectedEditSaver } from './disconnected-edit-saver.ts';
 import { ProviderEmitter } from './provider-emitter.ts';
 import { yjsOf } from './imported-yjs.ts';
@@ -37,11 +37,11 @@ export class HearsayProvider extends ProviderEmitter {
   readonly #closed: { unsubscribe(): void };
   #document: DocumentReplica;
   #awareness: Awareness | undefined;
-  #cursors: AwarenessSync | undefined;
+  #awarenessSync: AwarenessSync | undefined;
   /**
    * Saves the app's edits to disk while the provider is disconnected from the group. `undefined` while it is connected.
    */
-  #draft: DisconnectedEditSaver | undefined;
+  #editSaver: DisconnectedEditSaver | undefined;
   /** Like `whenSynced`, but for the latest connection. */
   #joined: Promise<void>;
   #isConnected = true;
@@ -79,7 +79,8 @@ export class HearsayProvider extends ProviderEmitter {
     if (this.#awareness === undefined) {
       this.#awareness = awarenessOf(this.doc);
       if (this.#isDestroyed) this.#awareness.destroy();
-      else if (this.#draft === undefined) this.#cursors = new AwarenessSync(this.#group, this.#name, this.#awareness);
+      else if (this.#editSaver === undefined)
+        this.#awarenessSync = new AwarenessSync(this.#group, this.#name, this.#awareness);
     }
     return this.#awareness;
   }
@@ -114,7 +115,7 @@ export class HearsayProvider extends ProviderEmitter {
   connect(): void {
     if (this.#isDestroyed) return;
     this.#isConnected = true;
-    if (this.#draft !== undefined) this.#join(this.#draft);
+    if (this.#editSaver !== undefined) this.#join(this.#editSaver);
     void this.#emitState();
   }
 
@@ -134,8 +135,8 @@ export class HearsayProvider extends ProviderEmitter {
     if (this.#isDestroyed) return;
     this.#isDestroyed = true;
     this.#closed?.unsubscribe();
-    if (this.#draft === undefined) this.#leave();
-    this.#draft?.stop();
+    if (this.#editSaver === undefined) this.#leave();
+    this.#editSaver?.stop();
     this.#awareness?.destroy();
     this.disconnect();
   }
@@ -150,17 +151,18 @@ export class HearsayProvider extends ProviderEmitter {
     return joined;
   }
 
-  #join(draft: DisconnectedEditSaver): void {
-    draft.stop();
-    this.#draft = undefined;
+  #join(editSaver: DisconnectedEditSaver): void {
+    editSaver.stop();
+    this.#editSaver = undefined;
     this.#document = DocumentReplica.in(this.#group, this.#name);
     this.#joined = this.#attach();
-    if (this.#awareness !== undefined) this.#cursors = new AwarenessSync(this.#group, this.#name, this.#awareness);
+    if (this.#awareness !== undefined)
+      this.#awarenessSync = new AwarenessSync(this.#group, this.#name, this.#awareness);
   }
 
   #leave(): void {
-    void this.#cursors?.leave();
-    this.#cursors = undefined;
+    void this.#awarenessSync?.leave();
+    this.#awarenessSync = undefined;
     this.#document.detach(this.doc, this);
   }
 
@@ -173,9 +175,9 @@ export class HearsayProvider extends ProviderEmitter {
     await Promise.resolve();
     if (this.#latestReport !== report) return;
     if (!this.#isConnected) {
-      if (!this.#isDestroyed && this.#draft === undefined) {
+      if (!this.#isDestroyed && this.#editSaver === undefined) {
         this.#leave();
-        this.#draft = new DisconnectedEditSaver(
+        this.#editSaver = new DisconnectedEditSaver(
           this.#group,
           this.#name,
           this.doc,

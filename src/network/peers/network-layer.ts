@@ -504,7 +504,7 @@ export class NetworkLayer {
   #makeDriver(): ConnectionDriver {
     const { clock, identity, host, events } = this.#options;
     return new ConnectionDriver({
-      people: this.#connections,
+      manager: this.#connections,
       clock,
       identity,
       links: this.#links,

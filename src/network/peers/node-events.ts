@@ -74,7 +74,7 @@ type Counted = Extract<NodeEvent, { count: number }>;
 /** The stream behind `node.events$`. */
 export class NodeEvents {
   readonly #events = new Subject<NodeEvent>();
-  readonly #tally = new BoundedCounters();
+  readonly #counters = new BoundedCounters();
   readonly #totals = new Map<NodeEvent['type'], number>();
   readonly #refusals = new Map<string, number>();
   readonly stream: Observable<NodeEvent> = this.#events.asObservable();
@@ -116,7 +116,7 @@ export class NodeEvents {
     }
     const isLoss = event.type === 'dropped';
     const who = isLoss ? '' : 'peer' in event ? event.peer : event.host;
-    const count = this.#tally.add(`${event.type} ${event.reason} ${who}`, more);
+    const count = this.#counters.add(`${event.type} ${event.reason} ${who}`, more);
     if (isLoss || shouldReport(count)) this.#events.next({ ...event, count } as NodeEvent);
   }
 

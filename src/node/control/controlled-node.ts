@@ -39,7 +39,7 @@ export interface NodeParts {
   /** A live view of the running apps, topics and groups, by name. */
   readonly apps: ReadonlyMap<string, RunningApp>;
   readonly host: Pick<Host, 'peek'>;
-  readonly peers: Pick<NetworkLayer, 'outlook' | 'router'>;
+  readonly networkLayer: Pick<NetworkLayer, 'outlook' | 'router'>;
   readonly groups: () => Pick<GroupManager, 'directory' | 'nameOf'>;
   readonly clock: Clock;
   /**

@@ -17,7 +17,10 @@ export function answerRequests(dir: string, parts: NodeParts): Answer {
   };
 }
 
-function controlPortOf(dir: string, { node, apps, host, peers, groups, clock, network }: NodeParts): ControlPort {
+function controlPortOf(
+  dir: string,
+  { node, apps, host, networkLayer, groups, clock, network }: NodeParts,
+): ControlPort {
   return {
     dir,
     node,
@@ -26,11 +29,11 @@ function controlPortOf(dir: string, { node, apps, host, peers, groups, clock, ne
     groups: () => groups().directory.groups,
     page: () => apps.get(PAGE)?.peek('/') as PageAddress | undefined,
     outlook: () =>
-      peers.outlook.map((each) => {
+      networkLayer.outlook.map((each) => {
         const name = groups().nameOf(each.peer);
         return name === undefined ? each : { ...each, name };
       }),
     kept: () => host.peek(KEEPER, '/') as KeeperUsage | undefined,
-    remote: { clock, router: peers.router, topicOf: (agent) => topicOf(network, agent) },
+    remote: { clock, router: networkLayer.router, topicOf: (agent) => topicOf(network, agent) },
   };
 }

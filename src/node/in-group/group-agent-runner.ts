@@ -50,7 +50,7 @@ export class GroupAgentRunner implements GroupRun {
   readonly #inner: Agent;
   readonly #settings: StaticSettings;
   readonly #ruleOf: RuleOf;
-  readonly #channel: AppLogView;
+  readonly #view: AppLogView;
   readonly #session: string;
   /** The number of this device's last message in this session. */
   #number = 0;
@@ -62,11 +62,11 @@ export class GroupAgentRunner implements GroupRun {
   readonly #handled: ProcessedMessageIds;
   readonly outbox: TransactionalOutbox;
 
-  constructor(inner: Agent, settings: StaticSettings, ruleOf: RuleOf, channel: AppLogView, { random, saved }: Bowl) {
-    [this.#inner, this.#settings, this.#ruleOf, this.#channel] = [inner, settings, ruleOf, channel];
+  constructor(inner: Agent, settings: StaticSettings, ruleOf: RuleOf, view: AppLogView, { random, saved }: Bowl) {
+    [this.#inner, this.#settings, this.#ruleOf, this.#view] = [inner, settings, ruleOf, view];
     this.#session = newSession(random);
-    this.#handled = new ProcessedMessageIds(saved, () => channel.me);
-    this.outbox = new TransactionalOutbox(saved, channel);
+    this.#handled = new ProcessedMessageIds(saved, () => view.me);
+    this.outbox = new TransactionalOutbox(saved, view);
   }
 
   start(arm: 'onInit' | 'onLoad', bowl: Bowl): Effects {
@@ -107,20 +107,20 @@ export class GroupAgentRunner implements GroupRun {
 
   added(entries: readonly Entry[]): readonly Task[] {
     return entries.toSorted(inOrder).flatMap<Task>((entry) => {
-      const message = this.#channel.read(entry);
+      const message = this.#view.read(entry);
       if (message === undefined || (this.#revoking === 0 && this.#handled.has(message))) return [];
-      return (bowl) => (this.#channel.counts(entry) ? this.#deliver(message, bowl) : undefined);
+      return (bowl) => (this.#view.counts(entry) ? this.#deliver(message, bowl) : undefined);
     });
   }
 
   /** Reconciles within an event, so that no handler is halfway through a message. */
   reset(): readonly Task[] {
-    return [() => void this.#channel.queue(this.#reconcile())];
+    return [() => void this.#view.queue(this.#reconcile())];
   }
 
   /** Makes the set of handled messages equal to that in the log: revokes what is gone, and delivers what is new. */
   #reconcile(): readonly Task[] {
-    const channel = this.#channel;
+    const channel = this.#view;
     const entries = channel.log.entries.map(loaded);
     const waiting = channel.waiting();
     const logged = [...entries.flatMap((entry) => channel.read(entry) ?? []), ...waiting];
@@ -151,7 +151,7 @@ export class GroupAgentRunner implements GroupRun {
     const checked = rule && validate(rule.schema, copyData(message.data));
     if (checked?.ok !== true)
       return event({ name: 'invalid-data', peer: by, reason: checked?.reason ?? 'unknown-mark' });
-    const rumor = { id: this.#channel.idOf(message), mark, data: checked.value, by, person: by };
+    const rumor = { id: this.#view.idOf(message), mark, data: checked.value, by, person: by };
     const effects = this.#inner.onAgent?.(RUMORS_PATH, { type: 'fact', ...rumor }, { ...innerBowl(bowl), src });
     return this.#forward(effects, bowl, [
       this.#handled.add([message]),
@@ -167,7 +167,7 @@ export class GroupAgentRunner implements GroupRun {
   #revoke(name: MessageName, message: LoggedMessage | undefined, bowl: Bowl): Effects {
     this.#revoking -= 1;
     if (!this.#handled.has(name)) return undefined;
-    const [id, { by }] = [this.#channel.idOf(name), name];
+    const [id, { by }] = [this.#view.idOf(name), name];
     const rule = message && this.#ruleOf(message.mark);
     const checked = rule && validate(rule.schema, message.data);
     const data = { id, by, ...(checked?.ok === true && { mark: message!.mark, data: checked.value }) };
@@ -206,7 +206,7 @@ export class GroupAgentRunner implements GroupRun {
 
   /** Adds messages to the outbox. As in gossip, duplicates are skipped, unless their mark has `repeat: true`. */
   #publish(facts: readonly FactEffect[], bowl: Bowl, own: readonly Effect[]): readonly Effect[] {
-    const [channel, session, by] = [this.#channel, this.#session, this.#channel.me];
+    const [channel, session, by] = [this.#view, this.#session, this.#view.me];
     const seen = new Set(own.flatMap((effect) => (effect.type === 'remember' ? effect.id : [])));
     const names: MessageName[] = [];
     let { bytes } = this.outbox;
@@ -238,7 +238,7 @@ export class GroupAgentRunner implements GroupRun {
   #seenId(mark: string, data: unknown, by: PeerId, { saved }: Bowl): RumorId {
     const author = this.#ruleOf(mark)!.signed === true ? by : null;
     const payload = encodePayload([data, author, saved.get(REVOCATIONS) ?? 0], Infinity);
-    return rumorId(this.#channel.agent, mark, payload);
+    return rumorId(this.#view.agent, mark, payload);
   }
 }
 

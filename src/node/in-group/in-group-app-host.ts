@@ -27,7 +27,7 @@ export class Poke implements Receipt {
 
 export class InGroupAppHost {
   readonly #host: Pick<Host, 'after' | 'deliver'>;
-  readonly #channel: AppLogView;
+  readonly #view: AppLogView;
   run: GroupRun | undefined;
   /** The pending tasks: at most one for each entry of the log, and one for each message in the outbox. */
   readonly #tasks: { readonly run: GroupRun; readonly task: Task; done?: () => void }[] = [];
@@ -38,7 +38,7 @@ export class InGroupAppHost {
   /** @param agent the name under which the agent of `app` runs */
   constructor(host: Pick<Host, 'after' | 'deliver'>, group: GroupHandle, our: PeerId, app: string, agent: string) {
     this.#host = host;
-    this.#channel = new AppLogView(app, agent, group, our, (tasks) => this.#queue(tasks));
+    this.#view = new AppLogView(app, agent, group, our, (tasks) => this.#queue(tasks));
   }
 
   /**
@@ -47,7 +47,7 @@ export class InGroupAppHost {
    * @param signAsApp signs under the app's name, which all members know. The agent's name differs on each device
    */
   around(agent: Agent, signAsApp: Bowl['sign']): Agent {
-    const channel = this.#channel;
+    const channel = this.#view;
     const group = { me: () => channel.me };
     let started: Bowl | undefined;
     const beginRun = (wrapped: Wrapped): GroupRun => this.#begin(wrapped, started!);
@@ -86,7 +86,7 @@ export class InGroupAppHost {
 
   /** The number of this device's stored messages that have yet to enter the group's log. */
   get unlogged(): number {
-    return this.#channel.waiting().length + (this.run instanceof GroupAgentRunner ? this.run.outbox.size : 0);
+    return this.#view.waiting().length + (this.run instanceof GroupAgentRunner ? this.run.outbox.size : 0);
   }
 
   onUpdate(news: GroupUpdate): void {
@@ -94,7 +94,7 @@ export class InGroupAppHost {
     if (run === undefined) return;
     if (news.type === 'apps' && news.revoked.length === 0) {
       for (const { author } of news.added)
-        if (!this.#people.has(author)) this.#people.set(author, this.#channel.personOf(author));
+        if (!this.#people.has(author)) this.#people.set(author, this.#view.personOf(author));
       void this.#queue(run.added(news.added));
     } else if (this.#hasOtherPeople() || news.type !== 'people')
       void this.#queue(run.reset(news.type === 'apps' ? news.revoked : []));
@@ -115,7 +115,7 @@ export class InGroupAppHost {
   }
 
   #begin({ inner, code, target }: Wrapped, bowl: Bowl): GroupRun {
-    const channel = this.#channel;
+    const channel = this.#view;
     if (code.given.pass !== false) throw notInGroups('pass', 'every message there proves its author');
     if (target !== undefined) claim(target.object, bowl);
     const run =
@@ -134,7 +134,7 @@ export class InGroupAppHost {
 
   /** Whether an author, or this device, belongs to another person than at the last call. */
   #hasOtherPeople(): boolean {
-    const [channel, before] = [this.#channel, this.#people];
+    const [channel, before] = [this.#view, this.#people];
     this.#people = new Map([channel.our, ...channel.log.lines.keys()].map((one) => [one, channel.personOf(one)]));
     return [...this.#people].some(([device, person]) => (before.get(device) ?? person) !== person);
   }
@@ -156,7 +156,7 @@ export class InGroupAppHost {
       for (const { run, task, done = () => undefined } of this.#tasks.splice(0, MAX_QUEUED_TASKS)) {
         // The agent's queue outlives a run, so the tasks of a previous run are skipped.
         const current: Task = (bowl) => (this.run === run ? task(bowl) : undefined);
-        this.#host.deliver(this.#channel.agent, TASK_WIRE, 'task', current, done);
+        this.#host.deliver(this.#view.agent, TASK_WIRE, 'task', current, done);
       }
       await this.#after();
     }
@@ -164,6 +164,6 @@ export class InGroupAppHost {
   }
 
   #after(): Promise<void> {
-    return new Promise((resolve) => this.#host.after(this.#channel.agent, resolve));
+    return new Promise((resolve) => this.#host.after(this.#view.agent, resolve));
   }
 }

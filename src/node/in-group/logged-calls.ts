@@ -56,7 +56,7 @@ export class LoggedCalls implements ReplicaLog<GroupCall> {
   known: Map<string, CallPosition> = new Map<string, CallPosition>();
   /** The entries that the object has had, and that {@link known} leaves out. */
   #covered: Mark | undefined;
-  readonly #channel: AppLogView;
+  readonly #view: AppLogView;
   /** All calls, for an object whose every rollback replays them. `null` stands for an entry of another app. */
   readonly #decoded: WeakMap<Entry, GroupCall | null> | undefined;
   /**
@@ -65,8 +65,8 @@ export class LoggedCalls implements ReplicaLog<GroupCall> {
    */
   #reading: Reading | undefined;
 
-  constructor(channel: AppLogView, { reset, snapshot }: CheckedObject) {
-    this.#channel = channel;
+  constructor(view: AppLogView, { reset, snapshot }: CheckedObject) {
+    this.#view = view;
     if (reset !== undefined && snapshot === undefined) this.#decoded = new WeakMap();
   }
 
@@ -75,7 +75,7 @@ export class LoggedCalls implements ReplicaLog<GroupCall> {
    * because its author was removed from the group, a missing one arrived, or a device now belongs to another person.
    */
   #holds({ log, prefixes }: Mark): boolean {
-    const channel = this.#channel;
+    const channel = this.#view;
     const holds = ([device, [length, number, person, voids = '']]: readonly [string, Prefix]): boolean =>
       channel.log.get(device as PeerId, number) !== undefined &&
       channel.log.countBefore(device as PeerId, number) === length - 1 &&
@@ -91,7 +91,7 @@ export class LoggedCalls implements ReplicaLog<GroupCall> {
     let holds: boolean | undefined;
     for (const entry of entries) {
       const call = this.#callIn(entry);
-      if (call === undefined || this.known.has(call.id) || !this.#channel.counts(entry)) continue;
+      if (call === undefined || this.known.has(call.id) || !this.#view.counts(entry)) continue;
       const isCovered = entry.number <= (prefixes?.[entry.author]?.[1] ?? 0) && (holds ??= this.#holds(this.#covered!));
       if (!isCovered) calls.set(call.id, call);
     }
@@ -99,7 +99,7 @@ export class LoggedCalls implements ReplicaLog<GroupCall> {
   }
 
   flush(): void {
-    this.#channel.flush();
+    this.#view.flush();
   }
 
   since(checkpoint?: Checkpoint): CallSequence<GroupCall> | undefined {
@@ -133,11 +133,11 @@ export class LoggedCalls implements ReplicaLog<GroupCall> {
     const name = nameOf(message);
     const id = `${name}/${by}`;
     // The user's own person id changes in a merge of groups, so `key` omits it.
-    return { count, id, key: by === this.#channel.me ? name : id, method, by, message };
+    return { count, id, key: by === this.#view.me ? name : id, method, by, message };
   }
 
   #read(prefixes: Mark['prefixes']): readonly ListedCall[] {
-    const channel = this.#channel;
+    const channel = this.#view;
     let room = this.#decoded === undefined ? MAX_HELD_BYTES : Infinity;
     const list = (entry: Entry): ListedCall | undefined => {
       const call = this.#callIn(entry);
@@ -169,12 +169,12 @@ export class LoggedCalls implements ReplicaLog<GroupCall> {
   }
 
   #readAgain({ entry: { author, number } }: DeferredCall): GroupCall | undefined {
-    const entry = this.#channel.log.get(author, number);
+    const entry = this.#view.log.get(author, number);
     return entry && this.#callIn(entry);
   }
 
   #callIn(entry: Entry): GroupCall | undefined {
-    const channel = this.#channel;
+    const channel = this.#view;
     const decoded = this.#decoded?.get(entry);
     if (decoded === null || channel.voids?.hides(entry) === true) return undefined;
     if (decoded?.by === channel.personOf(entry.author)) return decoded;

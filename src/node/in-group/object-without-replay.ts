@@ -19,7 +19,7 @@ import { payloadOf } from './app-message-codec.ts';
 export function unloggedRun(
   target: CheckedObject,
   code: StaticSettings,
-  channel: AppLogView,
+  view: AppLogView,
   bowl: Bowl,
 ): GroupAgentRunner {
   const { schemas, methods } = target;
@@ -37,8 +37,8 @@ export function unloggedRun(
       const data = generated.pin(mark, given);
       // Check before the method runs: this object stores its own state, so a refused call could not be undone.
       const payload = payloadOf(mark, schemas.get(mark), data);
-      channel.expectWritable(data, run.outbox.bytes + payload.length);
-      const applied = invoke(mark, checked(schemas.get(mark)!, dataIn(payload)), channel.me);
+      view.expectWritable(data, run.outbox.bytes + payload.length);
+      const applied = invoke(mark, checked(schemas.get(mark)!, dataIn(payload)), view.me);
       return andThen(applied, (value): Effect[] => [
         fact([SOURCE_PATH], mark, data),
         ...generated.warnings(),
@@ -57,6 +57,6 @@ export function unloggedRun(
         : undefined,
   };
   const ruleOf: RuleOf = (mark) => (schemas.has(mark) ? { schema: schemas.get(mark)!, repeat: true } : undefined);
-  const run: GroupAgentRunner = new GroupAgentRunner(agent, code, ruleOf, channel, bowl);
+  const run: GroupAgentRunner = new GroupAgentRunner(agent, code, ruleOf, view, bowl);
   return run;
 }

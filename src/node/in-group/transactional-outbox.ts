@@ -16,7 +16,7 @@ interface UnsentMessage extends AppMessage {
 
 export class TransactionalOutbox {
   readonly #saved: Bowl['saved'];
-  readonly #channel: AppLogView;
+  readonly #view: AppLogView;
   /** The size of each message that is not in the group's log yet, by key. It includes uncommitted messages. */
   readonly #sizes = new Map<string, number>();
   #bytes = 0;
@@ -29,9 +29,9 @@ export class TransactionalOutbox {
    * Restores the outbox from an agent's saved values.
    * @param saved a live view of those values, valid until the agent stops
    */
-  constructor(saved: Bowl['saved'], channel: AppLogView) {
+  constructor(saved: Bowl['saved'], view: AppLogView) {
     this.#saved = saved;
-    this.#channel = channel;
+    this.#view = view;
     for (const key of this.#keys.sort((a, b) => this.#at(a)!.number - this.#at(b)!.number)) {
       this.#due.add(key);
       this.#count(key, this.#at(key)!.bytes);
@@ -62,7 +62,7 @@ export class TransactionalOutbox {
     const sign = { type: 'fact', mark: 'task', data: committed } as const;
     return [
       save(key, { ...message, bytes } satisfies UnsentMessage),
-      { type: 'deliver', wire: TASK_WIRE, sign, src: this.#channel.our, bytes: 0 },
+      { type: 'deliver', wire: TASK_WIRE, sign, src: this.#view.our, bytes: 0 },
     ];
   }
 
@@ -76,7 +76,7 @@ export class TransactionalOutbox {
    * @returns all messages in the outbox
    */
   review(logged: readonly LoggedMessage[]): readonly AppMessage[] {
-    const { me } = this.#channel;
+    const { me } = this.#view;
     const appended = new Set(this.#due.size === 0 ? [] : logged.filter(({ by }) => by === me).map(nameOf));
     for (const key of this.#due) if (appended.has(nameOf(this.#at(key)!))) this.#forget(key);
     void this.flush();
@@ -98,7 +98,7 @@ export class TransactionalOutbox {
 
   async #append(key: string): Promise<void> {
     const message = this.#at(key)!;
-    const appending = this.#channel.append(message);
+    const appending = this.#view.append(message);
     // The log's size now includes the message, which must not count twice against the quota.
     this.#uncount(key);
     try {
@@ -109,14 +109,14 @@ export class TransactionalOutbox {
       this.#count(key, message.bytes);
       const error = cause as Error;
       const event = { name: 'not-sent', reason: error.message, error };
-      void this.#channel.queue([() => ({ type: 'report', report: { type: 'event', event } })]);
+      void this.#view.queue([() => ({ type: 'report', report: { type: 'event', event } })]);
     }
   }
 
   #forget(key: string): void {
     this.#due.delete(key);
     this.#uncount(key);
-    void this.#channel.queue([() => forget(key)]);
+    void this.#view.queue([() => forget(key)]);
   }
 
   #count(key: string, bytes: number): void {

@@ -67,7 +67,7 @@ export interface TopicBacklog {
 export class SharedTopic {
   readonly name: string;
   readonly #port: TopicsPort;
-  readonly #inbox: SubscriptionFanOut;
+  readonly #fanOut: SubscriptionFanOut;
   readonly #events = new Subject<SharedEvent>();
   readonly #holders = new Set<object>();
   /** The topics whose messages are being copied into this topic, with one element for each bridge that copies them. */
@@ -103,7 +103,7 @@ export class SharedTopic {
     this.name = name;
     this.#port = port;
     this.#onClose = onClose;
-    this.#inbox = new SubscriptionFanOut(port.limits, (count) => this.#events.next({ type: 'Missed', count }));
+    this.#fanOut = new SubscriptionFanOut(port.limits, (count) => this.#events.next({ type: 'Missed', count }));
     this.#ready = this.#start(after);
     // Prevent an unhandled rejection. `ready` reports the error.
     this.#ready.catch(() => undefined);
@@ -111,7 +111,7 @@ export class SharedTopic {
 
   /** Emits all messages, including this node's own. While it has no subscriber, messages are kept for the next one. */
   get messages$(): Observable<TopicMessage> {
-    return this.#inbox.messages$;
+    return this.#fanOut.messages$;
   }
 
   get events$(): Observable<SharedEvent> {
@@ -242,7 +242,7 @@ export class SharedTopic {
     app.published$.subscribe((published) => {
       if (this.#publishing.has(published.id)) this.#publishing.set(published.id, published);
     });
-    keepWatching(app.watch(MESSAGES), ({ data }) => this.#inbox.push(data as TopicMessage));
+    keepWatching(app.watch(MESSAGES), ({ data }) => this.#fanOut.push(data as TopicMessage));
     this.#app = app;
     this.#port.listen(this.name, { up: (peer) => this.#up(peer), down: (peer, kicked) => this.#down(peer, kicked) });
     return app;
@@ -285,7 +285,7 @@ export class SharedTopic {
       this.#isEnding = true;
       // Wait for the messages that arrived before the close, so that they are saved as unread for the next join.
       await this.#port.settled(this.name);
-      await this.#hold(this.#inbox.close());
+      await this.#hold(this.#fanOut.close());
       await app.close();
     }
     this.#events.complete();
@@ -293,7 +293,7 @@ export class SharedTopic {
 
   /** Keeps the messages that were unread when the app closed a subscription to the topic, for its next subscription. */
   takeBack(unread: readonly TopicMessage[]): void {
-    this.#inbox.takeBack(unread);
+    this.#fanOut.takeBack(unread);
   }
 
   /**

@@ -8,7 +8,7 @@ import { UnreadQueue, type UnreadLimits } from './unread-queue.ts';
 
 export class SubscriptionFanOut {
   readonly #messages = new Subject<TopicMessage>();
-  readonly #held: UnreadQueue<TopicMessage>;
+  readonly #unread: UnreadQueue<TopicMessage>;
   readonly #missed: (count: number) => void;
   #readers = 0;
   /** For each delivered message, the subscriptions that have not returned it unread. At 0, it goes to the next one. */
@@ -16,7 +16,7 @@ export class SubscriptionFanOut {
   /** Emits all messages, including this node's own. */
   readonly messages$: Observable<TopicMessage> = new Observable((subscriber) => {
     // Deliver in a microtask, so that all subscriptions made together get the held messages.
-    if (this.#held.length > 0) void Promise.resolve().then(() => this.#handOut());
+    if (this.#unread.length > 0) void Promise.resolve().then(() => this.#handOut());
     this.#readers += 1;
     subscriber.add(() => void (this.#readers -= 1));
     return this.#messages.subscribe(subscriber);
@@ -24,14 +24,14 @@ export class SubscriptionFanOut {
 
   /** @param missed called with the number of held messages that were evicted by newer ones */
   constructor(limits: UnreadLimits, missed: (count: number) => void) {
-    this.#held = new UnreadQueue(limits, ({ bytes }) => bytes.length);
+    this.#unread = new UnreadQueue(limits, ({ bytes }) => bytes.length);
     this.#missed = missed;
   }
 
   push(message: TopicMessage): void {
     this.#handOut();
     if (this.#messages.observed) this.#give(message);
-    else if (!message.ours) this.#held.push(message);
+    else if (!message.ours) this.#unread.push(message);
   }
 
   /** Takes back a closed subscription's unread messages. Those that no other subscription got are queued again. */
@@ -51,7 +51,7 @@ export class SubscriptionFanOut {
     this.#handOut();
     this.#reportMissed();
     this.#messages.complete();
-    return this.#held.takeAll();
+    return this.#unread.takeAll();
   }
 
   #give(message: TopicMessage): void {
@@ -61,14 +61,14 @@ export class SubscriptionFanOut {
 
   #handOut(): void {
     // Check before each message that the app is still subscribed, because it may unsubscribe on any message.
-    while (this.#held.length > 0 && this.#messages.observed) {
+    while (this.#unread.length > 0 && this.#messages.observed) {
       this.#reportMissed();
-      if (this.#messages.observed) this.#give(this.#held.shift()!);
+      if (this.#messages.observed) this.#give(this.#unread.shift()!);
     }
   }
 
   #reportMissed(): void {
-    const count = this.#held.takeLost();
+    const count = this.#unread.takeLost();
     if (count > 0) this.#missed(count);
   }
 }

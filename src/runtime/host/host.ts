@@ -216,7 +216,7 @@ export class Host {
   }
 
   listeners(name: string): RumorSubscriberTracker | undefined {
-    return this.#running.get(name)?.listeners;
+    return this.#running.get(name)?.subscriberTracker;
   }
 
   /**
@@ -244,7 +244,7 @@ export class Host {
     this.#enqueueWatch(running, subscriber, (refused) => {
       answer(this.#reasonFor(subscriber.peer, running, refused));
       if (refused !== undefined || subscriber.path !== RUMORS_PATH || subscriber.ended) return;
-      running.listeners.add(subscriber);
+      running.subscriberTracker.add(subscriber);
       running.rumors?.startSending(subscriber);
     });
   }

@@ -12,7 +12,7 @@ import type { SeenLog } from '../seen-log/seen-log.ts';
 export interface AgentCompactionPort {
   readonly db: Database;
   readonly behind: WriteBehind;
-  readonly ids: SeenLog;
+  readonly seenLog: SeenLog;
 }
 
 /** Compacts the agents' key ranges. Call it once the database has the new values. @throws if stale ones may remain */
@@ -48,9 +48,9 @@ export async function compactAgents(port: AgentCompactionPort, agents: readonly 
  * Throws if the seen-log is being read, since an iterator pins the tables and values of its snapshot. Iterators over
  * agents need no check: they are serialised with the purge's writes.
  */
-async function awaitIterators({ ids }: AgentCompactionPort): Promise<void> {
-  await ids.idle();
-  if (ids.readers > 0) throw new Error('the ids are being read');
+async function awaitIterators({ seenLog }: AgentCompactionPort): Promise<void> {
+  await seenLog.idle();
+  if (seenLog.readers > 0) throw new Error('the ids are being read');
 }
 
 /** The operations that rewrite an agent's first and last key with their current values. An absent `handed` means 0. */

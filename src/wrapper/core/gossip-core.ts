@@ -84,7 +84,7 @@ export class GossipCore<Body> {
   readonly #context: GossipContext<Body>;
   readonly #passing: ProxyPassing<Body>;
   readonly #rumors: RumorRoutingDecisions<Body>;
-  readonly #audience: HearTellEnforcement<Body>;
+  readonly #hearTell: HearTellEnforcement<Body>;
   readonly #localWatches: PalsAndOverlayWatches<Body>;
   readonly #setup: Pick<CoreSetup<Body>, 'maxHops' | 'given' | 'hopsToPass' | 'pinConfig'>;
   #persisted: unknown;
@@ -96,8 +96,8 @@ export class GossipCore<Body> {
     this.#context = new GossipContext(setup, this.#inEffect().config);
     this.#passing = new ProxyPassing(this.#context, setup, setup.held);
     this.#rumors = new RumorRoutingDecisions(this.#context, this.#passing, setup, setup.quarantined);
-    this.#audience = new HearTellEnforcement(this.#context);
-    this.#localWatches = new PalsAndOverlayWatches(this.#context, this.#audience);
+    this.#hearTell = new HearTellEnforcement(this.#context);
+    this.#localWatches = new PalsAndOverlayWatches(this.#context, this.#hearTell);
   }
 
   get config(): GossipConfig {
@@ -160,30 +160,30 @@ export class GossipCore<Body> {
         return this.#onStarted();
       case 'PalChanged':
         this.#context.peers.apply(input.change, input.peer);
-        return this.#audience.palChanged(input.peer);
+        return this.#hearTell.palChanged(input.peer);
       case 'TrustChanged':
-        return this.#audience.trustChanged();
+        return this.#hearTell.trustChanged();
       case 'PalsRefused':
         return this.#localWatches.palsRefused(input.list, input.reason);
       case 'PalsKicked':
         return this.#localWatches.palsKicked(input.list);
       case 'NeighborChanged':
         this.#context.peers.applyNeighbor(input.change, input.peer);
-        return this.#audience.review(input.peer);
+        return this.#hearTell.review(input.peer);
       case 'OverlayRefused':
         return this.#localWatches.overlayRefused(input.reason);
       case 'OverlayKicked':
         return this.#localWatches.joinOverlay();
       case 'WatchAsked':
-        return this.#audience.watchAsked(input.peer);
+        return this.#hearTell.watchAsked(input.peer);
       case 'SubscriberLeft':
-        return this.#audience.subscriberLeft(input.peer);
+        return this.#hearTell.subscriberLeft(input.peer);
       case 'Configured':
         return this.#onConfigured(input.change);
       case 'WatchRefused':
-        return this.#audience.watchRefused(input.peer, input.reason);
+        return this.#hearTell.watchRefused(input.peer, input.reason);
       case 'Kicked':
-        return this.#audience.kicked(input.peer, input.reason);
+        return this.#hearTell.kicked(input.peer, input.reason);
       case 'TimerFired':
         return this.#onTimerFired(input.timer, input.tellers);
       default:
@@ -194,7 +194,7 @@ export class GossipCore<Body> {
   #dispatchRumor(input: RumorInput<Body>): void {
     switch (input.type) {
       case 'Published':
-        return this.#rumors.published(input, this.#audience.refusedPals());
+        return this.#rumors.published(input, this.#hearTell.refusedPals());
       case 'FirstAnswerGiven':
         return this.#rumors.firstAnswer(input);
       case 'RumorHeard':
@@ -241,7 +241,7 @@ export class GossipCore<Body> {
     this.#context.config = this.#inEffect().config;
     this.#useConfig();
     this.#localWatches.changed(before);
-    this.#audience.reviewAll(before);
+    this.#hearTell.reviewAll(before);
   }
 
   /**
@@ -279,7 +279,7 @@ export class GossipCore<Body> {
   #onTimerFired(timer: Timer, tellers: readonly PeerId[] = []): void {
     switch (timer.of) {
       case 'hear':
-        return this.#audience.retry(timer.peer);
+        return this.#hearTell.retry(timer.peer);
       case 'pals':
         return this.#localWatches.retryPals(timer.list);
       case 'overlay':

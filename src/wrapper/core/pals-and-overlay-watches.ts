@@ -13,15 +13,15 @@ const LOCAL_RETRY_MS = 60_000;
 
 export class PalsAndOverlayWatches<Body> {
   readonly #context: GossipContext<Body>;
-  readonly #audience: HearTellEnforcement<Body>;
+  readonly #hearTell: HearTellEnforcement<Body>;
   /** The lists of pals whose watch was refused, and whose retry timer is running. */
   readonly #palsRetries: Set<PalsList> = new Set();
   /** True if the subscription to this node's list of overlay neighbours was refused, and a timer will retry it. */
   #overlayRetry = false;
 
-  constructor(context: GossipContext<Body>, audience: HearTellEnforcement<Body>) {
+  constructor(context: GossipContext<Body>, hearTell: HearTellEnforcement<Body>) {
     this.#context = context;
-    this.#audience = audience;
+    this.#hearTell = hearTell;
   }
 
   started(): void {
@@ -87,11 +87,11 @@ export class PalsAndOverlayWatches<Body> {
    * would miss the removal of a pal. Unlike in Urbit, no peer counts as a pal until a new subscription lists it again.
    */
   #forgetPals(list: PalsList): void {
-    for (const peer of this.#context.peers.clear(list)) this.#audience.review(peer);
+    for (const peer of this.#context.peers.clear(list)) this.#hearTell.review(peer);
   }
 
   #forgetNeighbors(): void {
-    for (const peer of this.#context.peers.clear('neighbors')) this.#audience.review(peer);
+    for (const peer of this.#context.peers.clear('neighbors')) this.#hearTell.review(peer);
   }
 }
 

@@ -19,7 +19,7 @@ export class ShuffleProtocol {
   readonly #random: Random;
   readonly #step: StepContext;
   readonly #views: PartialViews;
-  readonly #walks: ShuffleRoutes;
+  readonly #routes: ShuffleRoutes;
   #nonce = PARTING_NONCE;
   /** This node's latest Shuffle, until its reply arrives. */
   #ours: { readonly nonce: number; readonly to: PeerId; readonly sent: readonly OverlayContact[] } | undefined;
@@ -29,7 +29,7 @@ export class ShuffleProtocol {
     this.#random = random;
     this.#step = step;
     this.#views = members;
-    this.#walks = new ShuffleRoutes(config.maxWalks, config.walkMemoryMs);
+    this.#routes = new ShuffleRoutes(config.maxWalks, config.walkMemoryMs);
   }
 
   /**
@@ -78,7 +78,7 @@ export class ShuffleProtocol {
     if (next === undefined) return this.#answer(link, shuffle);
     if (!this.#mayForward(link)) return this.#step.ignore(from, 'Shuffle', 'too-many-shuffles');
     const { origin, nonce, contacts } = shuffle;
-    this.#walks.remember(origin, nonce, from, next.contact.peer, this.#step.nowMs);
+    this.#routes.remember(origin, nonce, from, next.contact.peer, this.#step.nowMs);
     return this.#step.send(next.contact.peer, {
       type: 'Shuffle',
       generation: next.generation,
@@ -108,7 +108,7 @@ export class ShuffleProtocol {
   }
 
   clear(): void {
-    this.#walks.clear();
+    this.#routes.clear();
     this.#ours = undefined;
   }
 
@@ -124,7 +124,7 @@ export class ShuffleProtocol {
   }
 
   #forwardReply(from: PeerId, reply: ShuffleReply): void {
-    const previous = this.#walks.take(reply.origin, reply.nonce, from, this.#step.nowMs);
+    const previous = this.#routes.take(reply.origin, reply.nonce, from, this.#step.nowMs);
     if (previous === undefined) return this.#step.ignore(from, 'ShuffleReply', 'unknown-reply');
     if (this.#views.isNeighbor(previous)) this.#step.send(previous, reply);
   }

@@ -86,7 +86,7 @@ const saved = z.object({
 
 export class AddressBook {
   readonly #options: AddressBookOptions;
-  readonly #reader = new AddressRecordCache();
+  readonly #recordCache = new AddressRecordCache();
   readonly #entries = new Map<PeerId, KnownPeer>();
   /** Each topic's known members, least recently used topic first. They hold ids only; `#entries` has the addresses. */
   readonly #topics = new Map<string, ContactBook>();
@@ -140,7 +140,7 @@ export class AddressBook {
 
   /** Parses and verifies a record without storing it. Never throws. */
   read(bytes: Uint8Array, nowMs: number): ReadRecord {
-    return this.#reader.read(bytes, nowMs);
+    return this.#recordCache.read(bytes, nowMs);
   }
 
   /**

@@ -15,7 +15,7 @@ import type { ConnectionManager } from '../connections/connection-manager.ts';
 const RESERVATION_WAIT_MS = 10_000;
 
 export interface ConnectionDriverPort {
-  readonly people: ConnectionManager;
+  readonly manager: ConnectionManager;
   readonly clock: Clock;
   readonly identity: Identity;
   readonly links: Pick<AnyLinks, 'disconnect' | 'isDialled' | 'isUp' | 'listenAtRelay' | 'search'>;
@@ -56,7 +56,7 @@ export class ConnectionDriver {
     this.#isStepping = true;
     try {
       for (let head = this.#inputs.shift(); head !== undefined; head = this.#inputs.shift())
-        for (const effect of this.#port.people.step(head, this.now())) this.#perform(effect);
+        for (const effect of this.#port.manager.step(head, this.now())) this.#perform(effect);
     } finally {
       this.#isStepping = false;
     }
@@ -136,8 +136,8 @@ export class ConnectionDriver {
 
   /** Listens through the reservation that the relay granted, and reports when it is lost. */
   async #listenAtRelay(peer: PeerId): Promise<void> {
-    const { people, links, identity } = this.#port;
-    const reservation = people.get(peer)?.reservation;
+    const { manager, links, identity } = this.#port;
+    const reservation = manager.get(peer)?.reservation;
     if (reservation === undefined || reservation.address !== undefined) return;
     const opening = links.listenAtRelay(relayListenAddress(reservation.at, secretFor(peer, identity)), peer);
     const listening = await opening.catch((error: HearsayError) => error);

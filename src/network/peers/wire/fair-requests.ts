@@ -25,12 +25,12 @@ interface Range {
 }
 
 export class FairRequests implements RequestHandler {
-  readonly #host: RequestHandler;
+  readonly #handler: RequestHandler;
   readonly #rangeOf: (peer: PeerId) => string;
   readonly #ranges = new Map<string, Range>();
 
-  constructor(host: RequestHandler, rangeOf: (peer: PeerId) => string) {
-    [this.#host, this.#rangeOf] = [host, rangeOf];
+  constructor(handler: RequestHandler, rangeOf: (peer: PeerId) => string) {
+    [this.#handler, this.#rangeOf] = [handler, rangeOf];
   }
 
   poked(topic: string | undefined, src: PeerId, mark: string, payload: Uint8Array, answer: Answer): void {
@@ -38,7 +38,7 @@ export class FairRequests implements RequestHandler {
     const range = this.#charge(src, bytes);
     if (range === undefined) return answer('overloaded');
     this.#enqueue(range, (done) =>
-      this.#host.poked(topic, src, mark, payload, (refused) => {
+      this.#handler.poked(topic, src, mark, payload, (refused) => {
         answer(refused);
         this.#refund(range, bytes);
         done();
@@ -50,7 +50,7 @@ export class FairRequests implements RequestHandler {
     const range = this.#charge(subscriber.peer, REQUEST_BYTES);
     if (range === undefined) return answer('overloaded');
     this.#enqueue(range, (done) =>
-      this.#host.watched(topic, subscriber, (refused) => {
+      this.#handler.watched(topic, subscriber, (refused) => {
         answer(refused);
         subscriber.onEnd(() => this.#refund(range, REQUEST_BYTES));
         // The host gives the first facts right after this answer.

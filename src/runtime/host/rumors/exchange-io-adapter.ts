@@ -20,7 +20,7 @@ export interface AgentRumorsPort extends ObjectExchangePort {
   readonly store: Store;
   readonly limits: NodeLimits;
   readonly runner: AgentRunner;
-  readonly replay: CrashLoopGuard;
+  readonly crashLoopGuard: CrashLoopGuard;
   /** Whether rumors are stored. If not, nothing about them reaches the disk. */
   readonly keepsRumors: boolean;
   /** Forwarded rumors of this many bytes or more are offered before they are sent. */
@@ -123,7 +123,7 @@ export class ExchangeIoAdapter implements ExchangeIo<ReadRumor> {
   #stuck(): void {
     this.isStuck = true;
     // The rumor stays undelivered, but it has not crashed the process.
-    this.#port.replay.end();
+    this.#port.crashLoopGuard.end();
     const reason = 'calls of others wait until a start with a higher limits.maxLogBytes or limits.maxSavedBytes';
     this.#port.report({ type: 'event', event: { name: 'incomplete', reason } });
     this.#port.scheduleTurn();
@@ -135,7 +135,7 @@ export class ExchangeIoAdapter implements ExchangeIo<ReadRumor> {
         this.#done(isStuck);
         over();
       });
-    return this.#port.replay.run(`rumor ${number}`, handOver, (count) => {
+    return this.#port.crashLoopGuard.run(`rumor ${number}`, handOver, (count) => {
       this.object?.poisoned(rumor.id);
       this.#port.report({
         type: 'event',

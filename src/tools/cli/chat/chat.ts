@@ -125,7 +125,7 @@ class ChatSession {
   readonly #sent$ = new BehaviorSubject<readonly string[]>([]);
   /** The names of the members whose receipts are outstanding. */
   readonly #unconfirmed$ = new BehaviorSubject<readonly string[]>([]);
-  #screen: LineEditor | undefined;
+  #editor: LineEditor | undefined;
   /** The timestamp of the last printed message. */
   #lastMs = Infinity;
   #isOk = true;
@@ -158,17 +158,17 @@ class ChatSession {
       error: (error: Error) => this.#fail(error),
     });
     await this.#until(this.#people$, (people) => people.length > 0);
-    const screen = new LineEditor(this.#terminal, promptOf(this.#group.me));
-    this.#screen = screen;
-    if (!screen.isTerminal) news.add(this.#group.lacking$?.subscribe((names) => this.#unconfirmed$.next(names)));
-    screen.lines.on('SIGINT', () => this.#shutdown.request());
-    void this.#shutdown.requested.then(() => screen.lines.close());
+    const editor = new LineEditor(this.#terminal, promptOf(this.#group.me));
+    this.#editor = editor;
+    if (!editor.isTerminal) news.add(this.#group.lacking$?.subscribe((names) => this.#unconfirmed$.next(names)));
+    editor.lines.on('SIGINT', () => this.#shutdown.request());
+    void this.#shutdown.requested.then(() => editor.lines.close());
     const invited = this.#people$.value.length === 1 ? this.#invite() : undefined;
-    await this.#sendInput(screen);
+    await this.#sendInput(editor);
     await invited;
     await this.#until(this.#sent$, (sent) => sent.length === 0);
-    if (!screen.isTerminal && this.#hasSent) await this.#awaitReceipts();
-    if (!screen.isTerminal && this.#firstFriendMs > 0 && this.#people$.value.length === 1)
+    if (!editor.isTerminal && this.#hasSent) await this.#awaitReceipts();
+    if (!editor.isTerminal && this.#firstFriendMs > 0 && this.#people$.value.length === 1)
       this.#note(
         `Nobody else is in "${this.#group.name}" yet, and the invite ended with this command. What you said is saved. Run it without a pipe, and stay until a friend has come.`,
         'yellow',
@@ -206,11 +206,11 @@ class ChatSession {
       );
   }
 
-  async #sendInput(screen: LineEditor): Promise<void> {
+  async #sendInput(editor: LineEditor): Promise<void> {
     let firstFriend: Promise<void> | undefined;
-    for await (const text of screen.lines) {
+    for await (const text of editor.lines) {
       // A pipe may end at once, and the node with it. So the first line waits for a member to come online.
-      if (!screen.isTerminal)
+      if (!editor.isTerminal)
         await (firstFriend ??= this.#until(
           this.#people$,
           (people) => people.length === 1 || people.some(isOtherOnline),
@@ -219,10 +219,10 @@ class ChatSession {
       if (this.#shutdown.isRequested) return;
       const [isInvite, people = '1', guests, direct] = INVITE.exec(text) ?? [];
       if (isInvite !== undefined)
-        await this.#invite(Number(people), !screen.isTerminal, guests !== undefined, direct !== undefined);
-      else if (screen.isTerminal && COMMAND.test(text)) void this.#runCommand(text);
-      else if (text !== '') await this.#send(screen.isTerminal ? text.replace(/^ (?=\/)/, '') : text);
-      screen.prompt();
+        await this.#invite(Number(people), !editor.isTerminal, guests !== undefined, direct !== undefined);
+      else if (editor.isTerminal && COMMAND.test(text)) void this.#runCommand(text);
+      else if (text !== '') await this.#send(editor.isTerminal ? text.replace(/^ (?=\/)/, '') : text);
+      editor.prompt();
     }
   }
 
@@ -309,9 +309,9 @@ class ChatSession {
     this.#printTime(news.at);
     const hasFiles = !from.me && this.#files.collect(data);
     // Do not print a message that the user has just typed into an interactive terminal, which has already echoed it.
-    if (!isSent || this.#screen?.isTerminal !== true)
+    if (!isSent || this.#editor?.isTerminal !== true)
       this.#print(news, `${styled(this.#terminal.output, 'bold', printable(from.name))}: ${printable(textOf(data))}`);
-    if (hasFiles && this.#screen?.isTerminal === true) this.#note('Type /save to get it into this folder.');
+    if (hasFiles && this.#editor?.isTerminal === true) this.#note('Type /save to get it into this folder.');
   }
 
   #warn(event: GroupEvent): void {
@@ -348,7 +348,7 @@ class ChatSession {
         this.#note(`${person.name} is ${isOtherOnline(person) ? 'here' : 'gone'}`);
     this.#people$.next(people);
     const me = people.find((person) => person.me);
-    if (me !== undefined) this.#screen?.setPrompt(promptOf(me.name));
+    if (me !== undefined) this.#editor?.setPrompt(promptOf(me.name));
   }
 
   /** Ends the chat because its node has stopped. */
@@ -368,8 +368,8 @@ class ChatSession {
   }
 
   #write(write: () => void): void {
-    if (this.#screen === undefined) write();
-    else this.#screen.above(write);
+    if (this.#editor === undefined) write();
+    else this.#editor.above(write);
   }
 }
 

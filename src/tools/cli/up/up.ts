@@ -47,12 +47,12 @@ export async function up(given: UpOptions, terminal: Terminal): Promise<boolean>
   const dir = given.dir === undefined ? await mkdtemp(join(tmpdir(), 'hearsay-')) : resolve(given.dir);
   try {
     const options = await nodeOptions(given, dir);
-    const report = new ConsoleOutput(terminal, given.json, options.bootstrap ?? []);
-    for (const text of await passwordWarnings(given.passwordFile, options.password)) report.warn(text);
+    const output = new ConsoleOutput(terminal, given.json, options.bootstrap ?? []);
+    for (const text of await passwordWarnings(given.passwordFile, options.password)) output.warn(text);
     const node = await createNode({ ...options, ...(given.verbose === true && { logger: verboseLogger(terminal) }) });
     try {
       await settleName(node, dir, given.name);
-      return await new UpSession(node, given, dir, terminal, report, shutdown).run();
+      return await new UpSession(node, given, dir, terminal, output, shutdown).run();
     } finally {
       await node.close();
     }
@@ -81,7 +81,7 @@ class UpSession {
   readonly #given: UpOptions;
   readonly #dir: string;
   readonly #terminal: Terminal;
-  readonly #report: ConsoleOutput;
+  readonly #output: ConsoleOutput;
   readonly #shutdown: Shutdown;
   readonly #listeners$ = new ReplaySubject<void>(1);
   #sentAll = true;
@@ -91,25 +91,25 @@ class UpSession {
     given: UpOptions,
     dir: string,
     terminal: Terminal,
-    report: ConsoleOutput,
+    output: ConsoleOutput,
     shutdown: Shutdown,
   ) {
     this.#node = node;
     this.#given = given;
     this.#dir = dir;
     this.#terminal = terminal;
-    this.#report = report;
+    this.#output = output;
     this.#shutdown = shutdown;
   }
 
   async run(): Promise<boolean> {
     const node = this.#node;
-    this.#report.nameOf = (peer) => friendName(node.pals, peer);
+    this.#output.nameOf = (peer) => friendName(node.pals, peer);
     node.events$.subscribe((event) => {
-      this.#report.event(event);
+      this.#output.event(event);
       // Make bootstrap peers pals, so that they get messages whichever neighbours the overlay picks.
       if (event.type === 'bootstrapped')
-        node.pals.meet(event.peer, [CONNECT_LIST]).catch((error: Error) => this.#report.warn(error.message));
+        node.pals.meet(event.peer, [CONNECT_LIST]).catch((error: Error) => this.#output.warn(error.message));
     });
     const { web, dir, verbose, json } = this.#given;
     const isBrief = web !== undefined && this.#terminal.output.isTTY === true && verbose !== true && json !== true;
@@ -118,11 +118,11 @@ class UpSession {
     const pages = web === undefined ? undefined : await import('../../web/server/start-page-server.ts');
     const app = await this.#runTopic();
     const page = pages?.showPage(node, { app, practise: true, ...(web !== true && { port: web }) });
-    if (!isBrief) this.#report.started(node, this.#dir, dir !== undefined);
+    if (!isBrief) this.#output.started(node, this.#dir, dir !== undefined);
     try {
       const shown = await page;
-      if (shown !== undefined) this.#report.page(shown.url);
-      if (isBrief) this.#report.started(node, this.#dir, dir !== undefined, true);
+      if (shown !== undefined) this.#output.page(shown.url);
+      if (isBrief) this.#output.started(node, this.#dir, dir !== undefined, true);
       if (shown !== undefined && this.#terminal.output.isTTY === true) openInBrowser(shown.newAddress().urlOnce);
       await this.#sendUntilShutdown(app);
     } finally {
@@ -144,13 +144,13 @@ class UpSession {
     app.events$.subscribe(({ name, peer = '', count = 0 }) => {
       if (name !== 'undelivered') return;
       this.#sentAll &&= this.#given.stdin !== true;
-      this.#report.undelivered(peer, count);
+      this.#output.undelivered(peer, count);
     });
     // A daemon prints no received messages, because its output goes to the system log.
     if (this.#given.daemon !== true)
       app.received$.subscribe((heard) => {
         const text = textOf(heard);
-        if (text !== undefined) this.#report.received(text, heard.src, heard.hops);
+        if (text !== undefined) this.#output.received(text, heard.src, heard.hops);
       });
     return app;
   }
@@ -227,19 +227,19 @@ class UpSession {
     try {
       expectWholeLine(text);
       await app.poke('say', text);
-      this.#report.sent(text);
+      this.#output.sent(text);
       const warning = encodingWarning(text);
-      if (warning !== undefined) this.#report.warn(warning);
+      if (warning !== undefined) this.#output.warn(warning);
     } catch (error) {
       this.#sentAll = false;
-      this.#report.warn(`Not sent: ${reasonOf(error)}`);
+      this.#output.warn(`Not sent: ${reasonOf(error)}`);
     }
   }
 
   /** Delays the first line until a peer subscribes, because the node may end with its input before one does. */
   async #waitForListener(): Promise<void> {
     const late$ = timer(FIRST_LISTENER_MS).pipe(
-      tap(() => this.#report.warn('Nobody is listening yet. Your first messages may be lost.')),
+      tap(() => this.#output.warn('Nobody is listening yet. Your first messages may be lost.')),
     );
     await firstValueFrom(merge(this.#listeners$, late$, this.#shutdown.requested));
   }

@@ -30,7 +30,7 @@ export interface NodeSetup {
 
 export class UrbitReference {
   readonly #self: NodeSetup;
-  readonly #circle: HearTellPeerPolicy;
+  readonly #policy: HearTellPeerPolicy;
   /** The rumors delivered to the agent. `#shared` has those published or forwarded. Neither set is ever pruned. */
   readonly #memory: Set<RumorId> = new Set();
   readonly #shared: Set<RumorId> = new Set();
@@ -41,22 +41,22 @@ export class UrbitReference {
 
   constructor(self: NodeSetup) {
     this.#self = self;
-    this.#circle = new HearTellPeerPolicy(self.our);
+    this.#policy = new HearTellPeerPolicy(self.our);
   }
 
   step(input: Input<SimulatedRumor>): readonly Effect[] {
     this.#effects = [];
     switch (input.type) {
       case 'PalChanged':
-        this.#circle.apply(input.change, input.peer);
+        this.#policy.apply(input.change, input.peer);
         this.#hear(input.peer);
         break;
       case 'NeighborChanged':
-        this.#circle.applyNeighbor(input.change, input.peer);
+        this.#policy.applyNeighbor(input.change, input.peer);
         this.#hear(input.peer);
         break;
       case 'WatchAsked':
-        if (!this.#circle.mayTell(this.#self.config.tell, input.peer))
+        if (!this.#policy.mayTell(this.#self.config.tell, input.peer))
           this.#effects.push({ type: 'Refuse', reason: 'gossip-forbidden' });
         break;
       case 'Published':
@@ -81,7 +81,7 @@ export class UrbitReference {
   }
 
   #hear(peer: PeerId): void {
-    if (this.#watched.has(peer) || !this.#circle.mayHear(this.#self.config.hear, peer)) return;
+    if (this.#watched.has(peer) || !this.#policy.mayHear(this.#self.config.hear, peer)) return;
     this.#watched.add(peer);
     this.#effects.push({ type: 'Watch', peer });
   }
@@ -95,7 +95,7 @@ export class UrbitReference {
 
   /** A known rumor is dropped, but the sender believes that it was passed on. hearsay differs: test/rules.md#loops. */
   #poked(rumor: SimulatedRumor, hops: number, from: PeerId): void {
-    if (!this.#circle.mayHear(this.#self.config.hear, from))
+    if (!this.#policy.mayHear(this.#self.config.hear, from))
       return void this.#effects.push({ type: 'Refuse', reason: 'gossip-rejected' });
     this.#misses.delete(from);
     if (this.#memory.has(rumor.id)) return;
@@ -115,11 +115,11 @@ export class UrbitReference {
     const proxies =
       config.pass === false || random.below(2) === 0
         ? []
-        : this.#circle
+        : this.#policy
             .everybody()
             .filter(
               (peer) =>
-                this.#circle.mayTell(config.tell, peer) && peer !== our && peer !== from && !this.#misses.has(peer),
+                this.#policy.mayTell(config.tell, peer) && peer !== our && peer !== from && !this.#misses.has(peer),
             );
     const proxy = proxies.length === 0 ? undefined : proxies[random.below(proxies.length)];
     if (proxy === undefined) {

@@ -16,7 +16,7 @@ const turn = (): Promise<void> => new Promise((resolve) => void setImmediate(res
 /** A node that dialled Ann, who is a pal. Relay reservations open and fail when the test says so. */
 function stage(): {
   readonly steps: ConnectionDriver;
-  readonly people: ConnectionManager;
+  readonly manager: ConnectionManager;
   readonly clock: ManualClock;
   readonly log: string[];
   readonly opening: { resolve(reservation: Listening): void; reject(error: HearsayError): void }[];
@@ -24,9 +24,9 @@ function stage(): {
   const [clock, identity, log] = [new ManualClock(), createIdentity(), [] as string[]];
   const opening: ReturnType<typeof stage>['opening'] = [];
   const options = { self: identity.id, limits: DEFAULT_NODE_LIMITS, canMeet: false };
-  const people = new ConnectionManager({ ...options, isUsed: () => false, isUseful: () => true }, seededRandom(1));
+  const manager = new ConnectionManager({ ...options, isUsed: () => false, isUseful: () => true }, seededRandom(1));
   const steps = new ConnectionDriver({
-    people,
+    manager,
     clock,
     identity,
     links: {
@@ -42,12 +42,12 @@ function stage(): {
     found: (_peer, address) => log.push(`found ${address}`),
     find: () => undefined,
     requestReservation: () => log.push('ask for a door'),
-    relayAddressesChanged: () => log.push(`doors: ${people.relayAddresses.join()}`),
+    relayAddressesChanged: () => log.push(`doors: ${manager.relayAddresses.join()}`),
     holePunch: async () => undefined,
   });
   steps.dispatch({ type: 'Linked', peer: ann, address: 'ws://ann', isRelayed: false });
   for (const type of ['meet', 'near'] as const) steps.dispatch({ type: 'PalChanged', change: { type, peer: ann } });
-  return { steps, people, clock, log, opening };
+  return { steps, manager, clock, log, opening };
 }
 
 const reservation = (closed: () => void, lost?: Promise<void>): Listening => ({
@@ -104,7 +104,7 @@ test('an invite waits for our first relay reservation, until the friend refuses,
   for (const end of ends) {
     const at = stage();
     let isOver = false;
-    const over = at.steps.until(() => at.people.isReservationPending !== true).then(() => (isOver = true));
+    const over = at.steps.until(() => at.manager.isReservationPending !== true).then(() => (isOver = true));
     await turn();
     expect(isOver).toBe(false);
     end(at);
