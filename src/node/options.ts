@@ -94,7 +94,7 @@ export interface NodeOptions {
   readonly keepers?: readonly string[];
   /**
    * The protocol version of the groups that this node creates. Choose 2 for groups with friends or own devices on
-   * release 9ff840f, which cannot join v3. Such groups have no roles. A node joins groups of every version.
+   * release 0.2, which cannot join v3. Such groups have no roles. A node joins groups of every version.
    * @defaultValue 3
    */
   readonly groupProtocol?: 2 | 3;

@@ -46,7 +46,7 @@ export interface DocumentGroup
   readonly isReader: boolean;
   /** Makes the error that the app gets when the group's core refuses a command for the given reason. */
   refusal(reason: string): Error;
-  /** Whether a device of release 8aa7245 is online. It forgets ephemeral state that is not repeated every 15 s. */
+  /** Whether a device of release 0.1 is online. It forgets ephemeral state that is not repeated every 15 s. */
   readonly hasLegacyMemberOnline: boolean;
   /** Resolves once the core knows every replica that `share` has got. */
   whenShared(): Promise<void>;

@@ -100,7 +100,7 @@ export class MembershipCalls {
     await this.#port.moves(protocol.successor);
   }
 
-  /** Upgrades to the newest protocol. A group of v1 goes by way of v2, where release 9ff840f looks for it. */
+  /** Upgrades to the newest protocol. A group of v1 goes by way of v2, where release 0.2 looks for it. */
   async upgrade(): Promise<void> {
     const group = this.#group;
     if (group.protocol.isNewest) return;

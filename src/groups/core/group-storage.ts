@@ -27,7 +27,7 @@ export const LAST_EPHEMERAL = 'passing';
 export const MAILBOX_SECRET = 'letters';
 /** The database key of the schedule for key rotation, which notes since when the group uses its current secrets. */
 export const KEY_ROTATION = 'renewal';
-/** The key of a flag: some stored message has a form that release 8aa7245 cannot read. */
+/** The key of a flag: some stored message has a form that release 0.1 cannot read. */
 export const HAS_EXTENDED = 'later';
 
 /** A key that exists for each author who has written an entry of an app. */
@@ -117,7 +117,7 @@ export function restore(
   return map;
 }
 
-/** @param last an author's last run. It decides if release 9ff840f wrote the log, which noted no such authors */
+/** @param last an author's last run. It decides if release 0.2 wrote the log, which noted no such authors */
 function hasAppEntries(saved: SavedValues, last: StoredRun): boolean {
   if (saved.has(appBlocksKey(last.author))) return true;
   const entry = last.read(last, last.first + last.count - 1);

@@ -11,9 +11,9 @@ import type { BackupGrants } from './backup/backup.ts';
 /** The key of the user's name in the device map. Most constants below are prefixes of keys in that map. */
 export const NAME = 'name';
 export const GROUP = 'group/';
-/** Groups of protocol v3 and above. Under {@link GROUP}, release 9ff840f would run them as v2. */
+/** Groups of protocol v3 and above. Under {@link GROUP}, release 0.2 would run them as v2. */
 export const NEWER_GROUP = 'newer-group/';
-/** For each device: the newest group protocol version that it speaks. Release 9ff840f writes none, and speaks v2. */
+/** For each device: the newest group protocol version that it speaks. Release 0.2 writes none, and speaks v2. */
 export const SPEAKS = 'speaks/';
 export const PAL = 'pal/';
 /** Tombstones for a friend's label or, with the label '', for the friend. They override a concurrent write. */
@@ -24,10 +24,10 @@ export const VIA = 'via/';
 export const DEVICE = 'device/';
 /**
  * Follows a device's name under {@link DEVICE} while another device is too old for one of the user's groups. The list
- * of devices is the only place where release 9ff840f shows a text from this release without joining a group.
+ * of devices is the only place where release 0.2 shows a text from this release without joining a group.
  */
 export const UPDATE_NOTICE = ' (has groups that you cannot see here: update hearsay)';
-/** For each device that obeys shared blocks and configs, which release 9ff840f does not: the devices that it knows. */
+/** For each device that obeys shared blocks and configs, which release 0.2 does not: the devices that it knows. */
 export const FOLLOWS = 'follows/';
 /** For each device: the ids of the grants that it signed for its last backup, by group id. */
 export const BACKUP = 'backup/';
@@ -64,7 +64,7 @@ export class DeviceMap {
     return typeof name === 'string' ? name.replace(UPDATE_NOTICE, '') : undefined;
   }
 
-  /** Whether a device of the user runs release 9ff840f: it has named itself, but has no entry under {@link FOLLOWS}. */
+  /** Whether a device of the user runs release 0.2: it has named itself, but has no entry under {@link FOLLOWS}. */
   isOutdated(device: PeerId): boolean {
     return this.get(DEVICE + device) !== undefined && this.get(FOLLOWS + device) === undefined;
   }

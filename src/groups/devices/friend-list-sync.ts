@@ -135,7 +135,7 @@ export class FriendListSync {
 
   /**
    * The devices whose tombstones apply to this friend's device. Its own do not while a device of the user runs release
-   * 9ff840f, which cannot clear one, and so could never add that friend or label again.
+   * 0.2, which cannot clear one, and so could never add that friend or label again.
    */
   #scopeOf(pal: PeerId, cause: FriendChangeCause | undefined): readonly string[] {
     const isOutdated = (id: PeerId): boolean => this.#map.isOutdated(id);

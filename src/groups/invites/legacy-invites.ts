@@ -1,5 +1,5 @@
 /**
- * Migrates invites that release 8aa7245 saved in the agent `groups`. At the start they move to the node's table of
+ * Migrates invites that release 0.1 saved in the agent `groups`. At the start they move to the node's table of
  * invites, so their links still work.
  */
 import { forget, type Effect } from '../../base/agent.ts';

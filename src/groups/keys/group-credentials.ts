@@ -19,7 +19,7 @@ export interface GroupCredentials {
   readonly purpose?: string | undefined;
 }
 
-/** The newest version of the group protocol that release 9ff840f speaks. It takes every higher number for this one. */
+/** The newest version of the group protocol that release 0.2 speaks. It takes every higher number for this one. */
 export const PROTOCOL_V2 = 2;
 /** The newest group protocol version that this node speaks. */
 export const NEWEST_PROTOCOL = 3;
@@ -43,7 +43,7 @@ export function isSpoken(group: Pick<GroupCredentials, 'rules'>, newest: number 
   return versionOf(group) <= newest;
 }
 
-/** Whether release 9ff840f must not see the group, which it would take for one of v2. */
+/** Whether release 0.2 must not see the group, which it would take for one of v2. */
 export function isAboveV2(group: Pick<GroupCredentials, 'rules'>): boolean {
   return !isSpoken(group, PROTOCOL_V2);
 }

@@ -25,7 +25,7 @@ export interface OutboxEntry {
   readonly parts?: readonly Uint8Array[];
   /** The only receiver of an answer. Absent if all devices get the boxes. */
   readonly to?: PeerId;
-  /** Boxes that are encrypted already, which release 9ff840f saved in place of `parts`. */
+  /** Boxes that are encrypted already, which release 0.2 saved in place of `parts`. */
   readonly letters?: readonly (readonly [to: PeerId, sealed: Uint8Array])[];
   readonly at: readonly PeerId[];
   /** The group's previous store at each keeper. A sender who is no friend of the keeper must name an existing store. */
@@ -49,7 +49,7 @@ const MAX_BROADCASTS = 8;
 /** The most answers in the outbox, one for each device (our choice). A device whose answer was dropped asks again. */
 const MAX_ANSWERS = 32;
 export const DAY_MS: number = 24 * 60 * 60 * 1000;
-/** How long keepers of release 9ff840f retain a sealed box, in ms. */
+/** How long keepers of release 0.2 retain a sealed box, in ms. */
 export const MAILBOX_TTL_MS: number = 30 * DAY_MS;
 /** Ends each box that another continues. It is as long as a secret, so the box is not taken for a request. */
 const CONTINUED = new Uint8Array(SECRET_BYTES);
@@ -188,7 +188,7 @@ function fits(content: readonly Uint8Array[]): boolean {
   return bytes <= MAX_MAILBOX_ITEM_BYTES;
 }
 
-/** The newest removals with their proofs, or release 9ff840f would hand the new secret to a removed member. */
+/** The newest removals with their proofs, or release 0.2 would hand the new secret to a removed member. */
 function newestOf(removals: MembershipLog['removalProofs']): readonly Uint8Array[] {
   const found = new Set<Uint8Array>();
   let room = MAX_REMOVALS_BYTES;

@@ -161,7 +161,7 @@ export interface MembershipLog {
 
   /**
    * The stored statements, by id.
-   * @param isExtended selects the replica `more` in place of `roll`. In v1 it has the statements that release 8aa7245
+   * @param isExtended selects the replica `more` in place of `roll`. In v1 it has the statements that release 0.1
    *   cannot read, and in an upgraded group all statements of v1
    */
   signed(isExtended: boolean): ReadonlyMap<string, Uint8Array>;
@@ -172,7 +172,7 @@ export interface MembershipLog {
   knows(id: string): boolean;
   /** Records that a peer sent these statements, for {@link knows}. Call it after {@link merge}. */
   noteReceived(ids: readonly string[]): void;
-  /** This device's newest statements that release 8aa7245 does not forward. Empty except in group protocol v1. */
+  /** This device's newest statements that release 0.1 does not forward. Empty except in group protocol v1. */
   newest(max: number): readonly Uint8Array[];
   /**
    * Adds statements whose signatures the caller has verified.

@@ -2,7 +2,7 @@
  * Codecs for the messages of a group: stored ones of v1 and v2, ephemeral ones, and those of anti-entropy. Malformed
  * input yields `undefined`, and no decoder throws.
  *
- * Members run different releases. So unknown fields are ignored, and signed bytes are never re-encoded. Release 8aa7245
+ * Members run different releases. So unknown fields are ignored, and signed bytes are never re-encoded. Release 0.1
  * is stricter, and refuses an unknown field. {@link Entry.isExtended} marks the messages that it cannot read.
  */
 import * as z from 'zod/mini';

@@ -3,7 +3,7 @@
  * (docs/protocol/ephemeral.md). Sans-I/O.
  *
  *   - Each heartbeat announces the deadline of the next. The interval grows with the number of online devices, so an
- *     idle group costs each device the same, whatever its size. Release 8aa7245 expects a heartbeat every 10 s, and
+ *     idle group costs each device the same, whatever its size. Release 0.1 expects a heartbeat every 10 s, and
  *     while such a device is online, all keep to that.
  *   - In a silent group, the interval backs off to a minute. A link that ends still shows at once.
  *   - A device whose heartbeat is overdue is asked for one, and is offline only if it does not answer. So a hidden
@@ -12,13 +12,13 @@
 import type { PeerId } from '../../base/ids.ts';
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
 
-/** The heartbeat interval, in ms, in a small group and while a device of release 8aa7245 is online. */
+/** The heartbeat interval, in ms, in a small group and while a device of release 0.1 is online. */
 const HEARTBEAT_MS = 10_000;
 /** After this long without messages a group is silent, and its heartbeats back off to this interval (our choice). */
 const SILENT_MS = 60_000;
 /** The interval of a group's tick, which checks whether a heartbeat is due, in ms. */
 export const TICK_MS: number = HEARTBEAT_MS / 2;
-/** A device of release 8aa7245 is offline after this long without a heartbeat, in ms: two may get lost. */
+/** A device of release 0.1 is offline after this long without a heartbeat, in ms: two may get lost. */
 const LEGACY_ALIVE_MS: number = 2.5 * HEARTBEAT_MS;
 /** The mean gap between the heartbeats of all devices of a large group, in ms (our choice: 10 KB a minute). */
 const APART_MS = 2_000;
@@ -32,7 +32,7 @@ const LATE_MS: number = 2 * JITTER_MS;
 export const ANSWER_MS = 4_500;
 /** The most probes in a heartbeat. If more devices are late, this one was away, and asks a neighbour instead. */
 const MAX_ASKED = 4;
-/** A newcomer of release 8aa7245 gets a heartbeat from every device, in groups up to this size (our choice). */
+/** A newcomer of release 0.1 gets a heartbeat from every device, in groups up to this size (our choice). */
 const MAX_ANSWERS = 8;
 /** The most devices that are tracked: more than a group has. */
 const MAX_DEVICES = 1_024;
@@ -47,7 +47,7 @@ export interface HeartbeatPlan {
   readonly isNew: boolean;
   /**
    * True if the heartbeat is sent only because it is due. A device that misses it probes, so it needs no second path.
-   * An answer does, and so does every heartbeat while a device of release 8aa7245 is online, which never probes.
+   * An answer does, and so does every heartbeat while a device of release 0.1 is online, which never probes.
    */
   readonly isRoutine?: boolean;
 }
@@ -55,7 +55,7 @@ export interface HeartbeatPlan {
 interface LastHeartbeat {
   atMs: number;
   readonly status: unknown;
-  /** The announced interval, in ms. `undefined` for release 8aa7245, which announces none. */
+  /** The announced interval, in ms. `undefined` for release 0.1, which announces none. */
   readonly nextMs: number | undefined;
   /** The time from which the device's next heartbeat is overdue, in ms. */
   lateMs: number;
@@ -85,7 +85,7 @@ export class FailureDetector {
   receive(device: PeerId, data: unknown, nowMs: number): boolean {
     const wasAway = !this.isOnline(device, nowMs);
     const { nextMs } = this.came(device, data, nowMs);
-    // A newcomer of release 8aa7245 gets no list of online devices, so each device answers it.
+    // A newcomer of release 0.1 gets no list of online devices, so each device answers it.
     const isWaiting = wasAway && nextMs === undefined && this.#heartbeats.size <= MAX_ANSWERS;
     const { asks } = fieldsOf(data);
     if (!Array.isArray(asks)) return isWaiting;
@@ -174,7 +174,7 @@ export class FailureDetector {
     return heartbeat.askedMs === undefined || nowMs < heartbeat.askedMs + ANSWER_MS;
   }
 
-  /** Whether a device of release 8aa7245 is online. It forgets ephemeral state that is not repeated. */
+  /** Whether a device of release 0.1 is online. It forgets ephemeral state that is not repeated. */
   hasLegacy(nowMs: number): boolean {
     return [...this.#heartbeats].some(([device, { nextMs }]) => nextMs === undefined && this.isOnline(device, nowMs));
   }
@@ -189,7 +189,7 @@ export class FailureDetector {
 
   /**
    * The longest heartbeat interval, in ms. It grows with silence and with the online devices, unless one runs release
-   * 8aa7245, which expects a fixed interval.
+   * 0.1, which expects a fixed interval.
    */
   #intervalMs(nowMs: number): number {
     if (this.hasLegacy(nowMs)) return HEARTBEAT_MS;

@@ -2,7 +2,7 @@
  * Builds and reads the content of heartbeats: the user's status, the sequence number of the device's last message, and
  * the version of anti-entropy that the device speaks. Sans-I/O.
  *
- * Nodes of release 8aa7245 (group protocol v1) do not forward membership statements that they cannot parse, but they do
+ * Nodes of release 0.1 (group protocol v1) do not forward membership statements that they cannot parse, but they do
  * forward heartbeats. So in a v1 group, a device also puts its newest such statements in its heartbeats, which reach
  * all online members.
  *

@@ -26,7 +26,7 @@ import {
   UNKNOWN,
 } from './summaries.ts';
 
-/** The version of the sync messages, not of the group protocol. Release 8aa7245 speaks version 1, and names none. */
+/** The version of the sync messages, not of the group protocol. Release 0.1 speaks version 1, and names none. */
 export const SYNC_VERSION = 2;
 
 /**
@@ -58,9 +58,9 @@ export interface SetReplica extends Replica {
   readonly isSet: true;
 }
 
-/** A replica with data that release 8aa7245 cannot read. */
+/** A replica with data that release 0.1 cannot read. */
 export interface VersionedReplica extends Replica {
-  /** A view without the data that release 8aa7245 cannot read. `undefined` if there are none now. */
+  /** A view without the data that release 0.1 cannot read. `undefined` if there are none now. */
   forLegacy(): Pick<Replica, 'summary' | 'missing'> | undefined;
 }
 

@@ -17,7 +17,7 @@ const MAX_STATEMENTS = 2_048;
 const MAX_PACKED_BYTES: number = 4 * 2 ** 20;
 
 /**
- * The membership statements, as two replicas. `more` has those that release 8aa7245 cannot read. That release does not
+ * The membership statements, as two replicas. `more` has those that release 0.1 cannot read. That release does not
  * know this replica, and so never asks for it.
  * @param merge adds statements, and returns whether anything changed
  */
@@ -29,7 +29,7 @@ export function membershipReplicas(
   const replica = (isExtended: boolean): SetReplica => {
     return {
       isSet: true,
-      // An empty `more` has no summary, so that the hash of all summaries can equal that of release 8aa7245.
+      // An empty `more` has no summary, so that the hash of all summaries can equal that of release 0.1.
       summary: () => {
         const ours = members.signed(isExtended);
         return isExtended && ours.size === 0 ? undefined : [...ours.keys()];

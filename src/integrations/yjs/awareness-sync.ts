@@ -26,7 +26,7 @@ const THROTTLE_MS = 50;
 const ANSWER_MS = 50;
 /** The largest awareness update: a payload of 64 KiB, less its signature, encryption overhead and kind. */
 const MAX_BYTES = 65_320;
-/** Awareness clocks above this are times in ms. Release 8aa7245 restarts at 0 whenever a document opens. */
+/** Awareness clocks above this are times in ms. Release 0.1 restarts at 0 whenever a document opens. */
 const FIRST_CLOCK = 1e12;
 /** The payload that asks the other devices for their awareness states. */
 const QUERY = null;
@@ -71,7 +71,7 @@ export class AwarenessSync {
       if (awareness.getLocalState() === null) this.#sendState();
       else this.#scheduleSend();
     };
-    // Yjs renews each state every 15 s. Only members on release 8aa7245 need that, and those who saw this cursor hide.
+    // Yjs renews each state every 15 s. Only members on release 0.1 need that, and those who saw this cursor hide.
     const renewed = (changes: Readonly<Record<'added' | 'updated' | 'removed', number[]>>, origin: unknown): void => {
       if (!this.#isShown || group.hasLegacyMemberOnline) changed(changes, origin);
     };

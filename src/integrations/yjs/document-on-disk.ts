@@ -26,7 +26,7 @@ const MAX_ITEMS = 2_000;
 const ITEM_OVERHEAD_BYTES = 100;
 /** A snapshot that was too large to save is retried after this time, or once it has shrunk (our choice). */
 const FULL_RETRY_MS = 10_000;
-/** The key suffix with which release 8aa7245 stored updates: `doc/<name>/000000001`. A name may contain slashes. */
+/** The key suffix with which release 0.1 stored updates: `doc/<name>/000000001`. A name may contain slashes. */
 const LEGACY_PIECE = /^\d{9}$/;
 
 const CHAINS = 'chain/';

@@ -24,7 +24,7 @@ type Answer = { readonly config: unknown } | { readonly refused: string };
  * Reads or changes the gossip config of an agent on another node.
  * @param change the fields to change; `undefined` only reads the config
  * @returns the config, after the change. If the peer accepts the change but does not show its config, as an app under
- *   release 9ff840f does, only the changed fields
+ *   release 0.2 does, only the changed fields
  * @throws HearsayError `HEARSAY_REFUSED` with the reason: `forbidden` if the peer's option `admins` does not list this
  *   node or the agent is not running, `unreachable`, `bad-config`
  */
@@ -42,7 +42,7 @@ export async function remoteConfig(
     if (refused !== undefined) throw refusal(peer, agent, refused);
   }
   let answer = await read(port, peer, topic, CONFIG_PATH);
-  // The settings of `hearsay up`, and topics under release 9ff840f, are only at the unreserved path. It comes second,
+  // The settings of `hearsay up`, and topics under release 0.2, are only at the unreserved path. It comes second,
   // because an app may use that path for something else.
   if ('refused' in answer && answer.refused === 'forbidden') answer = await read(port, peer, topic, UNRESERVED_PATH);
   if ('config' in answer) return answer.config;

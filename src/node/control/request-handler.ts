@@ -28,7 +28,7 @@ import { changeGroup, enter, isHere, updatesOf, sendFile } from './cli-chat-back
 
 export interface NodeStatus {
   readonly id: PeerId;
-  /** The user's display name. A node of release 9ff840f sends none. */
+  /** The user's display name. A node of release 0.2 sends none. */
   readonly name?: string;
   readonly dir: string;
   readonly addresses: readonly string[];

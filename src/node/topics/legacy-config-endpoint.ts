@@ -1,6 +1,6 @@
 /**
  * Lets the peers listed in this node's option `admins` read a topic's gossip config, by subscribing to the path
- * `/config`. The command `hearsay config get --peer` of release 9ff840f uses this path. In later releases, that command
+ * `/config`. The command `hearsay config get --peer` of release 0.2 uses this path. In later releases, that command
  * first tries a different path, at which `withGossip` itself serves the config of every app.
  */
 import { fact, refuse, type Bowl, type Effect, type Path } from '../../base/agent.ts';

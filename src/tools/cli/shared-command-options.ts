@@ -46,7 +46,7 @@ export function hostOption(): Option {
 export function groupProtocolOption(): Option {
   return new Option(
     '--group-protocol <version>',
-    'protocol version of the groups that this node creates: 3, or 2 for friends on release 9ff840f, without an owner, admins and readers (default: 3)',
+    'protocol version of the groups that this node creates: 3, or 2 for friends on release 0.2, without an owner, admins and readers (default: 3)',
   ).argParser((text): 2 | 3 => {
     if (text !== '2' && text !== '3') throw new InvalidArgumentError('Expected 2 or 3.');
     return text === '2' ? 2 : 3;

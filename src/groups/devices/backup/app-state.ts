@@ -44,7 +44,7 @@ export async function readApps(store: Store, our: PeerId, pause: PauseApp): Prom
   return apps;
 }
 
-/** An app that last ran under release 9ff840f has no marker. It is recognised by having gossiped, or by its config. */
+/** An app that last ran under release 0.2 has no marker. It is recognised by having gossiped, or by its config. */
 async function isApp(store: Store, name: string): Promise<boolean> {
   if (await isMarked(store, name)) return true;
   const state = await store.readAgent(name);

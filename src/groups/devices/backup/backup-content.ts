@@ -63,14 +63,14 @@ export interface BackupContent {
   readonly saved: Readonly<Record<string, EncodedValues>>;
   readonly pals: readonly Friend[];
   readonly book: Uint8Array;
-  /** The user's own files. Backups of release 9ff840f have none, and that release ignores the field. */
+  /** The user's own files. Backups of release 0.2 have none, and that release ignores the field. */
   readonly files?: BackedUpFiles | undefined;
-  /** The apps, and in `blocked` the blocked devices. Release 9ff840f neither writes nor reads these fields. */
+  /** The apps, and in `blocked` the blocked devices. Release 0.2 neither writes nor reads these fields. */
   readonly apps?: readonly BackedUpApp[] | undefined;
   readonly blocked?: readonly PeerId[] | undefined;
   readonly forgotten?: readonly PeerId[] | undefined;
   /**
-   * The blocks and configs that `node.me` replicates. Not in `saved`, since release 9ff840f would restore them without
+   * The blocks and configs that `node.me` replicates. Not in `saved`, since release 0.2 would restore them without
    * blocking anybody, which looks like unblocking after an update.
    */
   readonly trust?: EncodedValues | undefined;
@@ -112,7 +112,7 @@ const LOG_FORMAT = 7;
 const withNewerLogs = z.object({ dataFormat: z.literal(LOG_FORMAT), backup: withNewerGroups });
 
 /**
- * Release 9ff840f would run a v3 group as v2, so such content goes in an envelope that makes it ask for an update. A
+ * Release 0.2 would run a v3 group as v2, so such content goes in an envelope that makes it ask for an update. A
  * second envelope does the same for 0.3.
  */
 export function payloadOf(all: BackupContent): Uint8Array {

@@ -141,7 +141,7 @@ export class SharedKeeperConnections extends KeeperStoreClient implements Keeper
   }
 
   /**
-   * Asks a keeper to delete the encrypted store that holds one file. Keepers of release 9ff840f refuse that as
+   * Asks a keeper to delete the encrypted store that holds one file. Keepers of release 0.2 refuse that as
    * `forbidden`.
    */
   release(keeper: PeerId, storeId: string, done: (refused: string | undefined) => void): void {

@@ -61,7 +61,7 @@ export interface Redaction extends Span {
 }
 
 export interface Redacted {
-  /** `gone`: the keeper has none of these items any more. `unsupported`: it runs release 9ff840f. */
+  /** `gone`: the keeper has none of these items any more. `unsupported`: it runs release 0.2. */
   readonly result: 'done' | 'gone' | 'failed' | 'unsupported';
   /** The bytes downloaded and uploaded in this attempt. */
   readonly bytes: number;

@@ -441,7 +441,7 @@ function saved({ id, by, usedMs, isClosed }: KeeperStore): KeeperWrite {
   return { key: `shelf/${id}`, value };
 }
 
-/** The store of the earliest file. Those saved by release 9ff840f have no upload time, and go by their last use. */
+/** The store of the earliest file. Those saved by release 0.2 have no upload time, and go by their last use. */
 function oldestFile(stores: readonly KeeperStore[]): KeeperStore | undefined {
   const sinceMs = ({ chains }: KeeperStore): number => chains.get(FILE_CHAIN)!.wholeMs;
   const files = stores.filter(({ chains }) => chains.has(FILE_CHAIN));

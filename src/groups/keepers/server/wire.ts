@@ -26,7 +26,7 @@ export const POST = 'post';
 export const TOOK = 'took';
 /** Deletes a file's store, by its id. Only the uploader's person may send it. */
 export const RELEASE = 'release';
-/** A {@link Replacement}. Keepers of release 9ff840f refuse it as `forbidden`. */
+/** A {@link Replacement}. Keepers of release 0.2 refuse it as `forbidden`. */
 export const REPLACE = 'replace';
 /** The poke that deletes a store. Only the node itself may send it. */
 export const DROP = 'drop';

@@ -1,6 +1,6 @@
 /**
  * Decodes the membership statements of group protocol v1. A malformed one is `undefined`; nothing here throws. Release
- * 8aa7245 refuses a statement with an unknown field, and {@link SignedV1Statement.isExtended} marks those.
+ * 0.1 refuses a statement with an unknown field, and {@link SignedV1Statement.isExtended} marks those.
  */
 import * as z from 'zod/mini';
 import { isPeerId, type PeerId } from '../../../base/ids.ts';
@@ -24,7 +24,7 @@ const remove = z.object({
   secret: z.union([hash, z.literal('')]),
 });
 const profile = z.object({ type: z.literal('profile'), person: peer, name, at });
-/** The statements that release 8aa7245 accepts. */
+/** The statements that release 0.1 accepts. */
 const strictStatement = z.discriminatedUnion('type', [
   z.strictObject(add.shape),
   z.strictObject(remove.shape),

@@ -50,7 +50,7 @@ export interface SignedV1Statement<S extends V1Statement = V1Statement> {
   readonly by: PeerId;
   readonly statement: S;
   readonly signed: Uint8Array;
-  /** True if release 8aa7245 cannot read the statement, since it has a type or a field that 8aa7245 does not know. */
+  /** True if release 0.1 cannot read the statement, since it has a type or a field that 0.1 does not know. */
   readonly isExtended?: boolean;
 }
 
@@ -164,7 +164,7 @@ export class V1Roster {
   }
 
   /**
-   * The person's name in the characters that release 8aa7245 accepts: from their newest profile, or else from the `add`
+   * The person's name in the characters that release 0.1 accepts: from their newest profile, or else from the `add`
    * of their first device.
    */
   plainNameOf(person: PeerId): string {
@@ -190,7 +190,7 @@ export class V1Roster {
       .at(-1);
   }
 
-  /** The device's newest statements that release 8aa7245 does not forward. */
+  /** The device's newest statements that release 0.1 does not forward. */
   extendedBy(device: PeerId, max: number): readonly SignedV1Statement[] {
     return this.statements
       .filter(
