@@ -137,15 +137,19 @@ export class AddressManager {
     return { peer, record: this.#book.recordOf(peer, this.#options.clock.now()) };
   }
 
-  /** Verifies the record of a topic's member, and refuses one that this node could not dial. Never throws. */
-  checkContact(record: Uint8Array): CheckedContact {
+  /**
+   * Verifies the record of a topic's member, and refuses one that this node could not dial. Never throws.
+   * @param isInGroup a group's members are also dialled at their friends' relays, since they may have no other
+   */
+  checkContact(record: Uint8Array, isInGroup: boolean = false): CheckedContact {
     const { clock, identity, isPal, allows } = this.#options;
     const read = this.#book.read(record, clock.now());
     if (!read.ok) return read;
     const { id, dialable, addresses } = read.record;
     // A stranger's record needs an address that may be dialled. Pals are exempt, and the core discards this node's own.
     const mayWork = (address: string): boolean => allows(address) || this.hasWorked(id, address);
-    const isUseful = dialable && (id === identity.id || isPal(id) || addresses.some(mayWork));
+    const isReachable = dialable || (isInGroup && addresses.length > 0);
+    const isUseful = isReachable && (id === identity.id || isPal(id) || addresses.some(mayWork));
     if (!isUseful) return { ok: false, reason: 'not-dialable' };
     // All topics share one contact object for each record.
     const contact = this.#contacts.get(read.record) ?? { peer: id, record: record.slice() };
@@ -216,7 +220,7 @@ export class AddressManager {
       seq: this.#lastSeq,
       expiresMs: this.#expiresMs,
       addresses: this.#own,
-      // A friend's relay is spared the dials of a whole overlay. The app's own is there for them.
+      // A friend's relay is spared the dials of an open topic. The app's own is there for them.
       dialable: this.#own.some((address) => !isRelayAddress(address) || this.#options.isAtAppRelay(address)),
     });
   }

@@ -244,7 +244,7 @@ export class Overlays implements LocalSource {
     const running = this.#running.get(topic ?? '');
     if (running === undefined) return this.#decline(peer, name, decoded.message);
     if (known === undefined) running.overlay.declined(peer);
-    const message = checkedOverlay(peer, decoded.message, (record) => this.#check(peer, record));
+    const message = checkedOverlay(peer, decoded.message, (record) => this.#check(peer, record, !running.isOpen));
     if (message !== undefined) running.overlay.received(peer, message);
   }
 
@@ -329,8 +329,8 @@ export class Overlays implements LocalSource {
     return [...new Set([...hosts(), ...links.peers().filter(isTarget)])];
   }
 
-  #check(from: PeerId, record: Uint8Array): OverlayContact | undefined {
-    const checked = this.#port.addresses.checkContact(record);
+  #check(from: PeerId, record: Uint8Array, isInGroup = false): OverlayContact | undefined {
+    const checked = this.#port.addresses.checkContact(record, isInGroup);
     if (checked.ok) return checked.contact;
     this.#ignored(from, `record: ${checked.reason}`);
     return undefined;

@@ -151,8 +151,17 @@ test.each([
 test.each([
   ['wss://app.example', true],
   ['wss://friend.example', false],
-])('a node that has only an address at the relay %s is a contact for overlays: %s', (relay, isContact) => {
+])(
+  'a node that has only an address at the relay %s is a contact for groups, and for open topics: %s',
+  (relay, isContact) => {
+    const { addresses } = stage();
+    addresses.announce([`${relay}/to/${'0'.repeat(32)}`]);
+    expect(addresses.checkContact(addresses.record, true).ok).toBe(true);
+    expect(addresses.checkContact(addresses.record).ok).toBe(isContact);
+  },
+);
+
+test('a node without an address is no contact for groups', () => {
   const { addresses } = stage();
-  addresses.announce([`${relay}/to/${'0'.repeat(32)}`]);
-  expect(addresses.checkContact(addresses.record).ok).toBe(isContact);
+  expect(addresses.checkContact(addresses.record, true)).toEqual({ ok: false, reason: 'not-dialable' });
 });
