@@ -36,10 +36,13 @@ export async function runKeepers(
     networkLayer.isPal(peer)
       ? { ...(name() !== undefined && { name: name()! }), addresses: networkLayer.addresses }
       : {};
+  const rangeOf = (peer: PeerId): string => networkLayer.links.rangeOf(peer);
+  const refused = (peer: PeerId, reason: string): void =>
+    events.count({ type: 'refused', reason, host: rangeOf(peer) });
   const keeper =
     storeForAnybody === undefined
       ? keeperOn(store, { isFriend: (peer) => networkLayer.isPal(peer), devicesOf, about })
-      : keeperForAnybody(store, storeForAnybody, { about, rangeOf: (peer) => networkLayer.links.rangeOf(peer) });
+      : keeperForAnybody(store, storeForAnybody, { about, rangeOf, refused });
   if (storeForAnybody !== undefined) networkLayer.queueFairly(registry.topic);
   await run(KEEPER, keeper);
   if (keep) await run(MEMBERS, keeperForMembers(store, stores));

@@ -23,7 +23,7 @@ export type NodeEvent =
   | { readonly type: 'address-part-ignored'; readonly address: string; readonly part: string }
   /** LAN discovery failed: others on the local network cannot find this node, or this node cannot find them. */
   | { readonly type: 'nearby-failed'; readonly error: HearsayError }
-  /** We refused a connection. */
+  /** We refused a connection or, with `storeForAnybody`, an upload. */
   | { readonly type: 'refused'; readonly reason: string; readonly host: string; readonly count: number }
   | {
       readonly type: 'dial-failed';

@@ -1,6 +1,7 @@
 /** `hearsay relay --store` as the keeper of users who are never online together. */
 import { rmSync } from 'node:fs';
 import { expect, test } from '@jest/globals';
+import { merge } from 'rxjs';
 import { next } from '../../support/nodes.ts';
 import { run } from './command.ts';
 import { end, newDir } from './processes.ts';
@@ -30,11 +31,13 @@ test('users who are never online together get all changes, also after kill -9 an
   rmSync(dir, { recursive: true });
   const third = await deploy(first.port);
   expect([await visit(bob, 4), await visit(ann, 0), await visit(bob, 0)]).toEqual([5, 10, 10]);
-  expect((await run(['status', '-d', dir])).output).toContainEqual(expect.stringMatching(/^keeps +[\d.]+ kB /));
+  expect((await run(['status', '-d', dir])).output).toContainEqual(
+    expect.stringMatching(/^keeps +[\d.]+ kB .* of 1 user$/),
+  );
   await end(third);
 });
 
-test('a user past --quota is refused', async () => {
+test('a user past --quota is refused, and the relay warns of it', async () => {
   const relay = await startRelay(['--store', '16MB', '--quota', '64KiB', '-d', newDir()]);
   const [ann] = await pair({ keepers: [relay.url] });
   const { node, group } = await ann();
@@ -42,4 +45,17 @@ test('a user past --quota is refused', async () => {
   await group.send('x'.repeat(100_000));
   expect(await refused).toEqual({ type: 'keeper-refused', peer: relay.id, reason: 'full' });
   await end(relay);
+  expect(relay.errors).toContain('A user reached --quota. (quota-full, from 127.0.0.1)');
+});
+
+test('a full relay warns once, and counts its refusals', async () => {
+  const relay = await startRelay(['--store', '1MB', '--quota', '1MB', '-d', newDir()]);
+  const users = await Promise.all([0, 1].map(async () => (await pair({ keepers: [relay.url] }))[0]()));
+  const refusals = users.map(({ node }) => node.events$);
+  const refused = next(merge(...refusals), ({ type }) => type === 'keeper-refused');
+  for (const { group } of users) for (let i = 0; i < 6; i += 1) await group.send('x'.repeat(100_000));
+  await refused;
+  expect(Object.keys((await relay.counts()).refused)).toEqual(['store-full']);
+  await end(relay);
+  expect(relay.errors.match(/Raise --store\./g)).toHaveLength(1);
 });

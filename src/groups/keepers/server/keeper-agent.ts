@@ -147,7 +147,7 @@ class Keeper {
 
   get kept(): KeeperUsage {
     const { friends, count, bytes } = this.#stores;
-    return { friends, shelves: count, bytes };
+    return { friends, shelves: count, bytes, ...(this.#port.policy !== undefined && { isForAnybody: true }) };
   }
 
   async begin(bowl: Bowl): Promise<readonly Effect[]> {

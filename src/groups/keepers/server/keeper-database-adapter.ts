@@ -1,11 +1,10 @@
 /** Stores a keeper's data in the database of its node. Browser tabs never load this file. */
 import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';
 import type { Store } from '../../../store/store.ts';
-import type { PeerId } from '../../../base/ids.ts';
 import type { Agent } from '../../../base/agent.ts';
 import { keeperAgent, type KeeperDisk, type KeeperPort } from './keeper-agent.ts';
 import type { MemberHostedStores } from './member-hosted-stores.ts';
-import { OpenKeeperPolicy, type OpenKeeperOptions } from './open-keeper-policy.ts';
+import { OpenKeeperPolicy, type OpenKeeperOptions, type OpenKeeperPort } from './open-keeper-policy.ts';
 
 /** The agent names for friends' and for members' data. No running agent has them, so the values stay out of RAM. */
 const KEPT = 'hearsay/kept';
@@ -22,9 +21,9 @@ export function keeperOn(store: Store, friends: Pick<KeeperPort, 'isFriend' | 'a
 export function keeperForAnybody(
   store: Store,
   sizes: Required<OpenKeeperOptions>,
-  { about, rangeOf }: Required<Pick<KeeperPort, 'about'>> & { readonly rangeOf: (peer: PeerId) => string },
+  { about, ...port }: Required<Pick<KeeperPort, 'about'>> & OpenKeeperPort,
 ): Agent {
-  const policy = new OpenKeeperPolicy(sizes, rangeOf);
+  const policy = new OpenKeeperPolicy(sizes, port);
   return keeperAgent({ disk: keeperDisk(store), isFriend: () => true, about, policy });
 }
 

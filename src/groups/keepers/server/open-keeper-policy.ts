@@ -19,6 +19,14 @@ export interface OpenKeeperOptions {
   readonly quotaBytes?: number;
 }
 
+type OpenKeeperRefusal = 'quota-full' | 'store-full' | 'mailbox-full';
+
+export interface OpenKeeperPort {
+  rangeOf(peer: PeerId): string;
+  /** Tells the operator which limit a peer has met. The peer only hears `full`. */
+  refused(peer: PeerId, reason: OpenKeeperRefusal): void;
+}
+
 /** Only a sender's own items make way for a new one. The policy bounds the rest, and the expiry frees it. */
 export const OPEN_MAILBOX_LIMITS: MailboxLimits = { maxWritten: 256, maxWaiting: Infinity, maxItems: Infinity };
 /** Boxes are in RAM: 64 MiB at most. */
@@ -40,25 +48,34 @@ export class OpenKeeperPolicy {
   readonly #quotaBytes: number;
   readonly #bytes: Headroom;
   readonly #boxes = new Headroom(MAX_BOXES, OPEN_MAILBOX_LIMITS.maxWritten);
-  readonly #rangeOf: (peer: PeerId) => string;
+  readonly #port: OpenKeeperPort;
 
-  constructor({ maxBytes, quotaBytes }: Required<OpenKeeperOptions>, rangeOf: (peer: PeerId) => string) {
-    [this.#quotaBytes, this.#bytes, this.#rangeOf] = [quotaBytes, new Headroom(maxBytes, quotaBytes), rangeOf];
+  constructor({ maxBytes, quotaBytes }: Required<OpenKeeperOptions>, port: OpenKeeperPort) {
+    [this.#quotaBytes, this.#bytes, this.#port] = [quotaBytes, new Headroom(maxBytes, quotaBytes), port];
   }
 
   admitsPut(stores: KeeperStores, src: PeerId, put: Put): boolean {
     const { bytes, ownerBytes } = stores.costOf(src, put);
     const quota = this.#quotaBytes * (put.chain === FILE_CHAIN ? FILE_SHARE : 1);
-    return (bytes <= 0 || ownerBytes + bytes <= quota) && this.#bytes.take(this.#rangeOf(src), stores.bytes, bytes);
+    if (bytes > 0 && ownerBytes + bytes > quota) return this.#refuse(src, 'quota-full');
+    return this.#bytes.take(this.#port.rangeOf(src), stores.bytes, bytes) || this.#refuse(src, 'store-full');
   }
 
   admitsPost(mailboxes: Mailboxes, src: PeerId, to: PeerId): boolean {
-    return mailboxes.for(to).length < MAX_WAITING && this.#boxes.take(this.#rangeOf(src), mailboxes.count, 1);
+    const hasRoom = mailboxes.for(to).length < MAX_WAITING;
+    return (
+      (hasRoom && this.#boxes.take(this.#port.rangeOf(src), mailboxes.count, 1)) || this.#refuse(src, 'mailbox-full')
+    );
   }
 
   /** Call it once a day. */
   renew(): void {
     this.#bytes.renew();
     this.#boxes.renew();
+  }
+
+  #refuse(src: PeerId, reason: OpenKeeperRefusal): false {
+    this.#port.refused(src, reason);
+    return false;
   }
 }

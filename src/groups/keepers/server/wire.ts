@@ -115,6 +115,8 @@ export interface KeeperUsage {
   readonly friends: number;
   readonly shelves: number;
   readonly bytes: number;
+  /** With `storeForAnybody`, where `friends` counts the devices that have begun a store. */
+  readonly isForAnybody?: true;
 }
 
 /** Validates a mailbox item from a keeper, which is no member, and is not trusted. */

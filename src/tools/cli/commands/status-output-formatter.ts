@@ -76,7 +76,8 @@ function linkText(
 
 /** Summarises the encrypted messages that this node stores as a keeper. */
 export function keptText(kept: NonNullable<NodeStatus['kept']>): string {
-  return `${bytes(kept.bytes)} of sealed messages for the groups of ${kept.friends} ${kept.friends === 1 ? 'friend' : 'friends'}`;
+  const owners = `${kept.friends} ${kept.isForAnybody === true ? 'user' : 'friend'}${kept.friends === 1 ? '' : 's'}`;
+  return `${bytes(kept.bytes)} of sealed messages for the groups of ${owners}`;
 }
 
 function countsText(app: AppMetrics | undefined, called: PeerLabeller): string {

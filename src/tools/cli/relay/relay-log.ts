@@ -19,6 +19,8 @@ const ADVICE: ReadonlyMap<string, string> = new Map([
   ['reservations-full', 'Reached --max-users.'],
   ['circuits-full', 'Reached --max-circuits.'],
   ['callee-full', 'A user reached --max-circuits-per-user.'],
+  ['store-full', 'The store is full or nearly full, and refuses changes. Raise --store.'],
+  ['quota-full', 'A user reached --quota.'],
   ['address-full', 'An address reached --max-sockets-per-address. If it is your proxy, name it with --proxy.'],
 ]);
 

@@ -26,6 +26,7 @@ const [ANN, BOB, FLOOD] = [peer(1), peer(2), 9];
 
 class OpenKeeper {
   nowMs = Date.UTC(2027, 0, 1);
+  readonly reported = new Set<string>();
   readonly #database = new MemoryLevel();
   readonly #begun = new Set<string>();
   #agent!: Agent;
@@ -33,7 +34,11 @@ class OpenKeeper {
   async start(): Promise<this> {
     await stores.pop()?.close();
     stores.push(await openStore({ level: this.#database }, nodeLimits(), Date.now));
-    this.#agent = keeperForAnybody(stores[0]!, SIZES, { about: () => ({}), rangeOf: (id) => id.slice(0, 2) });
+    this.#agent = keeperForAnybody(stores[0]!, SIZES, {
+      about: () => ({}),
+      rangeOf: (id) => id.slice(0, 2),
+      refused: (_peer, reason) => this.reported.add(reason),
+    });
     await this.#agent.onLoad!(bowlOf(ANN, this.nowMs));
     return this;
   }
@@ -98,6 +103,7 @@ test('a quota covers all stores that a device began, refuses the rest, and holds
   expect(await keeper.put(ANN, { after: '' })).toBe('behind');
   expect(await keeper.items(ANN)).toBe(10);
   expect(await keeper.fill(BOB)).toBe(10);
+  expect([...keeper.reported]).toEqual(['quota-full']);
 });
 
 test('files take half of a quota at most, and count against their uploader', async () => {
@@ -133,6 +139,7 @@ test('a flood from many ranges fills the keeper to its size, and expires', async
   expect(keeper.bytes).toBeGreaterThan(SIZES.maxBytes - 11_000);
   expect(keeper.bytes).toBeLessThanOrEqual(SIZES.maxBytes);
   expect([await keeper.put(ANN), await keeper.items(ANN)]).toEqual(['full', 1]);
+  expect(keeper.reported).toContain('store-full');
   await keeper.passDays(31);
   expect([keeper.bytes, await keeper.put(BOB)]).toEqual([0, undefined]);
 });
@@ -144,6 +151,7 @@ test('strangers who fill a mailbox push out no sealed box, and boxes expire afte
   const refusals = [];
   for (let i = 0; i < 1_000; i += 1) refusals.push(await keeper.post(peer(FLOOD, i), BOB));
   expect([refusals.indexOf('full'), await keeper.boxes(BOB)]).toEqual([924, 1_024]);
+  expect([...keeper.reported]).toEqual(['mailbox-full']);
   await keeper.passDays(90);
   expect(await keeper.boxes(BOB)).toBe(924);
 });
