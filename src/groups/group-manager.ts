@@ -137,14 +137,14 @@ export class GroupManager {
     this.#newcomer = new GroupJoiner(port, this.directory, this.running);
     // An open grant whose device is no member is that of a link key.
     const hasLinks = ({ shell }: AnyHandle): boolean =>
-      shell!.members.grants.some(({ device, isOpen }) => isOpen && !shell!.members.isIn(device));
+      shell.members.grants.some(({ device, isOpen }) => isOpen && !shell.members.isIn(device));
     const isNoted = (): boolean => port.invites.all.some(({ link }) => link !== undefined);
     port.invites.beforeRevoke = (which) =>
       isNoted() || this.running.handles.some(hasLinks)
         ? this.#loadLinks().then(({ own }) => own.takeBack(which))
         : undefined;
     port.invites.isBarred = (invite) => {
-      const members = this.running.handles.find(({ name }) => name === invite.group)?.shell?.members;
+      const members = this.running.handles.find(({ name }) => name === invite.group)?.shellIfAny?.members;
       return members !== undefined && this.running.code!.refusalToAdmit(port.our, members, invite) !== undefined;
     };
     // If the code cannot be loaded, the next change tries again.

@@ -13,7 +13,7 @@ import type { Companion } from './group-handle-ports.ts';
 import type { PersonalStore } from '../history/personal-store.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
 import type { EphemeralMessage } from '../messages/wire-format-codecs.ts';
-import type { Replica } from '../sync/anti-entropy.ts';
+import type { AppReplicaRegistry } from './app-replica-registry.ts';
 
 /** Runs commands that may use only the named members of the group's core. */
 interface Commands<Members extends keyof GroupCore> {
@@ -35,7 +35,7 @@ interface Services {
 export interface DocumentGroup
   extends Pick<Group, 'people' | 'people$' | 'share'>, Services, Commands<'save' | 'sendEphemeral' | 'outbox'> {
   /** The replicas of `group.share`, by name. */
-  readonly replicas: ReadonlyMap<string, Replica>;
+  readonly replicas: AppReplicaRegistry;
   savedKeys(prefix: string): readonly string[];
   savedValue(key: string): unknown;
   /** The ephemeral messages that members send with `core.sendEphemeral`. Completes when the group closes. */
@@ -48,8 +48,6 @@ export interface DocumentGroup
   refusal(reason: string): Error;
   /** Whether a device of release 0.1 is online. It forgets ephemeral state that is not repeated every 15 s. */
   readonly hasLegacyMemberOnline: boolean;
-  /** Resolves once the core knows every replica that `share` has got. */
-  whenShared(): Promise<void>;
   /** Resolves once this device has caught up with its neighbours, or after this time. */
   caughtUp(withinMs: number): Promise<void>;
 }
@@ -57,7 +55,7 @@ export interface DocumentGroup
 /** A group, for the page and the command, which ask what it allows before they offer it. */
 export interface ShownGroup extends Pick<Group, 'people'>, Commands<'mayRemove'> {
   readonly protocol: GroupProtocol;
-  readonly shell: Pick<GroupShell, 'members'> | undefined;
+  readonly shell: Pick<GroupShell, 'members'>;
 }
 
 /** A group, for `node.me`, which keeps all devices of one person in it. */
@@ -68,7 +66,7 @@ export interface DeviceGroup
     Commands<'members' | 'membership' | 'map' | 'save' | 'wipe' | 'bring' | 'letIn' | 'remove' | 'mayRemove'> {
   readonly protocol: GroupProtocol;
   readonly isClosed: boolean;
-  readonly shell: GroupShell | undefined;
+  readonly shell: GroupShell;
   readonly departures: RemoveAndLeaveOperations;
   readonly personal: PersonalStore<unknown>;
   /** Whether no device but these was ever in the group. */

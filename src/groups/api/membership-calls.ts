@@ -6,38 +6,21 @@ import { flagsOf, optionsOf } from '../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { RemoveAndLeaveOperations } from './leave/remove-and-leave-operations.ts';
-import type { GroupCore } from '../core/group-core.ts';
 import { INVITED } from '../sync/shared-map-wiring.ts';
-import type { GroupShell } from '../core/group-shell.ts';
 import type { Group } from '../group-types.ts';
-import type { HandlePort } from './group-handle-ports.ts';
 import { snapshotForInvite } from '../membership/refusal-to-admit.ts';
 import { UPGRADE_TEXT } from '../messages/upgrade-notice.ts';
-import type { GroupProtocol } from '../protocol-versions.ts';
 import { closedError, refusalOf } from '../core/refusals.ts';
-import type { MemberAndSyncState } from './member-and-sync-state.ts';
-
-/** The part of a group's handle that `invite`, `remove` and the other membership calls need. */
-export interface MembershipCallsHost extends Pick<Group, 'name' | 'people' | 'leave'> {
-  readonly protocol: GroupProtocol;
-  readonly shell: GroupShell | undefined;
-  readonly departures: Pick<RemoveAndLeaveOperations, 'remove' | 'unheard' | 'awaitRemovals'>;
-  command(run: (core: GroupCore) => void): Promise<void>;
-  admitted(): Promise<void>;
-  refusal(reason: string): Error;
-}
-
-type Port = Pick<HandlePort, 'our' | 'invites' | 'linkForAnyMember' | 'moves'>;
+import type { GroupContext } from './group-context.ts';
+import type { Closing } from './leave/closing.ts';
 
 export class MembershipCalls {
-  readonly #group: MembershipCallsHost;
-  readonly #port: Port;
-  readonly #reported: MemberAndSyncState;
+  readonly #group: GroupContext;
+  readonly #departures: RemoveAndLeaveOperations;
+  readonly #closing: Closing;
 
-  constructor(group: MembershipCallsHost, port: Port, reported: MemberAndSyncState) {
-    this.#group = group;
-    this.#port = port;
-    this.#reported = reported;
+  constructor(group: GroupContext, departures: RemoveAndLeaveOperations, closing: Closing) {
+    [this.#group, this.#departures, this.#closing] = [group, departures, closing];
   }
 
   async invite(options?: Parameters<Group['invite']>[0]): Promise<string> {
@@ -45,20 +28,20 @@ export class MembershipCalls {
     const { people, device, befriend = true, anyMember = false } = optionsOf(options);
     expect(!device || (device as unknown) === true, 'device', 'to be true or false', device);
     await group.admitted();
-    await group.departures.awaitRemovals();
-    if (!this.#reported.isIn) throw refusalOf('not-a-member', group.name);
+    await this.#departures.awaitRemovals();
+    if (!group.reported.isIn) throw refusalOf('not-a-member', group.name);
     expect(typeof befriend === 'boolean', 'befriend', 'to be true or false', befriend);
     expect(typeof anyMember === 'boolean', 'anyMember', 'to be true or false', anyMember);
-    if (!device && group.shell!.members.roles?.mayInvite === false) throw group.refusal('may-not-invite');
+    if (!device && group.shell.members.roles?.mayInvite === false) throw group.refusal('may-not-invite');
     const purpose = befriend ? group.protocol.invitePurpose : 'guest';
     const link = await (anyMember
-      ? this.#port.linkForAnyMember!({ people, device, befriend })
-      : this.#port.invites.make({
+      ? group.port.linkForAnyMember!({ people, device, befriend })
+      : group.port.invites.make({
           group: group.name,
           isOwn: device,
           people,
           for: purpose,
-          ...snapshotForInvite(this.#port.our, group.shell!.members),
+          ...snapshotForInvite(group.port.our, group.shell.members),
         }));
     if (group.protocol.hasMap) await group.command((core) => core.map.note(INVITED, true));
     return link;
@@ -67,27 +50,28 @@ export class MembershipCalls {
   async uninvite(link?: string): Promise<void> {
     const group = this.#group;
     // Catch up first, to learn of the links of the user's other devices, also of an unknown, restored one.
-    if (link === undefined) await group.departures.unheard(() => [], true);
-    await this.#port.invites.revoke(link, { group: group.name });
+    if (link === undefined) await this.#departures.unheard(() => [], true);
+    await group.port.invites.revoke(link, { group: group.name });
   }
 
   /** `id` is that of a person, or of one of this user's devices. */
   async remove(id: PeerId, options?: Parameters<Group['remove']>[1]): Promise<void> {
-    const [group, { our, invites }] = [this.#group, this.#port];
+    const group = this.#group;
+    const { our, invites } = group.port;
     const { now, unfriend } = flagsOf(options, { now: true, unfriend: false });
     const isOurs = group.people.some(({ me, devices }) => me && devices.includes(id));
     // When two people turn out to be devices of one user, `people` keeps only one of their ids. Both name that user.
-    const wasPerson = group.shell!.members.grants.some(({ device, isOwn }) => device === id && !isOwn);
+    const wasPerson = group.shell.members.grants.some(({ device, isOwn }) => device === id && !isOwn);
     const person =
       group.people.find((one) => one.id === id) ??
       group.people.find(({ devices }) => wasPerson && devices.includes(id));
     expect(typeof unfriend === 'boolean', 'unfriend', 'to be true or false', unfriend);
     expect(!unfriend || !(isOurs || person?.me === true), 'unfriend', 'to be left out for yourself', unfriend);
-    if (id === our) return group.leave();
-    if (!isOurs && person?.me === true) return group.leave({ everywhere: true, now });
+    if (id === our) return this.#closing.leave();
+    if (!isOurs && person?.me === true) return this.#closing.leave({ everywhere: true, now });
     if (!isOurs && person === undefined) throw nobodyError(id, group.name);
     const devices = isOurs ? [id] : person!.devices;
-    await group.departures.remove(devices, !isOurs, now);
+    await this.#departures.remove(devices, !isOurs, now);
     if (unfriend) await invites.command({ type: 'unfriend', devices });
   }
 
@@ -97,7 +81,7 @@ export class MembershipCalls {
     const { protocol } = group;
     if (!protocol.isSuperseded) return;
     await group.command((core) => core.protocol.isSuperseded && core.append({ data: UPGRADE_TEXT }));
-    await this.#port.moves(protocol.successor);
+    await group.port.moves(protocol.successor);
   }
 
   /** Upgrades to the newest protocol. A group of v1 goes by way of v2, where release 0.2 looks for it. */
@@ -106,7 +90,7 @@ export class MembershipCalls {
     if (group.protocol.isNewest) return;
     await this.renew();
     await group.command((core) => core.announceUpgrade());
-    await this.#port.moves(group.protocol.successor);
+    await group.port.moves(group.protocol.successor);
     if (!group.protocol.isNewest) throw closedError(group.name);
   }
 }

@@ -112,7 +112,7 @@ export class DeviceGroupReconciler implements OwnDevices {
     changed: () => void,
     isNew: boolean,
   ) {
-    const shell = handle.shell!;
+    const shell = handle.shell;
     this.#port = port;
     this.#isNew = isNew;
     this.#changed = changed;
@@ -178,7 +178,7 @@ export class DeviceGroupReconciler implements OwnDevices {
       [...this.#map.all(FOLLOWS)].some(
         ([id, known]) => id !== our && Array.isArray(known) && known.includes(short(our)),
       );
-    const answers$ = this.#handle.shell!.updates$.pipe(
+    const answers$ = this.#handle.shell.updates$.pipe(
       startWith(undefined),
       filter(isAnswered),
       defaultIfEmpty(undefined),
@@ -195,7 +195,7 @@ export class DeviceGroupReconciler implements OwnDevices {
 
   /** The user's devices, including those that were removed. */
   get all(): readonly PeerId[] {
-    return [...this.#known.flatMap(({ devices }) => devices), ...this.#handle.shell!.members.uncounted];
+    return [...this.#known.flatMap(({ devices }) => devices), ...this.#handle.shell.members.uncounted];
   }
 
   get devices(): readonly Device[] {
@@ -220,7 +220,7 @@ export class DeviceGroupReconciler implements OwnDevices {
     await pals.meet(device);
     const groups = (await this.#groups.openAll()).flatMap(({ handle }) => handle ?? []);
     await Promise.all(
-      groups.map((group) => this.#groups.admitTo(group, isSpoken(group.shell!, speaks) ? [device] : [])),
+      groups.map((group) => this.#groups.admitTo(group, isSpoken(group.shell, speaks) ? [device] : [])),
     );
     // Reconcile first, so that the new device finds the user's read marks in the map.
     await this.reconciled();

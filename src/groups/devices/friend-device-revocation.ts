@@ -56,8 +56,8 @@ async function removeFrom(
   const group = await running.openForFriends(name);
   const { departures } = group;
   // The group may have been closed until now, and the removal keeps only the messages that this device has seen.
-  if (lost.some((device) => group.shell!.members.isIn(device))) await departures.unheard(() => [], true);
-  const { members } = group.shell!;
+  if (lost.some((device) => group.shell.members.isIn(device))) await departures.unheard(() => [], true);
+  const { members } = group.shell;
   // A device that was admitted but never signed a profile may not know that the group exists.
   const present = inside.filter((device) => members.isIn(device) && members.hasProfile(device));
   const peopleOf = (device: PeerId): readonly string[] => peopleWith(members.grants, (one) => one === device);
@@ -77,5 +77,5 @@ async function removeFrom(
       if (core.protocol.hasMap && devices.includes(device)) core.map.noteOwn(lostKey(device), true);
   });
   const reason = 'this person has lost a device, which still reads the group. Ask their inviter to remove it';
-  if (devices.some((device) => group.shell!.members.isIn(device))) group.warn({ name: 'lost-device', person, reason });
+  if (devices.some((device) => group.shell.members.isIn(device))) group.warn({ name: 'lost-device', person, reason });
 }

@@ -265,7 +265,7 @@ export class GroupListSync {
     const id = idOfGroup(saved);
     // If this fails, the group stays hidden on the other devices, and `reconcile` tries again.
     if (this.#hasLeft(id, this.#port.our)) await this.#forgetLeft([id]).catch(() => undefined);
-    const { members, map } = group.shell!;
+    const { members, map } = group.shell;
     const mayBeLost = (device: PeerId): boolean => members.isSingledOut(device) || map.has(lostKey(device));
     const out = this.#devices.inside.filter(
       (one) => members.members.get(one)?.isIn === false && !this.#hasLeft(id, one) && !mayBeLost(one),
@@ -314,8 +314,8 @@ export class GroupListSync {
   ): Promise<'yes' | 'no' | 'later'> {
     const { running, clock, our, directory } = this.#port;
     const [ours, local] = [idOfGroup(same), await running.openForFriends(name)];
-    if (replaces === ours && this.#isOnlyOurs(local.shell!)) return 'yes';
-    if (!this.#isPrivate(local.shell!) || !this.#devices.members.members.has(other.creator)) return 'no';
+    if (replaces === ours && this.#isOnlyOurs(local.shell)) return 'yes';
+    if (!this.#isPrivate(local.shell) || !this.#devices.members.members.has(other.creator)) return 'no';
     // Tie-break: v3 survives an older version, and otherwise the lower id. The other device then does the merge.
     const isFirst = this.#map.isPublished(groupKey(ours, same)) && idOfGroup(other) > ours;
     if (isAboveV2(same) === isAboveV2(other) ? isFirst : isAboveV2(same)) return 'later';
@@ -332,7 +332,7 @@ export class GroupListSync {
       const late$ = merge(after(clock, VISIT_MS), this.#closed$).pipe(map(() => false));
       if (!(await firstValueFrom(merge(known$, late$)))) return 'later';
       const isSame = directory.nameOf((group) => idOfGroup(group) === ours) === name;
-      return isSame && this.#isPrivate(shell) && this.#isPrivate(local.shell!) ? 'yes' : 'no';
+      return isSame && this.#isPrivate(shell) && this.#isPrivate(local.shell) ? 'yes' : 'no';
     });
   }
 
@@ -357,7 +357,7 @@ export class GroupListSync {
     this.#followed.add(handle);
     let grants: unknown;
     // `people$` also emits for each change of presence.
-    const hasOtherMembers = (): boolean => grants !== (grants = handle.shell!.members.members);
+    const hasOtherMembers = (): boolean => grants !== (grants = handle.shell.members.members);
     merge(handle.people$.pipe(filter(hasOtherMembers)), handle.personal.changes$)
       .pipe(takeUntil(this.#closed$))
       .subscribe(() => this.#hasSiblings && this.#devices.changed());
@@ -373,11 +373,11 @@ export class GroupListSync {
     // Another group has taken the name meanwhile, and the entries for this id say nothing about that one.
     if (!this.#here.has(id)) return false;
     // The user left with all devices, on another one.
-    if (this.#hasLeft(id, our) && group.shell!.members.members.get(our)?.isIn === false) {
+    if (this.#hasLeft(id, our) && group.shell.members.members.get(our)?.isIn === false) {
       await group.leave();
       return true;
     }
-    await this.#recallMerged(group.shell!, id);
+    await this.#recallMerged(group.shell, id);
     for (const [device, state] of this.#map.all(stateKey(id, '')))
       if (device !== our) await group.personal.merge(state);
     const isDone = await this.#reconcileMembers(group, id, retries);
@@ -396,7 +396,7 @@ export class GroupListSync {
   /** Makes the user's devices in a group match the device group. One device is enough for that, so they take turns. */
   async #reconcileMembers(group: DeviceGroup, id: string, retries: number = Infinity): Promise<boolean> {
     const { our, name } = this.#port;
-    const { members } = group.shell!;
+    const { members } = group.shell;
     const { version } = group.protocol;
     const staying = this.#devices.inside.filter((device) => !this.#hasLeft(id, device));
     // A device that cannot run the group would be a member that never takes part.
@@ -423,7 +423,7 @@ export class GroupListSync {
         if (core.members.mayAdd(true)) core.membership.claim(device, name, under);
     });
     await this.#reported(group, 'not-linked', claimed);
-    const isLeftOut = missing.some((device) => !group.shell!.members.isIn(device));
+    const isLeftOut = missing.some((device) => !group.shell.members.isIn(device));
     if (isLeftOut) this.#report(group, 'not-linked', 'the group is full, or you have let in as many as you may');
     return true;
   }

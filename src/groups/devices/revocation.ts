@@ -74,7 +74,7 @@ export class Revocation {
   /** The unrevoked backups of all the user's devices, each with its maker. */
   get backups(): readonly (SavedBackup & { readonly by: PeerId })[] {
     const { handle, map, id: deviceGroupId, nameOf } = this.#port;
-    const { members } = handle.shell!;
+    const { members } = handle.shell;
     const all = new Map(this.#entries);
     for (const { id, device, under } of members.grants)
       if (members.isSpare(device) && !all.has(id)) all.set(id, { by: under!.device });
@@ -177,7 +177,7 @@ export class Revocation {
   }
 
   #grantsOf(id: string): KnownGrants {
-    const key = this.#port.handle.shell!.members.grants.find((grant) => grant.id === id)?.device;
+    const key = this.#port.handle.shell.members.grants.find((grant) => grant.id === id)?.device;
     return { key, grants: this.#entries.get(id)?.grants };
   }
 
@@ -204,7 +204,7 @@ export class Revocation {
   async #revokeIn(opened: OpenedGroup, { grants, key }: KnownGrants): Promise<StillThere[]> {
     const { name, id, handle } = opened;
     if (handle === undefined) return [stillThere(name, 'failed', [])];
-    const { members } = handle.shell!;
+    const { members } = handle.shell;
     const grant = grants?.[id];
     const device = members.grants.find((one) => one.id === grant || one.device === key)?.device;
     if (device !== undefined) return this.#removeFrom(opened, [device]);
@@ -230,7 +230,7 @@ export class Revocation {
     await this.#catchUp([handle, ...all.flatMap((group) => group.handle ?? [])], lost, isUrgent);
     // Agree to the lost device's claims while it is still the user's: they give this device the right to remove it.
     await Promise.allSettled(all.flatMap((one) => one.handle?.command((core) => core.membership.introduce()) ?? []));
-    const { members } = handle.shell!;
+    const { members } = handle.shell;
     // The holder of a restored device probably also has the backup that it was restored from, so that ends, too.
     const origins = members.grants.flatMap(({ device, under }) => (device === lost && under ? under.device : []));
     const devices = [lost, ...origins.filter((device) => members.isSpare(device))];
@@ -249,12 +249,12 @@ export class Revocation {
   async #removeFrom({ name, id, handle }: OpenedGroup, lost: readonly PeerId[]): Promise<StillThere[]> {
     if (handle === undefined) return [stillThere(name, 'failed', lost)];
     const { groups, map } = this.#port;
-    const ownDevices = this.#port.handle.shell!.members;
+    const ownDevices = this.#port.handle.shell.members;
     const left = (): readonly PeerId[] =>
-      withDependentDevices(handle.shell!.members, ownDevices, lost, map.backupGrantsOf(lost, id));
+      withDependentDevices(handle.shell.members, ownDevices, lost, map.backupGrantsOf(lost, id));
     try {
       // In v1, later devices cannot remove a person's first one. So upgrade, but only if nobody else is affected.
-      const isProtected = left().some((device) => !handle.shell!.members.mayRemove(device));
+      const isProtected = left().some((device) => !handle.shell.members.mayRemove(device));
       if (isProtected && handle.isOnlyOf([...ownDevices.members.keys()])) await handle.renew();
       await groups.removeFrom(handle, id, lost);
       return left().length === 0 ? [] : [this.#report(handle, reasonOf({ value: 'not-yours' }, handle), left())];
@@ -264,7 +264,7 @@ export class Revocation {
   }
 
   #report({ name, people }: DeviceGroup, reason: StillThere['reason'], devices: readonly PeerId[]): StillThere {
-    const ownDevices = this.#port.handle.shell!.members.members;
+    const ownDevices = this.#port.handle.shell.members.members;
     const friends = people.filter((person) => !person.me && person.devices.some((device) => !ownDevices.has(device)));
     return { ...stillThere(name, reason, devices), friends: friends.map((person) => person.name) };
   }
@@ -277,7 +277,7 @@ export class Revocation {
     const unheard = await Promise.all(
       groups.map(async (group) => {
         // The lost device may be in a group without this device having heard of it yet.
-        const isIn = (): boolean => group.shell!.members.isIn(lost);
+        const isIn = (): boolean => group.shell.members.isIn(lost);
         const people = await group.departures.unheard(() => (isIn() ? [lost] : []), isUrgent || !isIn());
         return isIn() ? people : [];
       }),

@@ -70,9 +70,9 @@ export class GroupJoiner {
     const handle = await entered;
     const isRead = (): boolean => isFirstTime && !this.#hasSiblingIn(handle);
     await handle.joined(HISTORY_MS, isRead);
-    if (handle.shell!.members.hasLeft) await this.#return(handle, inviter, isRead);
-    if (!handle.shell!.members.members.has(this.#port.our)) await this.#expectInviterIsMember(handle, inviter);
-    if (!isFirstTime && handle.people.some(({ me }) => me) && handle.shell!.isCaughtUp)
+    if (handle.shell.members.hasLeft) await this.#return(handle, inviter, isRead);
+    if (!handle.shell.members.members.has(this.#port.our)) await this.#expectInviterIsMember(handle, inviter);
+    if (!isFirstTime && handle.people.some(({ me }) => me) && handle.shell.isCaughtUp)
       await this.#directory.change(handle.name, { isAwaited: undefined });
     this.#running.accepted$.next(handle);
     return handle;
@@ -96,7 +96,7 @@ export class GroupJoiner {
     await handle.departures.isGoodbyeDelivered(GOODBYE_WAIT_MS);
     await inviter.welcome();
     await handle.joined(HISTORY_MS, isRead);
-    if (handle.shell!.members.hasLeft) throw goodbyePendingError();
+    if (handle.shell.members.hasLeft) throw goodbyePendingError();
   }
 
   /**
@@ -105,7 +105,7 @@ export class GroupJoiner {
    * @throws HearsayError `HEARSAY_NOT_A_MEMBER` in that case. After any other outcome the grant may still arrive
    */
   async #expectInviterIsMember(handle: AnyHandle, inviter: JoinRoute): Promise<void> {
-    if (handle.shell!.topic.neighbours.length === 0) return;
+    if (handle.shell.topic.neighbours.length === 0) return;
     try {
       await Promise.race([inviter.welcome(), firstValueFrom(handle.after(RECHECK_MS))]);
     } catch (error) {
@@ -116,7 +116,7 @@ export class GroupJoiner {
   /** Whether the user has been in the group on another device, whose read marks then apply here. */
   #hasSiblingIn({ shell }: AnyHandle): boolean {
     const siblings = (this.#running.own?.inside ?? []).filter((device) => device !== this.#port.our);
-    return siblings.some((device) => shell!.members.isIn(device) && shell!.members.hasProfile(device));
+    return siblings.some((device) => shell.members.isIn(device) && shell.members.hasProfile(device));
   }
 
   /**

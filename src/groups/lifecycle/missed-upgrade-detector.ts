@@ -23,7 +23,7 @@ const OUTDATED =
 
 /** Emits `not-upgraded` once for each person concerned, until the group closes or is upgraded again. */
 export function reportMissedUpgrades(handle: AnyHandle, clock: Clock): void {
-  const shell = handle.shell!;
+  const shell = handle.shell;
   const reported = new Set<PeerId>();
   const report = (person: PeerId, reason: string): void => {
     if (reported.has(person)) return;
@@ -36,7 +36,7 @@ export function reportMissedUpgrades(handle: AnyHandle, clock: Clock): void {
 
 /** A device that was admitted after the upgrade is not in the previous topic, so it can reach nobody who is behind. */
 function findUnreachable(handle: AnyHandle, found: (person: PeerId) => void): void {
-  const shell = handle.shell!;
+  const shell = handle.shell;
   // A joining device receives the membership log before the messages, so it waits until it has both.
   let isJoining = !shell.members.isIn(shell.our);
   // A profile from before the upgrade proves nothing about these devices. A former member who is admitted again has yet
@@ -66,7 +66,7 @@ function findUnreachable(handle: AnyHandle, found: (person: PeerId) => void): vo
  * and needs no timer: the risk grows only when somebody writes.
  */
 function findOutdated(handle: AnyHandle, clock: Clock, found: (person: PeerId) => void): void {
-  const shell = handle.shell!;
+  const shell = handle.shell;
   let sinceMs = new Map<PeerId, number>();
   const check = (): void => {
     const nowMs = clock.now();

@@ -22,12 +22,12 @@ export class PredecessorGroups {
 
   /** Copies the predecessor into its successor `app`, and attaches the handle. Closes `app` if the copy fails. */
   async replace(handle: AnyHandle, before: Predecessor, app: GroupShell): Promise<void> {
-    const old = handle.shell ?? (await this.#run(before));
+    const old = handle.shellIfAny ?? (await this.#run(before));
     try {
       if (before.isCopied !== true) await copyGroup(old, app);
     } catch (error) {
       await app.close();
-      if (handle.shell === undefined) await old.close();
+      if (handle.shellIfAny === undefined) await old.close();
       throw error;
     }
     await handle.followShell(app);

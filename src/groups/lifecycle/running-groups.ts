@@ -271,7 +271,7 @@ export class RunningGroups {
     const follow = async (): Promise<AnyHandle> => {
       try {
         await saved;
-        await this.#follow(handle, (keep ? undefined : early?.shell!.retention) ?? this.#retentionFor(name, keep));
+        await this.#follow(handle, (keep ? undefined : early?.shell.retention) ?? this.#retentionFor(name, keep));
         if (keep !== undefined) this.#unclaimed.delete(handle);
         return handle;
       } catch (error) {
@@ -366,7 +366,7 @@ export class RunningGroups {
     let isNoted = group.hasUnsent === true;
     app.onUnsent = (hasUnsent) => {
       // After an upgrade, this shell runs on beside the one that has the outbox.
-      if (hasUnsent !== isNoted && (handle.shell === undefined || !handle.shell.succeeds(app)))
+      if (hasUnsent !== isNoted && handle.shellIfAny?.succeeds(app) !== true)
         this.#noteUnsent(name, (isNoted = hasUnsent));
     };
     if (group.isRestored === true) await this.#restored(handle, app);

@@ -8,7 +8,7 @@ import type { FailureDetector } from './failure-detector.ts';
 export interface PresenceSnapshot {
   readonly our: PeerId;
   readonly nowMs: number;
-  readonly presence: FailureDetector;
+  readonly detector: FailureDetector;
   /** This device counts as online if it has a neighbour. */
   readonly hasNeighbours: boolean;
 }
@@ -20,12 +20,12 @@ export class PeopleList {
 
   /** Rebuilds both lists. @param status the status of this device's user */
   list(known: readonly KnownPerson[], muted: ReadonlySet<PeerId>, status: unknown, now: PresenceSnapshot): void {
-    const { our, nowMs, presence } = now;
+    const { our, nowMs, detector } = now;
     const people = known
       .filter(({ isIn }) => isIn)
       .map(({ id, name, role = 'member', inside: devices }): Person => {
         const me = devices.includes(our);
-        const heartbeat = me ? { status } : presence.statusOf(devices, nowMs);
+        const heartbeat = me ? { status } : detector.statusOf(devices, nowMs);
         const online = heartbeat !== undefined;
         return { id, name, me, role, devices, online, muted: muted.has(id), status: heartbeat?.status ?? null };
       });
@@ -40,9 +40,9 @@ export class PeopleList {
   }
 
   /** Rebuilds the set of online devices. @param but a device to omit, so that subscribers see it go and return */
-  listOnline({ our, nowMs, presence, hasNeighbours }: PresenceSnapshot, but?: PeerId): void {
+  listOnline({ our, nowMs, detector, hasNeighbours }: PresenceSnapshot, but?: PeerId): void {
     const devices = this.people$.value.flatMap((person) => person.devices);
-    const online = devices.filter((device) => (device === our ? hasNeighbours : presence.isOnline(device, nowMs)));
+    const online = devices.filter((device) => (device === our ? hasNeighbours : detector.isOnline(device, nowMs)));
     const [before, now] = [this.online$.value, new Set(online.filter((device) => device !== but))];
     if (now.size !== before.size || [...now].some((device) => !before.has(device))) this.online$.next(now);
   }

@@ -98,7 +98,7 @@ export class DocumentReplica implements Companion {
     const drafts = new Set(draftsOf(group).map(({ draftOf }) => draftOf));
     for (const [name, summary] of documentsOnDisk(group)) {
       const stored = StoredDocument.in(group, name);
-      if (group.companions.has(name) || drafts.has(name) || (!stored && group.replicas.has(name))) continue;
+      if (group.companions.has(name) || drafts.has(name) || (!stored && group.replicas.all.has(name))) continue;
       try {
         if (summary === undefined) DocumentReplica.in(group, name).#load();
         else if (stored !== undefined) stored.state = summary;
@@ -161,7 +161,7 @@ export class DocumentReplica implements Companion {
         }
         if (!doc.isLoaded) doc.emit('load', [doc]);
       }
-      await this.#group.whenShared();
+      await this.#group.replicas.whenShared();
       await this.#caughtUp();
       if (attached.origins.has(origin)) doc.emit('sync', [true, doc]);
     });

@@ -16,7 +16,7 @@ export type AnyGroup = Pick<Group, 'share'>;
 
 /** Checks that the argument is a group. @throws HearsayError `HEARSAY_BAD_CONFIG` @internal */
 export function expectGroup(group: AnyGroup): void {
-  expectMethods('group', implementationOf(group), 'a group from `node.group` or `node.accept`', 'share', 'whenShared');
+  expectMethods('group', implementationOf(group), 'a group from `node.group` or `node.accept`', 'share', 'admitted');
 }
 
 /**

@@ -22,7 +22,7 @@ export class StoredDocument implements Replica {
 
   /** The group's replica of that name, if it is a document. A second copy of this module may have made it. */
   static in(group: DocumentGroup, name: string): StoredDocument | undefined {
-    const replica = group.replicas.get(name);
+    const replica = group.replicas.all.get(name);
     return replica !== undefined && 'isClosedDocument' in replica ? (replica as StoredDocument) : undefined;
   }
 

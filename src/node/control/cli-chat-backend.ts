@@ -150,7 +150,7 @@ export async function changeGroup(group: Group, change: ChatChange): Promise<rea
 function lackingIn(group: Group, due: Map<string, string>): readonly string[] {
   const { history, people } = group;
   const { protocol, shell } = shownGroupOf(group);
-  const hasReceipts = protocol.hasReceipts && !isTooLargeForReceipts(shell!.members);
+  const hasReceipts = protocol.hasReceipts && !isTooLargeForReceipts(shell.members);
   const last = history.findLast(({ from }) => from.me);
   if (!hasReceipts || last === undefined) return [];
   if (last.isNew) for (const { id, online } of people) if (online) due.set(id, last.id);

@@ -67,7 +67,7 @@ export class AppLogView {
   }
 
   get #shell(): GroupShell {
-    return this.#group.shell!;
+    return this.#group.shell;
   }
 
   /** Identifies the log. The name changes when a private group is merged into a friend's. */

@@ -76,7 +76,7 @@ async function start(
   closed: () => void,
 ): Promise<App & InGroup> {
   const { identity } = port;
-  expect(group.shell!.our === identity.id, 'in', 'to be a group of this node', 'one of another node');
+  expect(group.shell.our === identity.id, 'in', 'to be a group of this node', 'one of another node');
   const here = await agentName(port, name, group);
   const host = new InGroupAppHost(port.host, group, identity.id, name, here);
   const news$ = group.updates$.pipe(filter(({ type }) => type === 'all' || type === 'people' || type === 'apps'));
@@ -120,7 +120,7 @@ async function start(
 
 /** The agent name of an app in this group. The group saves it, so that `leave()` can delete the agent's state. */
 async function agentName(port: InGroupPort, name: string, group: GroupHandle): Promise<string> {
-  const saved = group.shell!.savedValue(APP_AGENTS + name) as string | undefined;
+  const saved = group.shell.savedValue(APP_AGENTS + name) as string | undefined;
   if (saved !== undefined) return saved;
   const suffix = `@${newSession(port.random)}`;
   const here = isName(name + suffix) ? name + suffix : `app${suffix}`;

@@ -249,13 +249,13 @@ test('revoking a backup also rotates the key of a group that is newer than the b
   const { node } = await world.device('Ann');
   await node.me.backup();
   const { shell } = implementationOf(await node.group('later')) as GroupHandle;
-  expect(shell!.members.secrets).toEqual([]);
+  expect(shell.members.secrets).toEqual([]);
   expect(await world.until(node.me.revoke(node.me.backups[0]!.id))).toEqual([]);
-  expect(shell!.members.secrets).toHaveLength(1);
+  expect(shell.members.secrets).toHaveLength(1);
 });
 
 const secretsAt = ({ trip }: Device): readonly string[] =>
-  (implementationOf(trip) as GroupHandle).shell!.members.secrets;
+  (implementationOf(trip) as GroupHandle).shell.members.secrets;
 
 /** Ann revokes her unused backup while her group cannot be written or opened. Restoring the mocks ends the fault. */
 async function failedRevocation(world: Timed, fault: 'written' | 'opened') {
@@ -271,7 +271,7 @@ async function failedRevocation(world: Timed, fault: 'written' | 'opened') {
     const before = secretsAt(ann).join();
     let isFull = false;
     jest.spyOn(ann.store, 'batch').mockImplementation(((...args: unknown[]) => {
-      isFull ||= handle.shell!.members.secrets.join() !== before;
+      isFull ||= handle.shell.members.secrets.join() !== before;
       return isFull ? Promise.reject(new Error('full')) : batch(...args);
     }) as never);
   }

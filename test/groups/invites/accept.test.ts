@@ -78,7 +78,7 @@ test('messages that came along wait for a member, in sight, and are said once, a
 });
 
 test.each([
-  { when: 'before anything is copied', stop: (trip: GroupHandle) => Object.assign(trip.shell!, { news$: NEVER }) },
+  { when: 'before anything is copied', stop: (trip: GroupHandle) => Object.assign(trip.shell, { news$: NEVER }) },
   {
     when: 'once all is copied',
     stop: (trip: GroupHandle) => Object.assign(trip, { attach: () => firstValueFrom(NEVER) }),
@@ -280,7 +280,7 @@ test('a group that can no longer be read says so and closes, and opening it agai
   const events = firstValueFrom(trip.events$.pipe(toArray()));
   const heard = firstValueFrom(trip.messages$.pipe(toArray()));
   const damage = new HearsayError('HEARSAY_STORE_DAMAGED', { field: 'store', message: 'damaged' });
-  (implementationOf(trip) as GroupHandle<string>).shell!.gaveUp(damage);
+  (implementationOf(trip) as GroupHandle<string>).shell.gaveUp(damage);
   const again = await node.group<string>('trip');
   expect([await events, (await heard).length]).toEqual([[{ name: 'stopped', reason: 'damaged' }], 1]);
   await expect(trip.send('two')).rejects.toMatchObject({ code: 'HEARSAY_CLOSED' });

@@ -18,7 +18,7 @@ import { crashed, Friends, history, people, type Friend } from '../support/frien
 
 const ANY = { anyMember: true } as const;
 const handleOf = (group: Group<string>): GroupHandle => implementationOf(group) as GroupHandle;
-const membersOf = (group: Group<string>): MembershipLog => handleOf(group).shell!.members;
+const membersOf = (group: Group<string>): MembershipLog => handleOf(group).shell.members;
 const openKeys = (group: Group<string>): number => keysIn(membersOf(group)).filter(isOpen).length;
 const names = (group: Group<string>): string[] => group.people.map(({ name }) => name).sort();
 const named = (group: Group<string>, ...all: string[]): Promise<unknown> =>
@@ -357,7 +357,7 @@ test('a link holds no secret of the group, and fits a QR code', async () => {
   const [[, trip]] = await new Friends().group('Ann', 'Bob', 'Cat', 'Dan', 'Eve', 'Fay');
   const link = await trip.invite({ ...ANY, people: 20 });
   const bytes = Buffer.from(link.split('&i=')[1]!, 'base64url');
-  const topic = handleOf(trip).shell!.name.slice('group/'.length);
+  const topic = handleOf(trip).shell.name.slice('group/'.length);
   expect([bytes.includes(topic), bytes.includes(topic, 'hex'), link.length < 1_500]).toEqual([false, false, true]);
   expect(
     Object.keys(parseInvite(link, 0).group as object)

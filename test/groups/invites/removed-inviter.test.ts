@@ -37,10 +37,10 @@ test('accept fails if the inviter learns of its removal right after the welcome,
   await stopAll(ann);
   const atBob = implementationOf(await bob.open()) as GroupHandle;
   const command = atBob.command.bind(atBob);
-  const removal = (implementationOf(ann.trip) as GroupHandle).shell!.statements;
+  const removal = (implementationOf(ann.trip) as GroupHandle).shell.statements;
   atBob.command = async (...given) => {
     await command(...given);
-    if (atBob.shell!.members.isIn(dan.id)) await command((core) => core.bring(removal, []));
+    if (atBob.shell.members.isIn(dan.id)) await command((core) => core.bring(removal, []));
   };
   await expect(world.until(dan.node.accept(link))).rejects.toMatchObject(refused);
   await expect(world.until(dan.node.accept(link))).rejects.toMatchObject(refused);

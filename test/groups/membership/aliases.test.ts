@@ -76,7 +76,7 @@ test('a false alias neither removes the person that it names, nor blocks their r
   const [ann, bob, mal] = await world.group('Ann', 'Bob', 'Mal');
   const cat = await (await world.device('Cat')).join(bob);
   const atMal = implementationOf(mal.trip) as GroupHandle;
-  const grantOf = ({ id }: Device): string => atMal.shell!.members.grants.find(({ device }) => device === id)!.id;
+  const grantOf = ({ id }: Device): string => atMal.shell.members.grants.find(({ device }) => device === id)!.id;
   const aliases = [bob, cat, mal].map(grantOf);
   const profile = { type: 'profile', place: grantOf(mal), count: 99, name: 'Mal', reign: CREATION, aliases } as const;
   await world.until(
@@ -84,7 +84,7 @@ test('a false alias neither removes the person that it names, nor blocks their r
   );
   await world.settle(500);
   await mal.stop();
-  expect((implementationOf(bob.trip) as GroupHandle).shell!.members.aliasesOf!(mal.id)).toEqual(aliases);
+  expect((implementationOf(bob.trip) as GroupHandle).shell.members.aliasesOf!(mal.id)).toEqual(aliases);
 
   await done(world, bob.trip.remove(cat.id));
   expect(ann.people).toEqual(['Ann: 1', 'Bob: 1', 'Mal: 1']);

@@ -30,7 +30,7 @@ async function collectGarbage(world: Timed, owner: Device): Promise<void> {
   await world.until(handle.command((core) => ids.forEach((id) => core.letIn(id, false, 'Guest'))));
   await world.until(handle.command((core) => core.remove(ids)));
   await world.settle();
-  expect(handle.shell!.members.members.has(ids[0]!)).toBe(false);
+  expect(handle.shell.members.members.has(ids[0]!)).toBe(false);
 }
 
 describe('a lost device stays out when its person returns with a backup from before the loss', () => {

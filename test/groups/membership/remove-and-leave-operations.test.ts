@@ -12,7 +12,7 @@ import { openStore } from '../../../src/store/open-store.ts';
 import { SECOND, versionOf } from '../../support/version.ts';
 import { Timed, type Device } from '../support/timed.ts';
 
-const secretsOf = ({ trip }: Device): string => (implementationOf(trip) as GroupHandle).shell!.members.secrets.join();
+const secretsOf = ({ trip }: Device): string => (implementationOf(trip) as GroupHandle).shell.members.secrets.join();
 /** The groups whose data a stopped device still has, left ones included. */
 const savedGroupsOf = async (device: Device): Promise<number> => {
   await device.stop();
@@ -586,7 +586,7 @@ describe.each<[string, (ann: Device, bob: Device) => Promise<void>]>([
     const world = new Timed();
     const [ann, bob] = await world.group('Ann', 'Bob', 'Cat');
     await world.settle();
-    (implementationOf(bob.trip) as GroupHandle).shell!.receivedUnicast = (_from, _mark, _payload, answer) => answer();
+    (implementationOf(bob.trip) as GroupHandle).shell.receivedUnicast = (_from, _mark, _payload, answer) => answer();
     let isDone = false;
     void restrict(ann, bob).then(() => (isDone = true));
     await world.settle(2_500);
@@ -611,7 +611,7 @@ test.each([2, 3] as const)('in v%i, uninvite() ends the links for any member of 
 test('a device whose removal only a secret has announced cannot ask for files', async () => {
   const world = new Timed();
   const [ann, bob, mal] = await world.group('Ann', 'Bob', 'Mal');
-  const shellOf = ({ trip }: Device): GroupShell => (implementationOf(trip) as GroupHandle).shell!;
+  const shellOf = ({ trip }: Device): GroupShell => (implementationOf(trip) as GroupHandle).shell;
   for (const one of [bob, mal]) await one.stop();
   await world.until(ann.trip.remove(mal.id));
   const secrets = shellOf(ann).statements.filter((one) => (bodyOf(one) as { type: string }).type === 'secret');

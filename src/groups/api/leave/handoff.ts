@@ -3,18 +3,18 @@
  * as Yjs documents. After the goodbye, members accept no change of a replica from it, and only those from 0.4 on fetch
  * its files (`files-of-leaver.ts`). I/O adapter.
  */
-import { firstValueFrom, type Observable } from 'rxjs';
+import { firstValueFrom } from 'rxjs';
 import type { PeerId } from '../../../base/ids.ts';
 import { isCoveredBy } from '../app-replica-registry.ts';
 import type { AttachmentLifecycle } from '../../attachments/attachment-lifecycle.ts';
 import type { GroupCore } from '../../core/group-core.ts';
-import { FILE, type GroupShell } from '../../core/group-shell.ts';
-import type { FilesContext, FilesPort } from '../../files/file-api-interfaces.ts';
+import { FILE } from '../../core/group-shell.ts';
+import type { FilesPort } from '../../files/file-api-interfaces.ts';
 import { RemoteCopyProbe } from '../../files/remote-copy-probe.ts';
-import type { GroupEvent, Keeper } from '../../group-types.ts';
 import { intactChainIn } from '../../keepers/client/remote-store-state.ts';
 import type { Replica } from '../../sync/anti-entropy.ts';
 import { SHARED } from '../../sync/replica-names.ts';
+import type { GroupContext } from '../group-context.ts';
 
 /** The longest wait for files and replicas, in ms (our choice). A download of 16 MiB at 5 Mbit/s fits into it. */
 const HANDOFF_MS = 30_000;
@@ -26,34 +26,13 @@ const POLL_MS = 100;
 const MAX_FILES = 64;
 const MAX_PROBED = 8;
 
-/** The part of a group's handle that the handoff needs. */
-export interface HandoffHost {
-  readonly shell: GroupShell | undefined;
-  readonly keepers: readonly Keeper[];
-  readonly files: Pick<AttachmentLifecycle, 'lacks' | 'ownFiles' | 'keeperFiles'>;
-  /** The app's replicas, by name. */
-  readonly replicas: ReadonlyMap<string, Replica>;
-  command(run: (core: GroupCore) => void): Promise<void>;
-  warn(event: GroupEvent): void;
-  /** Emits after `delayMs`, or when the group closes. */
-  after(delayMs: number): Observable<void>;
-}
-
-export interface HandoffPort {
-  readonly files: FilesContext;
-  /** The devices that leave, including this one. Their copies do not count. */
-  readonly leaving: readonly PeerId[];
-  /** Whether other devices of the user leave, too. They may have files that this device lacks. */
-  readonly isEverywhere: boolean;
-  /** The devices of members that are online now. */
-  online(): Iterable<PeerId>;
-  /** Gives members time to connect, if the group has just been opened. */
-  awaitLinks(): Promise<void>;
-}
-
 export class Handoff {
-  readonly #group: HandoffHost;
-  readonly #port: HandoffPort;
+  readonly #group: GroupContext;
+  readonly #attachments: AttachmentLifecycle;
+  /** The devices that leave, including this one. Their copies do not count. */
+  readonly #leaving: readonly PeerId[];
+  /** Whether other devices of the user leave, too. They may have files that this device lacks. */
+  readonly #isEverywhere: boolean;
   /** The files of which no other copy is confirmed yet: the name of each, by its content address. */
   readonly #files = new Map<string, string>();
   /** The replicas of which no other copy is confirmed yet, by name. */
@@ -64,21 +43,28 @@ export class Handoff {
   /** The time since the last sign of a transfer, in ms. */
   #idleMs = 0;
 
-  constructor(group: HandoffHost, port: HandoffPort) {
-    this.#group = group;
-    this.#port = port;
-    const { documents } = group.shell!.outbox;
+  constructor(
+    group: GroupContext,
+    attachments: AttachmentLifecycle,
+    leaving: readonly PeerId[],
+    isEverywhere: boolean,
+  ) {
+    [this.#group, this.#attachments, this.#leaving, this.#isEverywhere] = [group, attachments, leaving, isEverywhere];
+    const { documents } = group.shell.outbox;
     // A closed document that is not in the outbox has a copy elsewhere, unless that is on a device that leaves, too.
     const isSafe = (name: string, replica: Replica & { readonly isClosedDocument?: boolean }): boolean =>
-      (replica.isClosedDocument === true && !documents.has(name) && !port.isEverywhere) || isCoveredBy(replica, null);
-    this.#replicas = new Map([...group.replicas].filter((shared) => !isSafe(...shared)));
+      (replica.isClosedDocument === true && !documents.has(name) && !isEverywhere) || isCoveredBy(replica, null);
+    this.#replicas = new Map([...group.replicas.all].filter((shared) => !isSafe(...shared)));
   }
 
-  /** Waits for the copies, and emits the event `undelivered` if some remain unconfirmed. */
-  async run(): Promise<void> {
+  /**
+   * Waits for the copies, and emits the event `undelivered` if some remain unconfirmed.
+   * @param awaitLinks gives members time to connect, if the group has just been opened
+   */
+  async run(awaitLinks: () => Promise<void>): Promise<void> {
     await this.#listFiles();
     if (this.#isDone) return;
-    await this.#port.awaitLinks();
+    await awaitLinks();
     for (let waitedMs = 0; ; waitedMs += POLL_MS) {
       this.#checkFiles();
       if (this.#replicas.size > 0) await this.#group.command((core) => this.#checkReplicas(core));
@@ -100,17 +86,18 @@ export class Handoff {
 
   /** The devices that are online and stay in the group. */
   get #members(): readonly PeerId[] {
-    const { members } = this.#group.shell!;
-    return [...this.#port.online()].filter((device) => members.isIn(device) && !this.#port.leaving.includes(device));
+    const { shell, peopleList } = this.#group;
+    return [...peopleList.online$.value].filter(
+      (device) => shell.members.isIn(device) && !this.#leaving.includes(device),
+    );
   }
 
   async #listFiles(): Promise<void> {
-    const { files } = this.#group;
-    if (this.#port.files.dir === undefined) return;
+    if (this.#group.port.files.dir === undefined) return;
     // An unreadable file store has nothing to hand off, and must not keep this device from leaving.
-    const lacks = (file: string): Promise<boolean> => files.lacks(file).catch(() => true);
-    for (const { attachment } of files.ownFiles.slice(-MAX_FILES).reverse())
-      if (this.#port.isEverywhere || !(await lacks(attachment.file)))
+    const lacks = (file: string): Promise<boolean> => this.#attachments.lacks(file).catch(() => true);
+    for (const { attachment } of this.#attachments.ownFiles.slice(-MAX_FILES).reverse())
+      if (this.#isEverywhere || !(await lacks(attachment.file)))
         this.#files.set(attachment.file, attachment.name || attachment.file);
   }
 
@@ -119,20 +106,19 @@ export class Handoff {
     // Members may lose touch with this user's keeper, so an online member gets a chance even if a keeper has a file.
     if (members.length === 0) this.#confirmKeptFiles();
     if (this.#files.size === 0) return;
-    if (this.#group.files.keeperFiles?.isBusy === true) this.#idleMs = 0;
+    if (this.#attachments.keeperFiles?.isBusy === true) this.#idleMs = 0;
     for (const peer of members) if (!this.#probing.has(peer)) void this.#probeFiles(peer);
   }
 
   #confirmKeptFiles(): void {
-    const { keeperFiles } = this.#group.files;
+    const { keeperFiles } = this.#attachments;
     for (const file of this.#files.keys()) if (keeperFiles?.isKept(file) === true) this.#files.delete(file);
   }
 
   /** Asks a member once about each file that is still unconfirmed. */
   async #probeFiles(peer: PeerId): Promise<void> {
-    const tell: FilesPort['tell'] = (to, request, answer) =>
-      this.#group.shell!.topic.unicast(to, FILE, request, answer);
-    const probe = this.#probes.get(peer) ?? new RemoteCopyProbe({ ...this.#port.files, tell }, peer);
+    const tell: FilesPort['tell'] = (to, request, answer) => this.#group.shell.topic.unicast(to, FILE, request, answer);
+    const probe = this.#probes.get(peer) ?? new RemoteCopyProbe({ ...this.#group.port.files, tell }, peer);
     this.#probes.set(peer, probe);
     this.#probing.add(peer);
     for (const file of this.#files.keys())
@@ -155,7 +141,7 @@ export class Handoff {
    */
   #checkReplicas(core: GroupCore): void {
     const members = this.#members;
-    const stores = core.keepers.connected.filter(({ keeper }) => !this.#port.leaving.includes(keeper));
+    const stores = core.keepers.connected.filter(({ keeper }) => !this.#leaving.includes(keeper));
     for (const [name, replica] of this.#replicas) {
       const open = members.map((peer) => core.summaryAt(peer, SHARED + name)).filter((one) => one !== undefined);
       const stored = stores.flatMap((store) => intactChainIn(store, SHARED + name) ?? []);

@@ -3,37 +3,20 @@
  * waits for the delivery of this device's goodbye (its removal of itself).
  */
 import { nextTurn } from '#platform';
-import { filter, firstValueFrom, map, merge, type Observable } from 'rxjs';
+import { filter, firstValueFrom, map, merge } from 'rxjs';
 import { HearsayError } from '../../../base/errors.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { claimantOf, isUnanswered, peopleWith, type Grant } from '../../membership/grants.ts';
 import type { GroupCore } from '../../core/group-core.ts';
 import type { GroupShell } from '../../core/group-shell.ts';
 import type { Person } from '../../group-types.ts';
-import type { HandlePort } from '../group-handle-ports.ts';
 import { goodbyeDelivered$, stayOut } from './goodbye-delivery.ts';
-import { Handoff, type HandoffHost } from './handoff.ts';
-import type { GroupUpdate } from '../../core/group-update-types.ts';
-import type { GroupProtocol } from '../../protocol-versions.ts';
+import { Handoff } from './handoff.ts';
 import type { PastMembership } from '../../membership/membership-log.ts';
 import { refusalOf } from '../../core/refusals.ts';
 import { RoleChangeSigner } from '../../roles/role-change-signer.ts';
-
-/** The methods and fields of the app's `Group` object that are needed to remove people and to leave. */
-export interface DeparturesHost extends HandoffHost {
-  readonly name: string;
-  readonly protocol: GroupProtocol;
-  /** When the group was opened or last upgraded on this device. */
-  readonly openedMs: number;
-  /** Whether the group is closed, or is being closed or left. */
-  readonly isEnding: boolean;
-  readonly updates$: Observable<GroupUpdate>;
-  readonly people: readonly Person[];
-  readonly keepers$: Observable<unknown>;
-  /** Emits the devices that are online: now, and after each change. */
-  readonly online$: Observable<ReadonlySet<PeerId>>;
-  caughtUp(withinMs: number): Promise<void>;
-}
+import type { GroupContext } from '../group-context.ts';
+import type { AttachmentLifecycle } from '../../attachments/attachment-lifecycle.ts';
 
 /** How long a removal waits for members to come online, and then for anti-entropy with them, in ms (our choice). */
 export const CATCH_UP_MS = 2_000;
@@ -48,40 +31,38 @@ const REDACTION_MS = 5_000;
 type Devices = () => readonly PeerId[];
 
 export class RemoveAndLeaveOperations {
-  readonly #group: DeparturesHost;
-  readonly #port: HandlePort;
-  #online: ReadonlySet<PeerId> = new Set();
+  readonly #group: GroupContext;
+  readonly #files: AttachmentLifecycle;
   /** The wait for links to the user's other devices. It happens once, since some of them may be off for good. */
   #linking: Promise<unknown> | undefined;
   /** The shell that has reported an upgrade, which a v1 log cannot record. While it is current, the upgrade is due. */
   #superseded: GroupShell | undefined;
 
-  constructor(group: DeparturesHost, port: HandlePort) {
-    [this.#group, this.#port] = [group, port];
-    group.online$.subscribe((online) => (this.#online = online));
+  constructor(group: GroupContext, files: AttachmentLifecycle) {
+    [this.#group, this.#files] = [group, files];
     group.updates$.subscribe(({ type }) => type === 'moved' && (this.#superseded = group.shell));
   }
 
   /** Whether the members have upgraded the group, and this device has yet to follow. */
   get isUpgradeDue(): boolean {
-    const shell = this.#group.shell!;
+    const shell = this.#group.shell;
     return shell.members.isUpgraded ?? shell === this.#superseded;
   }
 
   /** The time that members still have to link to this device after the group was opened, in ms. */
   get #openingMs(): number {
-    const sinceMs = this.#port.clock.now() - this.#group.openedMs;
+    const sinceMs = this.#group.port.clock.now() - this.#group.openedMs;
     return sinceMs < 0 ? 0 : Math.max(0, CATCH_UP_MS - sinceMs);
   }
 
   /** The given devices without this one and without the spare keys of backups: those that can be online. */
   #peersAmong(devices: readonly PeerId[]): readonly PeerId[] {
-    return devices.filter((one) => one !== this.#port.our && !this.#group.shell!.members.isSpare(one));
+    return devices.filter((one) => one !== this.#group.port.our && !this.#group.shell.members.isSpare(one));
   }
 
   /** All devices and backup keys of the person who has these devices. */
   devicesWith(devices: readonly PeerId[]): readonly PeerId[] {
-    const { grants } = this.#group.shell!.members;
+    const { grants } = this.#group.shell.members;
     return [...new Set(devices.flatMap((device) => devicesWith(device, grants)))];
   }
 
@@ -90,13 +71,13 @@ export class RemoveAndLeaveOperations {
    * device may not remove are left out, or a member could make every removal fail.
    */
   #withAliases(shown: readonly PeerId[]): readonly PeerId[] {
-    const { members } = this.#group.shell!;
+    const { members } = this.#group.shell;
     const devices = this.devicesWith(shown);
     const people = peopleWith(members.grants, (device) => devices.includes(device));
     const others = [...members.members.keys()]
       .filter((device) => members.isIn(device) && members.aliasesOf?.(device).some((one) => people.includes(one)))
       .map((device) => this.devicesWith([device]))
-      .filter((all) => all.every((device) => device !== this.#port.our && members.mayRemove(device)));
+      .filter((all) => all.every((device) => device !== this.#group.port.our && members.mayRemove(device)));
     return [...new Set([...devices, ...others.flat()])];
   }
 
@@ -114,7 +95,7 @@ export class RemoveAndLeaveOperations {
     if (unheard.length > 0) this.warnUnheard(shown[0]!, unheard);
     let devices = shown;
     await group.command((core) => core.remove((devices = devicesNow())));
-    await this.#port.invites.revoke(undefined, { group: group.name, by: devices });
+    await group.port.invites.revoke(undefined, { group: group.name, by: devices });
   }
 
   /**
@@ -137,7 +118,7 @@ export class RemoveAndLeaveOperations {
     // Follow an upgrade, unless this device is leaving: the upgrade waits for `leave`, which would deadlock. In the
     // previous topic, any member may have more.
     if (group.shell === shell && this.isUpgradeDue && !group.isEnding)
-      await this.#port.moves(protocol.successor).catch(() => undefined);
+      await group.port.moves(protocol.successor).catch(() => undefined);
     if (group.shell !== shell) return this.#catchUpAcrossUpgrades(devices, isUrgent, demoted);
     return isInStep && !this.isUpgradeDue;
   }
@@ -153,7 +134,7 @@ export class RemoveAndLeaveOperations {
     if (this.#peersAmong(group.people.flatMap(({ devices }) => devices)).length < 2) return;
     // Let the node read its links first. The announcement may be there already, as from a node in the same process.
     await new Promise<void>((resolve) => nextTurn(resolve));
-    const withinMs = group.shell!.topic.neighbours.length > 0 ? CATCH_UP_MS : this.#openingMs;
+    const withinMs = group.shell.topic.neighbours.length > 0 ? CATCH_UP_MS : this.#openingMs;
     if (withinMs > 0) await group.caughtUp(withinMs);
   }
 
@@ -182,12 +163,16 @@ export class RemoveAndLeaveOperations {
     const isReading = (): boolean => group.keepers.length > 0 && !group.keepers.some(({ hasAll }) => hasAll);
     const allHeard$ = merge(group.online$, group.keepers$).pipe(filter(() => absent().length === 0 && !isReading()));
     if (!isUrgent) await firstValueFrom(merge(allHeard$, group.after(CATCH_UP_MS)));
-    if (!this.#online.has(this.#port.our)) return true;
+    if (!this.#online.has(group.port.our)) return true;
     await group.caughtUp(CATCH_UP_MS);
     const isInStep = (this.#othersThan(devices()).length === 0 && !isOpening) || (await this.#isInStep());
     // Just after opening, ask all neighbours: the only one synced so far may be equally out of date.
-    await this.#poll(isOpening || demoted ? [...devices(), ...group.shell!.topic.neighbours] : devices());
+    await this.#poll(isOpening || demoted ? [...devices(), ...group.shell.topic.neighbours] : devices());
     return isInStep;
+  }
+
+  get #online(): ReadonlySet<PeerId> {
+    return this.#group.peopleList.online$.value;
   }
 
   #areOnline(devices: readonly PeerId[]): boolean {
@@ -202,7 +187,7 @@ export class RemoveAndLeaveOperations {
     const group = this.#group;
     const isLinked = (): boolean => {
       const peers = this.#peersAmong(group.people.flatMap(({ devices }) => devices));
-      return peers.length === 0 || this.#areOnline([this.#port.our, ...peers]);
+      return peers.length === 0 || this.#areOnline([group.port.our, ...peers]);
     };
     if (!isLinked()) await firstValueFrom(merge(group.online$.pipe(filter(isLinked)), group.after(this.#openingMs)));
   }
@@ -221,7 +206,8 @@ export class RemoveAndLeaveOperations {
     isTakeover: boolean = false,
     demoted: Devices = () => [],
   ): Promise<Record<'onRoles' | 'onDemoted', readonly string[]>> {
-    const [group, { our }] = [this.#group, this.#port];
+    const group = this.#group;
+    const { our } = group.port;
     if (!this.#hasRoles) await this.#catchUpOnUpgrade();
     const siblings = (): readonly PeerId[] => this.#peersAmong(this.devicesWith([our]));
     const owners = (): readonly PeerId[] =>
@@ -267,7 +253,7 @@ export class RemoveAndLeaveOperations {
    */
   async #poll(devices: readonly PeerId[]): Promise<void> {
     const group = this.#group;
-    const { neighbours } = group.shell!.topic;
+    const { neighbours } = group.shell.topic;
     const isRelayed = devices.some((one) => this.#online.has(one) && !neighbours.includes(one));
     const asked = neighbours.filter((peer) => isRelayed || devices.includes(peer));
     if (asked.length === 0) return;
@@ -310,11 +296,11 @@ export class RemoveAndLeaveOperations {
     onUpgradeDue: () => void,
   ): Promise<boolean> {
     const group = this.#group;
-    const { our } = this.#port;
+    const { our } = group.port;
     const isIn = (): boolean => group.people.some(({ me }) => me);
     const devicesNow = (): readonly PeerId[] => {
       const all = this.devicesWith([our]);
-      const isLast = all.every((device) => device === our || group.shell!.members.isSpare(device));
+      const isLast = all.every((device) => device === our || group.shell.members.isSpare(device));
       return isEverywhere || isLast ? all : [our];
     };
     const removesOthers = (): boolean => isIn() && devicesNow().length > 1;
@@ -343,7 +329,7 @@ export class RemoveAndLeaveOperations {
     if (successor || removesOthers()) await group.command(expectAllowed);
     if (unheard.length > 0) this.warnUnheard(our, unheard);
     this.warnUnheardRoles(unheardOnRoles);
-    await this.#port.leaves(group.name, devicesNow());
+    await group.port.leaves(group.name, devicesNow());
     await group.command((core) => {
       if (successor) new RoleChangeSigner(core.roles!).setRole(successor, 'owner');
       if (core.membership.isIn) core.remove(devicesNow());
@@ -355,13 +341,7 @@ export class RemoveAndLeaveOperations {
   async #handOff(leaving: readonly PeerId[]): Promise<void> {
     const group = this.#group;
     if (group.people.every(({ devices }) => devices.every((device) => leaving.includes(device)))) return;
-    await new Handoff(group, {
-      files: this.#port.files,
-      leaving,
-      isEverywhere: this.#peersAmong(leaving).length > 0,
-      online: () => this.#online,
-      awaitLinks: () => this.#awaitLinks(),
-    }).run();
+    await new Handoff(group, this.#files, leaving, this.#peersAmong(leaving).length > 0).run(() => this.#awaitLinks());
   }
 
   /**
@@ -386,23 +366,24 @@ export class RemoveAndLeaveOperations {
 
   /** Whether this device has made a link to the group that any member can honour. */
   get #hasLinkKeys(): boolean {
-    return this.#port.invites.all.some(({ link, group }) => link !== undefined && group === this.#group.name);
+    return this.#group.port.invites.all.some(({ link, group }) => link !== undefined && group === this.#group.name);
   }
 
   /** @returns whether a member has received this device's goodbye, or none needs it */
   async #deliverGoodbye(): Promise<boolean> {
-    const [group, { our }] = [this.#group, this.#port];
-    const { members } = group.shell!;
+    const group = this.#group;
+    const { our } = group.port;
+    const { members } = group.shell;
     // Nobody can readmit this device to a group that never had another one.
     if (group.people.length === 0 && members.members.size === 1) return true;
     // A device that was removed has no goodbye to deliver, unless a new grant for it is on its way.
-    if (!members.hasLeft && members.members.has(our) && !this.#port.isAwaited(group.name)) {
+    if (!members.hasLeft && members.members.has(our) && !group.port.isAwaited(group.name)) {
       // Members may have seen message numbers that the removal deleted, so this device must not reuse them if it
       // returns. The creator is a member of an empty log, so it may write before members have told it any number.
       await this.#remember(members.grants[0]!.device === our ? 0 : members.members.get(our)!.upTo);
       return true;
     }
-    const out = stayOut(group.shell!, our);
+    const out = stayOut(group.shell, our);
     const taken = group.people.length === 0 ? Promise.resolve(true) : this.isGoodbyeDelivered(GOODBYE_MS);
     const isTaken = await taken.finally(() => out.unsubscribe());
     await this.#remember();
@@ -416,13 +397,13 @@ export class RemoveAndLeaveOperations {
   async #remember(known: number = -1): Promise<void> {
     let past!: PastMembership;
     await this.#group.command((core) => void ({ past } = core));
-    if (past.number > known) await this.#port.remembers(this.#group.name, past);
+    if (past.number > known) await this.#group.port.remembers(this.#group.name, past);
   }
 
   /** Waits until a member has this device's goodbye. @returns `false` if none has it within `withinMs` */
   async isGoodbyeDelivered(withinMs: number): Promise<boolean> {
-    const shell = this.#group.shell!;
-    const taken$ = goodbyeDelivered$(shell, this.#port.clock).pipe(
+    const shell = this.#group.shell;
+    const taken$ = goodbyeDelivered$(shell, this.#group.port.clock).pipe(
       filter((taker) => taker === 'member'),
       map(() => true),
     );

@@ -64,7 +64,7 @@ export class Admission {
     // `command` resolves once all is on disk: the newcomer must get no credentials while a crash could lose its grant.
     let after: number | undefined;
     await handle.command((core) => void (after = core.membership.excludedUpTo(from)));
-    const { members } = handle.shell!;
+    const { members } = handle.shell;
     const keys = keysOf(members, link);
     if (keys.length === 0) return refuse('unknown-link');
     if (!members.mayRead(this.#port.node.our)) return refuse('not-a-member');

@@ -76,7 +76,7 @@ export class LinkIssuer {
     const { our, invites } = this.#port.node;
     const own = await invites.port.addresses();
     const online = await firstValueFrom(handle.online$, { defaultValue: new Set<PeerId>() });
-    const { members } = handle.shell!;
+    const { members } = handle.shell;
     const others = [...members.members.keys()].filter((device) => device !== our && members.mayRead(device));
     others.sort((a, b) => Number(online.has(b)) - Number(online.has(a)));
     const known = others.map((id) => ({ id, addresses: invites.port.addressesOf(id) }));
@@ -99,7 +99,7 @@ export class LinkIssuer {
       if (granted.length < keys.length) throw noRoomError(handle.name, keys.length);
       first = granted.find(({ key }) => key === keys[0])!.signed;
     };
-    const stale = (): readonly LinkKey[] => expired(keysUnder(handle.shell!.members, our, false), clock.now(), false);
+    const stale = (): readonly LinkKey[] => expired(keysUnder(handle.shell.members, our, false), clock.now(), false);
     await this.#publish(handle, grantAll).catch(async (error: HearsayError) => {
       if (error.value !== 'full' || stale().length === 0) throw error;
       await this.#withdraw(handle, stale);
@@ -121,11 +121,11 @@ export class LinkIssuer {
     for (const name of new Set([...noted, ...open])) {
       if ((group ?? name) !== name || !directory.groups.has(name)) continue;
       const handle = await running.openForFriends(name);
-      const under = (): readonly LinkKey[] => keysUnder(handle.shell!.members, node.our, by !== undefined);
+      const under = (): readonly LinkKey[] => keysUnder(handle.shell.members, node.our, by !== undefined);
       const own = (): readonly LinkKey[] => under().filter((key) => (link ?? key.link) === key.link);
       if (by === undefined) await this.#withdraw(handle, own);
       // The removal stands even if this fails. Members refuse such a link anyway, and `maintain` tries again.
-      else await this.#end(handle, () => withRemovedUser(handle.shell!.members, under())).catch(() => undefined);
+      else await this.#end(handle, () => withRemovedUser(handle.shell.members, under())).catch(() => undefined);
       await this.#mirror(handle);
     }
   }
@@ -173,12 +173,12 @@ export class LinkIssuer {
     const upkeep = this.#followed.get(handle);
     if (upkeep === undefined || handle.isClosed || Math.abs(clock.now() - upkeep.failedMs) < RETRY_MS) return;
     const due = (): readonly LinkKey[] => {
-      const { members } = handle.shell!;
+      const { members } = handle.shell;
       const keys = keysUnder(members, our, false);
       return [...new Set([...withRemovedUser(members, keys), ...expired(keys, clock.now(), members.mayAdd())])];
     };
     try {
-      const { grants } = handle.shell!.members;
+      const { grants } = handle.shell.members;
       if (grants !== upkeep.mirrored) await this.#mirror(handle);
       upkeep.mirrored = grants;
       if (due().length > 0) await handle.command((core) => core.membership.isInStep && end(core, due(), handle));
@@ -193,13 +193,13 @@ export class LinkIssuer {
     const ours = (): readonly SavedInvite[] =>
       invites.all.filter(({ link, group }) => link !== undefined && group === handle.name);
     const newUsers = ({ link, by }: SavedInvite): readonly PeerId[] =>
-      keysOf(handle.shell!.members, link!).flatMap(({ users }) => users.filter((device) => !by.includes(device)));
+      keysOf(handle.shell.members, link!).flatMap(({ users }) => users.filter((device) => !by.includes(device)));
     const seen = new Set(ours().flatMap(newUsers));
     const friends = ours().flatMap((invite) => (invite.isGuest === true ? [] : newUsers(invite)));
-    for (const device of friends) if (handle.shell!.members.isIn(device)) await pals.meet(device);
+    for (const device of friends) if (handle.shell.members.isIn(device)) await pals.meet(device);
     const changed = ours().flatMap((invite) => {
       const by = [...new Set([...invite.by, ...newUsers(invite).filter((device) => seen.has(device))])];
-      const people = by.length + freeKeys(handle.shell!.members, invite.link!).length;
+      const people = by.length + freeKeys(handle.shell.members, invite.link!).length;
       const isSame = by.length === invite.by.length && people === invite.people;
       return isSame ? [] : [[invite.link!, { ...invite, by, people }] as const];
     });

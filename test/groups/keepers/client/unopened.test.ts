@@ -29,7 +29,7 @@ class Lines implements Replica {
   async add(line: string): Promise<void> {
     this.all.add(line);
     const handle = implementationOf(this.#group) as GroupHandle;
-    await handle.whenShared();
+    await handle.replicas.whenShared();
     await handle.command((core) => core.changed('lines'));
     await handle.caughtUp(1_000);
   }

@@ -16,7 +16,7 @@ import { done, keeperOf, rolesAt, startAll, stopAll } from '../../roles/ranked.t
 import { Timed, type Device } from '../../support/timed.ts';
 
 const versionsAt = (...devices: readonly Device[]): number[] => devices.map(({ trip }) => trip.protocolVersion);
-const shellOf = ({ trip }: Device): GroupShell => (implementationOf(trip) as GroupHandle).shell!;
+const shellOf = ({ trip }: Device): GroupShell => (implementationOf(trip) as GroupHandle).shell;
 
 test('any member upgrades, and the history, edits, read marks, documents and streams go on', async () => {
   const world = new Timed(2);

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, expect, test } from '@jest/globals';
 import { filter, firstValueFrom } from 'rxjs';
-import { CallsAwaitingAdmission } from '../../../../src/groups/api/calls-awaiting-admission.ts';
+import { Joining } from '../../../../src/groups/api/joining.ts';
 import { idOf } from '../../../../src/groups/messages/message-log.ts';
 import { createNode, MemoryNetwork, type Group, type HearsayNode, type NodeOptions } from '../../../../src/index.ts';
 import { keeperDisk } from '../../../../src/groups/keepers/server/keeper-database-adapter.ts';
@@ -150,13 +150,13 @@ test('a take-back deletes the file of a merged message that still waits to be sa
   const path = await his.file(photo).path();
   await his.send(photo);
   // As if no member had brought Bob up to date yet.
-  const { sendPending: sendPendingCopies } = CallsAwaitingAdmission.prototype;
-  CallsAwaitingAdmission.prototype.sendPending = () => Promise.resolve();
+  const { sendPending: sendPendingCopies } = Joining.prototype;
+  Joining.prototype.sendPending = () => Promise.resolve();
   try {
     await bob.accept(await hers.invite(), { as: 'trip' });
     await his.takeBack(his.history[0]!.id);
   } finally {
-    CallsAwaitingAdmission.prototype.sendPending = sendPendingCopies;
+    Joining.prototype.sendPending = sendPendingCopies;
   }
   expect([existsSync(path), his.history]).toEqual([false, []]);
 }, 60_000);

@@ -239,7 +239,7 @@ export class Device {
     if (known !== undefined) return known;
     const group = world.counted('group', handle);
     // The API has no id of a group, of a reign or of a key, so this is the one look behind it.
-    const shell = () => (implementationOf(handle) as GroupHandle).shell!;
+    const shell = () => (implementationOf(handle) as GroupHandle).shell;
     let last: { readonly topic: string; readonly groupModel: GroupModel } | undefined;
     const open: Open = {
       device: this,

@@ -5,35 +5,20 @@
 import { flagsOf } from '../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
 import { peerId, type PeerId } from '../../base/ids.ts';
-import type { Group, GroupEvent } from '../group-types.ts';
-import type { GroupProtocol } from '../protocol-versions.ts';
-import type { RoleEnforcement } from './role-enforcement.ts';
-import { RoleChangeSigner } from './role-change-signer.ts';
-
-/** The methods and fields of the app's `Group` object that changes of roles need. */
-export interface RoleCallsHost extends Pick<Group, 'name' | 'people'> {
-  readonly protocol: GroupProtocol;
-  readonly departures: {
-    catchUpOnRoles(
-      isUrgent: boolean,
-      isTakeover?: boolean,
-      demoted?: () => readonly PeerId[],
-    ): Promise<Record<'onRoles' | 'onDemoted', readonly string[]>>;
-    warnUnheardRoles(people: readonly string[]): void;
-  };
-  command(run: (core: { readonly roles: RoleEnforcement | undefined }) => void): Promise<void>;
-  refusal(reason: string): HearsayError;
-  warn(event: GroupEvent): void;
-}
+import type { Group } from '../group-types.ts';
+import { RoleChangeSigner } from '../roles/role-change-signer.ts';
+import type { GroupContext } from './group-context.ts';
+import type { RemoveAndLeaveOperations } from './leave/remove-and-leave-operations.ts';
 
 const ROLES: readonly unknown[] = ['admin', 'member', 'reader'];
 const INVITERS: readonly unknown[] = ['members', 'admins'];
 
 export class RoleCalls {
-  readonly #group: RoleCallsHost;
+  readonly #group: GroupContext;
+  readonly #departures: RemoveAndLeaveOperations;
 
-  constructor(group: RoleCallsHost) {
-    this.#group = group;
+  constructor(group: GroupContext, departures: RemoveAndLeaveOperations) {
+    [this.#group, this.#departures] = [group, departures];
   }
 
   async setRole(...[given, role, options]: Parameters<Group['setRole']>): Promise<void> {
@@ -41,7 +26,7 @@ export class RoleCalls {
     expect(ROLES.includes(role), 'role', 'to be admin, member or reader. To name an owner, call handOver()', role);
     const { now } = flagsOf(options, { now: true });
     const demoted = (): readonly PeerId[] => (role === 'reader' ? this.#writingDevicesOf(id) : []);
-    const { onDemoted } = await this.#group.departures.catchUpOnRoles(now, false, demoted);
+    const { onDemoted } = await this.#departures.catchUpOnRoles(now, false, demoted);
     await this.#command((roles) => roles.expectToSet(id, role));
     if (onDemoted.length > 0) this.#reportUnheard(id, onDemoted, now);
     await this.#command((roles) => roles.setRole(id, role));
@@ -50,7 +35,7 @@ export class RoleCalls {
   async setInviters(...[inviters, options]: Parameters<Group['setInviters']>): Promise<void> {
     expect(INVITERS.includes(inviters), 'inviters', 'to be members or admins', inviters);
     const { now } = flagsOf(options, { now: true });
-    await this.#group.departures.catchUpOnRoles(now);
+    await this.#departures.catchUpOnRoles(now);
     await this.#command((roles) => roles.setInviters(inviters));
   }
 
@@ -76,10 +61,9 @@ export class RoleCalls {
     sign: (roles: RoleChangeSigner) => void,
   ): Promise<void> {
     const { now } = flagsOf(options, { now: true });
-    const { departures } = this.#group;
-    const { onRoles } = await departures.catchUpOnRoles(now, isTakeover);
+    const { onRoles } = await this.#departures.catchUpOnRoles(now, isTakeover);
     await this.#command(sign);
-    departures.warnUnheardRoles(onRoles);
+    this.#departures.warnUnheardRoles(onRoles);
   }
 
   /** Returns the devices of the person `id`, or none if that person is a reader already. */
