@@ -22,8 +22,6 @@ const ELSEWHERE = {
       'groups/messages/tombstones.ts MAX_TOMBSTONES',
     'Headers without content that wait in RAM for their take-back': 'groups/messages/erasure/eraser.ts MAX_BLANKS',
     'Ids of live messages in RAM, whatever `retention` says': 'runtime/broadcast/flooder.ts MAX_MESSAGES',
-    'Messages that a device repairs after it ran on an old copy of its directory':
-      'groups/messages/fork-repair.ts MAX_COMPARED',
     'Schemas that look alike and share one object of a group':
       'groups/api/schema-validating-group-views.ts MAX_SCHEMAS',
     'Groups that were left offline, and whose goodbye waits':

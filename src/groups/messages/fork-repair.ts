@@ -11,6 +11,7 @@ import { isPeerId, type PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { forkedIdOf, forkOrigin, partsOfOrigin } from './duplicate-messages.ts';
 import { isOfApp } from './app-entry-log.ts';
+import { ForkScan, PAGE_SIZE } from './fork-scan.ts';
 import { idOf, type Entry, type MessageLog, type MessageFields } from './message-log.ts';
 import { isLinkTo, shortHashOfMessage } from '../keys/keyring.ts';
 import { isRecord } from '../sync/summaries.ts';
@@ -21,9 +22,11 @@ import { listOf, type MessageCodec } from './wire-format-codecs.ts';
 export const FORK = 'fork';
 /** The key under which a member saves the last number before a broken link in an author's hash chain. */
 export const brokenKey = (author: PeerId): string => `broken/${author}`;
-/** The most own messages that are compared, from the mismatch backwards (our choice: their hashes fit one message). */
-const MAX_COMPARED = 512;
-/** The tips above this device's log that it remembers (our choice): two from each of 32 neighbours. */
+/** The most tips in a `hello` (our choice). Release 0.3 reads the first two. */
+const MAX_TIPS = 10;
+/** The most mismatches that wait for a repair (our choice). A later `hello` names the others again. */
+const MAX_MISMATCHES = 64;
+/** The tips above this device's log that it remembers (our choice: a few from each neighbour). */
 const MAX_TIPS_AHEAD = 64;
 
 /** The number and the short hash of a neighbour's message, as this device has it. */
@@ -45,15 +48,16 @@ export interface ForksPort {
 
 export class ForkRepair implements AskedReplica {
   readonly #port: ForksPort;
-  /** The highest number of this device's log with a known mismatch. */
-  #upTo = 0;
+  /** The numbers of this device's log at which a member has another message, and whose repair has yet to start. */
+  readonly #mismatches = new Set<number>();
+  #scan: ForkScan | undefined;
+  /** True while neighbours are being asked for the scan's page. */
+  #isAsking = false;
+  /** The hashes of the copied versions of each number, from the scan's lowest page on. Empty between scans. */
+  readonly #copied = new Map<number, Set<string>>();
   #isReported = false;
   /** Tips above this device's log. It may reuse their numbers before it has fetched their messages. */
   #ahead: readonly ForkTip[] = [];
-  /**
-   * Flags for {@link act}: this event has seen a mismatch, or has brought back an edit or a take-back of this device.
-   */
-  #isDue = false;
   /** True if a member has sent back one of this device's edits or take-backs, which may need signing again. */
   #hasChanges = false;
 
@@ -61,10 +65,12 @@ export class ForkRepair implements AskedReplica {
     this.#port = port;
   }
 
-  /** The tips by which a neighbour can detect a fork of its log: its last message, and one before a broken link. */
+  /** The tips by which a neighbour can detect a fork of its log: the last message of each unbroken hash chain. */
   tipsOf(peer: PeerId): readonly ForkTip[] {
     const { log, saved } = this.#port;
-    const numbers = [log.high(peer), saved.get(brokenKey(peer)) as number | undefined];
+    const gaps = log.lineOf(peer)?.slice(2) ?? [];
+    const beforeGaps = gaps.flatMap((first, i) => (i % 2 === 0 ? first - 1 : [])).slice(2 - MAX_TIPS);
+    const numbers = [log.high(peer), saved.get(brokenKey(peer)) as number | undefined, ...beforeGaps];
     return numbers.flatMap((number) => {
       const entry = log.get(peer, number ?? 0);
       return entry === undefined ? [] : [[entry.number, shortHashOfMessage(entry.signed)] as const];
@@ -73,45 +79,64 @@ export class ForkRepair implements AskedReplica {
 
   /** Looks for a fork. @param tips the tips of this device's log as a member has them, from its `hello` */
   compare(tips: unknown): void {
-    this.#check([...this.#ahead, ...(Array.isArray(tips) ? tips.slice(0, 2).filter(isTip) : [])]);
+    const { our, log, saved } = this.#port;
+    // If the members' version is the longer one, only this device's log has the broken link.
+    const broken = saved.get(brokenKey(our)) as number | undefined;
+    const own = broken === undefined ? [] : tipsBefore(log.get(our, broken + 1));
+    this.#check([...own, ...(Array.isArray(tips) ? tips.slice(0, MAX_TIPS).filter(isTip) : [])]);
   }
 
-  #check(tips: readonly ForkTip[]): void {
+  #check(more: readonly ForkTip[]): void {
     const { our, log } = this.#port;
+    const tips = [...this.#ahead, ...more];
     this.#ahead = tips.filter(([number]) => number > log.high(our)).slice(-MAX_TIPS_AHEAD);
     for (const [number, hash] of tips) {
       const ours = log.get(our, number);
-      if (ours === undefined || hash === shortHashOfMessage(ours.signed) || this.#hasCopy(number, hash)) continue;
-      this.#upTo = Math.max(this.#upTo, number);
-      this.#isDue = true;
+      if (ours === undefined || hash === hashOf(ours) || this.#hasCopies(number, [hash, hashOf(ours)])) continue;
+      if (this.#mismatches.size < MAX_MISMATCHES) this.#mismatches.add(number);
+      // This neighbour may have missed pages.
+      if (this.#scan !== undefined) this.#scan.isFromStart = false;
     }
   }
 
-  /** Members name a repaired fork in each `hello` for good, so this reads the log only as far as the copy. */
-  #hasCopy(number: number, hash: string): boolean {
-    const { our, log } = this.#port;
-    let entry = log.next(our, number);
-    while (entry !== undefined && copiedHash(entry) !== hash) entry = log.next(our, entry.number);
-    return entry !== undefined;
+  /** Members name a repaired fork in each `hello` for good, so this reads the log only as far as the copies. */
+  #hasCopies(number: number, hashes: readonly string[]): boolean {
+    const missing = new Set<string | undefined>(hashes);
+    for (const entry of this.#own(number + 1)) if (missing.delete(copiedHash(entry)) && missing.size === 0) return true;
+    return false;
   }
 
   /** Checks a message of this device that a member gave back. Call it with each message of a delta, once stored. */
   returned(entry: Entry): void {
-    const { our, log } = this.#port;
-    if (entry.author !== our) return;
+    if (entry.author !== this.#port.our) return;
     this.#hasChanges ||= entry.changes !== undefined && !isOfApp(entry);
-    const before = log.get(our, entry.number - 1);
-    if (before === undefined || entry.link === '' || isLinkTo(entry.link, before.signed)) return;
-    this.#upTo = Math.max(this.#upTo, before.number);
-    this.#isDue = true;
+    if (this.#scan !== undefined) this.#index(entry);
+    this.#check(tipsBefore(entry));
   }
 
   /** Starts the repairs that this event has shown to be needed. Call it at the end of each event. */
   act(): void {
-    if (this.#ahead.length > 0) this.#check(this.#ahead);
+    if (this.#ahead.length > 0) this.#check([]);
     if (this.#hasChanges) this.#copyChanges();
-    if (this.#isDue) this.#port.ask();
-    this.#hasChanges = this.#isDue = false;
+    this.#hasChanges = false;
+    if (this.#isAsking || (this.#scan === undefined && this.#mismatches.size === 0)) return;
+    if (this.#scan?.turn() !== true) this.#startScan();
+    if (this.#scan === undefined) return;
+    for (const entry of this.#own(this.#scan.from, this.#scan.to)) this.#index(entry);
+    this.#isAsking = true;
+    this.#port.ask();
+  }
+
+  #startScan(): void {
+    const { our, log } = this.#port;
+    const lowest = Math.min(...this.#mismatches);
+    this.#scan = this.#mismatches.delete(lowest) ? new ForkScan(our, log, lowest) : undefined;
+    this.#copied.clear();
+    for (const entry of this.#own(lowest + 1)) this.#index(entry);
+  }
+
+  exhausted(): void {
+    this.#isAsking = false;
   }
 
   summary(): undefined {
@@ -123,65 +148,81 @@ export class ForkRepair implements AskedReplica {
   }
 
   request(): unknown {
-    const ours = this.#ours.filter(({ number }) => number <= this.#upTo).slice(-MAX_COMPARED);
-    const known = [...ours.map(({ signed }) => shortHashOfMessage(signed)), ...this.#copied.slice(-MAX_COMPARED)];
-    return { author: this.#port.our, from: ours[0]?.number ?? 1, to: this.#upTo, known };
+    const { from = 1, to = 0 } = this.#scan ?? {};
+    const ours = [...this.#own(from, to)];
+    // A copy of the members' version settles nothing while this device's version has none.
+    const copied = ours.flatMap((entry) => (this.#isCopied(entry) ? [...this.#copied.get(entry.number)!] : []));
+    const known = [...new Set([...ours.map(hashOf), ...copied])].slice(0, 2 * PAGE_SIZE);
+    return { author: this.#port.our, from, to, known };
   }
 
   missing(request: unknown, maxBytes: number): Uint8Array | undefined {
     const { author, from, to, known } = isRecord(request) ? request : ({} as Record<string, unknown>);
     if (!isPeerId(author) || typeof from !== 'number' || typeof to !== 'number' || !Array.isArray(known))
       return undefined;
-    const range = this.#port.log.entriesBy(author).filter(({ number }) => number >= from && number <= to);
+    const range: Entry[] = [];
+    while (range.length < PAGE_SIZE) {
+      const entry = this.#port.log.previous(author, range[0]?.number ?? to + 1);
+      if (entry === undefined || entry.number < from) break;
+      range.unshift(entry);
+    }
     const [others, hashes] = [[] as Uint8Array[], new Set(known)];
     let bytes = 0;
-    for (const { signed } of range.slice(-MAX_COMPARED))
-      if (!hashes.has(shortHashOfMessage(signed)) && (bytes === 0 || bytes + signed.length <= maxBytes)) {
-        others.push(signed);
-        bytes += signed.length;
-      }
+    for (const { signed } of range) {
+      if (hashes.has(shortHashOfMessage(signed))) continue;
+      if (bytes > 0 && bytes + signed.length > maxBytes) break;
+      others.push(signed);
+      bytes += signed.length;
+    }
     return others.length === 0 ? undefined : encodePayload(others, Infinity);
   }
 
   merge(bytes: Uint8Array): boolean {
     const { our, log } = this.#port;
-    const copied = new Set(this.#copied);
+    const isDue = (entry: Entry): boolean => entry.isUnreadable !== true && !this.#isCopied(entry);
     // Only this device's own signature on two messages with one number proves a fork.
-    const pairs = this.#port.read(listOf(bytes).slice(0, MAX_COMPARED)).flatMap((theirs) => {
+    const pairs = this.#port.read(listOf(bytes).slice(0, PAGE_SIZE)).flatMap((theirs) => {
       const ours = theirs.author === our ? log.get(our, theirs.number) : undefined;
-      return ours === undefined || shortHashOfMessage(ours.signed) === shortHashOfMessage(theirs.signed)
-        ? []
-        : [[theirs, ours] as const];
+      return ours === undefined || hashOf(ours) === hashOf(theirs) ? [] : [[theirs, ours] as const];
     });
+    const first = pairs.find((pair) => pair.some(isDue));
+    if (first === undefined || this.#scan === undefined) return false;
+    if (!this.#isReported) this.#port.forked();
+    this.#isReported = true;
+    this.#scan.isSeeking = !this.#scan.isFromStart && !this.#isForkPoint(...first);
+    if (this.#scan.isSeeking) return false;
     // The members' versions were written first.
-    const due = [...pairs.map(([theirs]) => theirs), ...pairs.map(([, ours]) => ours)].filter(
-      ({ signed, isUnreadable }) => isUnreadable !== true && !copied.has(shortHashOfMessage(signed)),
-    );
-    if (due.length > 0 && !this.#isReported) this.#port.forked();
-    this.#isReported ||= due.length > 0;
+    const due = [...pairs.map(([theirs]) => theirs), ...pairs.map(([, ours]) => ours)].filter(isDue);
     for (const entry of due) if (entry.changes === undefined) this.#copy(entry);
-    this.#copyChanges(due);
-    return due.length > 0;
+    this.#copyChanges(new Set(due));
+    return true;
+  }
+
+  /** Whether two versions follow the same message, or two that have been copied. */
+  #isForkPoint(theirs: Entry, ours: Entry): boolean {
+    const copied = this.#copied.get(ours.number - 1);
+    return theirs.link === ours.link || [theirs, ours].every(({ link }) => copied?.has(link.slice(0, 32)) === true);
   }
 
   /**
    * Signs this device's edits and take-backs of forked messages again, each for the copy of the version that it meant.
    * @param forked entries whose own numbers are forked
    */
-  #copyChanges(forked: readonly Entry[] = []): void {
-    const copied = new Set(this.#copied);
-    const copies = this.#ours.filter((entry) => forkedIdOf(entry) !== undefined && entry.changes === undefined);
-    for (const change of new Set([...forked, ...(copies.length === 0 ? [] : this.#ours)])) {
-      if (change.changes === undefined || change.origin !== undefined || copied.has(shortHashOfMessage(change.signed)))
-        continue;
+  #copyChanges(forked: ReadonlySet<Entry> = new Set()): void {
+    const messages = this.#port.log.messagesBy(this.#port.our);
+    const copied = new Set(messages.map(copiedHash));
+    const copies = messages.filter((entry) => forkedIdOf(entry) !== undefined && entry.changes === undefined);
+    const originals = copies.length === 0 ? [] : messages.filter(({ origin }) => origin === undefined);
+    for (const change of new Set([...forked, ...originals])) {
+      if (change.changes === undefined || (!forked.has(change) && copied.has(hashOf(change)))) continue;
       const { id, isTakenBack, hash } = change.changes;
-      const versions = hash === undefined ? copies.filter((copy) => forkedIdOf(copy) === id) : [];
+      const versions = hash === undefined && !isOfApp(change) ? copies.filter((copy) => forkedIdOf(copy) === id) : [];
       const number = Number(id.split('/')[1]);
       const ours = this.#port.log.get(this.#port.our, number);
       const isOurs = ours !== undefined && this.#follows(change, ours);
       const copy = versions.find(({ origin }) => (ours !== undefined && origin === forkOrigin(ours)) === isOurs);
       if (copy !== undefined) this.#copy(change, { id: idOf(copy.author, copy.number), isTakenBack });
-      else if (forked.includes(change)) this.#copy(change);
+      else if (forked.has(change)) this.#copy(change);
     }
   }
 
@@ -190,6 +231,7 @@ export class ForkRepair implements AskedReplica {
     const { data, takeBack } = this.#port.codec.entryOf(entry.signed)!;
     // An erased message has no content to copy. A copy of its take-back records that it was handled.
     this.#port.append({ data, changes: takeBack?.changes ?? changes, origin: forkOrigin(entry) });
+    if (this.#scan !== undefined) this.#noteCopy(entry.number, hashOf(entry));
   }
 
   /** Whether the hash chain in this device's log leads from an entry back to an earlier one. */
@@ -202,14 +244,34 @@ export class ForkRepair implements AskedReplica {
     return true;
   }
 
-  get #ours(): readonly Entry[] {
-    return this.#port.log.entriesBy(this.#port.our);
+  /** This device's entries in a range of numbers. */
+  *#own(from: number, to: number = Infinity): Generator<Entry> {
+    const { our, log } = this.#port;
+    for (let one = log.next(our, from - 1); one !== undefined && one.number <= to; one = log.next(our, one.number))
+      yield one;
   }
 
-  /** The hashes of the forked messages that this device has copied already. */
-  get #copied(): readonly string[] {
-    return this.#ours.flatMap((entry) => copiedHash(entry) ?? []);
+  #index(entry: Entry): void {
+    const hash = copiedHash(entry);
+    if (hash !== undefined) this.#noteCopy(Number(forkedIdOf(entry)!.split('/')[1]), hash);
   }
+
+  #noteCopy(number: number, hash: string): void {
+    this.#copied.set(number, (this.#copied.get(number) ?? new Set<string>()).add(hash));
+  }
+
+  #isCopied(entry: Entry): boolean {
+    return this.#copied.get(entry.number)?.has(hashOf(entry)) === true;
+  }
+}
+
+function hashOf({ signed }: Entry): string {
+  return shortHashOfMessage(signed);
+}
+
+/** The tip that an entry's link names, if it has one. */
+function tipsBefore(entry: Entry | undefined): readonly ForkTip[] {
+  return entry === undefined || entry.link === '' ? [] : [[entry.number - 1, entry.link.slice(0, 32)]];
 }
 
 function copiedHash(entry: Entry): string | undefined {

@@ -77,6 +77,8 @@ export interface PartialReplica extends Replica {
  */
 export interface AskedReplica extends Replica {
   request(): unknown;
+  /** Called when no neighbour is left to ask. */
+  exhausted?(): void;
 }
 
 type AnyReplica = Replica | SetReplica | VersionedReplica | AskedReplica;
@@ -363,7 +365,8 @@ export class AntiEntropy {
       if (nowMs < untilMs && nowMs >= untilMs - TIMEOUT_MS) continue;
       this.#release(name);
       this.#isHeldUp ||= this.#first.includes(name);
-      this.#comesLast(peer);
+      // Sync version 1 has no asked replicas, and never answers for one.
+      this.#comesLast(peer, this.versionOf(peer) === 1 && isAsked(this.#replicas.get(name)) ? name : undefined);
     }
     this.#askEachForAll();
     this.#ask(nowMs);
@@ -577,6 +580,7 @@ export class AntiEntropy {
         summary: requestFor(replica, version === 1 ? UNKNOWN : unmerged),
       });
     }
+    if (isAsked(replica)) replica.exhausted?.();
   }
 
   /** Sends `null` for a replica that is not open here, except to sync version 1, which would take it for a summary. */
@@ -655,11 +659,15 @@ function applies(replica: Replica, parts: readonly Uint8Array[]): boolean {
 
 /** The summary for a `want`: this device's own, or for a set the missing ids, whichever is shorter. */
 function requestFor(replica: AnyReplica, theirs: unknown): unknown {
-  if ('request' in replica) return replica.request();
+  if (isAsked(replica)) return replica.request();
   const ours = replica.summary();
   if (!isSet(replica) || theirs === UNKNOWN || !Array.isArray(ours)) return short(ours);
   const lacking = changedFields(asRecord(ours), asRecord(theirs)) as Readonly<Record<string, unknown>>;
   return Object.keys(lacking).length < ours.length ? lacking : short(ours);
+}
+
+function isAsked(replica: AnyReplica | undefined): replica is AskedReplica {
+  return replica !== undefined && 'request' in replica;
 }
 
 function isSet(replica: AnyReplica): replica is SetReplica {
