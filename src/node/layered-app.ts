@@ -6,7 +6,7 @@ import { HearsayError } from '../base/errors.ts';
 import { copyPlain } from '../marks/deep-copy.ts';
 import { GOSSIP_CONFIG_MARK } from '../marks/reserved-paths.ts';
 import type { LayeredObject } from '../wrapper/layer/layered-object.ts';
-import type { Session, SessionPort } from '../wrapper/layer/session.ts';
+import { storeNotLoaded, type Session, type SessionPort } from '../wrapper/layer/session.ts';
 import { MAX_START_EVENTS, type GossipApp } from './running-app.ts';
 import { StatusStream, type StatusSource } from './status/status-stream.ts';
 
@@ -73,10 +73,7 @@ export class LayeredApp {
         if (error === undefined) resolve();
         else reject(error as Error);
       };
-      const message = 'The store has not loaded its persisted data. Start its hydration before you await `node.run`.';
-      const cancel = clock.after(limits.handlerTimeoutMs, () =>
-        end(new HearsayError('HEARSAY_TIMEOUT', { field: 'state.ready', message })),
-      );
+      const cancel = clock.after(limits.handlerTimeoutMs, () => end(storeNotLoaded()));
       const abort = async (): Promise<void> =>
         end(new HearsayError('HEARSAY_CLOSED', { field: 'node', message: 'The node is closed.' }));
       finishers.add(abort);

@@ -22,6 +22,7 @@ interface Setup {
   readonly form: 'state' | 'inPlace';
   readonly group?: string;
   readonly persists?: boolean;
+  readonly loadsLate?: boolean;
 }
 
 interface PageGlobals {
@@ -41,9 +42,9 @@ const PAGE = `
   const { port1: between, port2 } = new MessageChannel();
   port2.onmessage = () => counts.push(store.getState().count);
   Object.assign(globalThis, { createNode, events: [], counts: [] });
-  globalThis.start = ({ dir, form, group, persists }, keepsStore) => {
+  globalThis.start = ({ dir, form, group, persists, loadsLate }, keepsStore) => {
     if (!keepsStore) {
-      const own = (store = createStore(persists ? persist(empty, { name: dir }) : empty));
+      const own = (store = createStore(persists ? persist(empty, { name: dir, skipHydration: loadsLate }) : empty));
       list = { add: (item) => own.setState(({ items, count }) => ({ items: [...items, item], count: count + 1 })) };
       own.subscribe(between.postMessage.bind(between, 0, []));
     }
@@ -52,10 +53,11 @@ const PAGE = `
     const shared = form === 'state'
       ? withGossip(own, { state: zustandState(['items', 'count']), counters: ['count'], existing: 'share' })
       : withGossip(list, { inPlace: true, methods: { add: String }, reset: () => own.setState(empty()), snapshot, adopt: () => own.getState().items.map((item) => ['add', item]) });
-    globalThis.tab = tabNode({ dir, name: 'Ann' });
+    globalThis.tab = tabNode({ dir, name: 'Ann', ...(loadsLate && { limits: { handlerTimeoutMs: 2000 } }) });
     globalThis.app = tab.run('list', shared, group ? { in: group } : {});
     app.events$.subscribe(({ name, error }) => events.push(name + ' ' + error?.message));
   };
+  globalThis.load = () => store.persist.rehydrate();
   globalThis.add = (item) => list.add(item);
   globalThis.shown = async (count) => {
     while (store.getState().count < count) await new Promise(store.subscribe);
@@ -64,6 +66,7 @@ const PAGE = `
   globalThis.statusWhen = (holds) => new Promise((end) => app.status$.subscribe((one) => holds(one) && end(one)));`;
 declare const [tab, app, events, counts]: [TabNode, TabApp, string[], number[]];
 declare const start: (setup: Setup, keepsStore?: boolean) => void;
+declare const load: () => Promise<void>;
 declare const add: (item: string) => void;
 declare const shown: (count: number) => Promise<{ items: string[]; count: number }>;
 declare const statusWhen: (holds: (status: TabApp['status']) => boolean) => Promise<TabApp['status']>;
@@ -345,6 +348,28 @@ suite('tabNode', () => {
     await reloadAfterEarly(page, setup, 'early');
     await page.run((given) => (start(given), app.saved()), setup);
     expect([await itemsAt(page, 1), await page.run(() => events)]).toEqual([['early'], []]);
+  });
+
+  test('a store that loads after the timeout is shared all the same', async () => {
+    const setup: Setup = { dir: 'late', form: 'state', persists: true, loadsLate: true };
+    const [page, bob] = [await blank(), await friend(setup)];
+    const codeOf = (given: Setup) => (start(given), app.ready.catch(({ code }) => code as string));
+    expect(await page.run(codeOf, setup)).toBe('HEARSAY_TIMEOUT');
+    await bob.welcome(page);
+    await page.run(() => load());
+    await write(page, 'late');
+    expect(await bob.has(1)).toEqual({ items: ['late'], count: 1 });
+  });
+
+  test('an edit of a store that has not loaded counts as unconfirmed, and is not called saved', async () => {
+    const page = await blank();
+    const edit = async (given: Setup) => {
+      start(given);
+      add('early');
+      return [app.status.unconfirmed, await app.saved().catch(({ code }) => code as string)];
+    };
+    const setup: Setup = { dir: 'unloaded', form: 'state', persists: true, loadsLate: true };
+    expect(await page.run(edit, setup)).toEqual([1, 'HEARSAY_TIMEOUT']);
   });
 
   test('tabs share the node without Web Locks, as on plain HTTP', async () => {

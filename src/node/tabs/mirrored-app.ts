@@ -12,10 +12,11 @@ import { DEFAULT_LIMITS } from '../../base/limits.ts';
 import { seededRandom } from '../../base/random.ts';
 import type { LayeredObject, LayeredWrappedObject, LogStep } from '../../wrapper/layer/layered-object.ts';
 import type { Unsaved } from '../../wrapper/layer/replica.ts';
-import { appClosed, type Session, type SessionPort } from '../../wrapper/layer/session.ts';
+import { appClosed, storeNotLoaded, type Session, type SessionPort } from '../../wrapper/layer/session.ts';
 import { owners } from '../../wrapper/object/object-owners.ts';
 import type { StateApp } from '../running-app.ts';
 import type { HearsayNode } from '../hearsay-node.ts';
+import type { NodeOptions } from '../options.ts';
 import { checkRun } from '../run-agent-options.ts';
 import { StatusStream, type AppStatus } from '../status/status-stream.ts';
 import type { Stash, TabApp, TabNode, TabRunOptions } from './tab-types.ts';
@@ -29,6 +30,7 @@ export interface AppNews {
 }
 
 export interface Holder extends Pick<TabNode, 'use'> {
+  readonly options: NodeOptions;
   readonly stash: Stash;
   /** Brings the node to this tab, which then calls `sync`. */
   need(): void;
@@ -51,6 +53,8 @@ export class MirroredApp {
   #session: Session | undefined;
   /** The app on this tab's node. */
   #running: StateApp | undefined;
+  /** Set until the store has loaded its own storage. An edit before that cannot be shared. */
+  #loading: { isEdited: boolean } | undefined;
   #isStarting = false;
   #isStopExpected = false;
   #phase: 'open' | 'closing' | 'ended' = 'open';
@@ -89,6 +93,7 @@ export class MirroredApp {
   }
 
   get needsNode(): boolean {
+    if (this.#loading !== undefined) return false;
     return this.#phase === 'closing' || this.#session?.isAttached !== true || this.#session.unsaved > 0;
   }
 
@@ -96,12 +101,32 @@ export class MirroredApp {
     this.#onEnd = onEnd;
     // `inPlace` must catch the calls that come before the node does.
     if (this.#layered.form.methods !== undefined && !owners.has(this.object)) this.#openSession();
-    this.#stopWatching = this.#layered.form.early?.subscribe(() => this.#status.review());
-    this.#holder.use(() => undefined).catch(this.#ready.reject);
+    this.#stopWatching = this.#layered.form.early?.subscribe(() => {
+      if (this.#loading !== undefined) this.#loading.isEdited = true;
+      this.#status.review();
+    });
+    this.#whenLoaded(() => void this.#holder.use(() => undefined).catch(this.#ready.reject));
+  }
+
+  /** A store may load late, as after a login. It must neither hold up the node nor miss its start. */
+  #whenLoaded(start: () => void): void {
+    const { ready } = this.#layered.form;
+    if (ready === undefined) return start();
+    this.#loading = { isEdited: false };
+    const patienceMs = this.#holder.options.limits?.handlerTimeoutMs ?? DEFAULT_LIMITS.handlerTimeoutMs;
+    const cancel = systemClock.after(patienceMs, () => this.#ready.reject(storeNotLoaded()));
+    const loaded = (): void => {
+      cancel();
+      this.#loading = undefined;
+      this.#status.review();
+      if (this.#phase === 'open') start();
+    };
+    ready.then(loaded, loaded); // `node.run` reports a rejection.
   }
 
   /** Starts or closes the app on the node that this tab holds. */
   async sync(node: HearsayNode, isDropped: () => boolean): Promise<void> {
+    if (this.#loading !== undefined) return;
     try {
       if (this.#phase !== 'ended' && this.#running === undefined) await this.#run(node);
     } catch (error) {
@@ -233,7 +258,8 @@ export class MirroredApp {
 
   #readStatus(): AppStatus {
     if (this.#running !== undefined) return this.#running.status;
-    return { ...this.#told, unconfirmed: this.#told.unconfirmed + this.#waitingCount };
+    const waiting = this.#loading?.isEdited === true ? 1 : this.#waitingCount;
+    return { ...this.#told, unconfirmed: this.#told.unconfirmed + waiting };
   }
 
   /** A store's edits before the start count as one change. */
@@ -253,6 +279,7 @@ export class MirroredApp {
 
   async #saved(): Promise<void> {
     await Promise.resolve(); // The caller may be inside an action.
+    if (this.#loading !== undefined) await this.#ready.promise;
     this.#session?.update();
     if (this.#phase !== 'ended' && this.#running === undefined && this.needsNode)
       await this.#holder.use(() => undefined);

@@ -184,6 +184,7 @@ function notInPage(): HearsayError {
 }
 
 function notHandedOver(): HearsayError {
-  const message = 'Another tab does not hand the node over. It is paused, or uses `createNode`. Visit it, or close it.';
+  const message =
+    'Another tab does not hand the node over. It is paused or busy, or uses `createNode`. Visit or close it.';
   return new HearsayError('HEARSAY_LOCKED', { field: 'dir', message });
 }

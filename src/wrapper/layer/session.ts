@@ -40,6 +40,11 @@ export function appClosed(): HearsayError {
   return new HearsayError('HEARSAY_CLOSED', { field: 'app', message: 'The app is closed, and saves no more changes.' });
 }
 
+export function storeNotLoaded(): HearsayError {
+  const message = 'The store has not loaded its persisted data, so nothing is shared. Start its hydration first.';
+  return new HearsayError('HEARSAY_TIMEOUT', { field: 'state.ready', message });
+}
+
 /** The id of a change, and the number of its part. */
 function keyOf(data: unknown): string {
   const { id, at } = Object(data) as { readonly id?: unknown; readonly at?: unknown };
