@@ -12,6 +12,9 @@ const { faultsOf } = await import('./lib/faults.js');
 const { parseOptions } = await import('./lib/options.js');
 const { table } = await import('./lib/table.js');
 
+/** Scenarios mostly wait. With all of them at once, a busy machine exceeds the time limit of a measurement. */
+const LANES = 6;
+
 /** Covers every system at least once. */
 const SHORT = {
   throughput: ['--nodes', '10', '--bytes', '256', '--processes', '2', '--seconds', '0.3'],
@@ -54,7 +57,11 @@ async function check(name) {
 const faults = [];
 const began = performance.now();
 const names = /** @type {(keyof typeof SHORT)[]} */ ([...scenarios.keys()]);
-await Promise.all(names.filter((name) => !name.endsWith('tab')).map(check));
+const waiting = names.filter((name) => !name.endsWith('tab')).values();
+const lane = async () => {
+  for (const name of waiting) await check(name);
+};
+await Promise.all(Array.from({ length: LANES }, lane));
 // Alone, because each finds the browser as the one new child of this process.
 await check('tab');
 await check('app-tab');

@@ -18,6 +18,7 @@ export const HEADLINE_SYSTEMS = [
   'systems/hearsay',
   `systems/${FLOOD}`,
   'apps/hearsay',
+  'apps/hearsay-in-place',
   'apps/hearsay-state',
   ...CHATS.map((system) => `chats/${system}`),
 ];
@@ -31,6 +32,7 @@ const RUNS = [
     peers: ['hypercore', 'gossipsub', 'automerge'],
     figures: [
       figure('five friends, busy', 'app.call', 'busyMicros', PER_DELIVERY),
+      { ...figure('five friends, busy', 'inPlace', 'busyMicros', PER_DELIVERY), system: 'hearsay-in-place' },
       { ...figure('five friends, busy', 'state', 'busyMicros', PER_DELIVERY), system: 'hearsay-state' },
     ],
   },

@@ -9,4 +9,12 @@ export const STORING_CHATS = ['hearsay', 'hypercore', 'autobase', 'automerge', '
 export const CHATS = [...STORING_CHATS, 'gossipsub'];
 
 /** Wrapped apps and their peers, from `apps/`. */
-export const APPS = ['hearsay', 'hearsay-state', 'hearsay-in-group', 'hypercore', 'gossipsub', 'automerge'];
+export const APPS = [
+  'hearsay',
+  'hearsay-in-place',
+  'hearsay-state',
+  'hearsay-in-group',
+  'hypercore',
+  'gossipsub',
+  'automerge',
+];
