@@ -11,6 +11,7 @@ import { spawnFixture } from '../support/child.ts';
 interface Report {
   readonly packages: string[];
   readonly files: number;
+  readonly bytes: number;
   /** Whether a stream of the node is an `Observable` of the app's own rxjs. */
   readonly sharesRxjs: boolean;
 }
@@ -18,8 +19,12 @@ interface Report {
 const dir = mkdtempSync(join(tmpdir(), 'hearsay-startup-'));
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
-test('importing the package loads rxjs and no other package', async () => {
-  expect(await spawnFixture('fixtures/loaded').next()).toMatchObject({ packages: ['rxjs'] });
+test("importing the package loads rxjs and no other package, in few files and without a node's core", async () => {
+  const { packages, files, bytes } = (await spawnFixture('fixtures/loaded').next()) as Report;
+  expect(packages).toEqual(['rxjs']);
+  // If the first of the layers in scripts/layers.js falls apart, there are 55 files and 1,100,000 bytes.
+  expect(files).toBeLessThan(35);
+  expect(bytes).toBeLessThan(600_000);
 });
 
 test('a node with URLs as addresses loads neither the multiaddr package nor the noble packages', async () => {
