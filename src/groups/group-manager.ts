@@ -234,7 +234,7 @@ export class GroupManager {
         const facade = facadeOf<Group>(handle, PUBLIC_MEMBERS);
         const facades = this.#facades.get(handle) ?? new this.running.code!.SchemaValidatingGroupViews();
         this.#facades.set(handle, facades);
-        return facades.for(handle, facade, options.schema) as Group<T>;
+        return facades.for(handle.sending, facade, options.schema) as Group<T>;
       }
       handle = await this.#open(handle.name, create, options);
     }

@@ -14,6 +14,7 @@ import type { PersonalStore } from '../history/personal-store.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
 import type { EphemeralMessage } from '../messages/wire-format-codecs.ts';
 import type { AppReplicaRegistry } from './app-replica-registry.ts';
+import type { Joining } from './joining.ts';
 
 /** Runs commands that may use only the named members of the group's core. */
 interface Commands<Members extends keyof GroupCore> {
@@ -25,8 +26,6 @@ interface Commands<Members extends keyof GroupCore> {
 interface Services {
   /** The devices that are online. This device is one of them if it has a neighbour. */
   readonly online$: Observable<ReadonlySet<PeerId>>;
-  /** The values that `core.save` has saved under keys with this prefix. */
-  saved(prefix: string): Readonly<Record<string, unknown>>;
   /** Emits an event on the app's `events$`. */
   warn(event: GroupEvent): void;
 }
@@ -36,8 +35,7 @@ export interface DocumentGroup
   extends Pick<Group, 'people' | 'people$' | 'share'>, Services, Commands<'save' | 'sendEphemeral' | 'outbox'> {
   /** The replicas of `group.share`, by name. */
   readonly replicas: AppReplicaRegistry;
-  savedKeys(prefix: string): readonly string[];
-  savedValue(key: string): unknown;
+  readonly shell: Pick<GroupShell, 'saved' | 'savedKeys' | 'savedValue'>;
   /** The ephemeral messages that members send with `core.sendEphemeral`. Completes when the group closes. */
   readonly ephemeral$: Observable<EphemeralMessage>;
   /** The Yjs documents in memory, by name. Before the group closes, it waits until each has saved its changes. */
@@ -53,7 +51,7 @@ export interface DocumentGroup
 }
 
 /** A group, for the page and the command, which ask what it allows before they offer it. */
-export interface ShownGroup extends Pick<Group, 'people'>, Commands<'mayRemove'> {
+export interface ShownGroup extends Pick<Group, 'people'>, Commands<'membership'> {
   readonly protocol: GroupProtocol;
   readonly shell: Pick<GroupShell, 'members'>;
 }
@@ -63,16 +61,15 @@ export interface DeviceGroup
   extends
     Pick<Group, 'name' | 'people' | 'people$' | 'renew' | 'leave' | 'close'>,
     Services,
-    Commands<'members' | 'membership' | 'map' | 'save' | 'wipe' | 'bring' | 'letIn' | 'remove' | 'mayRemove'> {
+    Commands<'members' | 'membership' | 'map' | 'save' | 'wipe' | 'bring'> {
   readonly protocol: GroupProtocol;
   readonly isClosed: boolean;
   readonly shell: GroupShell;
   readonly departures: RemoveAndLeaveOperations;
+  readonly joining: Pick<Joining<unknown>, 'joined'>;
   readonly personal: PersonalStore<unknown>;
   /** Whether no device but these was ever in the group. */
   isOnlyOf(ours: readonly PeerId[]): boolean;
-  /** For a newcomer: resolves once this device is a member and has the history, or after this time. */
-  joined(withinMs: number): Promise<void>;
 }
 
 /** The handle behind a public facade. @param group from `node.group` or `node.accept` */

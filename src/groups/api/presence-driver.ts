@@ -40,7 +40,7 @@ export class PresenceDriver {
   /** Sends a heartbeat, and ignores a failure. @param isNew true if this device has yet to learn which are online */
   beat(isNew: boolean = false): void {
     // Members before 0.4 download only from a device that is online.
-    if (this.isHidden && this.#group.shell.outbox.files.all.size === 0) return;
+    if (this.isHidden && this.#group.shell.core.outbox.files.all.size === 0) return;
     this.#send(isNew).catch(() => undefined);
   }
 
@@ -81,7 +81,7 @@ export class PresenceDriver {
 
   #send(isNew: boolean): Promise<void> {
     const plan = this.detector.next(isNew, this.#group.port.clock.now());
-    const sent = this.#group.command((core) => core.sendHeartbeat(this.status.current, plan));
+    const sent = this.#group.command((core) => core.author.sendHeartbeat(this.status.current, plan));
     // Members now forget this device's ephemeral state. Listing it as offline for a moment makes documents resend it.
     if (plan.isNew) for (const but of [this.#group.port.our, undefined]) this.#listOnline(but);
     return sent;

@@ -12,17 +12,13 @@ import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import { checkToSend } from '../../marks/strip-undeclared-fields.ts';
 import { compareOutputs } from '../../marks/compare-outputs.ts';
 import type { Group } from '../group-types.ts';
+import type { Sending } from './sending.ts';
 
 /**
  * Bounds three counts (our choice): the schemas that share a facade, the cached fingerprints, and the schemas with
  * equal code that get a facade each before they are taken for a render loop.
  */
 const MAX_SCHEMAS = 16;
-
-interface Writer {
-  sendAs(schema: Schema, ...given: Parameters<Group['send']>): Promise<void>;
-  editAs(schema: Schema, ...given: Parameters<Group['edit']>): Promise<void>;
-}
 
 interface SharedFacade {
   readonly facade: Group;
@@ -38,22 +34,22 @@ export class SchemaValidatingGroupViews {
 
   /**
    * The facade for a schema, or without one the latest facade.
-   * @param first the existing facade of `writer`, which takes the first schema
+   * @param first the existing facade of the group, which takes the first schema
    */
-  for(writer: Writer, first: Group, schema: Schema | undefined): Group {
+  for(sending: Pick<Sending<unknown>, 'send' | 'edit'>, first: Group, schema: Schema | undefined): Group {
     if (schema === undefined) return this.#latest ?? first;
-    return (this.#latest = this.#bySchema.get(schema) ?? this.#add(writer, first, schema));
+    return (this.#latest = this.#bySchema.get(schema) ?? this.#add(sending, first, schema));
   }
 
-  #add(writer: Writer, first: Group, schema: Schema): Group {
+  #add(sending: Pick<Sending<unknown>, 'send' | 'edit'>, first: Group, schema: Schema): Group {
     const { look, hasCode } = fingerprintOf(schema);
     let shared = this.#byFingerprint.get(look);
     // Equal code says nothing of the values that it closes over.
     if (shared === undefined || shared.schemas.length >= MAX_SCHEMAS || (hasCode && shared.count < MAX_SCHEMAS)) {
       const schemas: Schema[] = [];
       const own: Pick<Group, 'send' | 'edit'> = {
-        send: (data, options) => writer.sendAs(guardOf(schemas, data), data, options),
-        edit: (id, data) => writer.editAs(guardOf(schemas, data), id, data),
+        send: (data, options) => sending.send(guardOf(schemas, data), data, options),
+        edit: (id, data) => sending.edit(guardOf(schemas, data), id, data),
       };
       const facade = this.#latest ? variantOf(first, own) : Object.assign(first, own);
       shared = { facade, schemas, count: (shared?.count ?? 0) + 1 };

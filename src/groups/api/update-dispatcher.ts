@@ -94,7 +94,7 @@ export class UpdateDispatcher<T> {
     const [{ reported }, { clock }] = [group, group.port];
     // Browsers throttle the timers of a hidden tab. If the group's periodic tick is overdue, run it now.
     if (clock.now() > this.#nextTickMs + MAX_TIMER_DELAY_MS) void this.#tick();
-    for (const part of updatesForFiles(update, group.shell)) files.onUpdate(part, joining.isLive);
+    for (const part of updatesForFiles(update, group.shell.core)) files.onUpdate(part, joining.isLive);
     if (endsSilence(update)) presence.detector.active(clock.now());
     group.updates$.next(update);
     switch (update.type) {
@@ -140,7 +140,7 @@ export class UpdateDispatcher<T> {
     view.show(view.history.restore(update.entries, this.#joining.isLive));
     personal.begin(update.entries, reported.isIn);
     view.history.setPending(pendingCopiesIn(group.shell));
-    if (replicas.all.size > 0) group.command((core) => core.share(replicas.all)).catch(() => undefined);
+    if (replicas.all.size > 0) group.command((core) => core.shared.share(replicas.all)).catch(() => undefined);
     for (const companion of group.companions.values()) companion.restored();
     this.#shareStored();
     presence.listPeople();

@@ -25,12 +25,12 @@ export class FileConfirmations {
 
   /** Call it with each request of a member. A probe resumes a stopped download, so it waits for the last chunk. */
   asked(from: PeerId, request: Uint8Array): void {
-    const range = this.#shell().outbox.files.all.size > 0 ? readChunkRequest(request) : undefined;
+    const range = this.#shell().core.outbox.files.all.size > 0 ? readChunkRequest(request) : undefined;
     if (range !== undefined && range.chunk === chunksOf(range.file) - 1) this.probe(from, range.file);
   }
 
   probe(peer: PeerId, file: string): void {
-    if (this.#probing.has(file) || !this.#shell().outbox.files.has(file)) return;
+    if (this.#probing.has(file) || !this.#shell().core.outbox.files.has(file)) return;
     const { bulkTransfers } = this.#context;
     const probe = new RemoteCopyProbe(
       { bulkTransfers, tell: (to, request, answer) => this.#shell().topic.unicast(to, FILE, request, answer) },
@@ -53,7 +53,8 @@ export class FileConfirmations {
   /** A failed write only leaves the file in the outbox. */
   drop(file: string): void {
     const shell = this.#shell();
-    if (shell.outbox.files.has(file)) shell.command(({ outbox }) => outbox.files.delete(file)).catch(() => undefined);
+    if (shell.core.outbox.files.has(file))
+      shell.command(({ outbox }) => outbox.files.delete(file)).catch(() => undefined);
   }
 
   end(): void {

@@ -1,13 +1,11 @@
 /**
- * Builds the components of a group's core from its saved values, and connects them. One `CoreComponents` object holds
- * them all. Three components receive that whole object as their port, and each declares an interface for the part that
- * it uses: `NeighbourSync` (anti-entropy with neighbours), `LocalAuthor` (writes this device's messages) and
- * `AppReplicas` (the replicas that the app adds).
+ * Builds the components of a group's core from its saved values, and connects them. Some receive this whole object as
+ * their port, and declare an interface for the part that they use. `group-core.ts` runs events on them.
  */
 import { concat } from '../../base/util/concat.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { NodeLimits } from '../../base/limits.ts';
-import { APP_HOLES } from '../messages/app-entry-manager.ts';
+import { APP_HOLES, type AppEntryManager } from '../messages/app-entry-manager.ts';
 import { LocalAuthor } from './local-author.ts';
 import { BroadcastReceiver } from './broadcast-receiver.ts';
 import { contextsOf, type GroupCredentials, type SignedKind } from '../keys/group-credentials.ts';
@@ -69,10 +67,12 @@ export class CoreComponents {
   /** Signs the body of a message with this device's identity key, in this group's signature context. */
   readonly sign: (body: unknown) => Uint8Array;
   readonly event: EffectCollector;
+  /** The membership log, for queries. Change it through {@link membership}. */
   readonly members: MembershipLog;
   readonly log: MessageLog;
   readonly ring: Keyring;
   readonly kept: MessageStore;
+  readonly apps: AppEntryManager;
   readonly shared: AppReplicas = new AppReplicas(this);
   readonly logProgress: LogProgress = new LogProgress(this);
   readonly outbox: Outbox;
@@ -124,6 +124,7 @@ export class CoreComponents {
     const tombstonesChanged = (): void => sync.changed([TOMBSTONES]);
     const stored = { ...limits, saved, contexts, tombstonesChanged, erased, isUnsent };
     const kept = (this.kept = new MessageStore(our, log, members, protocol, retention, outcome, stored));
+    this.apps = kept.apps;
     const ring = (this.ring = new Keyring(credentials.secret, version));
     this.neighbours = new NeighbourSync(this);
     const sync: AntiEntropy = (this.sync = this.neighbours.sync);

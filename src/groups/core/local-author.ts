@@ -97,7 +97,7 @@ export class LocalAuthor {
   }
 
   /** Broadcasts a heartbeat, with the number of this device's last message. */
-  sendHeartbeat(status: unknown, plan: HeartbeatPlan | undefined): void {
+  sendHeartbeat(status: unknown, plan?: HeartbeatPlan): void {
     const { event, membership, ephemeral } = this.#port;
     if (status !== null) membership.rotateIfStale();
     ephemeral.sendHeartbeat(status, plan, event.nowMs);

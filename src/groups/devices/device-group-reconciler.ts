@@ -101,7 +101,7 @@ export class DeviceGroupReconciler implements OwnDevices {
       left: done,
     };
     const handle = new GroupHandle('', { our, name: port.name, clock, invites, files, keepers, ...ends });
-    await handle.followShell(await runGroup(port, group, RETENTION));
+    await handle.dispatcher.follow(await runGroup(port, group, RETENTION));
     return new DeviceGroupReconciler(port, group, handle, changed, isNew);
   }
 
@@ -216,7 +216,7 @@ export class DeviceGroupReconciler implements OwnDevices {
    */
   async admit(device: PeerId, speaks: number): Promise<DeviceWelcome> {
     const { our, name, pals } = this.#port;
-    await this.#handle.command((core) => core.letIn(device, true, name));
+    await this.#handle.command((core) => core.membership.admit(device, true, name));
     await pals.meet(device);
     const groups = (await this.#groups.openAll()).flatMap(({ handle }) => handle ?? []);
     await Promise.all(
@@ -229,11 +229,11 @@ export class DeviceGroupReconciler implements OwnDevices {
 
   /** For a new device: resolves once it has the map and all groups, or after a timeout for each. */
   async joined(): Promise<void> {
-    await this.#handle.joined(HISTORY_MS);
+    await this.#handle.joining.joined(HISTORY_MS);
     this.#isNew = false;
     await this.reconciled();
     const groups = await this.#groups.openAll();
-    await Promise.all(groups.map(async ({ handle }) => handle?.joined(HISTORY_MS)));
+    await Promise.all(groups.map(async ({ handle }) => handle?.joining.joined(HISTORY_MS)));
   }
 
   /** Whether these are the credentials of this device group. */

@@ -83,7 +83,7 @@ export class DeviceMap {
 
   /** The values under a prefix as of this device's last reconciliation with the map: the base of a three-way merge. */
   agreed<T>(prefix: string): ReadonlyMap<string, T> {
-    const saved = Object.entries(this.#group.saved(AGREED + prefix));
+    const saved = Object.entries(this.#group.shell.saved(AGREED + prefix));
     return new Map(saved.map(([key, value]) => [key.slice(AGREED.length + prefix.length), value as T]));
   }
 

@@ -72,7 +72,7 @@ async function removeFrom(
   const devices = present.some((device) => whole.includes(device)) ? stuck : whole;
   const { person } = members.members.get(devices[0]!)!;
   await group.command((core) => {
-    if (core.mayRemove(devices)) core.remove(devices);
+    if (core.membership.refusalToRemove(devices) === undefined) core.membership.remove(devices);
     for (const device of lost)
       if (core.protocol.hasMap && devices.includes(device)) core.map.noteOwn(lostKey(device), true);
   });

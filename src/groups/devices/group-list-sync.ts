@@ -131,7 +131,9 @@ export class GroupListSync {
   async admitTo(group: DeviceGroup, devices: readonly PeerId[]): Promise<void> {
     const { name } = this.#port;
     // If a device is still missing, the next `reconcile` admits it, or reports why it cannot.
-    await Promise.allSettled(devices.map((device) => group.command((core) => core.letIn(device, true, name))));
+    await Promise.allSettled(
+      devices.map((device) => group.command((core) => core.membership.admit(device, true, name))),
+    );
   }
 
   /** Removes lost devices from a group, together with the devices that only they vouch for. */
@@ -141,7 +143,7 @@ export class GroupListSync {
       const devices = withDependentDevices(core.members, this.#devices.members, lost, unseen);
       const removable = devices.filter((device) => core.members.mayRemove(device));
       // If no device is removable, try all, so that the refusal says why.
-      if (devices.length > 0) core.remove(removable.length > 0 ? removable : devices, unseen);
+      if (devices.length > 0) core.membership.remove(removable.length > 0 ? removable : devices, unseen);
     });
   }
 
@@ -265,7 +267,7 @@ export class GroupListSync {
     const id = idOfGroup(saved);
     // If this fails, the group stays hidden on the other devices, and `reconcile` tries again.
     if (this.#hasLeft(id, this.#port.our)) await this.#forgetLeft([id]).catch(() => undefined);
-    const { members, map } = group.shell;
+    const [{ members }, map] = [group.shell, group.shell.core.map.values];
     const mayBeLost = (device: PeerId): boolean => members.isSingledOut(device) || map.has(lostKey(device));
     const out = this.#devices.inside.filter(
       (one) => members.members.get(one)?.isIn === false && !this.#hasLeft(id, one) && !mayBeLost(one),
@@ -325,7 +327,8 @@ export class GroupListSync {
         filter(
           (news) =>
             shell.members.isIn(our) &&
-            (shell.isCaughtUp || (news.type === 'keepers' && news.keepers.some(({ hasAll }) => hasAll))),
+            (shell.core.neighbours.state.isCaughtUp ||
+              (news.type === 'keepers' && news.keepers.some(({ hasAll }) => hasAll))),
         ),
         map(() => true),
       );
@@ -347,7 +350,7 @@ export class GroupListSync {
   #isPrivate(shell: GroupShell): boolean {
     const ours = [...this.#devices.members.members.keys(), ...this.#out];
     const hadOthers = shell.members.uncounted.some((device) => !ours.includes(device));
-    return this.#isOnlyOurs(shell) && !hadOthers && !shell.map.has(INVITED);
+    return this.#isOnlyOurs(shell) && !hadOthers && !shell.core.map.values.has(INVITED);
   }
 
   async #open(id: string, name: string): Promise<DeviceGroup> {

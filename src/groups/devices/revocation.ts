@@ -130,7 +130,7 @@ export class Revocation {
         const { key } = backup;
         if (this.#makerOf(id) !== undefined || !this.#unfinished.has(id)) {
           if (key === undefined) core.membership.revoke(id);
-          else core.remove([key]);
+          else core.membership.remove([key]);
         }
         // Save the intent in the same commit: a full disk or a crash may prevent any later write. If the backup still
         // works, the device group has refused.
@@ -167,7 +167,7 @@ export class Revocation {
 
   /** The revocations that this device has yet to apply to some groups, by the backup's id. */
   get #unfinished(): ReadonlyMap<string, Unfinished> {
-    const saved = Object.entries(this.#port.handle.saved(REVOKING));
+    const saved = Object.entries(this.#port.handle.shell.saved(REVOKING));
     return new Map(saved.map(([key, intent]) => [key.slice(REVOKING.length), intent as Unfinished]));
   }
 
@@ -238,7 +238,7 @@ export class Revocation {
     await handle.command((core) => {
       // The lost device's map entries stop counting, so this device writes the needed ones again as its own.
       const written = Object.entries(core.map.replica.valuesBy(lost));
-      core.remove(devices, map.backupGrantsOf([lost], id));
+      core.membership.remove(devices, map.backupGrantsOf([lost], id));
       // A thief may have filled the map, and that must not stop the removal.
       for (const kind of [BACKUP, GROUP, NEWER_GROUP, BACKUPS, PAL, ENDED, VIA])
         core.map.noteAll(Object.fromEntries(written.filter(([key]) => key.startsWith(kind))));

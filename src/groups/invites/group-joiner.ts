@@ -69,10 +69,10 @@ export class GroupJoiner {
     const isFirstTime = this.#directory.nameOf((group) => idOfGroup(group) === idOfGroup(welcome)) === undefined;
     const handle = await entered;
     const isRead = (): boolean => isFirstTime && !this.#hasSiblingIn(handle);
-    await handle.joined(HISTORY_MS, isRead);
+    await handle.joining.joined(HISTORY_MS, isRead);
     if (handle.shell.members.hasLeft) await this.#return(handle, inviter, isRead);
     if (!handle.shell.members.members.has(this.#port.our)) await this.#expectInviterIsMember(handle, inviter);
-    if (!isFirstTime && handle.people.some(({ me }) => me) && handle.shell.isCaughtUp)
+    if (!isFirstTime && handle.people.some(({ me }) => me) && handle.shell.core.neighbours.state.isCaughtUp)
       await this.#directory.change(handle.name, { isAwaited: undefined });
     this.#running.accepted$.next(handle);
     return handle;
@@ -95,7 +95,7 @@ export class GroupJoiner {
   async #return(handle: AnyHandle, inviter: JoinRoute, isRead: () => boolean): Promise<void> {
     await handle.departures.isGoodbyeDelivered(GOODBYE_WAIT_MS);
     await inviter.welcome();
-    await handle.joined(HISTORY_MS, isRead);
+    await handle.joining.joined(HISTORY_MS, isRead);
     if (handle.shell.members.hasLeft) throw goodbyePendingError();
   }
 

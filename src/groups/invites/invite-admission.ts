@@ -30,7 +30,7 @@ export class InviteAdmission {
     return this.#group.command((core) => {
       const refused = refusalToAdmit(this.#our, core.members, this.#invite, this.#applicant);
       if (refused !== undefined) throw this.#group.refusal(refused);
-      core.letIn(this.#applicant.device, this.#invite.isOwn === true, name);
+      core.membership.admit(this.#applicant.device, this.#invite.isOwn === true, name);
     });
   }
 }

@@ -23,7 +23,10 @@ export async function copyGroup(from: GroupShell, to: GroupShell): Promise<void>
     if (!isCopied) await to.adopt(from, note);
     if (!protocolOf(from).isUpgradable) return;
     // Open documents would carry changes both ways, past the removals and roles of v3.
-    await Promise.all([from.command((core) => core.unshareAll()), from.commandEarlier((core) => core.unshareAll())]);
+    await Promise.all([
+      from.command((core) => core.shared.unshareAll()),
+      from.commandEarlier((core) => core.shared.unshareAll()),
+    ]);
   }
   if (isCopied || to.succeeds(from)) return;
   const news = (await firstValueFrom(from.updates$)) as Extract<GroupUpdate, { type: 'all' }>;
@@ -45,7 +48,7 @@ export async function copyGroup(from: GroupShell, to: GroupShell): Promise<void>
   // The source may itself have replaced a group, whose copies are still pending.
   const waiting = pendingCopiesIn(from);
   // App entries carry their own ids, by which readers skip a second copy.
-  const calls = from.apps.log.entries.map(({ data, at, changes: id }) => ({ data, at, changes: id }));
+  const calls = from.core.apps.log.entries.map(({ data, at, changes: id }) => ({ data, at, changes: id }));
   const all = [...waiting.map(({ key: _key, ...rest }) => rest), ...texts, ...calls];
   const values = {
     ...from.saved(''),

@@ -44,7 +44,7 @@ function findUnreachable(handle: AnyHandle, found: (person: PeerId) => void): vo
   const exempt = new Set<PeerId>();
   const check = (): void => {
     if (handle.shell !== shell || !shell.members.isIn(shell.our)) return;
-    isJoining &&= !shell.isCaughtUp;
+    isJoining &&= !shell.core.neighbours.state.isCaughtUp;
     for (const { device, person, isIn } of shell.members.members.values())
       if (!isIn) exempt.add(device);
       else if (!isJoining && !exempt.has(device) && isBehind(shell, device)) found(person);

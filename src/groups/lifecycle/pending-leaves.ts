@@ -81,7 +81,7 @@ export class PendingLeaves {
     const { clock, directory } = this.#port;
     const shell = await this.#port.run(group);
     const files = new FilesOfLeaver(shell, this.#port.files, clock);
-    const hasFiles = shell.outbox.files.all.size > 0;
+    const hasFiles = shell.core.outbox.files.all.size > 0;
     if (hasFiles) files.serve();
     let cancel = (): void => undefined;
     const tick = (): void => {

@@ -30,7 +30,7 @@ export class PredecessorGroups {
       if (handle.shellIfAny === undefined) await old.close();
       throw error;
     }
-    await handle.followShell(app);
+    await handle.dispatcher.follow(app);
     // Delete the replaced group in the background. If the node stops meanwhile, the next start repeats the deletion.
     this.#forget(old, app).catch(() => undefined);
     // A core reports keepers only on a change, so the handle may still list those of the replaced group. If this

@@ -47,7 +47,7 @@ function forward(news: GroupUpdate, old: GroupShell, successor: GroupShell): voi
 }
 
 function entriesIn(news: GroupUpdate, old: GroupShell): readonly Entry[] {
-  if (news.type === 'all') return [...news.entries, ...old.apps.log.entries];
+  if (news.type === 'all') return [...news.entries, ...old.core.apps.log.entries];
   return news.type === 'messages' ? news.entries : news.type === 'apps' ? news.added : [];
 }
 

@@ -184,7 +184,7 @@ export class RunningGroups {
     if (this.#isClosed) throw new HearsayError('HEARSAY_CLOSED', { field: 'node', message: 'The node is closed.' });
     const handle = await this.#open.get(name, () => this.#start(name, given));
     if (this.isEnding(handle)) return handle;
-    handle.appear();
+    handle.presence.appear();
     if (this.#directory.groups.get(name)?.isHidden === true) await this.#directory.change(name, { isHidden: false });
     if (given === undefined || (!this.#unclaimed.delete(handle) && given === DEFAULT_RETENTION)) return handle;
     await handle.command((core) => core.setRetention(this.#retentionFor(name, given)));
@@ -219,7 +219,7 @@ export class RunningGroups {
     if (closed !== undefined) await closed;
     if (!this.#directory.groups.has(name)) throw noGroupError(name);
     const handle = await this.#open.get(name, () => this.#start(name, undefined, 'exists'));
-    handle.appear();
+    handle.presence.appear();
     return handle;
   }
 
@@ -271,7 +271,10 @@ export class RunningGroups {
     const follow = async (): Promise<AnyHandle> => {
       try {
         await saved;
-        await this.#follow(handle, (keep ? undefined : early?.shell.retention) ?? this.#retentionFor(name, keep));
+        await this.#follow(
+          handle,
+          (keep ? undefined : early?.shell.core.kept.retention) ?? this.#retentionFor(name, keep),
+        );
         if (keep !== undefined) this.#unclaimed.delete(handle);
         return handle;
       } catch (error) {
@@ -322,7 +325,7 @@ export class RunningGroups {
       await this.#directory.save(name, { creator, secret: this.#port.newSecret(), rules });
     const handle = this.#handle(name, code);
     if (keep === undefined) this.#unclaimed.add(handle);
-    if (how === 'replicates') handle.hide();
+    if (how === 'replicates') handle.presence.isHidden = true;
     return this.#follow(handle, this.#retentionFor(name, keep));
   }
 
@@ -370,7 +373,7 @@ export class RunningGroups {
         this.#noteUnsent(name, (isNoted = hasUnsent));
     };
     if (group.isRestored === true) await this.#restored(handle, app);
-    if (before === undefined) await handle.followShell(app);
+    if (before === undefined) await handle.dispatcher.follow(app);
     else
       await new PredecessorGroups(name, this.#directory, (one) => runGroup(this.#port, one, keep)).replace(
         handle,
@@ -385,7 +388,7 @@ export class RunningGroups {
 
   /** Tells the core and the app of a restore. New messages must not reuse numbers that the copy lacks. */
   async #restored(handle: AnyHandle, app: GroupShell): Promise<void> {
-    await app.command((core) => core.restored());
+    await app.command((core) => core.author.restored());
     handle.warn({
       name: 'restored',
       reason:

@@ -128,7 +128,7 @@ export class MembershipWriter {
    * Removes devices, perhaps this one. If this device stays, the key rotates.
    * @param unseen ids of statements that the devices signed for backups, which go on working
    */
-  remove(devices: readonly PeerId[], unseen: readonly string[]): void {
+  remove(devices: readonly PeerId[], unseen: readonly string[] = []): void {
     const { our, keepers, now, lastMessageOf } = this.#port;
     const refusal = this.refusalToRemove(devices);
     if (refusal !== undefined) return this.#refuse(refusal);

@@ -49,12 +49,16 @@ export class AppReplicas {
     this.#replicas.delete(name);
   }
 
+  unshareAll(): void {
+    for (const name of this.names) this.unshare(name.slice(SHARED.length));
+  }
+
   summaryOf(name: string): unknown {
     return this.#replicas.get(name)?.summary();
   }
 
   /** Announces a local change. @param name of the replica that changed. `undefined` checks all */
-  changed(name: string | undefined): void {
+  changed(name?: string): void {
     const { sync, keepers, membership } = this.#port;
     membership.rotateIfStale();
     sync.changed(name === undefined ? undefined : [SHARED + name]);

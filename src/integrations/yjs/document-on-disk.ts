@@ -39,17 +39,17 @@ type SavedSummary = readonly [name: string, keysHash: string, summary: Summary, 
 export function documentsOnDisk(group: DocumentGroup): ReadonlyMap<string, Summary | undefined> {
   const found = new Map<string, Summary | undefined>();
   const chains = new Map<string, string[]>();
-  for (const key of group.savedKeys(CHAINS)) {
+  for (const key of group.shell.savedKeys(CHAINS)) {
     const [, id = ''] = key.split('/');
     (chains.get(id) ?? chains.set(id, []).get(id)!).push(key);
   }
-  const summaries = group.saved(SUMMARIES) as Readonly<Record<string, SavedSummary | undefined>>;
+  const summaries = group.shell.saved(SUMMARIES) as Readonly<Record<string, SavedSummary | undefined>>;
   for (const [id, keys] of chains) {
     const [name = id.startsWith('%') ? undefined : decodeURIComponent(id), hash, summary] =
       summaries[SUMMARIES + id] ?? [];
     if (name !== undefined) found.set(name, hash === hashOf(keys) ? summary : undefined);
   }
-  for (const key of group.savedKeys('doc/')) {
+  for (const key of group.shell.savedKeys('doc/')) {
     const end = key.lastIndexOf('/');
     if (LEGACY_PIECE.test(key.slice(end + 1))) found.set(key.slice(0, end), undefined);
   }
@@ -93,7 +93,7 @@ export class DocumentOnDisk {
   }
 
   get #savedSummary(): SavedSummary | undefined {
-    return this.#group.savedValue(SUMMARIES + keyOf(this.#name)) as SavedSummary | undefined;
+    return this.#group.shell.savedValue(SUMMARIES + keyOf(this.#name)) as SavedSummary | undefined;
   }
 
   /** Saves the summary, if all updates are on disk. Without it, the group's next start loads the document. */
@@ -106,11 +106,11 @@ export class DocumentOnDisk {
 
   /** @returns all updates on disk, in order; none if this instance has already read or written them all */
   read(): readonly Uint8Array[] {
-    const pieces = Object.entries(this.#group.saved(`${this.#name}/`)).filter(([key]) =>
+    const pieces = Object.entries(this.#group.shell.saved(`${this.#name}/`)).filter(([key]) =>
       LEGACY_PIECE.test(key.slice(this.#name.length + 1)),
     );
     const items = new Map<string, ChainItem>();
-    for (const [key, bytes] of Object.entries(this.#group.saved(this.#prefix))) {
+    for (const [key, bytes] of Object.entries(this.#group.shell.saved(this.#prefix))) {
       const item = readItem(bytes as Uint8Array);
       if (item !== undefined) items.set(key.slice(this.#prefix.length), item);
     }

@@ -20,11 +20,11 @@ export class AppLogStatus {
   }
 
   get isComplete(): boolean {
-    return this.#group.shell.apps.isComplete;
+    return this.#group.shell.core.apps.isComplete;
   }
 
   get storage(): InGroup['storage'] {
-    const { log, maxBytes } = this.#group.shell.apps;
+    const { log, maxBytes } = this.#group.shell.core.apps;
     return { usedBytes: log.bytes, maxBytes };
   }
 

@@ -80,7 +80,7 @@ export class AppLogView {
    * other than its number is read.
    */
   get log(): AppEntryLog<Entry> {
-    return this.#shell.apps.log;
+    return this.#shell.core.apps.log;
   }
 
   /** The person id of this device's user in the group. */
@@ -118,7 +118,7 @@ export class AppLogView {
 
   /** This app's void messages, and those that a removal revoked, of which the group stores only the newest. */
   revoked(): readonly LoggedMessage[] {
-    const { apps } = this.#shell;
+    const { apps } = this.#shell.core;
     const { voids } = this;
     const hidden = [...(voids?.ranges.keys() ?? [])].flatMap((device) =>
       this.log.by(device).filter((one) => voids!.hides(one)),
@@ -139,9 +139,9 @@ export class AppLogView {
    *   attachment, `HEARSAY_REFUSED` if the user's role in the group is reader
    */
   expectWritable(data: unknown, bytes: number): void {
-    const before = this.#shell.apps;
+    const before = this.#shell.core.apps;
     if (before.log.bytes + before.pendingBytes + bytes + ENTRY_OVERHEAD_BYTES > before.maxBytes) this.flush();
-    const [group, { apps, members }] = [this.#group, this.#shell];
+    const [group, { apps, members }] = [this.#group, this.#shell.core];
     if (!group.isJoining && !members.isIn(this.our)) throw refusalOf('not-a-member', group.name);
     if (group.isReader) throw group.refusal('reader');
     group.files.expectSendable(data);
@@ -156,7 +156,7 @@ export class AppLogView {
   /** Appends a message, usually before the call returns. Resolves once it is on disk. */
   append(message: AppMessage): Promise<void> {
     const group = this.#group;
-    const say = (): Promise<void> => group.append(entryContentOf(this.app, message));
+    const say = (): Promise<void> => group.sending.append(entryContentOf(this.app, message));
     return group.isJoining ? group.admitted().then(say) : say();
   }
 
@@ -167,13 +167,13 @@ export class AppLogView {
    */
   appendBatched(message: AppMessage, bytes: number): Promise<void> {
     if (this.#group.isJoining) return this.append(message);
-    this.#shell.apps.pendingBytes += bytes + ENTRY_OVERHEAD_BYTES;
-    return this.#group.append(entryContentOf(this.app, message), true);
+    this.#shell.core.apps.pendingBytes += bytes + ENTRY_OVERHEAD_BYTES;
+    return this.#group.sending.append(entryContentOf(this.app, message), true);
   }
 
   /** Appends the messages that wait in this turn's batch ({@link appendBatched}) to the group's log now. */
   flush(): void {
-    this.#shell.flush();
+    this.#shell.batcher.flush();
   }
 
   #signed(message: AppMessage | undefined, device: PeerId): LoggedMessage | undefined {

@@ -43,7 +43,7 @@ export class GroupStatus {
   #read(): AppStatus {
     const { people, shell, isJoining } = this.#group;
     const isAlone = people.every(({ me, devices }) => me && devices.length === 1);
-    const hasAll = (isAlone || this.#fetched?.isApplied === true) && shell.apps.isComplete;
+    const hasAll = (isAlone || this.#fetched?.isApplied === true) && shell.core.apps.isComplete;
     return {
       online: people.filter(({ me, online }) => online && !me).map(({ id, name }) => ({ id, name })),
       unconfirmed: this.#entries.count + this.#host.unlogged,
@@ -65,7 +65,7 @@ export class GroupStatus {
   }
 
   async #review(): Promise<void> {
-    const { logProgress, apps } = this.#group.shell;
+    const { logProgress, apps } = this.#group.shell.core;
     this.stream.review();
     if (!apps.isComplete || logProgress.isFetching) this.#fetched = undefined;
     else if (this.#fetched === undefined && logProgress.hasFetched) await this.#apply();

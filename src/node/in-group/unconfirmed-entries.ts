@@ -15,7 +15,7 @@ export class UnconfirmedEntries {
   }
 
   get count(): number {
-    const { our, apps, outbox } = this.#group.shell;
+    const { our, apps, outbox } = this.#group.shell.core;
     const { confirmed } = outbox;
     const first = this.#numbers.findIndex((number) => number > confirmed);
     this.#numbers.splice(0, first < 0 ? Infinity : first);

@@ -227,7 +227,7 @@ export class NodeBackend implements PageSource {
     const group = shownGroupOf(await this.#group(name));
     const { devices = [] } = group.people.find(({ id }) => id === peer) ?? {};
     let isAllowed = false;
-    await group.command((core) => void (isAllowed = core.mayRemove(devices)));
+    await group.command((core) => void (isAllowed = core.membership.refusalToRemove(devices) === undefined));
     return isAllowed;
   }
 

@@ -91,7 +91,7 @@ test('a start opens no block that its snapshot covers, also later, and a removal
   await bob.stop();
   const atBob = await listAt(world, await bob.start(), true);
   await world.settle();
-  const { lines } = (implementationOf(bob.trip) as GroupHandle).shell.apps.log;
+  const { lines } = (implementationOf(bob.trip) as GroupHandle).shell.core.apps.log;
   expect([atBob.items, lines.get(cat.id)![0]!.number]).toEqual([items, 3 * 256 + 1]);
 
   await removeUnseen(world, [ann, bob, cat]);

@@ -48,8 +48,8 @@ test('messages that came along wait for a member, in sight, and are said once, a
   const link = await ann.invite();
   // Ann's node lets Bob in, and falls silent before it can tell him about the group.
   const inside = implementationOf(early) as GroupHandle<string>;
-  const follow = inside.followShell.bind(inside);
-  inside.followShell = async (app) => {
+  const follow = inside.dispatcher.follow.bind(inside);
+  inside.dispatcher.follow = async (app) => {
     await annNode.close();
     return follow(app);
   };
@@ -114,7 +114,7 @@ test('a document that somebody wrote alone comes along, whether it is open or no
   open.push(['milk']);
   const closed = openDoc(early, 'closed');
   closed.getArray('list').push(['bread']);
-  while (Object.keys((implementationOf(early) as GroupHandle<string>).saved('')).length < 2)
+  while (Object.keys((implementationOf(early) as GroupHandle<string>).shell.saved('')).length < 2)
     await new Promise(setImmediate);
   closed.destroy();
   await bob.accept(await ann.invite(), { as: 'trip' });

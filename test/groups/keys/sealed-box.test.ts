@@ -21,7 +21,7 @@ test('after a removal, a sealed box brings the new secret to members who were aw
   const [ann, bob, dan] = members as [Member, Member, Member];
   cat.visit(ann, (core) => core.append({ data: 'all' }));
   cat.visit(ann, (core) => {
-    core.remove([dan.identity.id]);
+    core.membership.remove([dan.identity.id]);
     core.append({ data: 'without Dan' });
   });
   expect(cat.letters.map(({ to }) => to)).toEqual([bob.identity.id]);
@@ -40,7 +40,7 @@ test('after a removal, a sealed box brings the new secret to members who were aw
 test('a sealed box with a secret also brings the removal behind it, and no sealed box goes to the removed one', () => {
   const { cat, members } = apart('Ann', 'Bob', 'Mal');
   const [ann, bob, mal] = members as [Member, Member, Member];
-  cat.visit(ann, (core) => core.remove([mal.identity.id]));
+  cat.visit(ann, (core) => core.membership.remove([mal.identity.id]));
   cat.visit(ann);
   expect(cat.letters.map(({ to }) => to)).toEqual([bob.identity.id]);
   bob.act((core) => core.membership.receiveSealedBox(cat.letters[0]!.bytes));
@@ -51,7 +51,7 @@ test('a member who restarts right after getting a new secret still reads the sto
   const { cat, members } = apart('Ann', 'Bob', 'Dan');
   const [ann, bob, dan] = members as [Member, Member, Member];
   cat.visit(ann, (core) => core.append({ data: 'before' }));
-  cat.visit(ann, (core) => core.remove([dan.identity.id]));
+  cat.visit(ann, (core) => core.membership.remove([dan.identity.id]));
   cat.visit(ann, (core) => core.append({ data: 'after' }));
   bob.act((core) => core.keepers.befriend([CAT]));
   bob.act((core) => core.membership.receiveSealedBox(cat.letters[0]!.bytes));
@@ -80,10 +80,10 @@ test('the sealed box is enough, although the removed one had let in many, and it
   const phone = circle.join('Ann', ann);
   mal.connect();
   for (let i = 0; i < 25; i += 1)
-    mal.act((core) => core.letIn(new LaterCircle('Guest').members[0]!.identity.id, false, 'x'));
+    mal.act((core) => core.membership.admit(new LaterCircle('Guest').members[0]!.identity.id, false, 'x'));
   circle.pass(20_000);
   for (const member of [ann, phone, mal]) member.disconnect();
-  cat.visit(phone, (core) => core.remove([mal.identity.id]));
+  cat.visit(phone, (core) => core.membership.remove([mal.identity.id]));
   cat.visit(phone, (core) => core.append({ data: 'without Mal' }));
   cat.visit(mal, (core) => core.append({ data: 'still here' }));
   cat.visit(bob);
@@ -94,8 +94,8 @@ test('a removed member cannot undo the removal at the keeper, whatever stands in
   const { cat, members } = apart('Ann', 'Bob', 'Mal');
   const [ann, bob, mal] = members as [Member, Member, Member];
   cat.visit(ann, (core) => core.append({ data: 'one' }));
-  cat.visit(ann, (core) => core.remove([mal.identity.id]));
-  cat.visit(mal, (core) => core.remove([mal.identity.id]));
+  cat.visit(ann, (core) => core.membership.remove([mal.identity.id]));
+  cat.visit(mal, (core) => core.membership.remove([mal.identity.id]));
   for (let day = 1; day <= 3; day += 1) {
     cat.visit(bob, (core) => core.append({ data: `Bob ${day}` }));
     cat.visit(ann, (core) => core.append({ data: `Ann ${day}` }));
@@ -189,7 +189,7 @@ test('a device from a backup asks by sealed box for the secrets that came later,
 test('so does a device on an old copy of its directory', () => {
   const { cat, ann, bob, backup } = withBackup();
   ann.saved = backup;
-  cat.visit(ann, (core) => core.restored());
+  cat.visit(ann, (core) => core.author.restored());
   expect(ann.texts).toEqual(['one']);
   // Each of them has made a new secret, so they need another round.
   for (const member of [ann, bob, ann, bob, ann]) cat.visit(member, (core) => core.tick());
@@ -200,7 +200,7 @@ test('whoever leaves says so at the keeper, since nobody else may be online', ()
   const { cat, members } = apart('Ann', 'Bob', 'Dan');
   const [ann, bob, dan] = members as [Member, Member, Member];
   for (const member of members) cat.visit(member, (core) => core.append({ data: 'hello' }));
-  cat.visit(dan, (core) => core.remove([dan.identity.id]));
+  cat.visit(dan, (core) => core.membership.remove([dan.identity.id]));
   for (const member of [ann, bob]) {
     cat.visit(member);
     expect(member.people.filter(({ isIn }) => isIn).map(({ name }) => name)).toEqual(['Ann', 'Bob']);
@@ -211,12 +211,12 @@ test('a member whose sealed box was lost finds the store closed, asks, and gets 
   const { circle, cat, members } = apart('Ann', 'Bob', 'Mal');
   const [ann, bob, mal] = members as [Member, Member, Member];
   for (const member of members) cat.visit(member, (core) => core.append({ data: 'hello' }));
-  cat.visit(ann, (core) => core.remove([mal.identity.id]));
+  cat.visit(ann, (core) => core.membership.remove([mal.identity.id]));
   cat.visit(ann, (core) => core.append({ data: 'without Mal' }));
   cat.letters.length = 0;
   for (const member of [bob, mal])
     cat.visit(member, (core) => {
-      core.nowMs = circle.nowMs += 5_000;
+      core.event.nowMs = circle.nowMs += 5_000;
       core.tick();
     });
   expect(cat.letters.filter(({ to }) => to === ann.identity.id)).toHaveLength(2);
@@ -233,7 +233,7 @@ test('statements that fill more than one sealed box arrive in several, and their
   let last = ann;
   for (let i = 0; i < 12; i += 1) {
     const next = new Member(circle, 'Guest', ann.creator);
-    last.act((core) => core.letIn(next.identity.id, false, 'G'.repeat(60)));
+    last.act((core) => core.membership.admit(next.identity.id, false, 'G'.repeat(60)));
     circle.members.push(next);
     next.connect();
     circle.pass(5_000);
@@ -243,7 +243,7 @@ test('statements that fill more than one sealed box arrive in several, and their
   const own = circle.join('Guest', last);
   circle.pass(5_000);
   for (const member of [last, own]) member.disconnect();
-  cat.visit(last, (core) => core.remove([own.identity.id]));
+  cat.visit(last, (core) => core.membership.remove([own.identity.id]));
   cat.visit(last, (core) => core.append({ data: 'from far below' }));
   const { length } = cat.letters;
   expect(cat.letters.filter(({ to }) => to === bob.identity.id).length).toBeGreaterThan(1);
@@ -257,7 +257,7 @@ test('the last member reads what the other one wrote just before leaving', () =>
   const { cat, members } = apart('Ann', 'Bob');
   const [ann, bob] = members as [Member, Member];
   cat.visit(bob, (core) => core.append({ data: 'goodbye' }));
-  cat.visit(bob, (core) => core.remove([bob.identity.id]));
+  cat.visit(bob, (core) => core.membership.remove([bob.identity.id]));
   cat.visit(ann);
   expect([ann.people.filter(({ isIn }) => isIn).map(({ name }) => name), ann.texts]).toEqual([['Ann'], ['goodbye']]);
 });

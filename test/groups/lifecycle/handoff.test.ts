@@ -107,7 +107,7 @@ describe('files, in real folders', () => {
     const photo = await ann.attach(new Uint8Array(20_000).fill(1));
     await ann.send({ photo });
     await bob.file(photo).blob();
-    await until(() => (implementationOf(ann) as GroupHandle).shell.outbox.isEmpty);
+    await until(() => (implementationOf(ann) as GroupHandle).shell.core.outbox.isEmpty);
     await bobNode.close();
     await ann.send({ photo: await ann.attach(new Uint8Array(20_000).fill(2)) });
     await ann.takeBack(ann.history.at(-1)!.id);

@@ -36,7 +36,7 @@ function friends(): { circle: OldCircle; ann: Member; phone: Member; bob: Member
   const [ann, bob, mal] = circle.members as [Member, Member, Member];
   const phone = circle.join('Ann', ann);
   const cat = new Member(circle, 'Cat', ann.identity.id);
-  bob.act((core) => core.letIn(cat.identity.id, false, 'Cat'));
+  bob.act((core) => core.membership.admit(cat.identity.id, false, 'Cat'));
   circle.members.push(cat);
   cat.connect();
   circle.pass(10_000);
@@ -44,7 +44,7 @@ function friends(): { circle: OldCircle; ann: Member; phone: Member; bob: Member
     circle.nowMs += 1_000;
     member.say(`I am ${member.name}`);
   }
-  ann.act((core) => core.remove([mal.identity.id]));
+  ann.act((core) => core.membership.remove([mal.identity.id]));
   circle.pass(10_000);
   return { circle, ann, phone, bob, cat, mal };
 }
@@ -75,7 +75,7 @@ test('now the second device can remove the first, and who was removed before sta
   const { circle, ann, phone, bob, cat, mal } = friends();
   circle.move(ann, phone, bob, cat, mal);
   mal.say('I am still here');
-  expect(phone.act((core) => core.remove([ann.identity.id]))).toBe(false);
+  expect(phone.act((core) => core.membership.remove([ann.identity.id]))).toBe(false);
   circle.pass(10_000);
   bob.say('without the laptop');
   const inside = phone.people.filter(({ isIn }) => isIn).flatMap((person) => person.inside);

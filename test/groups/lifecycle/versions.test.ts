@@ -64,7 +64,7 @@ test('a member can store 16 unknown statements of 4 KiB with the others, and a s
   expect(stored(ann).filter((id) => flood.slice(-16).map(shortHash).includes(id))).toHaveLength(16);
   expect(stored(ann)).toHaveLength(before + 16);
   mal.give(ann, 'more', [mal.sign({ type: 'spam', at: 200, text: 'x'.repeat(4_096) })]);
-  ann.act((core) => core.remove([mal.identity.id]));
+  ann.act((core) => core.membership.remove([mal.identity.id]));
   const late = mal.sign({ type: 'spam', at: 300 });
   mal.give(ann, 'more', [late]);
   expect(stored(ann)).not.toContain(shortHash(late));
@@ -80,7 +80,7 @@ test('what the first version cannot read is neither named nor given to it, and a
   const answers = (...asking: readonly unknown[]): unknown[] =>
     asking.flatMap((message) =>
       ann.core
-        .during(NOW, () => ann.core.received(bob.identity.id, ring.seal('sync', encodePayload(message))!))
+        .during(NOW, () => ann.core.neighbours.received(bob.identity.id, ring.seal('sync', encodePayload(message))!))
         .unicasts.flatMap(({ sealed }) => {
           const read = decodePayload(ring.open('sync', sealed)!);
           return read.ok ? [read.value] : [];
@@ -90,7 +90,7 @@ test('what the first version cannot read is neither named nor given to it, and a
     { type: 'want', name: '', summary },
     { type: 'want', name: 'log', summary: {} },
   ];
-  ann.act((core) => core.left(bob.identity.id));
+  ann.act((core) => core.neighbours.left(bob.identity.id));
   const [have, give] = answers(...everything(null)) as [
     { summaries: { log: Record<string, number[]> } },
     { bytes: Uint8Array },
@@ -98,7 +98,7 @@ test('what the first version cannot read is neither named nor given to it, and a
   expect(Object.keys(have.summaries).sort()).toEqual(['log', 'roll', 'secrets']);
   expect(have.summaries.log[bob.identity.id]).toEqual([0, 2, 2, 2]);
   expect(decodePayload(give.bytes)).toEqual({ ok: true, value: [plain.slice(0, 32), plain.slice(32)] });
-  ann.act((core) => core.left(bob.identity.id));
+  ann.act((core) => core.neighbours.left(bob.identity.id));
   const [all] = answers(...everything({ version: 2 })) as [typeof have];
   expect(all.summaries.log[bob.identity.id]).toEqual([0, 2]);
 });

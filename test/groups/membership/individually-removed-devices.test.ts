@@ -27,8 +27,8 @@ async function withGuest(protocol: 2 | 3): Promise<{ world: Timed; ann: Device; 
 async function collectGarbage(world: Timed, owner: Device): Promise<void> {
   const handle = implementationOf(owner.trip) as GroupHandle;
   const ids = Array.from({ length: FORGET_BATCH }, () => createIdentity().id);
-  await world.until(handle.command((core) => ids.forEach((id) => core.letIn(id, false, 'Guest'))));
-  await world.until(handle.command((core) => core.remove(ids)));
+  await world.until(handle.command((core) => ids.forEach((id) => core.membership.admit(id, false, 'Guest'))));
+  await world.until(handle.command((core) => core.membership.remove(ids)));
   await world.settle();
   expect(handle.shell.members.members.has(ids[0]!)).toBe(false);
 }

@@ -14,8 +14,8 @@ function overhear(circle: Circle, member: Member): SyncMessage[] {
   const ring = new Keyring(circle.secret, circle.rules);
   const heard: SyncMessage[] = [];
   const { core } = member;
-  const received = core.received.bind(core);
-  core.received = (from, data) => {
+  const received = core.neighbours.received.bind(core);
+  core.neighbours.received = (from, data) => {
     heard.push(...syncMessagesOf(ring.open('sync', data as Uint8Array)!));
     received(from, data);
   };
@@ -40,7 +40,7 @@ class Words implements Replica {
 function share(member: Member, ...words: readonly string[]): Set<string> {
   const replica = new Words();
   for (const word of words) replica.words.add(word);
-  member.act((core) => core.share(new Map([['list', replica]])));
+  member.act((core) => core.shared.share(new Map([['list', replica]])));
   return replica.words;
 }
 
@@ -49,7 +49,7 @@ test('a removed member who stays in the topic learns why, and nothing that comes
   const [ann, bob, mal] = circle.members as Three;
   circle.pass(10_000);
   const heard = overhear(circle, mal);
-  ann.act((core) => core.remove([mal.identity.id]));
+  ann.act((core) => core.membership.remove([mal.identity.id]));
   circle.settle();
   expect(mal.news).toContainEqual(expect.objectContaining({ type: 'event' }));
   heard.length = 0;
@@ -94,10 +94,10 @@ test.each([
   circle.pass(10_000);
   const words = [share(ann, 'milk'), share(bob), share(mal)];
   circle.pass(10_000);
-  ann.act((core) => core.remove([mal.identity.id]));
+  ann.act((core) => core.membership.remove([mal.identity.id]));
   circle.settle();
   words[2]!.add('poison');
-  mal.act((core) => core.changed('list'));
+  mal.act((core) => core.shared.changed('list'));
   circle.pass(30_000);
   expect(words.map((set) => [...set])).toEqual([['milk'], ['milk'], ['milk', 'poison']]);
 });
@@ -110,12 +110,12 @@ test('whoever leaves is heard to the end, and no longer', () => {
   bob.disconnect();
   bob.say('goodbye');
   bobs.add('milk');
-  bob.act((core) => core.remove([bob.identity.id]));
+  bob.act((core) => core.membership.remove([bob.identity.id]));
   bob.connect();
   circle.pass(15_000);
   expect([ann.texts, [...list]]).toEqual([['goodbye'], ['milk']]);
   bobs.add('poison');
-  bob.act((core) => core.changed('list'));
+  bob.act((core) => core.shared.changed('list'));
   circle.pass(15_000);
   expect([...list]).toEqual(['milk']);
 });
@@ -123,13 +123,13 @@ test('whoever leaves is heard to the end, and no longer', () => {
 test('a link for several people still works when one of them has left by himself', () => {
   const circle = new LaterCircle('Ann', 'Bob');
   const [ann, bob] = circle.members as Three;
-  bob.act((core) => core.remove([bob.identity.id]));
+  bob.act((core) => core.membership.remove([bob.identity.id]));
   circle.pass(20_000);
   const refusalAfter = (user: Member): string | undefined =>
     refusalToAdmit(ann.identity.id, ann.core.members, { expiresMs: Infinity, people: 2, by: [user.identity.id] });
   expect(refusalAfter(bob)).toBeUndefined();
   const mal = circle.join('Mal');
-  ann.act((core) => core.remove([mal.identity.id]));
+  ann.act((core) => core.membership.remove([mal.identity.id]));
   expect(refusalAfter(mal)).toBe('invite-used');
 });
 
@@ -139,7 +139,7 @@ test('two members who have not heard of each other show who let them in, and the
   circle.pass(10_000);
   const join = (name: string, by: Member): Member => {
     const member = new Member(circle, name, ann.identity.id);
-    by.act((core) => core.letIn(member.identity.id, false, name));
+    by.act((core) => core.membership.admit(member.identity.id, false, name));
     for (const other of [ann, bob, cat]) if (other !== by) member.strangers.add(other);
     circle.members.push(member);
     member.connect();
@@ -188,7 +188,7 @@ test('if nobody has a secret any more, somebody makes another one', () => {
   const [ann, bob, cat, mal] = circle.members as [...Three, Member];
   circle.pass(10_000);
   ann.disconnect();
-  ann.act((core) => core.remove([mal.identity.id]));
+  ann.act((core) => core.membership.remove([mal.identity.id]));
   // Ann's device breaks when it has told Bob of the removal, and not yet the new secret.
   ann.give(bob, 'roll', ann.saved.get('roll') as readonly Uint8Array[]);
   mal.disconnect();

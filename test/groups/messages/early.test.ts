@@ -22,25 +22,25 @@ test('a message by somebody whom we do not know yet comes again as soon as we kn
     for (const one of news)
       if (by === bob!.id && one.type === 'messages') shownByBob.push(...one.entries.map(({ data }) => data));
     for (const { to, sealed } of told) {
-      const deliver = (): void => act(to, (core) => core.received(by, sealed));
+      const deliver = (): void => act(to, (core) => core.neighbours.received(by, sealed));
       if (to === bob!.id) toBob.push(deliver);
       else deliver();
     }
     for (const [mark, sealed] of published)
-      for (const to of cores.keys()) if (to !== by) act(to, (core) => core.receiveBroadcast(mark, sealed));
+      for (const to of cores.keys()) if (to !== by) act(to, (core) => core.broadcasts.receive(mark, sealed));
   };
   const letBobHear = (): void => {
     for (let deliver = toBob.shift(); deliver !== undefined; deliver = toBob.shift()) deliver();
   };
   const meet = (one: PeerId, other: PeerId): void => {
-    act(one, (core) => core.met(other));
-    act(other, (core) => core.met(one));
+    act(one, (core) => core.sync.met(other));
+    act(other, (core) => core.sync.met(one));
   };
-  act(ann!.id, (core) => core.letIn(bob!.id, false, 'Bob'));
+  act(ann!.id, (core) => core.membership.admit(bob!.id, false, 'Bob'));
   meet(ann!.id, bob!.id);
   letBobHear();
 
-  act(ann!.id, (core) => core.letIn(cat!.id, false, 'Cat'));
+  act(ann!.id, (core) => core.membership.admit(cat!.id, false, 'Cat'));
   meet(ann!.id, cat!.id);
   act(cat!.id, (core) => core.append({ data: 'hello' }));
   expect(shownByBob).toEqual([]);

@@ -87,8 +87,8 @@ test("a number that is reused between a member's hello and its delta is repaired
   ann.saved = copy;
   ann.start();
   ann.isOnline = true;
-  ann.act((core) => core.met(bob.identity.id));
-  bob.act((core) => core.met(ann.identity.id));
+  ann.act((core) => core.sync.met(bob.identity.id));
+  bob.act((core) => core.sync.met(ann.identity.id));
   circle.later(() => ann.say('c'));
   circle.settle();
   circle.pass(10_000);

@@ -111,7 +111,7 @@ test('a device that goes back to the same copy a second time loses nothing', () 
 test('a neighbour that never answers, as in release 0.1, does not stop the repair', () => {
   const [lost, again] = [series('a', 520), series('b', 520)];
   const { circle, ann, bob, cat } = forked(lost, again);
-  ann.act((core) => core.met(cat.identity.id));
+  ann.act((core) => core.sync.met(cat.identity.id));
   ann.connect();
   circle.pass(60_000);
   expectAll([ann, bob], lost, again);

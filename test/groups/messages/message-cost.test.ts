@@ -2,7 +2,6 @@
 import { afterEach, describe, expect, jest, test } from '@jest/globals';
 import { primitives } from '../../../src/base/crypto/index.ts';
 import { HearsayError } from '../../../src/base/errors.ts';
-import { GroupCore } from '../../../src/groups/core/group-core.ts';
 import { FailureDetector } from '../../../src/groups/presence/failure-detector.ts';
 import { Keyring, linkTo } from '../../../src/groups/keys/keyring.ts';
 import { SavedValuesView } from '../../../src/runtime/broadcast/saved-values-view.ts';
@@ -11,6 +10,7 @@ import { DurableValues } from '../../../src/runtime/broadcast/durable-values.ts'
 import { Circle, NOW, type Member } from '../support/circle.ts';
 import { idOf } from '../support/members.ts';
 import { Timed } from '../support/timed.ts';
+import { LocalAuthor } from '../../../src/groups/core/local-author.ts';
 
 afterEach(() => void jest.restoreAllMocks());
 
@@ -97,7 +97,7 @@ test('a receipt takes no poke between current members, and one that waits outliv
   await world.until(ann.trip.send('two'));
   await world.settle(100);
   expect(bob.texts).toEqual(['one', 'two']);
-  const got = jest.spyOn(GroupCore.prototype, 'sendReceipts');
+  const got = jest.spyOn(LocalAuthor.prototype, 'sendReceipts');
   world.network.cut('host-0', 'host-1');
   await world.settle(2_000);
   expect(got.mock.calls).toEqual([[[ann.id]]]);
@@ -106,11 +106,11 @@ test('a receipt takes no poke between current members, and one that waits outliv
 
 test('a Receipt record counts only if it comes from a member', () => {
   const [ann, bob] = new Circle('Ann', 'Bob').members as [Member, Member];
-  ann.act((core) => core.receiveReceipt(idOf(9), [0, 50]));
-  expect(ann.core.past.number).toBe(0);
-  const { updates: news } = ann.core.during(NOW, () => ann.core.receiveReceipt(bob.identity.id, [0, 50]));
+  ann.act((core) => core.neighbours.receiveReceipt(idOf(9), [0, 50]));
+  expect(ann.core.author.past.number).toBe(0);
+  const { updates: news } = ann.core.during(NOW, () => ann.core.neighbours.receiveReceipt(bob.identity.id, [0, 50]));
   expect(news).toContainEqual({ type: 'now', message: expect.objectContaining({ kind: 'got' }) });
-  expect(ann.core.past.number).toBe(50);
+  expect(ann.core.author.past.number).toBe(50);
 });
 
 test.each([
@@ -124,7 +124,7 @@ test.each([
   bytes[40]! ^= 1;
   const sealed = new Keyring(circle.secret).seal(mark, bytes)!;
   const { id } = (from === 'a relay' ? cat : bob).identity;
-  const { updates: news } = ann.core.during(circle.nowMs, () => ann.core.receiveBroadcast(mark, sealed, id));
+  const { updates: news } = ann.core.during(circle.nowMs, () => ann.core.broadcasts.receive(mark, sealed, id));
   expect(news.length > 0).toBe(isTaken);
 });
 

@@ -12,7 +12,7 @@ describe.each([
   test('the first message after a removal arrives at once, although it comes before the new key', () => {
     const circle = new Group('Ann', 'Bob', 'Mal');
     const [ann, bob, mal] = circle.members as [Member, Member, Member];
-    ann.act((core) => core.remove([mal.identity.id]));
+    ann.act((core) => core.membership.remove([mal.identity.id]));
     ann.say('Mal is gone');
     expect([bob.texts, mal.texts]).toEqual([['Mal is gone'], []]);
   });
@@ -31,7 +31,7 @@ describe.each([
     ann.saved = new Map(backup);
     ann.disconnect();
     ann.start();
-    ann.act((core) => core.restored());
+    ann.act((core) => core.author.restored());
     ann.start();
     ann.say('alone');
     ann.connect();
@@ -85,11 +85,11 @@ describe.each([
     const circle = new Group('Ann');
     const [ann] = circle.members as [Member];
     for (let i = 0; i < 1_500; i += 1)
-      ann.act((core) => core.share(new Map([[`doc/${i}`, new Document(`text of ${i}`)]])));
+      ann.act((core) => core.shared.share(new Map([[`doc/${i}`, new Document(`text of ${i}`)]])));
     ann.say('welcome');
     const bob = circle.join('Bob');
     const last = new Document('');
-    bob.act((core) => core.share(new Map([['doc/1499', last]])));
+    bob.act((core) => core.shared.share(new Map([['doc/1499', last]])));
     circle.pass(5_000);
     expect([bob.names, bob.texts, last.text]).toEqual([['Ann', 'Bob'], ['welcome'], 'text of 1499']);
   });
@@ -97,12 +97,12 @@ describe.each([
   test('to open or change one document, nobody looks at the others', () => {
     const [ann] = new Group('Ann', 'Bob').members as [Member];
     const first = new Document('first');
-    ann.act((core) => core.share(new Map([['first', first]])));
+    ann.act((core) => core.shared.share(new Map([['first', first]])));
     ann.act((core) => core.tick());
     const { looks } = first;
     for (let i = 0; i < 100; i += 1) {
-      ann.act((core) => core.share(new Map([[`doc/${i}`, new Document('')]])));
-      ann.act((core) => core.changed(`doc/${i}`));
+      ann.act((core) => core.shared.share(new Map([[`doc/${i}`, new Document('')]])));
+      ann.act((core) => core.shared.changed(`doc/${i}`));
       ann.act((core) => core.tick());
     }
     expect(first.looks).toBe(looks);
@@ -123,11 +123,12 @@ describe.each([
     const circle = new Group('Ann', 'Bob', 'Cat', 'Dan');
     const [ann, bob, cat, dan] = circle.members as [Member, Member, Member, Member];
     const plan = { nextMs: 10_000, asks: [], isNew: false };
-    for (const member of [bob, cat]) member.publish('now', (core) => core.sendHeartbeat(`I am ${member.name}`, plan));
+    for (const member of [bob, cat])
+      member.publish('now', (core) => core.author.sendHeartbeat(`I am ${member.name}`, plan));
     cat.publish('now', (core) => core.sendEphemeral('gone', null));
     dan.restart();
     for (const { news } of circle.members) news.length = 0;
-    dan.publish('now', (core) => core.sendHeartbeat(null, { ...plan, isNew: true }));
+    dan.publish('now', (core) => core.author.sendHeartbeat(null, { ...plan, isNew: true }));
     const told = dan.news.flatMap((news) =>
       news.type === 'now' && news.message.kind === 'told' ? [news.message] : [],
     );
@@ -143,7 +144,7 @@ describe.each([
     const [ann] = circle.members as [Member];
     const costOf = (): number => {
       circle.traffic = 0;
-      ann.act((core) => core.letIn(createIdentity().id, false, 'Somebody'));
+      ann.act((core) => core.membership.admit(createIdentity().id, false, 'Somebody'));
       circle.settle();
       return circle.traffic;
     };

@@ -76,7 +76,7 @@ test('what a removed member wrote ends, and nobody takes more from that member',
   const [ann, bob, mal] = new LaterCircle('Ann', 'Bob', 'Mal').members as [Member, Member, Member];
   put(mal, { tea: 'poison' });
   put(ann, { milk: 2 });
-  ann.act((core) => core.remove([mal.identity.id]));
+  ann.act((core) => core.membership.remove([mal.identity.id]));
   ann.circle.settle();
   expect([put(mal, { milk: 'sour' }), read(bob), read(ann)]).toEqual([true, { milk: 2 }, { milk: 2 }]);
   bob.restart();
@@ -91,7 +91,7 @@ test('a device that runs on an old copy of its directory takes no number again',
   bob.disconnect();
   bob.saved = copy;
   bob.start();
-  bob.act((core) => core.restored());
+  bob.act((core) => core.author.restored());
   bob.start();
   put(bob, { sugar: 2 });
   bob.connect();

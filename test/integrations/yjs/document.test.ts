@@ -123,7 +123,7 @@ describe('documents on disk', () => {
       doc.getText('t').insert(i, String(i % 10));
       await whenSaved(doc);
     }
-    expect(Object.keys(group.saved('')).length).toBeLessThan(250);
+    expect(Object.keys(group.shell.saved('')).length).toBeLessThan(250);
     expect((await found(ann, 'doc', 't'))[0]).toHaveLength(450);
   });
 
@@ -287,7 +287,7 @@ describe('documents of a group whose store changes below them', () => {
     const doc = openDoc(group);
     doc.getText('t').insert(0, 'tea');
     await whenSaved(doc);
-    const nothing = Object.fromEntries(Object.keys(group.saved('')).map((key) => [key, undefined]));
+    const nothing = Object.fromEntries(Object.keys(group.shell.saved('')).map((key) => [key, undefined]));
     await group.command((core) => core.save(nothing));
     for (const companion of group.companions.values()) companion.restored();
     expect(await found(ann, 'doc', 't')).toEqual(['tea']);
@@ -322,7 +322,7 @@ describe('documents of version 0.1.0', () => {
       'tea',
       '',
     ]);
-    expect(Object.keys(group.saved('')).sort()).toEqual([
+    expect(Object.keys(group.shell.saved('')).sort()).toEqual([
       'baseline',
       expect.stringMatching(/^chain\/doc%2Fnotes\//),
       'doc/notes/2024/000000001',

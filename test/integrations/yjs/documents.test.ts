@@ -86,7 +86,7 @@ describe('documents', () => {
       ann = await homes.open(await homes.friends.again(ann.node, 'Ann'));
     }
     const group = implementationOf(await ann.node.group('home')) as GroupHandle;
-    expect([ann.notes.toString(), Object.keys(group.saved(''))]).toEqual([
+    expect([ann.notes.toString(), Object.keys(group.shell.saved(''))]).toEqual([
       'tea',
       [
         'baseline',

@@ -7,7 +7,7 @@ import { HearsayProvider, openDoc, whenSaved } from '../../../src/integrations/y
 import { Timed, type Device } from '../../groups/support/timed.ts';
 
 const handleOf = ({ trip }: Device) => implementationOf(trip) as GroupHandle;
-const unsentAt = (device: Device): string[] => [...handleOf(device).shell.outbox.documents.all.keys()];
+const unsentAt = (device: Device): string[] => [...handleOf(device).shell.core.outbox.documents.all.keys()];
 
 async function write(world: Timed, { trip }: Device, text: string, name = 'note'): Promise<void> {
   const doc = openDoc(trip, name);
@@ -97,7 +97,7 @@ test('a summary that is older than its document is not used', async () => {
   await read(world, bob);
   await bob.stop();
   await restart(ann);
-  const outdated = handleOf(ann).saved('summary/');
+  const outdated = handleOf(ann).shell.saved('summary/');
   await write(world, ann, ', milk');
   await restart(ann);
   await world.until(handleOf(ann).command((core) => core.save(outdated)));

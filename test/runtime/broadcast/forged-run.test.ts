@@ -37,7 +37,7 @@ test.each([
   },
 ])('with a forgery $where in a frame, only genuine messages are kept and relayed', ({ run, kept, relayed }) => {
   const core = coreOf(ann, 'Ann', credentials, new Map(), NOW, newSecret);
-  for (const { id } of [bob, mal]) core.during(NOW, () => void core.letIn(id, false, id.slice(0, 8)));
+  for (const { id } of [bob, mal]) core.during(NOW, () => void core.membership.admit(id, false, id.slice(0, 8)));
   const ring = new Keyring(credentials.secret);
   let verdicts: readonly boolean[] = [];
   core.during(NOW, () => void (verdicts = core.broadcasts.receiveBatch(run.map((bytes) => ring.seal('said', bytes)))));

@@ -50,7 +50,7 @@ export class FilesOfLeaver {
    * @returns the files that were copied
    */
   async take(source: Pick<LazyGroupFiles, 'lend'>, failed: (cause: Error) => void): Promise<readonly string[]> {
-    const { outbox, members } = this.#shell;
+    const { outbox, members } = this.#shell.core;
     const taken: string[] = [];
     for (const file of members.hasLeft && outbox.hasRecipients ? [...outbox.files.all.keys()] : [])
       try {
@@ -71,7 +71,7 @@ export class FilesOfLeaver {
 
   /** Asks a new neighbour for its copies, since it may have downloaded them in an earlier run. */
   tick(): void {
-    const { topic, members, outbox } = this.#shell;
+    const [{ topic }, { members, outbox }] = [this.#shell, this.#shell.core];
     const neighbours = topic.neighbours.filter((peer) => members.isIn(peer));
     const fresh = neighbours.find((peer) => !this.#neighbours.includes(peer));
     this.#neighbours = neighbours;
@@ -80,7 +80,7 @@ export class FilesOfLeaver {
 
   /** Whether a member may still need one of the files. */
   get isNeeded(): boolean {
-    const { outbox } = this.#shell;
+    const { outbox } = this.#shell.core;
     return outbox.hasRecipients && [...outbox.files.all.values()].some((atMs) => this.#clock.now() < atMs + OFFERED_MS);
   }
 

@@ -15,7 +15,8 @@ const QUIET_MS = 250;
 export function stayOut(shell: GroupShell, our: PeerId): Subscription {
   return shell.updates$.pipe(filter(({ type }) => type === 'all' || type === 'people')).subscribe({
     // After a failure the goodbye does not count as delivered, so the leave stays pending.
-    next: () => void shell.command((core) => core.membership.isIn && core.remove([our])).catch(() => undefined),
+    next: () =>
+      void shell.command((core) => core.membership.isIn && core.membership.remove([our])).catch(() => undefined),
     // The caller gets this error from `goodbyeDelivered$`.
     error: () => undefined,
   });
@@ -26,7 +27,7 @@ export function goodbyeDelivered$(shell: GroupShell, clock: Clock): Observable<'
   return shell.updates$.pipe(
     filter(({ type }) => type === 'all' || type === 'sync' || type === 'keepers' || type === 'people'),
     switchMap(() => {
-      const { goodbye } = shell;
+      const { goodbye } = shell.core.neighbours;
       return goodbye === undefined ? NEVER : after(clock, QUIET_MS).pipe(map(() => goodbye));
     }),
   );

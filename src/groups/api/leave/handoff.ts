@@ -50,7 +50,7 @@ export class Handoff {
     isEverywhere: boolean,
   ) {
     [this.#group, this.#attachments, this.#leaving, this.#isEverywhere] = [group, attachments, leaving, isEverywhere];
-    const { documents } = group.shell.outbox;
+    const { documents } = group.shell.core.outbox;
     // A closed document that is not in the outbox has a copy elsewhere, unless that is on a device that leaves, too.
     const isSafe = (name: string, replica: Replica & { readonly isClosedDocument?: boolean }): boolean =>
       (replica.isClosedDocument === true && !documents.has(name) && !isEverywhere) || isCoveredBy(replica, null);
@@ -143,7 +143,7 @@ export class Handoff {
     const members = this.#members;
     const stores = core.keepers.connected.filter(({ keeper }) => !this.#leaving.includes(keeper));
     for (const [name, replica] of this.#replicas) {
-      const open = members.map((peer) => core.summaryAt(peer, SHARED + name)).filter((one) => one !== undefined);
+      const open = members.map((peer) => core.sync.summaryAt(peer, SHARED + name)).filter((one) => one !== undefined);
       const stored = stores.flatMap((store) => intactChainIn(store, SHARED + name) ?? []);
       const summaries = [...open, ...stored.map(({ summary }) => summary)];
       if (summaries.some((summary) => summary !== undefined && isCoveredBy(replica, summary))) {
@@ -151,7 +151,7 @@ export class Handoff {
         continue;
       }
       if (open.length > 0 || stored.some(({ job }) => job !== undefined)) this.#idleMs = 0;
-      if (open.length > 0) core.changed(name);
+      if (open.length > 0) core.shared.changed(name);
       if (stored.length > 0) core.keepers.run((keeperSync) => keeperSync.hurry(core.nowMs, SHARED + name));
     }
   }

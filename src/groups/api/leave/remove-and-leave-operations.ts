@@ -94,7 +94,7 @@ export class RemoveAndLeaveOperations {
     if (unheard.length > 0 && !isUrgent) throw unheardError(group.name, unheard);
     if (unheard.length > 0) this.warnUnheard(shown[0]!, unheard);
     let devices = shown;
-    await group.command((core) => core.remove((devices = devicesNow())));
+    await group.command((core) => core.membership.remove((devices = devicesNow())));
     await group.port.invites.revoke(undefined, { group: group.name, by: devices });
   }
 
@@ -332,7 +332,7 @@ export class RemoveAndLeaveOperations {
     await group.port.leaves(group.name, devicesNow());
     await group.command((core) => {
       if (successor) new RoleChangeSigner(core.roles!).setRole(successor, 'owner');
-      if (core.membership.isIn) core.remove(devicesNow());
+      if (core.membership.isIn) core.membership.remove(devicesNow());
     });
     return this.#deliverGoodbye();
   }
@@ -396,7 +396,7 @@ export class RemoveAndLeaveOperations {
    */
   async #remember(known: number = -1): Promise<void> {
     let past!: PastMembership;
-    await this.#group.command((core) => void ({ past } = core));
+    await this.#group.command((core) => void ({ past } = core.author));
     if (past.number > known) await this.#group.port.remembers(this.#group.name, past);
   }
 

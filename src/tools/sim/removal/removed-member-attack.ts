@@ -92,7 +92,7 @@ function runGroup(random: Random, rules: 2 | 3, isHelping: boolean): Count {
   ];
   const removed = all.at(-1)!;
   const others = all.slice(0, -1);
-  for (const { id } of all.slice(1)) first.act((core) => core.letIn(id, false, 'friend'));
+  for (const { id } of all.slice(1)) first.act((core) => core.membership.admit(id, false, 'friend'));
   syncAll(all);
   const sent: string[] = [];
   /** The messages whose authors did not yet know of the removal. */
@@ -104,10 +104,10 @@ function runGroup(random: Random, rules: 2 | 3, isHelping: boolean): Count {
       if (one === removed && isOver) attack(removed, keeper, others);
       else
         one.visit((core) => {
-          if (day === REMOVAL_DAY && one === first) core.remove([removed.id]);
+          if (day === REMOVAL_DAY && one === first) core.membership.remove([removed.id]);
           const text = `${day} ${all.indexOf(one)}`;
           if (isOver) sent.push(text);
-          if (core.isMember(removed.id)) early.add(text);
+          if (core.members.mayRead(removed.id)) early.add(text);
           core.append({ data: text });
         });
       if (isHelping && isOver && random.below(FRIENDS) === 0) keeper.rollBack();
@@ -138,7 +138,7 @@ function attack(
 ): void {
   removed.visit((core) => {
     core.append({ data: 'I am still here' });
-    for (const { id } of others) core.remove([id]);
+    for (const { id } of others) core.membership.remove([id]);
   });
   for (const storeId of removed.storeIds) {
     for (const [chain, [, tip]] of Object.entries(stores.state(storeId).chains)) {

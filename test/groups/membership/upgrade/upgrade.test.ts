@@ -231,7 +231,7 @@ test('a map entry that only a keeper has reaches a member who upgrades before re
   await stopAll(ann);
   await bob.start();
   await done(world, bob.trip.upgrade());
-  expect(shellOf(bob).map.get('kept')).toBe(1);
+  expect(shellOf(bob).core.map.values.get('kept')).toBe(1);
 });
 
 test("the group's map goes on, also for a member who was away and for a newcomer", async () => {
@@ -254,7 +254,9 @@ test("the group's map goes on, also for a member who was away and for a newcomer
   await stopAll(ann);
   await startAll(world, ann);
   for (const one of [ann, bob, cat]) {
-    const values = ['stays', 'changed', 'deleted', 'unheard'].map((key) => shellOf(one).map.get(key) ?? null);
+    const values = ['stays', 'changed', 'deleted', 'unheard'].map(
+      (key) => shellOf(one).core.map.values.get(key) ?? null,
+    );
     expect([values, versionsAt(one)]).toEqual([[1, 2, null, 1], [3]]);
   }
 });

@@ -64,7 +64,7 @@ function give(from: Member, to: Member, author: Member, high: number, ...list: r
 
 /** Makes two members neighbours that have no core behind the link, so that only what a test gives arrives. */
 function meetSilently(member: Member, other: Member): void {
-  member.act((core) => core.met(other.identity.id));
+  member.act((core) => core.sync.met(other.identity.id));
 }
 
 function zeroed({ signed: bytes }: Entry): Uint8Array {
@@ -167,7 +167,7 @@ test('a member who was away erases a message whose take-back has become a tombst
 test('a full device erases a stored message, although it does not store the take-back', () => {
   const [circle, ann, bob] = circleOf('Ann', 'Bob');
   const message = say(ann, SECRET);
-  bob.act((core) => core.setRetention({ ...core.retention, isFull: true }));
+  bob.act((core) => core.setRetention({ ...core.kept.retention, isFull: true }));
   takeBack(ann, message);
   expect(holders(circle)).toEqual([]);
 });
@@ -179,7 +179,7 @@ test('a take-back still proves the erasure to a newcomer after the removal of it
   laptop.disconnect();
   takeBack(phone, message);
   phone.disconnect();
-  laptop.act((core) => core.remove([phone.identity.id]));
+  laptop.act((core) => core.membership.remove([phone.identity.id]));
   laptop.connect();
   circle.pass(10_000);
   const cat = circle.join('Cat');
@@ -194,14 +194,14 @@ test('a message returns if the device that took it back was never in, and the me
   const message = say(laptop, SECRET);
   laptop.disconnect();
   const intruder = new Member(circle, 'Ann', laptop.creator, laptop.identity.id);
-  stolen.act((core) => core.letIn(intruder.identity.id, true, 'Ann'));
+  stolen.act((core) => core.membership.admit(intruder.identity.id, true, 'Ann'));
   circle.members.push(intruder);
   intruder.connect();
   circle.pass(10_000);
   takeBack(intruder, message);
   expect(numbersAt(bob, laptop)).toEqual([-1]);
   for (const device of circle.members.splice(2)) device.disconnect();
-  laptop.act((core) => core.remove([stolen.identity.id]));
+  laptop.act((core) => core.membership.remove([stolen.identity.id]));
   laptop.connect();
   const cat = circle.join('Cat');
   circle.pass(20_000);
@@ -214,15 +214,15 @@ test('a message returns if the device that took it back was never in, and the me
 test('a take-back erases a message once its device turns out to belong to the author', () => {
   const [circle, bob, laptop] = circleOf('Bob', 'Ann');
   const phone = new Member(circle, 'Ann', bob.creator, laptop.identity.id);
-  bob.act((core) => core.letIn(phone.identity.id, false, 'Ann'));
+  bob.act((core) => core.membership.admit(phone.identity.id, false, 'Ann'));
   circle.members.push(phone);
   phone.connect();
   circle.pass(10_000);
   takeBack(phone, say(laptop, SECRET));
   expect(holders(circle)).toHaveLength(3);
-  bob.act((core) => core.remove([phone.identity.id]));
+  bob.act((core) => core.membership.remove([phone.identity.id]));
   circle.settle();
-  laptop.act((core) => core.letIn(phone.identity.id, true, 'Ann'));
+  laptop.act((core) => core.membership.admit(phone.identity.id, true, 'Ann'));
   phone.restart();
   circle.pass(10_000);
   expect(holders(circle)).toEqual([]);

@@ -97,9 +97,9 @@ function ringOf(input: Author, epochSecrets: readonly string[] = []): Keyring {
 /** The difference that a new member gets when it asks for the whole log. */
 function logOf(input: Author, during: ReturnType<typeof coreOf>): Uint8Array {
   const [ring, newcomer] = [ringOf(input), publicKeyOf('Ben').toString('hex') as PeerId];
-  during((core) => core.letIn(newcomer, false, 'Ben'));
+  during((core) => core.membership.admit(newcomer, false, 'Ben'));
   const want = ring.seal('sync', encodePayload({ type: 'want', name: 'log', summary: null }))!;
-  const { unicasts: told } = during((core) => core.received(newcomer, want));
+  const { unicasts: told } = during((core) => core.neighbours.received(newcomer, want));
   return (dataIn(ring.open('sync', told[0]!.sealed)) as { bytes: Uint8Array }).bytes;
 }
 
@@ -191,7 +191,7 @@ const PRODUCT: Implementation = {
 
   async hello(input) {
     const during = coreOf(input);
-    const { result } = await drawing([input.nonce], () => during((core) => core.met('0'.repeat(64) as PeerId)));
+    const { result } = await drawing([input.nonce], () => during((core) => core.sync.met('0'.repeat(64) as PeerId)));
     return { envelope: hex(result.unicasts[0]!.sealed) };
   },
 
