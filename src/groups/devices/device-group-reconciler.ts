@@ -31,7 +31,7 @@ import { mergedKey, GroupListSync } from './group-list-sync.ts';
 import { missesGroups } from './group-entries.ts';
 import { DEVICE, FOLLOWS, leftKey, NAME, DeviceMap, SPEAKS, UPDATE_NOTICE } from './device-map.ts';
 import { Revocation } from './revocation.ts';
-import { returnedStatements, signedDeviceList } from './signed-device-lists.ts';
+import { returnedStatements, signedDeviceList, type SignedDeviceList } from './signed-device-lists.ts';
 
 export interface DeviceGroupReconcilerPort extends RunningPort, FriendListSyncPort {
   readonly deviceName: string;
@@ -120,6 +120,7 @@ export class DeviceGroupReconciler implements OwnDevices {
     this.#handle = handle;
     this.#map = new DeviceMap(handle);
     const inside = (): readonly PeerId[] => this.inside;
+    const deviceList = (): SignedDeviceList => signedDeviceList(group, shell.statements);
     this.#groups = new GroupListSync(port, this.#map, {
       get members() {
         return shell.members;
@@ -127,6 +128,7 @@ export class DeviceGroupReconciler implements OwnDevices {
       get inside() {
         return inside();
       },
+      deviceList,
       changed: () => this.#reconcileSoon(),
     });
     this.revocation = new Revocation({
@@ -142,7 +144,7 @@ export class DeviceGroupReconciler implements OwnDevices {
       inside: this.inside,
       all: this.all,
       groups: () => this.#groups.ids,
-      deviceList: () => signedDeviceList(group, shell.statements),
+      deviceList,
       isCurrent: this.inside.every((device) => shell.members.isIn(device)),
     }));
     this.#subscriptions = shell.updates$.subscribe({ next: (news) => this.#onUpdate(news), error: () => undefined });
@@ -186,11 +188,10 @@ export class DeviceGroupReconciler implements OwnDevices {
     await firstValueFrom(merge(answers$, after(clock, HISTORY_MS)));
   }
 
-  /** Merges statements about the user's devices from a friend. Strangers cannot make this node verify signatures. */
-  async onMissingStatements(peer: PeerId, data: unknown): Promise<void> {
-    if (!this.#port.pals.targets().includes(peer)) return;
-    const statements = returnedStatements(this.#group, data);
-    await this.#handle.command((core) => core.bring(statements, []));
+  /** Merges statements about the user's devices that came from outside the device group. */
+  async mergeStatements(data: unknown): Promise<void> {
+    const statements = returnedStatements(this.#group, this.#handle.shell.members, data);
+    if (statements.length > 0) await this.#handle.command((core) => core.bring(statements, []));
   }
 
   /** The user's devices, including those that were removed. */

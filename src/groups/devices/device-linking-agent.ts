@@ -9,7 +9,7 @@ import { decodeName } from '../invites/group-registry-agent.ts';
 import type { PeerId } from '../../base/ids.ts';
 
 export const ME = 'hearsay/me';
-/** The mark of the poke in which a friend sends its signed device list. */
+/** The mark of the poke in which a friend sends its signed device list, and that list's key in a group's map. */
 export const DEVICES = 'devices';
 /** The mark by which a friend returns statements about the user's devices that this device lacks. */
 export const YOUR_DEVICES = 'your-devices';
@@ -56,6 +56,8 @@ export interface DeviceLinkRequest {
   readonly speaks: number;
 }
 
+type Effects = readonly Effect[] | undefined;
+
 export interface MeAgentPort {
   /**
    * Handles a new device's request to be linked.
@@ -66,20 +68,22 @@ export interface MeAgentPort {
    * Handles the signed list of its user's devices that a peer has sent.
    * @returns the effects that save it, or `undefined` if it is not accepted
    */
-  onDeviceList(peer: PeerId, data: unknown, saved: Bowl['saved']): Promise<readonly Effect[] | undefined>;
+  onDeviceList(peer: PeerId, data: unknown, saved: Bowl['saved']): Promise<Effects>;
   /** A peer returns statements about the user's devices that this device's list lacked. */
   onMissingStatements(peer: PeerId, data: unknown): Promise<void>;
 }
 
 export type MeCommand =
   | { readonly type: 'save'; readonly key: string; readonly value: unknown }
+  /** A device list that `peer` has written to a group's map. */
+  | { readonly type: 'list'; readonly peer: PeerId; readonly data: unknown }
   | { readonly type: 'answer'; readonly path: string; readonly answer: DeviceLinkAnswer };
 
 export function meAgent(port: MeAgentPort): Agent {
   return {
     open: { paths: [LINK_PATH], pokes: [DEVICES, YOUR_DEVICES] },
     onPoke: async ({ mark, data }, bowl) => {
-      if (bowl.src === bowl.our) return runCommand(data as MeCommand);
+      if (bowl.src === bowl.our) return runCommand(port, data as MeCommand, bowl);
       if (mark === YOUR_DEVICES) return port.onMissingStatements(bowl.src, data).then(() => undefined);
       if (mark !== DEVICES) return refuse('forbidden');
       try {
@@ -101,7 +105,8 @@ export function meAgent(port: MeAgentPort): Agent {
   };
 }
 
-function runCommand(command: MeCommand): Effect {
+function runCommand(port: MeAgentPort, command: MeCommand, { saved }: Bowl): Effect | Promise<Effects> {
+  if (command.type === 'list') return port.onDeviceList(command.peer, command.data, saved);
   if (command.type === 'answer') return fact([command.path], 'answer', command.answer);
   return command.value === undefined ? forget(command.key) : save(command.key, command.value);
 }

@@ -11,6 +11,9 @@ import { credentialsOf, idOfGroup, isBelow, isAboveV2, isSpoken, versionOf } fro
 import type { SavedGroup } from '../invites/group-registry-agent.ts';
 import type { GroupRegistry } from '../invites/group-registry.ts';
 import { lostKey } from './friend-device-revocation.ts';
+import { DEVICES } from './device-linking-agent.ts';
+import type { SignedDeviceList } from './signed-device-lists.ts';
+import { textOf } from '../sync/shared-map.ts';
 import { INVITED } from '../sync/shared-map-wiring.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
@@ -37,6 +40,7 @@ export interface DeviceGroupView {
   readonly members: MembershipLog;
   /** The user's current devices, without backup keys. */
   readonly inside: readonly PeerId[];
+  deviceList(): SignedDeviceList;
   /** Requests another reconciliation of this device's groups with those of the user's other devices. */
   changed(): void;
 }
@@ -139,12 +143,27 @@ export class GroupListSync {
   /** Removes lost devices from a group, together with the devices that only they vouch for. */
   async removeFrom(group: DeviceGroup, id: string, lost: readonly PeerId[]): Promise<void> {
     const unseen = this.#map.backupGrantsOf(lost, id);
-    await group.command((core) => {
+    const listed = this.#publishDeviceList(group);
+    const removed = group.command((core) => {
       const devices = withDependentDevices(core.members, this.#devices.members, lost, unseen);
       const removable = devices.filter((device) => core.members.mayRemove(device));
       // If no device is removable, try all, so that the refusal says why.
       if (devices.length > 0) core.membership.remove(removable.length > 0 ? removable : devices, unseen);
     });
+    await Promise.all([listed, removed]);
+  }
+
+  /**
+   * Keeps the signed device list in the map of a group that has had a lost device. Friends learn of the loss from it
+   * while this device is offline.
+   */
+  async #publishDeviceList(group: DeviceGroup): Promise<void> {
+    const [{ our }, { shell, protocol }] = [this.#port, group];
+    if (!protocol.hasMap || !shell.members.isIn(our)) return;
+    const list = this.#out.some((device) => shell.members.members.has(device)) ? this.#devices.deviceList() : null;
+    const written = shell.mapEntriesOf(DEVICES).flatMap(({ by, value }) => (by === our ? textOf(value) : []));
+    if (list === null ? written.length === 0 : written.includes(textOf(list))) return;
+    await group.command((core) => core.map.noteAll({ [DEVICES]: list }, true));
   }
 
   /**
@@ -384,6 +403,7 @@ export class GroupListSync {
     for (const [device, state] of this.#map.all(stateKey(id, '')))
       if (device !== our) await group.personal.merge(state);
     const isDone = await this.#reconcileMembers(group, id, retries);
+    await this.#publishDeviceList(group);
     if (this.#devices.inside.length > 1) await this.#map.write({ [stateKey(id, our)]: group.personal.state });
     return isDone;
   }

@@ -11,13 +11,23 @@ import { facadeOf } from '../../base/util/public-api-facade.ts';
 import type { SavedGroup } from '../invites/group-registry-agent.ts';
 import type { RunningAgent } from '../invites/running-agent-interface.ts';
 import type { GroupManagerPort } from '../group-manager.ts';
+import type { AnyHandle } from '../lifecycle/open-group-registry.ts';
+import type { MapEntry } from '../sync/shared-map.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
 import type { BlockChange } from '../../pals/pals-handle.ts';
 import type { NodeEvent } from '../../network/peers/node-events.ts';
 import type { Backup } from './backup/backup.ts';
 import type { DevicePort, DeviceLinking, LinkingPort } from './device-linking.ts';
-import { FRIEND, ME, meAgent, OUR_GROUP, type DeviceLinkRequest, type MeCommand } from './device-linking-agent.ts';
+import {
+  DEVICES,
+  FRIEND,
+  ME,
+  meAgent,
+  OUR_GROUP,
+  type DeviceLinkRequest,
+  type MeCommand,
+} from './device-linking-agent.ts';
 import type { Device, Me, SavedBackup, StillThere } from './me-types.ts';
 import type { DeviceGroupReconciler, DeviceGroupReconcilerPort } from './device-group-reconciler.ts';
 import type { KnownDevices } from './signed-device-lists.ts';
@@ -66,6 +76,7 @@ export class MeHandle implements Me {
   readonly #friends = new Map<PeerId, Pick<KnownDevices, 'creator' | 'inside'>>();
   /** The devices that those lists name as removed. */
   readonly #removed = new Set<PeerId>();
+  readonly #readLists = new WeakSet<MapEntry>();
   /** Pending while a starting device may lack a block or a config that another one has. Never rejects. */
   learnsTrust: Promise<void> | undefined;
 
@@ -109,16 +120,48 @@ export class MeHandle implements Me {
           if (known !== undefined) returnMissing(this.#port, shown[0], shown[1], known[1]);
           return known && [save(...known)];
         },
-        onMissingStatements: async (peer, data) => this.#myDevices?.onMissingStatements(peer, data),
+        onMissingStatements: async (peer, data) => {
+          // A stranger must not make this node verify signatures.
+          if (this.#port.pals.targets().includes(peer)) await this.#myDevices?.mergeStatements(data);
+        },
       }),
     );
     for (const [key, known] of this.#app.peek('/') as ReadonlyMap<string, unknown>)
       if (key.startsWith(FRIEND)) this.#learn(known as KnownDevices);
     const group = this.#app.peek(OUR_GROUP) as SavedGroup | undefined;
-    if (group === undefined) return;
+    if (group !== undefined) await this.#resume(group);
+    const { running } = this.#port;
+    concat(running.handles, running.opened$).subscribe((handle) => this.#followDeviceLists(handle));
+  }
+
+  async #resume(group: SavedGroup): Promise<void> {
     const linking = await this.#load();
     const learnt = linking.learnTrust(await linking.resume(group)).catch(() => undefined);
     this.learnsTrust = learnt.finally(() => (this.learnsTrust = undefined));
+  }
+
+  /** Reads the device lists in a group's map, by which a loss gets here while its reporter is offline. */
+  #followDeviceLists(handle: AnyHandle): void {
+    const read = (): void => {
+      for (const entry of handle.shell.mapEntriesOf(DEVICES)) {
+        if (this.#readLists.has(entry)) continue;
+        this.#readLists.add(entry);
+        // After a failure, the group's next change of members or of the map tries again.
+        this.#readDeviceList(entry).catch(() => this.#readLists.delete(entry));
+      }
+    };
+    handle.updates$.subscribe(({ type }) => (type === 'map' || type === 'people') && read());
+    read();
+  }
+
+  async #readDeviceList({ by: peer, value: data }: MapEntry): Promise<void> {
+    const { our } = this.#port;
+    const { creator, statements } = data as Partial<KnownDevices>;
+    if (peer === our) return;
+    if (creator === this.personOf(our) || this.isOurs(peer)) return this.#myDevices?.mergeStatements(statements);
+    const { isNews } = await loadFriends();
+    if (isNews(data, this.#app.peek('/') as ReadonlyMap<string, unknown>))
+      await this.#command({ type: 'list', peer, data });
   }
 
   get devices(): readonly Device[] {

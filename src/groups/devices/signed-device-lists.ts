@@ -6,6 +6,7 @@
 import * as z from 'zod/mini';
 import { concat } from '../../base/util/concat.ts';
 import { contextOf, PROTOCOL_V2, tagOf, type GroupCredentials } from '../keys/group-credentials.ts';
+import type { MembershipLog } from '../membership/membership-log.ts';
 import { V2Roster } from '../membership/v2/v2-roster.ts';
 import { authorOf, hasValidSignature, shortHash } from '../keys/keyring.ts';
 import { decodeV2Statement } from '../membership/v2/statement-wire.ts';
@@ -29,6 +30,8 @@ export interface SignedDeviceList {
 export interface KnownDevices extends SignedDeviceList {
   readonly inside: readonly PeerId[];
   readonly removed: readonly PeerId[];
+  /** The removed devices that may still be in this node's groups, since no list with `covered` has named them yet. */
+  readonly pending?: readonly PeerId[];
 }
 
 const NAME_BYTES = 32;
@@ -83,7 +86,7 @@ export async function receiveDeviceList(
   const shown = shape.safeParse(data).data;
   const targets = new Set(pals.targets());
   if (shown === undefined) return undefined;
-  const key = FRIEND + readHex(shown.name, 0, NAME_BYTES);
+  const key = keyOf(shown);
   const before = saved.get(key) as KnownDevices | undefined;
   const blocked = new Set(pals.blocked());
   const isBlocked = [peer, ...(before?.inside ?? [])].some((one) => blocked.has(one));
@@ -98,8 +101,9 @@ export async function receiveDeviceList(
   const { inside, removed } = known;
   const lost = removed.filter((device) => before?.removed.includes(device) !== true);
   const { covered } = shown;
-  const isLoss = friend !== undefined && lost.length > 0 && covered !== undefined;
-  const removing = isLoss ? remove({ lost, inside, covered }) : undefined;
+  const due = removed.filter((device) => lost.includes(device) || before?.pending?.includes(device) === true);
+  const isLoss = friend !== undefined && due.length > 0 && covered !== undefined;
+  const removing = isLoss ? remove({ lost: due, inside, covered }) : undefined;
   await Promise.allSettled([removing]);
   learn(known);
   // The block must not end with the device that it names.
@@ -109,7 +113,19 @@ export async function receiveDeviceList(
   await changeDevices(pals, friend, lost, added);
   // If a group failed, nothing is saved, and the friend sends the list again on its next connection.
   await removing;
-  return [key, known];
+  return [key, { ...known, pending: isLoss ? [] : due }];
+}
+
+/** Whether a list is well-formed, and has a statement that is not saved. */
+export function isNews(data: unknown, saved: ReadonlyMap<string, unknown>): boolean {
+  const shown = shape.safeParse(data).data;
+  const before = shown && (saved.get(keyOf(shown)) as KnownDevices | undefined);
+  const known = new Set(before?.statements.map((signed) => shortHash(signed)));
+  return shown?.statements.some((signed) => !known.has(shortHash(signed))) === true;
+}
+
+function keyOf({ name }: SignedDeviceList): string {
+  return FRIEND + readHex(name, 0, NAME_BYTES);
 }
 
 async function changeDevices(
@@ -148,10 +164,10 @@ export function returnMissing(
   if (missing.some(isRemoval)) peers.poke(peer, topic, YOUR_DEVICES, encodePayload(missing), () => undefined);
 }
 
-/** The validly signed statements about the user's devices among those that {@link returnMissing} has sent. */
-export function returnedStatements(group: GroupCredentials, data: unknown): readonly Uint8Array[] {
+/** The new and validly signed statements about the user's devices among those that a peer has sent. */
+export function returnedStatements(group: GroupCredentials, log: MembershipLog, data: unknown): readonly Uint8Array[] {
   const statements = shape.shape.statements.safeParse(data).data ?? [];
-  return statements.filter((signed) => hasValidSignature([contextOf(group)], signed));
+  return statements.filter((signed) => !log.has(log.idOf(signed)) && hasValidSignature([contextOf(group)], signed));
 }
 
 export function isRemoval(signed: Uint8Array): boolean {

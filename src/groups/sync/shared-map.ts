@@ -85,12 +85,13 @@ export class SharedMap implements Replica {
     return this.#written.get(rowOf(this.#port.our, restored))?.get(key)?.value;
   }
 
-  /** The devices that have a value for this key, whichever of them wins. */
+  /** Each row's entry for this key, whichever of them wins. Deletions are left out. */
+  entriesOf(key: string): readonly MapEntry[] {
+    return [...this.#written.values()].flatMap((row) => row.get(key) ?? []).filter(({ value }) => value !== null);
+  }
+
   writersOf(key: string): readonly PeerId[] {
-    return [...this.#written.values()].flatMap((entries) => {
-      const entry = entries.get(key);
-      return entry === undefined || entry.value === null ? [] : entry.by;
-    });
+    return this.entriesOf(key).map(({ by }) => by);
   }
 
   /**
@@ -238,7 +239,7 @@ function lastOf(entries: ReadonlyMap<string, MapEntry>): MapEntry | undefined {
 }
 
 /** A hash of a value's canonical encoding, which does not depend on the order of its fields. */
-function textOf(value: unknown): string {
+export function textOf(value: unknown): string {
   return shortHash(encodePayload(value, Infinity));
 }
 
