@@ -56,6 +56,20 @@ test.each([false, true])('accept joins under its name after a restart (anyMember
   expect([group.name, group.history.map(({ data }) => data), bob.pals.waiting()]).toEqual(['ours', ['hello'], []]);
 });
 
+test('accept waits with a link into the shared group that has its name', async () => {
+  const net = new TestNetwork();
+  const [ann, bob] = [await net.node('ann'), await net.node('bob')];
+  const trip = await ann.group('trip');
+  const joined = await bob.accept(await trip.invite());
+  const link = await trip.invite();
+  const gone = next(bob.events$, ({ type }) => type === 'link-down');
+  await Promise.all([ann.close(), gone]);
+  await expect(bob.accept(link, { as: 'trip' })).rejects.toMatchObject({ code: 'HEARSAY_UNREACHABLE' });
+  const call = bob.accept(link, { ...wait, as: 'trip' });
+  await net.node('ann', {}, ann.remains);
+  expect(await call).toBe(joined);
+});
+
 test('a refusal ends the wait for good, with an event', async () => {
   const { net, link, back } = await away(async (ann) => {
     const revoked = await ann.pals.invite();

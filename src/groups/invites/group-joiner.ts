@@ -157,7 +157,9 @@ export class GroupJoiner {
   async #expectFreeNameFor(inviter: JoinRoute, as: string | undefined): Promise<void> {
     if (as === undefined ? this.#directory.groups.size === 0 : (await this.#whyTaken(as)) !== 'shared') return;
     const invitedTo = await inviter.group().catch((error: unknown) => {
-      if (as === undefined) throw error;
+      // Only the inviter can tell whether the link leads back into the group of that name.
+      const isUntold = inviter.groupId === undefined && (error as HearsayError).code === 'HEARSAY_UNREACHABLE';
+      if (as === undefined || isUntold) throw error;
     });
     // An any-member link names its group itself, so the id is known even if no member answers, or all refuse.
     const known = this.#directory.nameOf((group) => idOfGroup(group) === (invitedTo?.id ?? inviter.groupId));
