@@ -1027,3 +1027,15 @@ test('a photo is sent after a full disk has kept another group from starting', (
     ['freeDisk', { device: 'Ann2' }],
     ['sendPhoto', { by: 'Ann2', group: 'trip', n: 10, kiB: 30 }],
   ]));
+
+test('anti-entropy goes on with a neighbour after a packet has timed out on a link that lasts', () =>
+  expectToHold(9381187, [
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Bob' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
+    ['writeDocument', { by: 'Bob', group: 'trip', name: 'list', n: 70003, closes: true }],
+    ['openDocument', { by: 'Ann', group: 'trip', name: 'list' }],
+    ['sleep', { hours: 768 }],
+    ['settle', { n: 100000 }],
+  ]));
