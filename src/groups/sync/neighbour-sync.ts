@@ -213,7 +213,10 @@ export class NeighbourSync {
         if (name === MEMBERSHIP_REPLICA) this.#goodbye.sending(peer);
         return name === MEMBERSHIP_REPLICA || members.mayRead(peer);
       },
-      mayGive: (peer, name) => this.#outsiders.mayGive(peer, name, this.#wereIn),
+      // Shared data wait for the peer's membership log, or they could pass on to a device whose removal it has.
+      mayGive: (peer, name) =>
+        this.#outsiders.mayGive(peer, name, this.#wereIn) &&
+        (!name.startsWith(SHARED) || this.sync.summaryAt(peer, MEMBERSHIP_REPLICA) !== undefined),
       tipsFor: (peer) => (protocol.detectsForks && members.mayRead(peer) ? port.forks.tipsOf(peer) : []),
       learned: (peer, summaries) => this.#learned(peer, summaries),
       reviewed: () => port.keepers.reviewSoon('neighbours'),

@@ -102,6 +102,28 @@ test.each([
   expect(words.map((set) => [...set])).toEqual([['milk'], ['milk'], ['milk', 'poison']]);
 });
 
+test('a returning member learns of a removal before it takes shared data, which it would pass on', () => {
+  const circle = new LaterCircle('Ann', 'Bob', 'Mal');
+  const [ann, bob, mal] = circle.members as Three;
+  circle.pass(10_000);
+  bob.disconnect();
+  mal.disconnect();
+  ann.act((core) => core.membership.remove([mal.identity.id]));
+  share(ann, 'secret');
+  const wasMalIn: boolean[] = [];
+  const replica = new Words();
+  const merge = (bytes: Uint8Array): boolean => {
+    wasMalIn.push(bob.core.members.isIn(mal.identity.id));
+    return replica.merge(bytes);
+  };
+  bob.isOnline = true;
+  bob.act((core) => core.sync.met(ann.identity.id));
+  ann.act((core) => core.sync.met(bob.identity.id));
+  bob.act((core) => core.shared.share(new Map([['list', { ...replica, merge }]])));
+  circle.settle();
+  expect([[...replica.words], wasMalIn]).toEqual([['secret'], [false]]);
+});
+
 test('whoever leaves is heard to the end, and no longer', () => {
   const circle = new LaterCircle('Ann', 'Bob');
   const [ann, bob] = circle.members as Three;
