@@ -14,7 +14,7 @@ function overhear(circle: Circle, member: Member): SyncMessage[] {
   const ring = new Keyring(circle.secret, circle.rules);
   const heard: SyncMessage[] = [];
   const { core } = member;
-  const received = core.neighbours.received.bind(core);
+  const received = core.neighbours.received.bind(core.neighbours);
   core.neighbours.received = (from, data) => {
     heard.push(...syncMessagesOf(ring.open('sync', data as Uint8Array)!));
     received(from, data);
