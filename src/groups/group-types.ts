@@ -161,7 +161,7 @@ export interface GroupEvent {
    *   messages or keys, and the node of a member with the right to remove them repeats the removal. But if the member
    *   who made the removal had been demoted, the person is a member again until somebody removes them anew.
    * - `lost-device`: a lost device of a `person`, or of yours, is in this group, and this node cannot remove it.
-   * - `not-linked`: another device of yours could not be let into this group.
+   * - `not-linked`: another device of yours, or the restored device of a `person`, could not be let into this group.
    * - `not-upgraded`: a device of a `person` still uses the protocol version from before the group's upgrade. There are
    *   two cases. If that device missed the upgrade, and yours joined afterwards and so cannot reach it, a new invite
    *   link makes it upgrade. If that device is online and does not upgrade, it needs an update of hearsay, and must

@@ -28,7 +28,7 @@ import type { DeviceWelcome } from './device-linking-client.ts';
 import type { Device, StillThere } from './me-types.ts';
 import { FriendListSync, type FriendListSyncPort } from './friend-list-sync.ts';
 import { mergedKey, GroupListSync } from './group-list-sync.ts';
-import { missesGroups } from './group-entries.ts';
+import { missesGroups, provenGroupsIn } from './group-entries.ts';
 import { DEVICE, FOLLOWS, leftKey, NAME, DeviceMap, SPEAKS, UPDATE_NOTICE } from './device-map.ts';
 import { Revocation } from './revocation.ts';
 import { returnedStatements, signedDeviceList, type SignedDeviceList } from './signed-device-lists.ts';
@@ -144,6 +144,10 @@ export class DeviceGroupReconciler implements OwnDevices {
       inside: this.inside,
       all: this.all,
       groups: () => this.#groups.ids,
+      // A spare key signs no profile.
+      isRestored: shell.members.grants.some(
+        ({ device, under }) => device === port.our && under !== undefined && !shell.members.hasProfile(under.device),
+      ),
       deviceList,
       isCurrent: this.inside.every((device) => shell.members.isIn(device)),
     }));
@@ -192,6 +196,14 @@ export class DeviceGroupReconciler implements OwnDevices {
   async mergeStatements(data: unknown): Promise<void> {
     const statements = returnedStatements(this.#group, this.#handle.shell.members, data);
     if (statements.length > 0) await this.#handle.command((core) => core.bring(statements, []));
+  }
+
+  /** Lists the groups to which a friend has admitted this restored device. The reconciliation then joins them. */
+  async onMissingGroups(peer: PeerId, data: unknown): Promise<void> {
+    const answer = this.#friends.awaitsGroupsFrom(peer) ? provenGroupsIn(data, this.all) : undefined;
+    if (answer === undefined) return;
+    await this.#groups.list(answer.groups);
+    if (answer.isComplete) await this.#friends.gotGroupsFrom(peer);
   }
 
   /** The user's devices, including those that were removed. */

@@ -13,6 +13,10 @@ export const ME = 'hearsay/me';
 export const DEVICES = 'devices';
 /** The mark by which a friend returns statements about the user's devices that this device lacks. */
 export const YOUR_DEVICES = 'your-devices';
+/** The mark by which a friend sends a restored device the groups that its backup lacks. */
+export const YOUR_GROUPS = 'your-groups';
+/** The key, among a group's saved values, of the restored devices that this one has admitted. */
+export const SUCCESSORS = 'successors';
 const LINK_PATH = '/link';
 /** How long a device link is valid, in ms (our choice: long enough to find the phone). */
 export const LINK_MS: number = 60 * 60 * 1000;
@@ -71,6 +75,8 @@ export interface MeAgentPort {
   onDeviceList(peer: PeerId, data: unknown, saved: Bowl['saved']): Promise<Effects>;
   /** A peer returns statements about the user's devices that this device's list lacked. */
   onMissingStatements(peer: PeerId, data: unknown): Promise<void>;
+  /** A peer sends groups that the user joined after the backup from which this device was restored. */
+  onMissingGroups(peer: PeerId, data: unknown): Promise<void>;
 }
 
 export type MeCommand =
@@ -81,10 +87,11 @@ export type MeCommand =
 
 export function meAgent(port: MeAgentPort): Agent {
   return {
-    open: { paths: [LINK_PATH], pokes: [DEVICES, YOUR_DEVICES] },
+    open: { paths: [LINK_PATH], pokes: [DEVICES, YOUR_DEVICES, YOUR_GROUPS] },
     onPoke: async ({ mark, data }, bowl) => {
       if (bowl.src === bowl.our) return runCommand(port, data as MeCommand, bowl);
       if (mark === YOUR_DEVICES) return port.onMissingStatements(bowl.src, data).then(() => undefined);
+      if (mark === YOUR_GROUPS) return port.onMissingGroups(bowl.src, data).then(() => undefined);
       if (mark !== DEVICES) return refuse('forbidden');
       try {
         return (await port.onDeviceList(bowl.src, data, bowl.saved)) ?? refuse('forbidden');

@@ -14,8 +14,8 @@ export interface DeviceLoss {
   readonly lost: readonly PeerId[];
   /** The devices that a friend still uses, according to that friend's report that other devices of theirs are lost. */
   readonly inside: readonly PeerId[];
-  /** The groups in which the friend's other devices remove the lost ones, each as a {@link groupTag}. */
-  readonly covered: readonly string[];
+  /** The groups in which the friend's other devices remove the lost ones, each as a {@link groupTag}. All if absent. */
+  readonly covered: readonly string[] | undefined;
 }
 
 interface LossPort {
@@ -41,7 +41,7 @@ export function lostKey(device: PeerId): string {
 export async function removeLost(port: LossPort, loss: DeviceLoss): Promise<void> {
   await Promise.all(
     [...port.directory.groups].map(([name, saved]) =>
-      removeFrom(name, port, loss, loss.covered.includes(groupTag(port.our, idOfGroup(saved)))),
+      removeFrom(name, port, loss, loss.covered?.includes(groupTag(port.our, idOfGroup(saved))) ?? true),
     ),
   );
 }

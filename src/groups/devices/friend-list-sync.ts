@@ -27,6 +27,8 @@ export interface OwnDeviceState {
   readonly all: readonly PeerId[];
   /** The ids of the groups that any of the user's devices is in. */
   groups(): readonly string[];
+  /** Whether this device came from a backup, which may lack groups. */
+  readonly isRestored: boolean;
   /** The signed list of the user's own devices, which is sent to friends. */
   deviceList(): SignedDeviceList;
   /** `false` while the device list has a removal that is still being written, and `inside` does not reflect it yet. */
@@ -44,6 +46,8 @@ interface Writes {
 
 /** The prefix under which this device records locally that a friend was dropped, while the map has no room for that. */
 const DROPPED = 'dropped/';
+/** The prefix under which a restored device records, with its own id, that a friend has sent the missing groups. */
+const ANSWERED = 'answered/';
 /** The most connected peers to remember: as many as a node has links (our choice). */
 const MAX_LINKS = 256;
 
@@ -160,6 +164,18 @@ export class FriendListSync {
     return found;
   }
 
+  /** Whether this device was restored, and has yet to get the groups that its user shares with this friend. */
+  awaitsGroupsFrom(peer: PeerId): boolean {
+    const { our, pals } = this.#port;
+    return (
+      this.#ours().isRestored && pals.targets().includes(peer) && this.#map.agreed(ANSWERED + peer).get('') !== our
+    );
+  }
+
+  gotGroupsFrom(peer: PeerId): Promise<void> {
+    return this.#map.write({}, { [ANSWERED + peer]: this.#port.our });
+  }
+
   close(): void {
     this.#changes?.unsubscribe();
   }
@@ -195,10 +211,10 @@ export class FriendListSync {
     const devices = deviceList();
     // A single device sends no list, unless it has revoked a backup, which must not become the friend's friend.
     if (all.length < 2 && !devices.statements.some(isRemoval)) return;
-    // A friend needs the covered groups only if a device was lost.
-    const ids = all.length > inside.length ? groups() : undefined;
-    const isListed = ids !== undefined && ids.length <= MAX_COVERED;
-    const payload = encodePayload({ ...devices, ...(isListed && { covered: ids.map((id) => groupTag(peer, id)) }) });
+    const [isLoss, isAsking] = [all.length > inside.length, this.awaitsGroupsFrom(peer)];
+    const tags = isLoss || isAsking ? groups().map((id) => groupTag(peer, id)) : [];
+    const lists = tags.length <= MAX_COVERED && { ...(isLoss && { covered: tags }), ...(isAsking && { known: tags }) };
+    const payload = encodePayload({ ...devices, ...lists });
     const hash = shortHash(payload);
     if (this.#sentLists.get(peer)?.hash === hash) return;
     const showing = { hash, isTaken: false };

@@ -2,7 +2,18 @@
  * The entries of the device map (the key-value map that a user's devices replicate) that list the user's groups, and
  * which of the user's devices can run each group.
  */
-import { isAboveV2, isSpoken, versionOf, type GroupCredentials } from '../keys/group-credentials.ts';
+import { isBytes } from '../../base/util/is-bytes.ts';
+import { isWelcome } from '../invites/invite-redemption-client.ts';
+import { authorOf, hasValidSignature } from '../keys/keyring.ts';
+import { MAX_WELCOMES, type ProvenWelcome } from './friend-device-admission.ts';
+import {
+  contextsOf,
+  credentialsOf,
+  isAboveV2,
+  isSpoken,
+  versionOf,
+  type GroupCredentials,
+} from '../keys/group-credentials.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { DEVICE, GROUP, NEWER_GROUP, SPEAKS, type DeviceMap } from './device-map.ts';
 
@@ -22,6 +33,25 @@ export function groupEntries(map: DeviceMap): ReadonlyMap<string, GroupEntry> {
 
 export function groupKey(id: string, group: GroupCredentials): string {
   return (isAboveV2(group) ? NEWER_GROUP : GROUP) + id;
+}
+
+/**
+ * Reads a friend's answer to a restored device, and keeps the groups in which one of the user's devices has signed.
+ * @returns `undefined` if it is malformed
+ */
+export function provenGroupsIn(
+  data: unknown,
+  own: readonly PeerId[],
+): { readonly groups: readonly GroupEntry[]; readonly isComplete: boolean } | undefined {
+  const { groups, isComplete } = (data ?? {}) as Readonly<Record<string, unknown>>;
+  if (!Array.isArray(groups) || groups.length > MAX_WELCOMES) return undefined;
+  const isProven = (one: unknown): one is ProvenWelcome => {
+    if (!isWelcome(one) || one.purpose !== undefined || ![undefined, 1, 2].includes(one.began)) return false;
+    const { proof } = one as Partial<ProvenWelcome>;
+    return isBytes(proof) && hasValidSignature(contextsOf(one), proof) && own.includes(authorOf(proof));
+  };
+  const entries = groups.filter(isProven).map((one) => ({ name: one.name, ...credentialsOf(one), person: one.person }));
+  return { groups: entries, isComplete: isComplete === true };
 }
 
 /** The writes to the device map that delete a group's entry. */

@@ -111,6 +111,17 @@ export class GroupListSync {
     return all.flatMap(([id, noted]) => (here.has(id) || this.#staysOut(id, noted, device) ? [] : noted));
   }
 
+  /** Adds groups to the map, unless it has them, or this device has left them. */
+  async list(groups: readonly GroupEntry[]): Promise<void> {
+    const listed = this.ids;
+    const news = groups
+      .map((group) => [idOfGroup(group), group] as const)
+      .filter(([id]) => !listed.includes(id) && !this.#hasLeft(id, this.#port.our));
+    // The backup may say that the user had left the group.
+    await this.#forgetLeft(news.map(([id]) => id));
+    await this.#map.write(Object.fromEntries(news.map(([id, group]) => [groupKey(id, group), group])));
+  }
+
   /** Call it when the user's devices have changed. Every group is then checked, also one that the app has closed. */
   devicesChanged(): void {
     this.#wereOpen.clear();

@@ -3,7 +3,7 @@
  * one, or uses a backup.
  */
 import { deviceName } from '#platform';
-import { BehaviorSubject, concat, defer, mergeMap, type Observable } from 'rxjs';
+import { BehaviorSubject, concat, defer, filter, mergeMap, startWith, type Observable } from 'rxjs';
 import { save, type AgentEvent } from '../../base/agent.ts';
 import { optionsOf } from '../../base/argument-checks.ts';
 import { expect, HearsayError, type ErrorCode } from '../../base/errors.ts';
@@ -25,6 +25,7 @@ import {
   ME,
   meAgent,
   OUR_GROUP,
+  SUCCESSORS,
   type DeviceLinkRequest,
   type MeCommand,
 } from './device-linking-agent.ts';
@@ -36,6 +37,7 @@ const load = /* @__PURE__ */ lazily(() => import('./device-linking.ts'));
 const loadFriends = /* @__PURE__ */ lazily(async () => ({
   ...(await import('./signed-device-lists.ts')),
   ...(await import('./friend-device-revocation.ts')),
+  ...(await import('./friend-device-admission.ts')),
 }));
 
 /** The dependencies of `node.me` beyond those that all groups have. */
@@ -66,8 +68,24 @@ function noneYet(code: ErrorCode, what: string, id: string): HearsayError {
   return new HearsayError(code, { field: 'id', message: `You have no ${what} with this id.`, value: id });
 }
 
+/** Checks the restored devices that this one has admitted to a group, now and after each change of its members. */
+function followSuccessors(group: AnyHandle): void {
+  const changes$ = group.updates$.pipe(
+    filter(({ type }) => type === 'people'),
+    startWith(undefined),
+  );
+  changes$.pipe(filter(() => group.shell.savedValue(SUCCESSORS) !== undefined)).subscribe({
+    // After a failure, the next change or start tries again.
+    next: () =>
+      void loadFriends()
+        .then((code) => code.removeSuccessorsOfExpelled(group))
+        .catch(() => undefined),
+    error: () => undefined,
+  });
+}
+
 export class MeHandle implements Me {
-  readonly #port: LinkingPort;
+  readonly #port: LinkingPort & Pick<MePort, 'linked'>;
   readonly #devices$: BehaviorSubject<readonly Device[]>;
   readonly devices$: Observable<readonly Device[]>;
   #app!: RunningAgent;
@@ -90,6 +108,7 @@ export class MeHandle implements Me {
       get name() {
         return groups.name;
       },
+      linked,
       deviceName: name,
       agreedName: () => this.#app.peek(NAME) as string | undefined,
       agree: (value) => this.#command({ type: 'save', key: NAME, value }),
@@ -110,13 +129,12 @@ export class MeHandle implements Me {
       meAgent({
         onLinkRequest: (request: DeviceLinkRequest) => this.#linking?.linkServer?.onRequest(request),
         onDeviceList: async (...shown) => {
-          const { receiveDeviceList, removeLost, returnMissing } = await loadFriends();
-          const known = await receiveDeviceList(
-            this.#port.pals,
-            ...shown,
-            (news) => this.#learn(news),
-            (loss) => removeLost(this.#port, loss),
-          );
+          const { receiveDeviceList, admitRestored, removeLost, returnMissing } = await loadFriends();
+          const known = await receiveDeviceList(this.#port.pals, ...shown, {
+            learn: (news) => this.#learn(news),
+            admit: (request) => admitRestored(this.#port, request),
+            remove: (loss) => removeLost(this.#port, loss),
+          });
           if (known !== undefined) returnMissing(this.#port, shown[0], shown[1], known[1]);
           return known && [save(...known)];
         },
@@ -124,6 +142,7 @@ export class MeHandle implements Me {
           // A stranger must not make this node verify signatures.
           if (this.#port.pals.targets().includes(peer)) await this.#myDevices?.mergeStatements(data);
         },
+        onMissingGroups: async (peer, data) => this.#myDevices?.onMissingGroups(peer, data),
       }),
     );
     for (const [key, known] of this.#app.peek('/') as ReadonlyMap<string, unknown>)
@@ -131,7 +150,10 @@ export class MeHandle implements Me {
     const group = this.#app.peek(OUR_GROUP) as SavedGroup | undefined;
     if (group !== undefined) await this.#resume(group);
     const { running } = this.#port;
-    concat(running.handles, running.opened$).subscribe((handle) => this.#followDeviceLists(handle));
+    concat(running.handles, running.opened$).subscribe((handle) => {
+      this.#followDeviceLists(handle);
+      followSuccessors(handle);
+    });
   }
 
   async #resume(group: SavedGroup): Promise<void> {

@@ -191,7 +191,7 @@ export class Revocation {
     opened: readonly OpenedGroup[],
     backup: KnownGrants,
   ): Promise<readonly StillThere[][]> {
-    const results = await Promise.all(opened.map((group) => this.#revokeIn(group, backup)));
+    const results = await Promise.all(opened.map((group) => this.#revokeIn(group, id, backup)));
     const groups = opened.flatMap((group, i) => (results[i]![0]?.reason === 'failed' ? group.id : []));
     const rest = groups.length === 0 ? undefined : { ...intent, groups };
     // If this write fails, the whole intent stays. Its retry at worst rotates a key once more.
@@ -201,7 +201,7 @@ export class Revocation {
   }
 
   /** Revokes a backup in one group. Returns a report if it may still have access. */
-  async #revokeIn(opened: OpenedGroup, { grants, key }: KnownGrants): Promise<StillThere[]> {
+  async #revokeIn(opened: OpenedGroup, backup: string, { grants, key }: KnownGrants): Promise<StillThere[]> {
     const { name, id, handle } = opened;
     if (handle === undefined) return [stillThere(name, 'failed', [])];
     const { members } = handle.shell;
@@ -212,11 +212,13 @@ export class Revocation {
     if (grants === undefined && key === undefined) return [stillThere(name, 'limit', [])];
     if (!handle.protocol.revokesGrants) return grant === undefined ? [] : [this.#report(handle, 'old-rules', [])];
     // Without a grant, rotate: a group that is newer than the backup has its group secret in the map, which the
-    // backup's key can decrypt.
+    // backup's key can decrypt. Under v3, revoke the backup's own id there, so that no friend admits its device.
     return handle
-      .command(({ membership }) =>
-        grant === undefined ? membership.isIn && membership.rotate() : membership.revoke(grant),
-      )
+      .command(({ membership }) => {
+        if (grant !== undefined) membership.revoke(grant);
+        else if (membership.isIn && handle.protocol.roles !== undefined) membership.revoke(backup);
+        else if (membership.isIn) membership.rotate();
+      })
       .then(
         () => [],
         (error: unknown) => [this.#report(handle, reasonOf(error, handle), [])],

@@ -16,6 +16,7 @@ import { encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { PalsHandle } from '../../pals/pals-handle.ts';
 import type { RemoteAgents } from '../../runtime/broadcast/remote-agent-interfaces.ts';
 import { noteCause } from './pal-change-cause.ts';
+import type { GroupsRequest } from './friend-device-admission.ts';
 import type { DeviceLoss } from './friend-device-revocation.ts';
 import { FRIEND, YOUR_DEVICES } from './device-linking-agent.ts';
 
@@ -34,17 +35,29 @@ export interface KnownDevices extends SignedDeviceList {
   readonly pending?: readonly PeerId[];
 }
 
+/** The consequences of a friend's list for this node. */
+export interface DeviceListPort {
+  /** Called before pals change, since all devices of a friend count as one person. */
+  learn(known: KnownDevices): void;
+  /** Admits a restored device to the groups that its backup lacks. */
+  admit(request: GroupsRequest): Promise<void>;
+  /** Ends the access of newly lost devices to this node's groups. */
+  remove(loss: DeviceLoss): Promise<void>;
+}
+
 const NAME_BYTES = 32;
 /** The most statements in a list: more than 32 devices need in a lifetime. Each new one costs a signature check. */
 const MAX_STATEMENTS = 128;
-/** The most groups that a friend can name as covered (our choice: 13 KiB). */
+/** The most groups that a friend can name as covered or known (our choice: 13 KiB). */
 export const MAX_COVERED = 1_024;
 
+const tags = z.optional(z.array(z.string()).check(z.maxLength(MAX_COVERED)));
 const shape = z.object({
   creator: z.custom<PeerId>(isPeerId),
   name: z.custom<Uint8Array>(isBytes).check(z.refine(({ length }) => length === NAME_BYTES)),
   statements: z.array(z.custom<Uint8Array>(isBytes)).check(z.maxLength(MAX_STATEMENTS)),
-  covered: z.optional(z.array(z.string()).check(z.maxLength(MAX_COVERED))),
+  covered: tags,
+  known: tags,
 }) satisfies z.ZodMiniType<SignedDeviceList, unknown>;
 
 /** Caches each statement's type, since the whole list is filtered for each friend who connects. */
@@ -69,8 +82,6 @@ export function signedDeviceList(group: GroupCredentials, statements: readonly U
  * Handles a peer's signed device list. A friend's devices become pals, until the friend removes them. Only changes
  * since the last list apply, so the user can drop one of them. The devices of a blocked person are followed, too,
  * friend or not.
- * @param learn called before pals change, since all devices of a friend count as one person
- * @param remove ends the access of newly lost devices to this node's groups
  * @returns the key and the value to save, or `undefined` if the list is invalid, or the peer is neither a friend nor
  *   blocked
  * @throws HearsayError `HEARSAY_OVERLOADED` if there is no room for a device
@@ -80,8 +91,7 @@ export async function receiveDeviceList(
   peer: PeerId,
   data: unknown,
   saved: ReadonlyMap<string, unknown>,
-  learn: (known: KnownDevices) => void,
-  remove: (loss: DeviceLoss) => Promise<void>,
+  port: DeviceListPort,
 ): Promise<readonly [key: string, known: KnownDevices] | undefined> {
   const shown = shape.safeParse(data).data;
   const targets = new Set(pals.targets());
@@ -95,25 +105,32 @@ export async function receiveDeviceList(
   // Each friend has one list. Otherwise a stolen device could begin another one, in which it is the first.
   const others = [...saved].filter(([other]) => other.startsWith(FRIEND) && other !== key);
   if (others.some(([, other]) => (other as KnownDevices).inside.includes(peer))) return undefined;
-  const known = devicesIn(peer, shown, before);
-  const friend = known && [...known.inside, ...known.removed].find((device) => targets.has(device));
-  if (known === undefined || (friend === undefined && !isBlocked)) return undefined;
+  const evaluated = devicesIn(peer, shown, before);
+  if (evaluated === undefined) return undefined;
+  const { known, grants, unseated } = evaluated;
   const { inside, removed } = known;
+  const friend = [...inside, ...removed].find((device) => targets.has(device));
+  if (friend === undefined && !isBlocked) return undefined;
   const lost = removed.filter((device) => before?.removed.includes(device) !== true);
-  const { covered } = shown;
+  const added = inside.filter((device) => before?.inside.includes(device) !== true);
   const due = removed.filter((device) => lost.includes(device) || before?.pending?.includes(device) === true);
-  const isLoss = friend !== undefined && due.length > 0 && covered !== undefined;
-  const removing = isLoss ? remove({ lost: due, inside, covered }) : undefined;
+  const { covered, known: has } = shown;
+  // The friend may know nothing of a device whose grant stopped counting, such as one from a revoked backup.
+  const loss = { lost: covered === undefined ? lost.filter((one) => unseated.includes(one)) : due, inside, covered };
+  const isWelcome =
+    (targets.has(peer) || added.includes(peer)) && ![...inside, ...due].some((one) => blocked.has(one));
+  // Admit first: once the lost device is out, its person is no member.
+  if (isWelcome && friend && has) await port.admit({ device: peer, known: has, inside, lost: loss.lost, grants });
+  const removing = friend && loss.lost.length > 0 ? port.remove(loss) : undefined;
   await Promise.allSettled([removing]);
-  learn(known);
+  port.learn(known);
   // The block must not end with the device that it names.
   if (lost.some((device) => blocked.has(device) && before?.inside.includes(device) === true)) await pals.block(peer);
   if (friend === undefined) return [key, known];
-  const added = inside.filter((device) => before?.inside.includes(device) !== true);
   await changeDevices(pals, friend, lost, added);
   // If a group failed, nothing is saved, and the friend sends the list again on its next connection.
   await removing;
-  return [key, { ...known, pending: isLoss ? [] : due }];
+  return [key, { ...known, pending: covered === undefined ? due : [] }];
 }
 
 /** Whether a list is well-formed, and has a statement that is not saved. */
@@ -176,13 +193,14 @@ export function isRemoval(signed: Uint8Array): boolean {
 
 /**
  * Verifies and evaluates a list.
- * @returns `undefined` if a signature is invalid, or the peer is not a current device
+ * @returns the devices, and the ids of the open grants. `undefined` if a signature is invalid, or the peer is not a
+ *   current device
  */
 function devicesIn(
   peer: PeerId,
   { creator, name, statements }: SignedDeviceList,
   before: KnownDevices | undefined,
-): KnownDevices | undefined {
+): { readonly known: KnownDevices; readonly grants: readonly string[]; readonly unseated: readonly PeerId[] } | undefined {
   const known = new Map((before?.statements ?? []).map((signed) => [shortHash(signed), signed]));
   const context = concat([tagOf(PROTOCOL_V2, 'me signature'), name]);
   const news = statements.filter((signed) => !known.has(shortHash(signed)));
@@ -200,11 +218,12 @@ function devicesIn(
   if (!members.isIn(peer)) return undefined;
   // The grant of a device stops counting if a removal of its signer does not keep it.
   const unseated = [...(before?.inside ?? []), ...(before?.removed ?? [])].filter((one) => !members.members.has(one));
-  return {
+  const next: KnownDevices = {
     creator,
     name,
     statements: members.statements.map(({ signed }) => signed),
     inside: devices.filter(({ isIn }) => isIn).map(({ device }) => device),
     removed: [...new Set([...devices.filter(({ isIn }) => !isIn).map(({ device }) => device), ...unseated])],
   };
+  return { known: next, grants: members.grants.flatMap(({ id, isOpen }) => (isOpen ? id : [])), unseated };
 }

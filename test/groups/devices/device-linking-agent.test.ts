@@ -11,6 +11,7 @@ test('a friend hears that there is no room for a new device, and the agent does 
     onLinkRequest: () => undefined,
     onDeviceList: shown,
     onMissingStatements: () => Promise.resolve(),
+    onMissingGroups: () => Promise.resolve(),
   });
   const bowl = { our: 'a'.repeat(64) as PeerId, src: 'b'.repeat(64) as PeerId, saved: new Map() } as unknown as Bowl;
   expect(await onPoke!({ mark: DEVICES, data: {} }, bowl)).toEqual(refuse('full'));
