@@ -2,4 +2,6 @@
 export const documentLibrary: {
   /** Registers the stored documents of a group, which is a `DocumentGroup`, for anti-entropy. */
   shareStored?(group: object): void;
+  /** Merges an update into a document, open or not, and saves it. Resolves with `false` if that has to wait. */
+  merge?: (group: object, name: string, update: Uint8Array) => Promise<boolean>;
 } = {};

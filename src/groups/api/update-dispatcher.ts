@@ -6,6 +6,7 @@ import { Subject, type Subscription } from 'rxjs';
 import { pendingCopiesIn } from '../history/pending-copies.ts';
 import type { GroupShell } from '../core/group-shell.ts';
 import { documentLibrary } from './document-library.ts';
+import { mergeDocuments } from './leave/documents-of-leaver.ts';
 import { updatesForFiles } from '../attachments/updates-for-files.ts';
 import { PRESENCE_KINDS } from './presence-driver.ts';
 import type { Joining, Parts } from './joining.ts';
@@ -122,6 +123,7 @@ export class UpdateDispatcher<T> {
         return void joining.sendPending();
       }
       case 'apps':
+        return mergeDocuments(group, update.added);
       case 'keepers':
       case 'map':
       case 'voids':
@@ -158,6 +160,7 @@ export class UpdateDispatcher<T> {
   #shareStored(): void {
     this.#hasDocuments = documentLibrary.shareStored !== undefined;
     documentLibrary.shareStored?.(this.#group);
+    mergeDocuments(this.#group);
   }
 
   #onEphemeral(ephemeral: EphemeralMessage): void {

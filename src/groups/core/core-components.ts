@@ -41,6 +41,8 @@ export interface OwnDevice {
   /** A live view of the group's saved values. */
   readonly saved: SavedValues;
   readonly limits: Pick<NodeLimits, 'maxPayloadBytes' | 'maxLogBytes'>;
+  /** Whether the device has a folder for files. Only then do they enter the outbox. */
+  readonly storesFiles?: boolean;
   /** Signs with this device's identity key. */
   readonly sign: (message: Uint8Array) => Uint8Array;
 }
@@ -64,6 +66,7 @@ export class CoreComponents {
   readonly saved: SavedValues;
   readonly protocol: GroupProtocol;
   readonly maxRumorBytes: number;
+  readonly storesFiles: boolean;
   /** Signs the body of a message with this device's identity key, in this group's signature context. */
   readonly sign: (body: unknown) => Uint8Array;
   readonly event: EffectCollector;
@@ -91,7 +94,7 @@ export class CoreComponents {
   readonly #signer: (kind: SignedKind) => Signer;
 
   constructor(
-    { our, saved, limits, sign }: OwnDevice,
+    { our, saved, limits, sign, storesFiles = false }: OwnDevice,
     nowMs: number,
     credentials: GroupCredentials,
     profile: OwnProfile,
@@ -112,6 +115,7 @@ export class CoreComponents {
     this.our = our;
     this.saved = saved;
     this.maxRumorBytes = limits.maxPayloadBytes - OVERHEAD_BYTES;
+    this.storesFiles = storesFiles;
     this.sign = signMessage;
     const event = (this.event = new EffectCollector(nowMs));
     const outcome = (): EventOutcome => event.outcome;

@@ -5,6 +5,7 @@
 import { assert } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { EffectCollector } from './effect-collector.ts';
+import { attachmentsIn } from '../files/attachment.ts';
 import type { KeeperSelection } from '../keepers/client/keeper-selection.ts';
 import type { MembershipWriter } from '../membership/membership-writer.ts';
 import { sendReceipts, type ReceiptsPort } from '../messages/direct-receipts.ts';
@@ -20,12 +21,15 @@ import { NEXT_NUMBER } from './group-storage.ts';
 import type { Keyring } from '../keys/keyring.ts';
 import type { AppReplicas } from '../sync/app-replicas.ts';
 import type { AntiEntropy } from '../sync/anti-entropy.ts';
+import type { Outbox } from '../sync/outbox.ts';
 
 export interface LocalAuthorPort {
   readonly our: PeerId;
   readonly saved: ReadonlyMap<string, unknown>;
   readonly protocol: GroupProtocol;
   readonly maxRumorBytes: number;
+  readonly storesFiles: boolean;
+  readonly outbox: Pick<Outbox, 'files'>;
   readonly event: EffectCollector;
   readonly members: MembershipLog;
   readonly log: MessageLog;
@@ -78,6 +82,8 @@ export class LocalAuthor {
     const entry = protocol.messages.signed(position, kept.apps.linked(fields), sign);
     const isStored = kept.take(entry, nowMs);
     assert(isStored, 'a device never uses a message number twice');
+    if (this.#port.storesFiles)
+      for (const { file } of attachmentsIn(fields.data)) this.#port.outbox.files.add(file, nowMs);
     // A copy of a message that was taken back is erased as it is stored.
     const { signed: bytes } = log.get(our, entry.number) ?? entry;
     if (keepers.isAsking) keepers.run((keeperSync) => keeperSync.hurry(nowMs, 'log'));

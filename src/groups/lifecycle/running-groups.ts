@@ -5,7 +5,6 @@
 import { Subject, type Observable } from 'rxjs';
 import type { Agent } from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
-import type { FilesContext } from '../files/file-api-interfaces.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { maxChatBytes } from '../../base/limits.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
@@ -35,7 +34,6 @@ export interface RunningPort extends GroupShellPort {
   /** The protocol version of the groups that this node creates. */
   readonly groupProtocol: number;
   readonly invites: Invites;
-  readonly files: FilesContext;
   run(name: string, agent: Agent): Promise<RunningAgent>;
 }
 

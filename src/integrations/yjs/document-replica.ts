@@ -109,6 +109,22 @@ export class DocumentReplica implements Companion {
     }
   }
 
+  /** Merges an update that came with the group's log. @returns `false` while a provider is disconnected */
+  static async merge(group: DocumentGroup, name: string, update: Uint8Array): Promise<boolean> {
+    const isOther = group.replicas.all.has(name) && StoredDocument.in(group, name) === undefined;
+    if (isOther || !name.startsWith('doc/')) return true;
+    if (!group.companions.has(name) && draftsOf(group, name).length > 0) return false;
+    const document = DocumentReplica.in(group, name);
+    const loaded = document.#load();
+    try {
+      if (loaded.merge(update)) document.#stored?.shared?.changed();
+    } catch {
+      // A malformed update from a member is ignored.
+    }
+    await document.#disk.whenSaved();
+    return true;
+  }
+
   /** Registers a document with the group. Each call starts a round of anti-entropy for it. */
   static #share(group: DocumentGroup, name: string, state: LoadedDocument | Summary): StoredDocument {
     const stored =
@@ -492,6 +508,7 @@ export class DocumentReplica implements Companion {
 
 // Importing this module is what lets a node's groups sync the documents that the app has not opened.
 documentLibrary.shareStored = (group: DocumentGroup) => DocumentReplica.shareStored(group);
+documentLibrary.merge = (group, name, update) => DocumentReplica.merge(group as DocumentGroup, name, update);
 
 function summaryOf({ doc, yjs }: Pick<Attached, 'doc' | 'yjs'>): Summary {
   return [yjs.encodeStateVector(doc), shortHash(yjs.encodeSnapshot(yjs.snapshot(doc)))];

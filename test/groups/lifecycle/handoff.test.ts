@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, describe, expect, test } from '@jest/globals';
 import { filter, firstValueFrom, interval, toArray } from 'rxjs';
 import { implementationOf } from '../../../src/base/util/public-api-facade.ts';
+import { documentLibrary } from '../../../src/groups/api/document-library.ts';
 import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
 import { createNode, MemoryNetwork, type Group, type GroupOptions, type HearsayNode } from '../../../src/index.ts';
 import { openDoc } from '../../../src/integrations/yjs/index.ts';
@@ -115,6 +116,18 @@ describe('files, in real folders', () => {
     expect(filesAt(annNode)).toBe(0);
   }, 30_000);
 
+  test('a file is in the outbox as of the commit of its message', async () => {
+    const { ann, bobNode } = await pair();
+    await bobNode.close();
+    const photo = await ann.attach(new Uint8Array(20_000));
+    let unsent: unknown;
+    await (implementationOf(ann) as GroupHandle).command((core) => {
+      core.append({ data: { photo } });
+      unsent = [...core.outbox.files.all.keys()];
+    });
+    expect(unsent).toEqual([photo.file]);
+  }, 30_000);
+
   test('a leaver with a file that nobody downloads can join again', async () => {
     const { ann, bob, annNode } = await pair({ files: { load: 0 } });
     await sendAndLeave(ann, 20_000);
@@ -160,6 +173,63 @@ describe('documents, on a virtual clock', () => {
     await world.until(ann.trip.leave());
     const warnings = ann.events.filter(({ name }) => name === 'undelivered');
     expect(warnings).toMatchObject([{ reason: expect.stringMatching(/documents: [^,]*list$/) }]);
+  });
+
+  test.each([
+    [3, 'offline, and has an earlier state'],
+    [2, 'offline'],
+    [3, 'online, and has never opened it'],
+  ] as const)('under v%i, a change survives its leaver although the member is %s', async (version, state) => {
+    const world = new Timed(version);
+    const [ann, bob] = await world.group('Ann', 'Bob');
+    const text = textAt(ann);
+    text.insert(0, 'tea');
+    if (state.includes('earlier')) textAt(bob);
+    await world.settle();
+    if (state.startsWith('offline')) await bob.stop();
+    text.delete(0, 3);
+    text.insert(0, LONG);
+    await world.until(ann.trip.leave());
+    await ann.stop();
+    await ann.start();
+    if (state.startsWith('offline')) await bob.start();
+    await world.settle();
+    await Promise.all([ann.stop(), bob.stop()]);
+    await bob.start();
+    const copy = textAt(bob);
+    await world.settle();
+    expect([copy.toJSON() === LONG, bob.people, bob.texts]).toEqual([true, ['Bob: 1'], []]);
+  });
+
+  test("a member merges a leaver's document that arrived before the app imported Yjs", async () => {
+    const world = new Timed(3);
+    const [ann, bob] = await world.group('Ann', 'Bob');
+    const { merge } = documentLibrary;
+    delete documentLibrary.merge;
+    try {
+      textAt(ann).insert(0, 'milk');
+      await world.until(ann.trip.leave());
+      await world.settle();
+      await bob.stop();
+    } finally {
+      documentLibrary.merge = merge!;
+    }
+    await bob.start();
+    const copy = textAt(bob);
+    await world.settle();
+    expect(copy.toJSON()).toBe('milk');
+  });
+
+  test('a malformed document in the log is ignored', async () => {
+    const world = new Timed(3);
+    const [ann, bob] = await world.group('Ann', 'Bob');
+    const text = textAt(bob);
+    text.insert(0, 'milk');
+    const changes = { id: '~document', isTakenBack: false };
+    for (const data of [null, ['doc/doc'], ['doc/doc', new Uint8Array([9, 9, 9])], ['other', new Uint8Array(2)]])
+      await world.until((implementationOf(ann.trip) as GroupHandle).command((core) => core.append({ data, changes })));
+    await ann.say('after');
+    expect([text.toJSON(), bob.texts, bob.events]).toEqual(['milk', ['after'], []]);
   });
 
   test("the copy on the user's other device does not count if that device leaves, too", async () => {

@@ -1,7 +1,7 @@
 /**
  * Delays a device's goodbye until a keeper or a remaining member has the user's files and the app's replicas, such
- * as Yjs documents. After the goodbye, members accept no change of a replica from it, and only those from 0.4 on fetch
- * its files (`files-of-leaver.ts`). I/O adapter.
+ * as Yjs documents. After the goodbye, only members from 0.4 on take its files (`files-of-leaver.ts`) and documents
+ * (`documents-of-leaver.ts`), and none accepts a change of another replica. I/O adapter.
  */
 import { firstValueFrom } from 'rxjs';
 import type { PeerId } from '../../../base/ids.ts';
@@ -15,6 +15,7 @@ import { intactChainIn } from '../../keepers/client/remote-store-state.ts';
 import type { Replica } from '../../sync/anti-entropy.ts';
 import { SHARED } from '../../sync/replica-names.ts';
 import type { GroupContext } from '../group-context.ts';
+import { appendDocument } from './documents-of-leaver.ts';
 
 /** The longest wait for files and replicas, in ms (our choice). A download of 16 MiB at 5 Mbit/s fits into it. */
 const HANDOFF_MS = 30_000;
@@ -78,6 +79,23 @@ export class Handoff {
     this.#warn('documents', [...this.#replicas.keys()]);
     // This ends the probes that are still running.
     this.#files.clear();
+    await this.#appendDocuments();
+  }
+
+  async #appendDocuments(): Promise<void> {
+    const group = this.#group;
+    for (const [name, replica] of this.#replicas) {
+      if (!('isClosedDocument' in replica) || group.isReader) continue;
+      // A change enters the outbox when it is saved.
+      await group.companions.get(name)?.finish();
+      if (this.#isEverywhere || group.shell.core.outbox.documents.has(name))
+        // A full disk must not keep this device from leaving.
+        await group
+          .command((core) => appendDocument(core, group.shell.our, name, replica))
+          .catch(({ message }: Error) =>
+            group.warn({ name: 'not-saved', reason: `unsent changes of ${name} are lost: ${message}` }),
+          );
+    }
   }
 
   get #isDone(): boolean {
