@@ -39,6 +39,7 @@ export function lostKey(device: PeerId): string {
 
 /** Removes a friend's lost devices where no device of the friend can. Without the authority, raises `lost-device`. */
 export async function removeLost(port: LossPort, loss: DeviceLoss): Promise<void> {
+  if (loss.lost.length === 0) return;
   await Promise.all(
     [...port.directory.groups].map(([name, saved]) =>
       removeFrom(name, port, loss, loss.covered?.includes(groupTag(port.our, idOfGroup(saved))) ?? true),

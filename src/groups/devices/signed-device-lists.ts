@@ -117,11 +117,10 @@ export async function receiveDeviceList(
   const { covered, known: has } = shown;
   // The friend may know nothing of a device whose grant stopped counting, such as one from a revoked backup.
   const loss = { lost: covered === undefined ? lost.filter((one) => unseated.includes(one)) : due, inside, covered };
-  const isWelcome =
-    (targets.has(peer) || added.includes(peer)) && ![...inside, ...due].some((one) => blocked.has(one));
+  const isWelcome = (targets.has(peer) || added.includes(peer)) && ![...inside, ...due].some((one) => blocked.has(one));
   // Admit first: once the lost device is out, its person is no member.
   if (isWelcome && friend && has) await port.admit({ device: peer, known: has, inside, lost: loss.lost, grants });
-  const removing = friend && loss.lost.length > 0 ? port.remove(loss) : undefined;
+  const removing = friend && port.remove(loss);
   await Promise.allSettled([removing]);
   port.learn(known);
   // The block must not end with the device that it names.
@@ -200,7 +199,9 @@ function devicesIn(
   peer: PeerId,
   { creator, name, statements }: SignedDeviceList,
   before: KnownDevices | undefined,
-): { readonly known: KnownDevices; readonly grants: readonly string[]; readonly unseated: readonly PeerId[] } | undefined {
+):
+  | { readonly known: KnownDevices; readonly grants: readonly string[]; readonly unseated: readonly PeerId[] }
+  | undefined {
   const known = new Map((before?.statements ?? []).map((signed) => [shortHash(signed), signed]));
   const context = concat([tagOf(PROTOCOL_V2, 'me signature'), name]);
   const news = statements.filter((signed) => !known.has(shortHash(signed)));
