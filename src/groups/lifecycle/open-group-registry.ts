@@ -31,6 +31,12 @@ export class OpenGroupRegistry {
     return this.#entries.has(name);
   }
 
+  /** Resolves once the group of that name has opened, or failed to. `undefined` unless the group is opening. */
+  opening(name: string): Promise<unknown> | undefined {
+    const entry = this.#entries.get(name);
+    return entry?.handle === undefined ? entry?.opened.catch(() => undefined) : undefined;
+  }
+
   /** Resolves once the group of that name has closed, or failed to. `undefined` unless the group is closing. */
   closed(name: string): Promise<unknown> | undefined {
     return this.#entries.get(name)?.closing?.catch(() => undefined);

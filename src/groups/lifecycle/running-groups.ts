@@ -230,9 +230,11 @@ export class RunningGroups {
    * @param keep by default the replaced group's retention, so that the copy loses no message
    */
   async replace(name: string, group: SavedGroup, keep?: Retention): Promise<AnyHandle> {
-    await load();
+    const code = await load();
+    // A group that is being created is not in the directory yet. Its record would overwrite this one, or the reverse.
+    while (!this.#directory.groups.has(name) && this.#open.opening(name) !== undefined) await this.#open.opening(name);
     if (this.#directory.groups.has(name)) await this.own?.merges(name);
-    return this.#replace(name, group, keep);
+    return this.#replace(code, name, group, keep);
   }
 
   /** Upgrades a group to that protocol version, one version at a time. Concurrent calls run one after the other. */
@@ -253,12 +255,11 @@ export class RunningGroups {
       const group = due();
       // A group that is being left has its goodbye in this topic. One that is closing upgrades at its next start.
       if (group === undefined || handle.isEnding) return;
-      (await this.#replace(name, { ...group, ...successorOf(group) })).release();
+      (await this.#replace(this.code!, name, { ...group, ...successorOf(group) })).release();
     }
   }
 
-  async #replace(name: string, group: SavedGroup, keep?: Retention): Promise<AnyHandle> {
-    const code = await load();
+  async #replace(code: Code, name: string, group: SavedGroup, keep?: Retention): Promise<AnyHandle> {
     const old = this.#directory.groups.get(name);
     const early = old && (await this.openForFriends(name));
     const handle = early ?? this.#handle(name, code);
