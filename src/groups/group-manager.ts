@@ -289,7 +289,7 @@ export class GroupManager {
     const refusal = (refused: string): Verdict => ({ refused, isMember: false });
     const decide = async (name = invite.group): Promise<Verdict> =>
       typeof name === 'string' && this.directory.groups.has(name)
-        ? (await this.#admission(name, invite, { device, siblings })).verdict(clock.now())
+        ? (await this.#admission(name, invite, { device, siblings })).verdict()
         : refusal('not-a-member');
     const late$ = after(clock, VERDICT_MS).pipe(map(() => refusal('unreachable')));
     const verdict = decide().catch(() => refusal('failed'));
@@ -302,10 +302,10 @@ export class GroupManager {
   }
 
   async #admit(name: string, token: string, device: PeerId, called: string, siblings?: string): Promise<GroupWelcome> {
-    const { invites, clock } = this.#port;
+    const { invites } = this.#port;
     const invite = invites.of(token)!;
     const admission = await this.#admission(name, invite, { device, siblings });
-    const { refused, isMember } = await admission.verdict(clock.now());
+    const { refused, isMember } = await admission.verdict();
     if (refused !== undefined) throw refusalOf(refused, name);
     if (!isMember) {
       // A device that seemed to be a member when it redeemed the invite has no slot yet.

@@ -137,13 +137,6 @@ export class GroupContext {
     return merge(after(this.port.clock, delayMs), this.stage$.pipe(ignoreElements(), endWith(undefined)));
   }
 
-  /** Resolves once anti-entropy has fetched all that the neighbours have, or after `withinMs`. */
-  async caughtUp(withinMs: number): Promise<void> {
-    const { people, sync$ } = this.reported;
-    if (people.flatMap(({ inside }) => inside).length === 1) return;
-    await firstValueFrom(merge(sync$.pipe(filter(({ isCaughtUp }) => isCaughtUp)), this.after(withinMs)));
-  }
-
   /** Resolves once this device has learned of its admission from an online member. Rejects after a timeout. */
   async admitted(): Promise<void> {
     const { reported } = this;

@@ -4,7 +4,6 @@
 import type { Observable } from 'rxjs';
 import { implementationOf } from '../../base/util/public-api-facade.ts';
 import type { PeerId } from '../../base/ids.ts';
-import type { RemoveAndLeaveOperations } from './leave/remove-and-leave-operations.ts';
 import type { GroupCore } from '../core/group-core.ts';
 import type { GroupHandle } from './group-handle.ts';
 import type { GroupShell } from '../core/group-shell.ts';
@@ -15,6 +14,7 @@ import type { GroupProtocol } from '../protocol-versions.ts';
 import type { EphemeralMessage } from '../messages/wire-format-codecs.ts';
 import type { AppReplicaRegistry } from './app-replica-registry.ts';
 import type { Joining } from './joining.ts';
+import type { SyncBarrier } from './sync-barrier.ts';
 
 /** Runs commands that may use only the named members of the group's core. */
 interface Commands<Members extends keyof GroupCore> {
@@ -46,8 +46,7 @@ export interface DocumentGroup
   refusal(reason: string): Error;
   /** Whether a device of release 0.1 is online. It forgets ephemeral state that is not repeated every 15 s. */
   readonly hasLegacyMemberOnline: boolean;
-  /** Resolves once this device has caught up with its neighbours, or after this time. */
-  caughtUp(withinMs: number): Promise<void>;
+  readonly barrier: Pick<SyncBarrier, 'caughtUp'>;
 }
 
 /** A group, for the page and the command, which ask what it allows before they offer it. */
@@ -65,7 +64,7 @@ export interface DeviceGroup
   readonly protocol: GroupProtocol;
   readonly isClosed: boolean;
   readonly shell: GroupShell;
-  readonly departures: RemoveAndLeaveOperations;
+  readonly barrier: SyncBarrier;
   readonly joining: Pick<Joining<unknown>, 'joined'>;
   readonly personal: PersonalStore<unknown>;
   /** Whether no device but these was ever in the group. */

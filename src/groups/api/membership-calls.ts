@@ -13,14 +13,16 @@ import { UPGRADE_TEXT } from '../messages/upgrade-notice.ts';
 import { closedError, refusalOf } from '../core/refusals.ts';
 import type { GroupContext } from './group-context.ts';
 import type { Closing } from './leave/closing.ts';
+import type { SyncBarrier } from './sync-barrier.ts';
 
 export class MembershipCalls {
   readonly #group: GroupContext;
+  readonly #barrier: SyncBarrier;
   readonly #departures: RemoveAndLeaveOperations;
   readonly #closing: Closing;
 
-  constructor(group: GroupContext, departures: RemoveAndLeaveOperations, closing: Closing) {
-    [this.#group, this.#departures, this.#closing] = [group, departures, closing];
+  constructor(group: GroupContext, barrier: SyncBarrier, departures: RemoveAndLeaveOperations, closing: Closing) {
+    [this.#group, this.#barrier, this.#departures, this.#closing] = [group, barrier, departures, closing];
   }
 
   async invite(options?: Parameters<Group['invite']>[0]): Promise<string> {
@@ -28,7 +30,7 @@ export class MembershipCalls {
     const { people, device, befriend = true, anyMember = false } = optionsOf(options);
     expect(!device || (device as unknown) === true, 'device', 'to be true or false', device);
     await group.admitted();
-    await this.#departures.awaitRemovals();
+    await this.#barrier.beforeInvite();
     if (!group.reported.isIn) throw refusalOf('not-a-member', group.name);
     expect(typeof befriend === 'boolean', 'befriend', 'to be true or false', befriend);
     expect(typeof anyMember === 'boolean', 'anyMember', 'to be true or false', anyMember);
@@ -50,7 +52,7 @@ export class MembershipCalls {
   async uninvite(link?: string): Promise<void> {
     const group = this.#group;
     // Catch up first, to learn of the links of the user's other devices, also of an unknown, restored one.
-    if (link === undefined) await this.#departures.unheard(() => [], true);
+    if (link === undefined) await this.#barrier.unheard(() => [], true);
     await group.port.invites.revoke(link, { group: group.name });
   }
 

@@ -8,17 +8,17 @@ import { peerId, type PeerId } from '../../base/ids.ts';
 import type { Group } from '../group-types.ts';
 import { RoleChangeSigner } from '../roles/role-change-signer.ts';
 import type { GroupContext } from './group-context.ts';
-import type { RemoveAndLeaveOperations } from './leave/remove-and-leave-operations.ts';
+import type { SyncBarrier } from './sync-barrier.ts';
 
 const ROLES: readonly unknown[] = ['admin', 'member', 'reader'];
 const INVITERS: readonly unknown[] = ['members', 'admins'];
 
 export class RoleCalls {
   readonly #group: GroupContext;
-  readonly #departures: RemoveAndLeaveOperations;
+  readonly #barrier: SyncBarrier;
 
-  constructor(group: GroupContext, departures: RemoveAndLeaveOperations) {
-    [this.#group, this.#departures] = [group, departures];
+  constructor(group: GroupContext, barrier: SyncBarrier) {
+    [this.#group, this.#barrier] = [group, barrier];
   }
 
   async setRole(...[given, role, options]: Parameters<Group['setRole']>): Promise<void> {
@@ -26,7 +26,7 @@ export class RoleCalls {
     expect(ROLES.includes(role), 'role', 'to be admin, member or reader. To name an owner, call handOver()', role);
     const { now } = flagsOf(options, { now: true });
     const demoted = (): readonly PeerId[] => (role === 'reader' ? this.#writingDevicesOf(id) : []);
-    const { onDemoted } = await this.#departures.catchUpOnRoles(now, false, demoted);
+    const { onDemoted } = await this.#barrier.catchUpOnRoles(now, false, demoted);
     await this.#command((roles) => roles.expectToSet(id, role));
     if (onDemoted.length > 0) this.#reportUnheard(id, onDemoted, now);
     await this.#command((roles) => roles.setRole(id, role));
@@ -35,7 +35,7 @@ export class RoleCalls {
   async setInviters(...[inviters, options]: Parameters<Group['setInviters']>): Promise<void> {
     expect(INVITERS.includes(inviters), 'inviters', 'to be members or admins', inviters);
     const { now } = flagsOf(options, { now: true });
-    await this.#departures.catchUpOnRoles(now);
+    await this.#barrier.catchUpOnRoles(now);
     await this.#command((roles) => roles.setInviters(inviters));
   }
 
@@ -61,9 +61,9 @@ export class RoleCalls {
     sign: (roles: RoleChangeSigner) => void,
   ): Promise<void> {
     const { now } = flagsOf(options, { now: true });
-    const { onRoles } = await this.#departures.catchUpOnRoles(now, isTakeover);
+    const { onRoles } = await this.#barrier.catchUpOnRoles(now, isTakeover);
     await this.#command(sign);
-    this.#departures.warnUnheardRoles(onRoles);
+    this.#barrier.warnUnheardRoles(onRoles);
   }
 
   /** Returns the devices of the person `id`, or none if that person is a reader already. */

@@ -11,6 +11,7 @@ import type { GroupWelcome } from '../invites/group-registry-agent.ts';
 import { contextsOf, credentialsOf, idOfGroup } from '../keys/group-credentials.ts';
 import { authorOf, hasValidSignature } from '../keys/keyring.ts';
 import type { RunningGroups } from '../lifecycle/running-groups.ts';
+import { devicesWith } from '../membership/grants.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import { hasReaderSibling } from '../membership/sibling-devices.ts';
 import { SUCCESSORS, YOUR_GROUPS } from './device-linking-agent.ts';
@@ -68,7 +69,7 @@ async function admitTo(name: string, port: AdmissionPort, request: GroupsRequest
   const { device, inside, lost } = request;
   const group = await running.openForFriends(name);
   // The group may have been closed until now, so a removal or a demotion may be on its way.
-  await group.departures.unheard(() => [], true);
+  await group.barrier.unheard(() => [], true);
   const own = [...inside, ...lost];
   await group.command((core) => {
     const { members } = core;
@@ -111,7 +112,7 @@ export async function removeSuccessorsOfExpelled(group: DeviceGroup): Promise<vo
     !isOpen(grant, group.shell.members) || !siblings.some((one) => isOpen(one, group.shell.members));
   if (!Object.entries(successorsIn(group)).some(isSuspect)) return;
   // The mark of a lost device can arrive after its removal.
-  await group.departures.unheard(() => [], false);
+  await group.barrier.unheard(() => [], false);
   await group.command((core) => {
     const { members, map } = core;
     const expulsions = (members.expulsions ?? []).filter(
@@ -120,7 +121,7 @@ export async function removeSuccessorsOfExpelled(group: DeviceGroup): Promise<vo
     for (const [grant, siblings] of Object.entries(successorsIn(group)).filter(isSuspect)) {
       const device = members.grants.find((one) => one.id === grant && one.isOpen)?.device;
       if (device === undefined || !expulsions.some((one) => siblings.includes(one.grant))) continue;
-      const devices = group.departures.devicesWith([device]);
+      const devices = devicesWith([device], group.shell.members.grants);
       if (core.membership.refusalToRemove(devices) === undefined) core.membership.remove(devices);
     }
     const all = Object.entries(successorsIn(group));

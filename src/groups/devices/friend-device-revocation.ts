@@ -2,7 +2,7 @@
  * Removes a friend's lost devices from the groups in which the friend's `me.remove` cannot: those that the friend's
  * other devices are not in, or have joined as another person.
  */
-import { peopleWith } from '../membership/grants.ts';
+import { devicesWith, peopleWith } from '../membership/grants.ts';
 import { idOfGroup } from '../keys/group-credentials.ts';
 import type { GroupRegistry } from '../invites/group-registry.ts';
 import type { RunningGroups } from '../lifecycle/running-groups.ts';
@@ -55,9 +55,8 @@ async function removeFrom(
 ): Promise<void> {
   const { lost, inside } = loss;
   const group = await running.openForFriends(name);
-  const { departures } = group;
   // The group may have been closed until now, and the removal keeps only the messages that this device has seen.
-  if (lost.some((device) => group.shell.members.isIn(device))) await departures.unheard(() => [], true);
+  if (lost.some((device) => group.shell.members.isIn(device))) await group.barrier.unheard(() => [], true);
   const { members } = group.shell;
   // A device that was admitted but never signed a profile may not know that the group exists.
   const present = inside.filter((device) => members.isIn(device) && members.hasProfile(device));
@@ -68,7 +67,7 @@ async function removeFrom(
   // the friend may just have restored.
   if (isCovered && present.length === 0) return;
   const stuck = lost.filter((device) => members.isIn(device) && !mayRemove(device));
-  const whole = departures.devicesWith(stuck);
+  const whole = devicesWith(stuck, members.grants);
   if (whole.length === 0 || whole.includes(our)) return;
   const devices = present.some((device) => whole.includes(device)) ? stuck : whole;
   const { person } = members.members.get(devices[0]!)!;

@@ -280,12 +280,12 @@ export class Revocation {
       groups.map(async (group) => {
         // The lost device may be in a group without this device having heard of it yet.
         const isIn = (): boolean => group.shell.members.isIn(lost);
-        const people = await group.departures.unheard(() => (isIn() ? [lost] : []), isUrgent || !isIn());
+        const people = await group.barrier.unheard(() => (isIn() ? [lost] : []), isUrgent || !isIn());
         return isIn() ? people : [];
       }),
     );
     const silent = groups.flatMap((group, i) => (unheard[i]!.length === 0 ? [] : { group, people: unheard[i]! }));
-    if (isUrgent) for (const { group, people } of silent) group.departures.warnUnheard(lost, people);
+    if (isUrgent) for (const { group, people } of silent) group.barrier.warnUnheard(lost, people);
     if (isUrgent || silent.length === 0) return;
     const names = silent.map(({ group, people }) => `${people.join(', ')} in "${group.name}"`).join('; ');
     throw new HearsayError('HEARSAY_UNREACHABLE', {
@@ -299,7 +299,7 @@ export class Revocation {
 /** Catches up with the online members of each open group, who may know that a backup was restored. */
 function catchUpWithOnline(groups: readonly Pick<OpenedGroup, 'handle'>[]): Promise<unknown> {
   const open = groups.flatMap(({ handle }) => handle ?? []);
-  return Promise.all(open.map((group) => group.departures.unheard(() => [], true)));
+  return Promise.all(open.map((group) => group.barrier.unheard(() => [], true)));
 }
 
 function stillThere(group: string, reason: StillThere['reason'], devices: readonly PeerId[]): StillThere {

@@ -2,24 +2,20 @@
 import type { PeerId } from '../../base/ids.ts';
 import type { SavedInvite, Verdict } from '../../pals/invite-table.ts';
 import { isActive, refusalToAdmit, type Applicant } from '../membership/refusal-to-admit.ts';
-import type { GroupContext } from '../api/group-context.ts';
-
-/** The longest that a group which has just opened waits to hear of removals and demotions, in ms (our choice). */
-const CATCH_UP_MS = 2_000;
+import type { AnyHandle } from '../lifecycle/open-group-registry.ts';
 
 export class InviteAdmission {
   readonly #our: PeerId;
-  readonly #group: GroupContext;
+  readonly #group: AnyHandle;
   readonly #invite: SavedInvite;
   readonly #applicant: Applicant;
 
-  constructor(our: PeerId, group: GroupContext, invite: SavedInvite, applicant: Applicant) {
+  constructor(our: PeerId, group: AnyHandle, invite: SavedInvite, applicant: Applicant) {
     [this.#our, this.#group, this.#invite, this.#applicant] = [our, group, invite, applicant];
   }
 
-  async verdict(nowMs: number): Promise<Verdict> {
-    const openMs = Math.abs(nowMs - this.#group.openedMs);
-    if (openMs < CATCH_UP_MS) await this.#group.caughtUp(CATCH_UP_MS - openMs);
+  async verdict(): Promise<Verdict> {
+    await this.#group.barrier.beforeAdmission();
     const { members } = this.#group.shell;
     const refused = refusalToAdmit(this.#our, members, this.#invite, this.#applicant);
     return { refused, isMember: isActive(members, this.#applicant.device) };

@@ -36,3 +36,23 @@ export function peopleWith(grants: readonly Grant[], isSelected: (device: PeerId
   const held = grants.filter((grant) => grant.isOpen && !isUnanswered(grant) && isSelected(grant.device));
   return [...new Set(held.map(({ person }) => person))].sort();
 }
+
+/**
+ * All devices and backup keys that have to go so that the people who have these devices have no access: those with a
+ * grant of the same person, under any of that person's admissions. An unanswered claim counts only for a device without
+ * another grant, or a member could have others removed along with it.
+ */
+export function devicesWith(given: readonly PeerId[], grants: readonly Grant[]): readonly PeerId[] {
+  const open = grants.filter(({ isOpen }) => isOpen);
+  const answered = new Set(open.filter((grant) => !isUnanswered(grant)).map((grant) => grant.device));
+  const binding = open.filter((grant) => !isUnanswered(grant) || !answered.has(grant.device));
+  const withOne = (device: PeerId): readonly PeerId[] => {
+    const devices = new Set([device]);
+    for (const one of devices) {
+      const people = binding.filter((grant) => grant.device === one).map(claimantOf);
+      for (const grant of binding) if (people.includes(claimantOf(grant))) devices.add(grant.device);
+    }
+    return [...devices];
+  };
+  return [...new Set(given.flatMap(withOne))];
+}

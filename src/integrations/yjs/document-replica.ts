@@ -262,7 +262,7 @@ export class DocumentReplica implements Companion {
     let parts: number;
     do {
       parts = this.#parts;
-      await this.#group.caughtUp(SYNC_MS);
+      await this.#group.barrier.caughtUp(SYNC_MS);
     } while (parts !== this.#parts && this.#isOpen && performance.now() < endMs);
   }
 

@@ -16,6 +16,7 @@ import type { Replica } from '../../sync/anti-entropy.ts';
 import { SHARED } from '../../sync/replica-names.ts';
 import type { GroupContext } from '../group-context.ts';
 import { appendDocument } from './documents-of-leaver.ts';
+import type { SyncBarrier } from '../sync-barrier.ts';
 
 /** The longest wait for files and replicas, in ms (our choice). A download of 16 MiB at 5 Mbit/s fits into it. */
 const HANDOFF_MS = 30_000;
@@ -29,6 +30,7 @@ const MAX_PROBED = 8;
 
 export class Handoff {
   readonly #group: GroupContext;
+  readonly #barrier: SyncBarrier;
   readonly #attachments: AttachmentLifecycle;
   /** The devices that leave, including this one. Their copies do not count. */
   readonly #leaving: readonly PeerId[];
@@ -44,28 +46,21 @@ export class Handoff {
   /** The time since the last sign of a transfer, in ms. */
   #idleMs = 0;
 
-  constructor(
-    group: GroupContext,
-    attachments: AttachmentLifecycle,
-    leaving: readonly PeerId[],
-    isEverywhere: boolean,
-  ) {
-    [this.#group, this.#attachments, this.#leaving, this.#isEverywhere] = [group, attachments, leaving, isEverywhere];
+  constructor(group: GroupContext, barrier: SyncBarrier, attachments: AttachmentLifecycle, leaving: readonly PeerId[]) {
+    [this.#group, this.#barrier, this.#attachments, this.#leaving] = [group, barrier, attachments, leaving];
+    this.#isEverywhere = barrier.peersAmong(leaving).length > 0;
     const { documents } = group.shell.core.outbox;
     // A closed document that is not in the outbox has a copy elsewhere, unless that is on a device that leaves, too.
     const isSafe = (name: string, replica: Replica & { readonly isClosedDocument?: boolean }): boolean =>
-      (replica.isClosedDocument === true && !documents.has(name) && !isEverywhere) || isCoveredBy(replica, null);
+      (replica.isClosedDocument === true && !documents.has(name) && !this.#isEverywhere) || isCoveredBy(replica, null);
     this.#replicas = new Map([...group.replicas.all].filter((shared) => !isSafe(...shared)));
   }
 
-  /**
-   * Waits for the copies, and emits the event `undelivered` if some remain unconfirmed.
-   * @param awaitLinks gives members time to connect, if the group has just been opened
-   */
-  async run(awaitLinks: () => Promise<void>): Promise<void> {
+  /** Waits for the copies, and emits the event `undelivered` if some remain unconfirmed. */
+  async run(): Promise<void> {
     await this.#listFiles();
     if (this.#isDone) return;
-    await awaitLinks();
+    await this.#barrier.awaitLinks();
     for (let waitedMs = 0; ; waitedMs += POLL_MS) {
       this.#checkFiles();
       if (this.#replicas.size > 0) await this.#group.command((core) => this.#checkReplicas(core));

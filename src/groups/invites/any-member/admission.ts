@@ -19,10 +19,6 @@ import { keysOf, offerOf } from './link-keys.ts';
 import type { Admitted, AnyMemberLinkPort, Offer, LinkRequest } from './invite-link-interfaces.ts';
 import { isCount, keyGrantIn, redemption, type KeyGrant } from './link-statements.ts';
 
-/** How long a member waits for others who may know that a link has ended, in ms (our choice). */
-const CATCH_UP_MS = 1_000;
-/** The least time between two such waits, in ms: newcomers are served one at a time, so a wait holds up all. */
-const CATCH_UP_EVERY_MS = 10_000;
 const SIGNATURE_BYTES = 64;
 
 interface Found {
@@ -33,8 +29,6 @@ interface Found {
 export class Admission {
   readonly #port: AnyMemberLinkPort;
   readonly #changed: (handle: AnyHandle) => Promise<void>;
-  /** When this node last began to wait for the other members of each group. */
-  readonly #waitedMs = new WeakMap<AnyHandle, number>();
 
   /** @param changed called before a device gets the welcome. It never rejects */
   constructor(port: AnyMemberLinkPort, changed: (handle: AnyHandle) => Promise<void>) {
@@ -100,10 +94,7 @@ export class Admission {
     const grant = keyGrantIn(bytes);
     const nowMs = this.#port.node.clock.now();
     if (grant?.link !== link || grant.expiresMs <= nowMs || !hasValidSignature(contextsOf(saved), grant.signed)) return;
-    if (Math.abs(nowMs - (this.#waitedMs.get(handle) ?? -Infinity)) >= CATCH_UP_EVERY_MS) {
-      this.#waitedMs.set(handle, nowMs);
-      await handle.caughtUp(CATCH_UP_MS);
-    }
+    await handle.barrier.beforeLink();
     await handle.command((core) => core.members.has(grant.id) || core.bring([grant.signed], []));
   }
 

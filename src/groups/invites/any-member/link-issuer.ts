@@ -133,7 +133,7 @@ export class LinkIssuer {
   /** Ends keys after catching up with members, since ending a key also ends an admission that has not arrived. */
   async #withdraw(handle: AnyHandle, keys: () => readonly LinkKey[]): Promise<void> {
     if (keys().length === 0) return;
-    await handle.departures.unheard(() => [], true);
+    await handle.barrier.unheard(() => [], true);
     await this.#end(handle, keys);
   }
 

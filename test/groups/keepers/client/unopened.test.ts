@@ -31,7 +31,7 @@ class Lines implements Replica {
     const handle = implementationOf(this.#group) as GroupHandle;
     await handle.replicas.whenShared();
     await handle.command((core) => core.shared.changed('lines'));
-    await handle.caughtUp(1_000);
+    await handle.barrier.caughtUp(1_000);
   }
 
   /** The app does not open it any more. */

@@ -72,7 +72,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     changes: [
       change('groups/membership/devices-by-person.ts', 'claimed.get(device) ?? own', 'own'),
       change(
-        'groups/api/leave/remove-and-leave-operations.ts',
+        'groups/membership/grants.ts',
         '!isUnanswered(grant) || !answered.has(grant.device)',
         '!isUnanswered(grant)',
       ),
