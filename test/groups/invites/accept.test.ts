@@ -48,10 +48,10 @@ test('messages that came along wait for a member, in sight, and are said once, a
   const link = await ann.invite();
   // Ann's node lets Bob in, and falls silent before it can tell him about the group.
   const inside = implementationOf(early) as GroupHandle<string>;
-  const follow = inside.dispatcher.follow.bind(inside);
-  inside.dispatcher.follow = async (app) => {
+  const follow = inside.dispatcher.follow.bind(inside.dispatcher);
+  inside.dispatcher.follow = async (shell) => {
     await annNode.close();
-    return follow(app);
+    return follow(shell);
   };
   let isOver = false;
   void bob.accept(link, { as: 'trip' }).then(() => (isOver = true));
