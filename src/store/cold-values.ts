@@ -3,6 +3,7 @@
  * stub with its length among the agent's values, so a start reads only the stub. The journal has plain values.
  */
 import {
+  batchesOf,
   checkedValue,
   damage,
   put,
@@ -12,7 +13,17 @@ import {
   type Operation,
 } from './database/abstract-level-operations.ts';
 import { CHECKSUM_BYTES, withoutChecksum } from './database/checksum.ts';
-import { agentOf, AgentPart, agentPart, coldKey, kindOf, writeUint32 } from './database/key-layout.ts';
+import {
+  agentEnd,
+  agentKey,
+  agentOf,
+  AgentPart,
+  agentPart,
+  coldKey,
+  kindOf,
+  stubKey,
+  writeUint32,
+} from './database/key-layout.ts';
 
 /** A group's entries and blocks, and an object's segments, their heads, and checkpoints. */
 const COLD_KEY = /^(?:(?:m|block)\/[0-9a-f]{64}|\/object\/(?:segment|head|checkpoint))\//;
@@ -23,6 +34,10 @@ const STUB = 0xff;
 const STUB_BYTES = 5;
 /** A start verifies this many bytes of cold values, and the others when they are read (our choice). */
 export const VERIFIED_AT_START_BYTES: number = 8 * 1024 * 1024;
+/** A start preloads the cold values of an agent that has this few, such as a full chat (our choice). */
+export const SHORT_LOG_BYTES: number = 16 * 1024 * 1024;
+const MAX_PRELOADED_BYTES: number = 4 * SHORT_LOG_BYTES;
+const SCAN_BYTES: number = 1024 * 1024;
 const WHAT = 'a value of a log';
 
 export function isCold(name: string, length: number): boolean {
@@ -65,24 +80,62 @@ export class ColdValues {
   readonly #db: Database;
   /** Key prefixes, up to the last slash, that have had a cold value. Only there can a write supersede one. */
   readonly #prefixes = new Set<string>();
-  /** The keys of the stubs that the start has read, until {@link verify}. */
-  readonly #found: Uint8Array[] = [];
+  readonly #nameOf: (key: Uint8Array) => string;
+  /** The stubs that the start has read, until {@link verify}. */
+  readonly #found = new Map<string, { readonly key: Uint8Array; readonly length: number }>();
+  /** Intact values as the database has them, until they are read or change. */
+  readonly #preloaded = new Map<string, Uint8Array>();
 
-  constructor(db: Database) {
+  /** @param nameOf gives a key as text */
+  constructor(db: Database, nameOf: (key: Uint8Array) => string) {
     this.#db = db;
+    this.#nameOf = nameOf;
   }
 
-  /** Notes a stub that the start has read. @param name its key as text */
-  foundStub(key: Uint8Array, name: string): void {
-    this.#found.push(key);
+  /** Notes a stub that the start has read. */
+  foundStub(key: Uint8Array, length: number): void {
+    const name = this.#nameOf(key);
+    this.#found.set(name, { key, length });
     this.#prefixes.add(prefixOf(name));
+  }
+
+  /**
+   * Reads short logs in one scan each, since a hundred single reads make LevelDB rewrite its tables. Call it before any
+   * write. It leaves out what it cannot read, which {@link verify} or {@link read} then reports.
+   */
+  async preload(): Promise<void> {
+    const sizes = new Map<string, number>();
+    for (const { key, length } of this.#found.values()) {
+      const agent = agentOf(key);
+      sizes.set(agent, (sizes.get(agent) ?? 0) + length);
+    }
+    let room = readsSynchronously(this.#db) ? MAX_PRELOADED_BYTES : 0;
+    for (const [agent, size] of sizes) {
+      if (size > Math.min(SHORT_LOG_BYTES, room)) continue;
+      room -= size;
+      await this.#scan(agent).catch(() => undefined);
+    }
+  }
+
+  async #scan(agent: string): Promise<void> {
+    const range = { gte: coldKey(agentKey(agent, 0)), lt: coldKey(agentEnd(agent)) };
+    for await (const batch of batchesOf(this.#db, range, SCAN_BYTES))
+      for (const [key, stored] of batch) {
+        const [name, value] = [this.#nameOf(stubKey(key)), withoutChecksum(key, stored)];
+        if (value !== undefined && value.length === this.#found.get(name)?.length) this.#preloaded.set(name, value);
+      }
+  }
+
+  dropPreloaded(): void {
+    this.#preloaded.clear();
   }
 
   /** Reads cold values, up to `maxBytes` of them. @throws HearsayError `HEARSAY_STORE_DAMAGED` */
   verify(maxBytes: number): void {
     let bytes = 0;
-    for (const key of this.#found.splice(0))
-      if (bytes < maxBytes && readsSynchronously(this.#db)) bytes += this.read(key, undefined)?.length ?? 0;
+    for (const [name, { key }] of readsSynchronously(this.#db) ? this.#found : [])
+      if (bytes < maxBytes) bytes += (this.#preloaded.get(name) ?? this.read(key, undefined))?.length ?? 0;
+    this.#found.clear();
   }
 
   /** Translates operations of the journal, by their keys as text, into those of the database. */
@@ -90,6 +143,7 @@ export class ColdValues {
     const separates = readsSynchronously(this.#db);
     const operations: Operation[] = [];
     for (const [name, change] of changes) {
+      this.#preloaded.delete(name);
       const parts = separates && change.type === 'put' ? separated(change.key, change.value) : undefined;
       if (parts !== undefined) this.#prefixes.add(prefixOf(name));
       else if (this.#prefixes.has(prefixOf(name))) operations.push({ type: 'del', key: coldKey(change.key) });
@@ -101,7 +155,9 @@ export class ColdValues {
   /** @param pending the key's last change, if the database may lack it */
   read(key: Uint8Array, pending: Operation | undefined): Uint8Array | undefined {
     if (pending !== undefined) return pending.type === 'put' ? checkedValue(key, pending.value, WHAT) : undefined;
-    const value = this.#get(key);
+    const name = this.#nameOf(key);
+    const value = this.#preloaded.get(name) ?? this.#get(key);
+    if (this.#preloaded.delete(name)) return value;
     return stubbedLength(value) === undefined ? value : matching(value!, this.#get(coldKey(key)));
   }
 

@@ -8,7 +8,7 @@ import { MemoryLevel } from 'memory-level';
 import type { HearsayError } from '../../src/base/errors.ts';
 import { nodeLimits } from '../../src/base/limits.ts';
 import { eraseAgent } from '../../src/store/agent-state-deletion.ts';
-import { stubbedLength, VERIFIED_AT_START_BYTES } from '../../src/store/cold-values.ts';
+import { SHORT_LOG_BYTES, stubbedLength, VERIFIED_AT_START_BYTES } from '../../src/store/cold-values.ts';
 import { VIEW } from '../../src/store/database/abstract-level-operations.ts';
 import { agentKey, AgentPart, coldKey } from '../../src/store/database/key-layout.ts';
 import type { StoreLocation } from '../../src/store/database/open-database.ts';
@@ -74,10 +74,33 @@ test('only a reader that asks for stubs gets them, and only from a database that
   expect(await using({ level }, stubs)).toEqual([VALUE, VALUE]);
 });
 
+test.each([
+  ['short', {}, false],
+  ['long', { '/object/segment/0': new Uint8Array(SHORT_LOG_BYTES) }, true],
+])('a start preloads a log only if it is short: %s', async (_, others, readsSingly) => {
+  const level = new MemoryLevel();
+  await using({ level }, saving({ ...others, [KEY]: VALUE }));
+  const getSync = jest.spyOn(level, 'getSync');
+  expect(await using({ level }, reading)).toEqual(VALUE);
+  expect(getSync.mock.calls.length > 0).toBe(readsSingly);
+});
+
+test('a preloaded value that changes is read anew, before and after its write to the database', async () => {
+  const [level, changed] = [new MemoryLevel(), VALUE.map(() => 8)];
+  await using({ level }, saving({ [KEY]: VALUE }));
+  await using({ level }, async (store) => {
+    await saving({ [KEY]: changed })(store);
+    const before = reading(store);
+    await store.dropRumors(0);
+    expect([before, reading(store)]).toEqual([changed, changed]);
+  });
+});
+
 test('a read fails with a code while the database reopens, and after the store has closed', async () => {
   const level = new MemoryLevel();
   await using({ level }, saving({ [KEY]: VALUE }));
   const closed = await using({ level }, async (store) => {
+    expect(reading(store)).toEqual(VALUE);
     await level.close();
     expect(() => reading(store)).toThrow(expect.objectContaining({ code: 'HEARSAY_STORE_FAILED' }));
     await level.open();

@@ -1,5 +1,6 @@
 /** Whole nodes whose logs have left RAM. */
 import { afterEach, describe, expect, jest, test } from '@jest/globals';
+import { ColdValues } from '../../src/store/cold-values.ts';
 import * as today from '../../src/index.ts';
 import { AppLogView } from '../../src/node/in-group/app-log-view.ts';
 import { Timed, type Device } from '../groups/support/timed.ts';
@@ -36,7 +37,10 @@ describe.each(PLACES)('an object %s', (place) => {
   });
 
   test('loses no call while its log cannot be read, and goes on by itself', async () => {
+    // As with a long log, which stays on disk.
+    const preload = jest.spyOn(ColdValues.prototype, 'preload').mockResolvedValue();
     const { world, ann, bob, run, atAnn } = await apart();
+    preload.mockRestore();
     const getSync = jest.spyOn(ann.store, 'getSync').mockImplementation(() => {
       throw new Error('Database is not open');
     });

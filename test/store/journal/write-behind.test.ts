@@ -2,7 +2,7 @@ import { expect, jest, test } from '@jest/globals';
 import { readDouble, type Database, type Operation } from '../../../src/store/database/abstract-level-operations.ts';
 import { ColdValues } from '../../../src/store/cold-values.ts';
 import { withoutChecksum } from '../../../src/store/database/checksum.ts';
-import { RUMORS_KEY, WriteBehind } from '../../../src/store/journal/write-behind.ts';
+import { nameOf, RUMORS_KEY, WriteBehind } from '../../../src/store/journal/write-behind.ts';
 import { BatchSequenceNumberAllocator } from '../../../src/store/seen-log/batch-sequence-number-allocator.ts';
 
 type Put = Extract<Operation, { type: 'put' }>;
@@ -34,7 +34,7 @@ function slowDatabase(refused: (error: unknown) => void = () => undefined): {
   };
   const port = {
     db: { batch } as unknown as Database,
-    cold: new ColdValues({ supports: {} } as unknown as Database),
+    cold: new ColdValues({ supports: {} } as unknown as Database, nameOf),
     isSynced: false,
     sequence: new BatchSequenceNumberAllocator(() => 0),
     recover: () => Promise.resolve(),
