@@ -48,9 +48,10 @@ export function isWeakX25519Key(key: Uint8Array): boolean {
   return SMALL_ORDER_U.includes((littleEndian(key) & LOW_255_BITS) % P);
 }
 
-/** Reads bytes as one number, with the least significant byte first. */
+/** Reads a multiple of eight bytes as one number, with the least significant byte first. */
 export function littleEndian(bytes: Uint8Array): bigint {
-  let hex = '';
-  for (const byte of bytes) hex = byte.toString(16).padStart(2, '0') + hex;
-  return BigInt(`0x${hex}`);
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  let number = 0n;
+  for (let at = bytes.length - 8; at >= 0; at -= 8) number = (number << 64n) | view.getBigUint64(at, true);
+  return number;
 }

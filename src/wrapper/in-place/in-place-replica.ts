@@ -211,9 +211,9 @@ export class InPlaceReplica implements Replica<Snapshot> {
     }
   }
 
-  #callOf(method: SharedMethod, data: CallData, by: PeerId | undefined): Call {
-    const text = JSON.stringify([method.name, this.#rules.by === true ? by : null]) + data.args;
-    return { ...data, text, method, by, isAtomic: true, isMine: true };
+  #callOf(method: SharedMethod, { id, args, digest }: CallData, by: PeerId | undefined): Call {
+    const text = JSON.stringify([method.name, this.#rules.by === true ? by : null]) + args;
+    return { id, args, text, method, by, isAtomic: true, isMine: true, ...(digest && { digest }) };
   }
 
   #follow(end: Entry<Call>): void {

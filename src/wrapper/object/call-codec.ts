@@ -69,14 +69,10 @@ export class CallCodec implements MarkCodec {
   readonly #unsigned: MarkCodec;
   readonly #needsAuthor: boolean;
   /** Decoded arguments, for as long as the log keeps their calls in RAM. */
-  readonly #inputs: WeakMap<Call, unknown> | undefined;
+  readonly #inputs = new WeakMap<Call, unknown>();
 
-  /**
-   * @param needsAuthor whether unsigned calls are invalid
-   * @param caches whether to keep decoded arguments, which pays if each rollback replays all calls
-   */
-  constructor(schemas: ReadonlyMap<Mark, Schema>, needsAuthor: boolean, caches = false) {
-    this.#inputs = caches ? new WeakMap() : undefined;
+  /** @param needsAuthor whether unsigned calls are invalid */
+  constructor(schemas: ReadonlyMap<Mark, Schema>, needsAuthor: boolean) {
     const bodies = [...schemas].map(([method, schema]) => [method, bodySchema(schema)] as const);
     this.#schemas = schemas;
     this.#signed = defineMarks(Object.fromEntries(bodies.map(([name, schema]) => [name, { schema, signed: true }])));
@@ -123,7 +119,6 @@ export class CallCodec implements MarkCodec {
     const [schema, inputs] = [this.#schemas.get(method), this.#inputs];
     if (schema === undefined) throw new Error(`\`${method}\` is not among \`methods\`.`);
     if (this.#needsAuthor && by === undefined) throw new Error(`This call of \`${method}\` has no author for \`by\`.`);
-    if (inputs === undefined) return checked(schema, inputOf(call));
     if (!inputs.has(call)) inputs.set(call, inputOf(call));
     return checked(schema, copyData(inputs.get(call)));
   }

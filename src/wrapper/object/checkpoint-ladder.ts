@@ -6,7 +6,7 @@ import { forget, save, type Bowl, type Effect } from '../../base/agent.ts';
 import { failure } from './object-events.ts';
 import type { CheckedObject } from './options.ts';
 import type { Checkpoint } from './replica-log.ts';
-import { decodeState, encodeState } from './snapshot-codec.ts';
+import { encodeState, stateCopier } from './snapshot-codec.ts';
 
 /** A checkpoint after a multiple of this many calls is saved. Others are in RAM only (our choice). */
 export const SNAPSHOT_EVERY = 1_024;
@@ -31,6 +31,8 @@ export class CheckpointLadder {
   #effects: Effect[] = [];
   #lengths: readonly number[] = [];
   #isStart = true;
+  /** Rollbacks in a row mostly load the same checkpoint. */
+  #loaded: { readonly state: Uint8Array; readonly copy: () => unknown } | undefined;
 
   constructor(target: CheckedObject) {
     const { snapshot, methods } = target;
@@ -54,8 +56,14 @@ export class CheckpointLadder {
       const found = this.#at(length, bowl);
       if (found === undefined || found.last.count > maxCount) continue;
       if (this.#isStart && found.confirmed < found.failures) continue;
-      if (layer?.accepts(decodeState(found.state)) !== false) yield found;
+      if (layer?.accepts(this.stateOf(found)) !== false) yield found;
     }
+  }
+
+  /** A fresh copy of a checkpoint's state. */
+  stateOf({ state }: Checkpoint): unknown {
+    if (this.#loaded?.state !== state) this.#loaded = { state, copy: stateCopier(state) };
+    return this.#loaded.copy();
   }
 
   /** Drops the checkpoints after `base`, and those that a log of `total` calls has outgrown. */

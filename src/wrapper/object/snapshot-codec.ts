@@ -45,8 +45,17 @@ function expectExact(value: object): void {
 
 /** Decodes an object's state from {@link encodeState}. Each call returns a fresh copy. */
 export function decodeState(bytes: Uint8Array): unknown {
+  return stateCopier(bytes)();
+}
+
+/** Decodes a state once, and returns a function that makes fresh copies of it. */
+export function stateCopier(bytes: Uint8Array): () => unknown {
   const decoded = decodePayload(bytes);
   assert(decoded.ok, 'a snapshot can be read again');
+  return () => unpackState(decoded.value);
+}
+
+function unpackState(state: unknown): unknown {
   const objects: unknown[] = [];
   const begin = <T>(object: T): T => (objects.push(object), object);
   const unpack = (packed: unknown): unknown => {
@@ -55,19 +64,22 @@ export function decodeState(bytes: Uint8Array): unknown {
     if (tag === Tag.undefined) return undefined;
     if (tag === Tag.minusZero) return -0;
     if (tag === Tag.again) return objects[first as number];
-    if (tag === Tag.bytes) return begin(first);
+    if (tag === Tag.bytes) return begin(new Uint8Array(first as Uint8Array));
     if (tag === Tag.array) {
       const items = begin<unknown[]>([]);
       for (let at = 1; at < packed.length; at += 1) items.push(unpack(packed[at]));
       return items;
     }
-    const object = begin(tag === Tag.bare ? (Object.create(null) as object) : {});
-    // Use `defineProperty`, because assigning to a key named `__proto__` would change the prototype.
-    for (let at = 1; at < packed.length; at += 2)
-      Object.defineProperty(object, packed[at] as string, { ...OWN, value: unpack(packed[at + 1]) });
+    const object = begin((tag === Tag.bare ? Object.create(null) : {}) as Record<string, unknown>);
+    for (let at = 1; at < packed.length; at += 2) {
+      const [key, value] = [packed[at] as string, unpack(packed[at + 1])];
+      // Assigning to an inherited key may do something else: `__proto__` would change the prototype.
+      if (key in object) Object.defineProperty(object, key, { value, ...OWN });
+      else object[key] = value;
+    }
     return object;
   };
-  return unpack(decoded.value);
+  return unpack(state);
 }
 
 const OWN = { writable: true, enumerable: true, configurable: true };

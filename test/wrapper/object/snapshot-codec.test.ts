@@ -1,6 +1,6 @@
 /** A state comes back from its snapshot as it was, in all that a method can observe. */
 import { expect, test } from '@jest/globals';
-import { decodeState, encodeState } from '../../../src/wrapper/object/snapshot-codec.ts';
+import { decodeState, encodeState, stateCopier } from '../../../src/wrapper/object/snapshot-codec.ts';
 
 const again = <T>(state: T): T => decodeState(encodeState(state)) as T;
 
@@ -30,6 +30,15 @@ test('a dictionary without a prototype stays one, and the key __proto__ stays a 
     false,
     ['__proto__'],
   ]);
+});
+
+test('copies of one state share nothing', () => {
+  const state = { list: [{ bytes: Uint8Array.of(1) }] };
+  const copy = stateCopier(encodeState(state)) as () => typeof state;
+  const { list } = copy();
+  list[0]!.bytes.fill(2);
+  list.pop();
+  expect(copy()).toEqual(state);
 });
 
 const INEXACT = [new Set([1]), new Date(0), new (class Tip {})(), () => 1, Buffer.of(1), new Array(2)];
