@@ -4,6 +4,7 @@
 import type { Observable } from 'rxjs';
 import { implementationOf } from '../../base/util/public-api-facade.ts';
 import type { PeerId } from '../../base/ids.ts';
+import type { AttachmentLifecycle } from '../attachments/attachment-lifecycle.ts';
 import type { GroupCore } from '../core/group-core.ts';
 import type { GroupHandle } from './group-handle.ts';
 import type { GroupShell } from '../core/group-shell.ts';
@@ -35,7 +36,9 @@ export interface DocumentGroup
   extends Pick<Group, 'people' | 'people$' | 'share'>, Services, Commands<'save' | 'sendEphemeral' | 'outbox'> {
   /** The replicas of `group.share`, by name. */
   readonly replicas: AppReplicaRegistry;
-  readonly shell: Pick<GroupShell, 'saved' | 'savedKeys' | 'savedValue'>;
+  readonly shell: Pick<GroupShell, 'core' | 'saved' | 'savedKeys' | 'savedValue'>;
+  readonly files: Pick<AttachmentLifecycle, 'isOwn' | 'ownFilesChanged'>;
+  readonly isEnding: boolean;
   /** The ephemeral messages that members send with `core.sendEphemeral`. Completes when the group closes. */
   readonly ephemeral$: Observable<EphemeralMessage>;
   /** The Yjs documents in memory, by name. Before the group closes, it waits until each has saved its changes. */

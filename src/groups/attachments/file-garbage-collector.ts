@@ -13,7 +13,7 @@
 import type { Attachment } from '../files/attachment.ts';
 import type { Erasure } from '../files/lazy-group-files.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { isBytes } from '../../base/util/is-bytes.ts';
+import { fileHashesIn, hashOfFile } from '../files/file-hashes-in.ts';
 import type { FileIndex, FileUse } from './file-index.ts';
 import { DISCARDED_FILES, ERASED_FILES } from '../core/group-storage.ts';
 
@@ -73,7 +73,7 @@ export class FileGarbageCollector {
   /** Whether a message or a document names the file. */
   #isNamed(file: string): boolean {
     if (this.#index.usesOf(file).length > 0) return true;
-    return filesIn(Object.values(this.#port.saved(''))).has(file.slice(0, HASH_DIGITS));
+    return fileHashesIn(Object.values(this.#port.saved(''))).has(hashOfFile(file));
   }
 
   /** The files that are still to be deleted on this device. Call `done` once they are. */
@@ -180,32 +180,11 @@ export class FileGarbageCollector {
   #lostUsesOf(files: readonly string[]): readonly FileUse[] {
     const uses = [...new Set(files)].flatMap((file) => this.#index.lostUsesOf(file));
     if (uses.length === 0) return uses;
-    const inDocuments = filesIn(Object.values(this.#port.saved('')));
-    return uses.filter(({ attachment }) => !inDocuments.has(attachment.file.slice(0, HASH_DIGITS)));
+    const inDocuments = fileHashesIn(Object.values(this.#port.saved('')));
+    return uses.filter(({ attachment }) => !inDocuments.has(hashOfFile(attachment.file)));
   }
 
   #isOurs({ entry }: FileUse): boolean {
     return this.#index.personOf(entry.author) === this.#index.personOf(this.#port.our);
   }
-}
-
-const HASH_DIGITS = 64;
-const DASH = '-'.charCodeAt(0);
-
-/**
- * The hashes of the files that saved documents may name. Yjs writes a file's name verbatim, so a search for the dash
- * between hash and size finds them all without opening a document. A false positive only retains a file.
- */
-function filesIn(values: readonly unknown[]): ReadonlySet<string> {
-  const hashes = new Set<string>();
-  for (const bytes of values.filter(isBytes))
-    for (let at = bytes.indexOf(DASH, HASH_DIGITS); at >= 0; at = bytes.indexOf(DASH, at + 1)) {
-      const before = bytes.subarray(at - HASH_DIGITS, at);
-      if (before.every(isHexDigit)) hashes.add(String.fromCharCode(...before));
-    }
-  return hashes;
-}
-
-function isHexDigit(code: number): boolean {
-  return (code >= 0x30 && code <= 0x39) || (code >= 0x61 && code <= 0x66);
 }

@@ -56,7 +56,7 @@ export function fileCipherFor(keeper: PeerId, { file, key }: Attachment): FileCi
   };
 }
 
-/** A file in a message of this device's user. */
+/** A file in a message of this device's user, or one that this device put into a document. */
 export interface SentFile {
   readonly attachment: Attachment;
   readonly atMs: number;
@@ -69,7 +69,7 @@ export interface KeeperFilesPort {
   readonly clock: Clock;
   /** The id of the store in which the keeper holds the group's messages. Each file has a separate store. */
   storeIdAt(keeper: PeerId): string | undefined;
-  /** The files in the user's messages, oldest first. */
+  /** The user's files, oldest first. */
   sent(): readonly SentFile[];
   /** Whether the file is in the outbox. */
   isUnsent(file: string): boolean;
@@ -120,7 +120,7 @@ export class KeeperFiles {
     this.#advance();
   }
 
-  /** Call it when the user's messages may name other files than before. */
+  /** Call it when the user's files may have changed. */
   changed(): void {
     this.#wanted = undefined;
     this.#advance();
@@ -184,11 +184,13 @@ export class KeeperFiles {
       const name = one.attachment.file + one.attachment.key;
       if (!sent.has(name)) sent.set(name, one);
     }
-    const room = { bytes: KEPT_BYTES, latest: MAX_KEPT, recent: MAX_RECENT };
+    const room = { bytes: KEPT_BYTES, latest: MAX_KEPT, recent: MAX_RECENT, unsent: MAX_RECENT };
     const wanted = [...sent].flatMap(([name, one]) => {
       const { size } = one.attachment;
       const isLatest = size <= KEPT_BYTES && (room.bytes -= size) >= 0 && (room.latest -= 1) >= 0;
-      return isLatest || (one.isSentHere && this.#matters(one) && (room.recent -= 1) >= 0)
+      // Files that have a second copy must not crowd out one that has none.
+      const kind = this.#port.isUnsent(one.attachment.file) ? 'unsent' : 'recent';
+      return isLatest || (one.isSentHere && this.#matters(one) && (room[kind] -= 1) >= 0)
         ? [{ ...one, name, isLatest }]
         : [];
     });

@@ -5,7 +5,6 @@
 import { assert } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { EffectCollector } from './effect-collector.ts';
-import { attachmentsIn } from '../files/attachment.ts';
 import type { KeeperSelection } from '../keepers/client/keeper-selection.ts';
 import type { MembershipWriter } from '../membership/membership-writer.ts';
 import { sendReceipts, type ReceiptsPort } from '../messages/direct-receipts.ts';
@@ -29,7 +28,7 @@ export interface LocalAuthorPort {
   readonly protocol: GroupProtocol;
   readonly maxRumorBytes: number;
   readonly storesFiles: boolean;
-  readonly outbox: Pick<Outbox, 'files'>;
+  readonly outbox: Pick<Outbox, 'sharedFiles'>;
   readonly event: EffectCollector;
   readonly members: MembershipLog;
   readonly log: MessageLog;
@@ -82,8 +81,7 @@ export class LocalAuthor {
     const entry = protocol.messages.signed(position, kept.apps.linked(fields), sign);
     const isStored = kept.take(entry, nowMs);
     assert(isStored, 'a device never uses a message number twice');
-    if (this.#port.storesFiles)
-      for (const { file } of attachmentsIn(fields.data)) this.#port.outbox.files.add(file, nowMs);
+    if (this.#port.storesFiles) this.#port.outbox.sharedFiles.appended(number, fields);
     // A copy of a message that was taken back is erased as it is stored.
     const { signed: bytes } = log.get(our, entry.number) ?? entry;
     if (keepers.isAsking) keepers.run((keeperSync) => keeperSync.hurry(nowMs, 'log'));

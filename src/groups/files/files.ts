@@ -143,6 +143,11 @@ export class Files {
     return this.#store.files.get(file)?.isWhole === true;
   }
 
+  /** Whether this device attached the file, and still has it. */
+  isOwn(file: string): boolean {
+    return this.#store.files.get(file)?.by === US;
+  }
+
   /**
    * Whether the user still needs a file that a take-back would delete: it was attached again, or this device attached
    * it and only others took it back.
@@ -150,7 +155,7 @@ export class Files {
    */
   isHeld(file: string, keys: readonly string[], isOurs: boolean): boolean {
     const key = this.#attached.get(file);
-    return (key !== undefined && !keys.includes(key)) || (!isOurs && this.#store.files.get(file)?.by === US);
+    return (key !== undefined && !keys.includes(key)) || (!isOurs && this.isOwn(file));
   }
 
   /** Deletes a file, whole or partial. @param why the error for callers that wait for it */

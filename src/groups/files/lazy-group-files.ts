@@ -7,6 +7,7 @@ import { optionsOf } from '../../base/argument-checks.ts';
 import { primitives } from '../../base/crypto/index.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
+import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
 import { attachmentOf, attachmentsIn, MAX_IN_MESSAGE, type Attachment } from './attachment.ts';
 import { closed, gone, takenBack } from './file-errors.ts';
@@ -40,7 +41,7 @@ export interface GroupFilesPort extends Omit<FilesPort, 'keptBytes'> {
   /** Called with each chunk request, before it is served. */
   asked(from: PeerId, request: Uint8Array): void;
   /** Called when the app or a take-back deletes a file. */
-  deleted(file: string): void;
+  deleted(file: string, isTakenBack: boolean): void;
 }
 
 /** The limits of `GroupOptions.files`, in bytes. */
@@ -54,6 +55,9 @@ export interface FilesLimits {
 /** The default size up to which a file downloads automatically (our choice: a photo from a phone). */
 const LOADED_BYTES: number = 16 * 2 ** 20;
 
+/** The most attachments whose keys are remembered for their downloads from keepers (our choice). */
+const MAX_REQUESTED = 1_024;
+
 const loadCode = /* @__PURE__ */ lazily(() => import('./files.ts'));
 
 /** The name of a group's folder. It derives from the group's name, which a protocol upgrade does not change. */
@@ -63,6 +67,8 @@ export function folderNameOf(group: string): string {
 
 export class LazyGroupFiles {
   readonly #port: GroupFilesPort;
+  /** The attachments of the latest downloads, by their keys. No stored message need name them. */
+  readonly #requested = new Map<string, Attachment>();
   #limits: FilesLimits = {};
   #files: Promise<Files> | undefined;
   /** Resolves when the deletions so far are over. Never rejects. */
@@ -109,6 +115,7 @@ export class LazyGroupFiles {
       const files = await this.#open();
       // A member that runs an earlier release may still serve a taken-back file, so it is not requested.
       if (!files.isWhole(file) && this.#port.isTakenBack(attachment)) throw takenBack(file);
+      if (!files.isWhole(file)) this.#request(attachment);
       return files;
     };
     return {
@@ -134,7 +141,7 @@ export class LazyGroupFiles {
         return new ReadableStream({ pull }, { highWaterMark: 0 });
       },
       stop: () => void this.#files?.then((files) => files.stop(file)).catch(() => undefined),
-      delete: async () => this.#delete(await this.#open(), file, gone(file)),
+      delete: async () => this.#delete(await this.#open(), file, false),
     };
   }
 
@@ -143,11 +150,31 @@ export class LazyGroupFiles {
     const small = attachmentsIn(data)
       .filter(({ size }) => size <= this.#loadedBytes)
       .slice(0, MAX_IN_MESSAGE);
+    for (const attachment of small) this.#request(attachment);
     if (small.length > 0 && this.#port.dir !== undefined && !this.#isClosed)
       this.#open().then(
         (files) => files.spread(small, by),
         (cause: unknown) => this.#port.warn('not-saved', (cause as Error).message),
       );
+  }
+
+  #request(attachment: Attachment): void {
+    keepNewest(this.#requested.set(attachment.key, attachment), MAX_REQUESTED);
+  }
+
+  /** The attachments by which the app or a new message has asked for a file. */
+  protected requestsOf(file: string): readonly Attachment[] {
+    return [...this.#requested.values()].filter((attachment) => attachment.file === file);
+  }
+
+  /**
+   * Whether this device attached the file. It is assumed if the files cannot be read.
+   * @param mayOpen false while the group closes, since nothing would close the files again
+   */
+  async isOwn(file: string, mayOpen: boolean): Promise<boolean> {
+    if (this.#port.dir === undefined) return false;
+    if (this.isClosed || !(mayOpen || this.isOpen)) return true;
+    return (await this.#open().catch(() => undefined))?.isOwn(file) !== false;
   }
 
   /** Whether the app, or a member, has used files of this group in this run. */
@@ -210,16 +237,16 @@ export class LazyGroupFiles {
   #erase(files: Files): void {
     const erasures = this.#port.erasures();
     const unwanted = erasures.files.filter(({ file, keys, isOurs }) => !files.isHeld(file, keys, isOurs));
-    const deletions = unwanted.map(({ file }) => this.#delete(files, file, takenBack(file)));
+    const deletions = unwanted.map(({ file }) => this.#delete(files, file, true));
     this.#deletions = Promise.all([this.#deletions, ...deletions]).then(
       () => erasures.done(),
       (cause: unknown) => this.#warnNotErased(cause),
     );
   }
 
-  #delete(files: Files, file: string, why: HearsayError): Promise<void> {
-    this.#port.deleted(file);
-    return files.delete(file, why);
+  #delete(files: Files, file: string, isTakenBack: boolean): Promise<void> {
+    this.#port.deleted(file, isTakenBack);
+    return files.delete(file, isTakenBack ? takenBack(file) : gone(file));
   }
 
   #warnNotErased(cause: unknown): void {

@@ -3,12 +3,9 @@
  * confirmed a copy. Sans-I/O.
  */
 import type { PeerId } from '../../base/ids.ts';
-import { encodePayload } from '../../marks/payload-cbor-codec.ts';
 import type { EffectCollector } from '../core/effect-collector.ts';
-import { APP_VALUES } from '../core/group-storage.ts';
 import type { KeeperSelection } from '../keepers/client/keeper-selection.ts';
 import { intactChainIn } from '../keepers/client/remote-store-state.ts';
-import { shortHash } from '../keys/keyring.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import type { AppEntryManager } from '../messages/app-entry-manager.ts';
 import type { MessageLog } from '../messages/message-log.ts';
@@ -16,7 +13,9 @@ import { numbersOf } from '../messages/receipts.ts';
 import type { AntiEntropy } from './anti-entropy.ts';
 import type { AppReplicas } from './app-replicas.ts';
 import type { LogProgress } from './log-progress.ts';
+import { OutboxItems } from './outbox-items.ts';
 import { SHARED } from './replica-names.ts';
+import { SharedFiles } from './shared-files.ts';
 import { isSame } from './summaries.ts';
 
 /** The key of `[device, confirmed]`. It names the device, since a backup brings the value to another one. */
@@ -25,9 +24,9 @@ const CONFIRMED = 'outbox';
 export interface OutboxPort {
   readonly our: PeerId;
   readonly saved: ReadonlyMap<string, unknown>;
-  readonly event: Pick<EffectCollector, 'save' | 'outcome'>;
+  readonly event: Pick<EffectCollector, 'save' | 'outcome' | 'nowMs'>;
   readonly members: MembershipLog;
-  readonly log: Pick<MessageLog, 'high'>;
+  readonly log: Pick<MessageLog, 'high' | 'floor'>;
   readonly logProgress: Pick<LogProgress, 'confirmed' | 'askNeighbours'>;
   readonly kept: { prune(): void; readonly isOverfull: boolean; readonly apps: Pick<AppEntryManager, 'log'> };
   readonly shared: Pick<AppReplicas, 'summaryOf'>;
@@ -35,55 +34,12 @@ export interface OutboxPort {
   readonly keepers: Pick<KeeperSelection, 'connected'>;
 }
 
-/** A durable map of one kind of item. It lies among the app's values, so that a merge of groups takes it along. */
-class Items<Value> {
-  readonly #all = new Map<string, Value>();
-  readonly #prefix: string;
-  readonly #event: OutboxPort['event'];
-
-  constructor(kind: string, event: OutboxPort['event']) {
-    this.#prefix = `${APP_VALUES}outbox/${kind}/`;
-    this.#event = event;
-  }
-
-  get all(): ReadonlyMap<string, Value> {
-    return this.#all;
-  }
-
-  has(id: string): boolean {
-    return this.#all.has(id);
-  }
-
-  add(id: string, value: Value): void {
-    if (!this.has(id)) this.#event.save(this.#keyOf(id), [id, value]);
-    this.#all.set(id, value);
-  }
-
-  delete(id: string): void {
-    if (this.#all.delete(id)) this.#event.save(this.#keyOf(id), undefined);
-  }
-
-  replace(ids: readonly string[], value: Value): void {
-    for (const id of this.#all.keys()) this.delete(id);
-    for (const id of ids) this.add(id, value);
-  }
-
-  /** Adds the item that is saved under this key, if it is one of this kind. */
-  restore(key: string, read: (key: string) => unknown): void {
-    const item = key.startsWith(this.#prefix) ? (read(key) as readonly [string, Value] | undefined) : undefined;
-    if (item !== undefined) this.#all.set(...item);
-  }
-
-  #keyOf(id: string): string {
-    return this.#prefix + shortHash(encodePayload(id));
-  }
-}
-
 export class Outbox {
   /** The documents with unconfirmed changes, by the names of their replicas. */
-  readonly documents: Items<true>;
-  /** The files of this device's messages, each with the time at which it entered. */
-  readonly files: Items<number>;
+  readonly documents: OutboxItems<true>;
+  /** The unconfirmed files, each with the time at which it entered. */
+  readonly files: OutboxItems<number>;
+  readonly sharedFiles: SharedFiles;
   readonly #port: OutboxPort;
   #confirmed: number;
   #saved: number;
@@ -97,8 +53,9 @@ export class Outbox {
     const [device, number = 0] = (port.saved.get(CONFIRMED) ?? []) as readonly [PeerId?, number?];
     this.#port = port;
     this.#confirmed = this.#saved = device === port.our ? number : 0;
-    this.documents = new Items('documents', port.event);
-    this.files = new Items('files', port.event);
+    this.documents = new OutboxItems('documents', port.event);
+    this.files = new OutboxItems('files', port.event);
+    this.sharedFiles = new SharedFiles(port.our, port.event, this.files);
     const read = (key: string): unknown => port.saved.get(key);
     for (const key of port.saved.keys()) this.#restore(key, read);
   }
@@ -111,6 +68,7 @@ export class Outbox {
   #restore(key: string, read: (key: string) => unknown): void {
     this.documents.restore(key, read);
     this.files.restore(key, read);
+    this.sharedFiles.restore(key, read);
   }
 
   /** The sequence number up to which another device or a keeper has this device's entries. */
@@ -156,7 +114,10 @@ export class Outbox {
 
   /** Saves the confirmations, which is done lazily: one that a crash loses only keeps its item here longer. */
   save(): void {
-    const { our, event } = this.#port;
+    const { our, event, log } = this.#port;
+    // Nobody can ever get a message that was pruned while this device was alone.
+    if (!this.hasRecipients) this.sharedFiles.withdrawUpTo(log.floor(our));
+    this.sharedFiles.trim();
     for (const name of this.documents.all.keys()) if (this.#hasCopy(name)) this.documents.delete(name);
     if (this.#saved !== this.#confirmed) event.save(CONFIRMED, [our, (this.#saved = this.#confirmed)]);
     this.hasUnsent = !this.isEmpty;

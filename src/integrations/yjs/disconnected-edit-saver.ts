@@ -86,6 +86,7 @@ export class DisconnectedEditSaver implements Companion {
     if (this.#disk !== undefined) return this.#disk.save(update, true);
     const yjs = this.#yjs;
     this.#disk = new DocumentOnDisk(this.#group, this.draftOf, {
+      doc: () => this.#replica.doc,
       snapshot: () => yjs.encodeStateAsUpdate(this.#replica.doc),
       merged: (changes) => mergeChanges(yjs, changes),
       found: () => undefined,

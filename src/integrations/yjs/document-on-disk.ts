@@ -2,13 +2,17 @@
  * Persists one Yjs document as a hash-linked log of updates (src/groups/keepers/client/chain-format.ts), and compacts
  * the log into a snapshot.
  */
+import type * as Y from 'yjs';
 import type { HearsayError } from '../../base/errors.ts';
 import { readChain, readItem, writeItem, type ChainItem } from '../../groups/keepers/client/chain-format.ts';
 import type { DocumentGroup } from '../../groups/api/group-internals.ts';
 import { shortHash } from '../../groups/keys/keyring.ts';
+import type { SharedFiles } from '../../groups/sync/shared-files.ts';
+import { DocumentFiles } from './document-files.ts';
 import type { Summary } from './stored-document.ts';
 
 export interface DocumentPort {
+  doc(): Y.Doc;
   /** Encodes the whole document as one update. */
   snapshot(): Uint8Array;
   merged(changes: readonly Uint8Array[]): Uint8Array;
@@ -62,6 +66,7 @@ export class DocumentOnDisk {
   readonly #port: DocumentPort;
   /** The prefix of this document's keys. Slashes in the name are escaped, so no other document's keys share it. */
   readonly #prefix: string;
+  readonly #files: DocumentFiles;
   readonly #keys = new Set<string>();
   /** The hash of the log's last item. */
   #head: string | undefined;
@@ -71,6 +76,8 @@ export class DocumentOnDisk {
   #changes: Uint8Array[] = [];
   /** How many of the unsaved updates this device has made. */
   #ownChanges = 0;
+  /** Set when this device has made changes that only the next snapshot has. */
+  #hasOwnSnapshot = false;
   /** Set when an update is not on disk, or the disk has a legacy or forked log. Only a snapshot repairs that. */
   #needsSnapshot = false;
   /** Set when the store may have been replaced, so that the next write reads it first. */
@@ -84,6 +91,7 @@ export class DocumentOnDisk {
     this.#group = group;
     this.#name = name;
     this.#port = port;
+    this.#files = new DocumentFiles(group, name);
     this.#prefix = `${CHAINS}${keyOf(name)}/`;
   }
 
@@ -133,6 +141,8 @@ export class DocumentOnDisk {
    */
   save(change?: Uint8Array, isOwn: boolean = false): void {
     this.#ownChanges += Number(isOwn);
+    if (isOwn && change !== undefined) this.#files.changed(change);
+    else this.#hasOwnSnapshot ||= isOwn;
     if (change === undefined) this.#needsSnapshot = true;
     else this.#changes.push(change);
     this.#queue().catch(() => undefined);
@@ -183,6 +193,8 @@ export class DocumentOnDisk {
   async #writeSnapshot(): Promise<void> {
     const content = this.#port.snapshot();
     this.#changes = [];
+    if (this.#hasOwnSnapshot) this.#files.changed(content, Object.values(this.#group.shell.saved(this.#prefix)));
+    this.#hasOwnSnapshot = false;
     if (this.#full !== undefined && content.length >= this.#full.bytes && performance.now() < this.#full.untilMs)
       throw this.#full.error;
     try {
@@ -205,10 +217,14 @@ export class DocumentOnDisk {
     const old = item.isWhole ? [...this.#keys] : [];
     const values = { ...Object.fromEntries(old.map((key) => [key, undefined])), [this.#prefix + hash]: bytes };
     const own = this.#ownChanges;
-    await this.#group.command((core) => {
-      core.save(values);
-      if (own > 0) core.outbox.documents.add(this.#name, true);
-    });
+    const commit = (note?: (files: SharedFiles) => void): Promise<void> =>
+      this.#group.command((core) => {
+        core.save(values);
+        if (own > 0) core.outbox.documents.add(this.#name, true);
+        note?.(core.outbox.sharedFiles);
+      });
+    const doc = this.#port.doc();
+    await (this.#files.isDue(doc) ? this.#files.save(doc, commit) : commit());
     this.#ownChanges -= own;
     for (const key of old) this.#keys.delete(key);
     this.#keys.add(this.#prefix + hash);

@@ -141,6 +141,7 @@ export class DocumentReplica implements Companion {
     this.#group = group;
     this.#name = name;
     this.#disk = new DocumentOnDisk(group, name, {
+      doc: () => this.#primary!.doc,
       snapshot: () => this.#primary!.yjs.encodeStateAsUpdate(this.#primary!.doc),
       merged: (changes) => mergeChanges(this.#primary!.yjs, changes),
       found: (changes) => this.#found(changes),
