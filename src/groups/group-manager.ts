@@ -265,7 +265,10 @@ export class GroupManager {
     const { hash } = inviter;
     // A device that has joined by this link already needs neither the inviter nor a link that is still valid.
     const joined = this.directory.nameOf(({ invite }) => invite === hash);
-    if (joined !== undefined && !this.#joining.has(hash)) return this.group(joined, options);
+    if (joined !== undefined && !this.#joining.has(hash)) {
+      const handle = await this.#open(joined, true, options);
+      if (await this.#newcomer.isStillJoined(handle)) return this.#handOut(handle, true, options);
+    }
     const joining = this.#joining.get(hash) ?? this.#newcomer.join(inviter, as, keep, wasHere);
     this.#joining.set(hash, joining);
     try {

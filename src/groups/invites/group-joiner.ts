@@ -53,6 +53,24 @@ export class GroupJoiner {
     }
   }
 
+  /**
+   * Whether the link that this device used last for a group still holds.
+   * @returns `false` if only the inviter knows: the device was out when it used the link, and has seen no new grant
+   * @throws HearsayError `HEARSAY_INVITE_USED` if the device was removed since
+   */
+  async isStillJoined(handle: AnyHandle): Promise<boolean> {
+    const { our } = this.#port;
+    const isOut = (): boolean => {
+      const { members } = handle.shell;
+      if (this.#running.isEnding(handle) || members.isIn(our)) return false;
+      return members.members.has(our) || members.uncounted.includes(our);
+    };
+    if (!isOut()) return true;
+    if (this.#directory.groups.get(handle.name)?.isAwaited !== true) throw removedError(handle.name);
+    await handle.joining.joined(HISTORY_MS);
+    return !isOut();
+  }
+
   async #join(
     inviter: JoinRoute,
     as: string | undefined,
@@ -204,6 +222,14 @@ export class GroupJoiner {
     }
     return free;
   }
+}
+
+function removedError(name: string): HearsayError {
+  return new HearsayError('HEARSAY_INVITE_USED', {
+    field: 'link',
+    message: `This device used this invite, and has been removed from "${name}" since. Ask for a new one.`,
+    value: 'invite-used',
+  });
 }
 
 function goodbyePendingError(): HearsayError {
