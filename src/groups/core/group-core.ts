@@ -93,6 +93,7 @@ export class GroupCore extends CoreComponents {
       voids: this.roles?.voids.hidden(entries) ?? [],
       people: peopleIn(this.members),
       map: this.map.values,
+      keepers: this.keepers.reported,
       hasMoved:
         this.members.isUpgraded ?? (this.protocol.isSuperseded && log.last.some(({ data }) => data === UPGRADE_TEXT)),
       ...neighbours.state,

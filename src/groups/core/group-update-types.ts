@@ -38,6 +38,7 @@ export type GroupUpdate =
       readonly people: readonly KnownPerson[];
       /** The values of the group's shared map, by key. */
       readonly map: ReadonlyMap<string, unknown>;
+      readonly keepers: readonly Keeper[];
       /** True if a member has upgraded the group to the next protocol version. */
       readonly hasMoved: boolean;
     } & SyncState)

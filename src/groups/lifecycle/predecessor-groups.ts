@@ -33,9 +33,6 @@ export class PredecessorGroups {
     await handle.dispatcher.follow(app);
     // Delete the replaced group in the background. If the node stops meanwhile, the next start repeats the deletion.
     this.#forget(old, app).catch(() => undefined);
-    // A core reports keepers only on a change, so the handle may still list those of the replaced group. If this
-    // command fails, the group has closed or restarts its core.
-    await app.command((core) => core.keepers.run((sync) => void (sync.isReportDue = true))).catch(() => undefined);
   }
 
   async #run(group: Predecessor): Promise<GroupShell> {

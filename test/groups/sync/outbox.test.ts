@@ -1,5 +1,7 @@
 /** What a device does with data of which it has the only copy, on whole nodes. */
 import { describe, expect, test } from '@jest/globals';
+import { implementationOf } from '../../../src/base/util/public-api-facade.ts';
+import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
 import type { Group } from '../../../src/index.ts';
 import { openDoc, whenSaved } from '../../../src/integrations/yjs/index.ts';
 import { Timed, type Device } from '../support/timed.ts';
@@ -198,6 +200,26 @@ describe('the sentence on going offline', () => {
     await ann.start();
     await ann.say('platform 5');
     expect(ann.node.reach.offline).toBe(SAFE);
+  });
+
+  test('does not rely on a keeper that went away while the group recovered from a failed write', async () => {
+    const world = new Timed(3);
+    const [ann, bob] = await world.group('Ann', 'Bob');
+    const cat = await world.device('Cat', { keep: true });
+    for (const friend of [ann, bob]) await friend.befriend(cat);
+    await ann.say('platform 4');
+    await bob.stop();
+    expect(ann.node.reach.offline).toBe(SAFE);
+    const stopped = cat.node.close();
+    const failing = (implementationOf(ann.trip) as GroupHandle).command((core) => {
+      core.save({ note: 1 });
+      throw new Error('full');
+    });
+    await expect(world.until(failing)).rejects.toThrow('full');
+    await world.until(stopped);
+    await ann.say('platform 5');
+    expect(ann.trip.keepers).toEqual([]);
+    expect(ann.node.reach.offline).not.toBe(SAFE);
   });
 
   test('names a closed group with an unsent message', async () => {

@@ -23,8 +23,8 @@ export class KeeperFollowUp {
   readonly #parts: ClientParts;
   /** The keepers and secrets for which the store ids were last noted. A non-friend needs such an id to post a box. */
   #notedStores = '';
-  /** The list of keepers that was last reported to the app, as JSON, so that only changes are reported. */
-  #reported = '[]';
+  /** The keepers as last reported to the app. Only changes are reported. */
+  reported: readonly Keeper[] = [];
 
   constructor(port: GroupKeepersPort, parts: ClientParts) {
     this.#port = port;
@@ -41,11 +41,9 @@ export class KeeperFollowUp {
     poster.flush({ keeping: ids, answering: sync.answering, isClosed: sync.isClosed });
     uploads?.startDue(sync.reachable, (keeper) => sync.isPutting(keeper, 'log'));
     const keepers = this.keepers.map((keeper) => this.#withUsers(keeper));
-    const announced = JSON.stringify(keepers);
-    if (announced !== this.#reported || sync.isReportDue)
+    if (JSON.stringify(keepers) !== JSON.stringify(this.reported))
       this.#port.outcome().updates.push({ type: 'keepers', keepers });
-    this.#reported = announced;
-    sync.isReportDue = false;
+    this.reported = keepers;
     if (this.#port.announced.hasPending) this.#port.announced.announce(ids.filter((id) => isFriend(id)));
     const { our, members } = this.#port;
     // After an upgrade, only the v3 core may write to the map.

@@ -105,8 +105,6 @@ export class KeeperSync {
   /** The group's stores at keepers and members to which this device subscribes, by id. */
   readonly #stores = new Map<string, RemoteStore>();
   readonly #cursors: ChainCursors;
-  /** Set it to have the keepers' status reported to the app after the current event, even if it has not changed. */
-  isReportDue = false;
 
   /**
    * @param first the replicas that are read first, since messages of unknown authors would be discarded
