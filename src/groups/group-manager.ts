@@ -14,7 +14,7 @@ import type { SavedInvite, Verdict } from '../pals/invite-table.ts';
 import { parseInvite } from '../pals/invite-link.ts';
 import { credentialsOf } from './keys/group-credentials.ts';
 import type { GroupWelcome } from './invites/group-registry-agent.ts';
-import { GroupRegistry, type DirectoryHost } from './invites/group-registry.ts';
+import { GroupRegistry, type GroupRegistryHost } from './invites/group-registry.ts';
 import type { Retention } from './messages/message-store.ts';
 import { expectName, groupOptionsOf, retentionOf, unknownOptionsIn } from './api/group-options.ts';
 import type { Group, GroupOptions } from './group-types.ts';
@@ -32,7 +32,7 @@ import type { SchemaValidatingGroupViews } from './api/schema-validating-group-v
 
 const loadLinks = /* @__PURE__ */ lazily(() => import('./invites/any-member/any-member-chunk.ts'));
 
-export type GroupManagerPort = DirectoryHost &
+export type GroupManagerPort = GroupRegistryHost &
   InviterPort &
   RunningPort & {
     waitFor(invite: { readonly link: string; readonly group: WaitingJoin }): Promise<unknown>;
@@ -119,9 +119,9 @@ const PUBLIC_MEMBERS: Readonly<Record<keyof Group, true>> = {
 
 export class GroupManager {
   readonly #port: GroupManagerPort;
-  readonly directory: GroupRegistry = new GroupRegistry();
+  readonly registry: GroupRegistry = new GroupRegistry();
   readonly running: RunningGroups;
-  readonly #newcomer: GroupJoiner;
+  readonly #joiner: GroupJoiner;
   /** The joins in progress, by the hash of the invite's token. */
   readonly #joining = new Map<string, Promise<AnyHandle>>();
   /** For each handle: resolves one event-loop turn after the latest caller got it. */
@@ -131,17 +131,17 @@ export class GroupManager {
 
   constructor(port: GroupManagerPort) {
     this.#port = port;
-    this.running = new RunningGroups(port, this.directory, async (...given) =>
-      (await this.#loadLinks()).own.make(...given),
+    this.running = new RunningGroups(port, this.registry, async (...given) =>
+      (await this.#loadLinks()).issuer.make(...given),
     );
-    this.#newcomer = new GroupJoiner(port, this.directory, this.running);
+    this.#joiner = new GroupJoiner(port, this.registry, this.running);
     // An open grant whose device is no member is that of a link key.
     const hasLinks = ({ shell }: AnyHandle): boolean =>
       shell.members.grants.some(({ device, isOpen }) => isOpen && !shell.members.isIn(device));
     const isNoted = (): boolean => port.invites.all.some(({ link }) => link !== undefined);
     port.invites.beforeRevoke = (which) =>
       isNoted() || this.running.handles.some(hasLinks)
-        ? this.#loadLinks().then(({ own }) => own.takeBack(which))
+        ? this.#loadLinks().then(({ issuer }) => issuer.takeBack(which))
         : undefined;
     port.invites.isBarred = (invite) => {
       const members = this.running.handles.find(({ name }) => name === invite.group)?.shellIfAny?.members;
@@ -150,7 +150,7 @@ export class GroupManager {
     // If the code cannot be loaded, the next change tries again.
     const follow = (handle: AnyHandle): unknown =>
       this.#loadLinks().then(
-        ({ own }) => own.follow(handle),
+        ({ issuer }) => issuer.follow(handle),
         () => undefined,
       );
     this.running.opened$.subscribe((handle) => {
@@ -162,20 +162,20 @@ export class GroupManager {
   /** Loads the code for any-member links, which work while the inviter is offline. */
   async #loadLinks(): Promise<AnyMemberLinks> {
     const { AnyMemberLinks } = await loadLinks();
-    return (this.#links ??= new AnyMemberLinks({ node: this.#port, directory: this.directory, running: this.running }));
+    return (this.#links ??= new AnyMemberLinks({ node: this.#port, registry: this.registry, running: this.running }));
   }
 
   /** @param folder the id of the node's directory, if it has one */
   async start(folder?: string): Promise<void> {
     const admission = async () => (await this.#loadLinks()).admission;
-    await this.directory.start(this.#port, { admit: (...newcomer) => this.#admit(...newcomer), admission }, folder);
+    await this.registry.start(this.#port, { admit: (...newcomer) => this.#admit(...newcomer), admission }, folder);
     // A page starts even if it cannot load this code. The next `leave`, `accept` or start tries again.
     this.running.resumePendingLeaves().catch(() => undefined);
     this.running.background.start();
   }
 
   get names(): readonly string[] {
-    return [...this.directory.groups].flatMap(([name, { isHidden }]) => (isHidden === true ? [] : name)).sort();
+    return [...this.registry.groups].flatMap(([name, { isHidden }]) => (isHidden === true ? [] : name)).sort();
   }
 
   /**
@@ -185,7 +185,7 @@ export class GroupManager {
    */
   get offlineText(): string | undefined {
     const { handles, code } = this.running;
-    const closed = [...this.directory.groups].flatMap(([name, { hasUnsent, isHidden }]) =>
+    const closed = [...this.registry.groups].flatMap(([name, { hasUnsent, isHidden }]) =>
       hasUnsent === true && isHidden !== true && !handles.some((handle) => handle.name === name) ? name : [],
     );
     return closedText(closed) ?? code?.offlineText(...handles);
@@ -260,16 +260,16 @@ export class GroupManager {
     const invite = parseInvite(link, 0);
     const inviter =
       invite.group === undefined
-        ? new InviteRedemptionClient(link, invite, this.#port, this.directory, this.running.own)
+        ? new InviteRedemptionClient(link, invite, this.#port, this.registry, this.running.own)
         : (await this.#loadLinks()).redeemerOf(link, invite);
     const { hash } = inviter;
     // A device that has joined by this link already needs neither the inviter nor a link that is still valid.
-    const joined = this.directory.nameOf(({ invite }) => invite === hash);
+    const joined = this.registry.nameOf(({ invite }) => invite === hash);
     if (joined !== undefined && !this.#joining.has(hash)) {
       const handle = await this.#open(joined, true, options);
-      if (await this.#newcomer.isStillJoined(handle)) return this.#handOut(handle, true, options);
+      if (await this.#joiner.isStillJoined(handle)) return this.#handOut(handle, true, options);
     }
-    const joining = this.#joining.get(hash) ?? this.#newcomer.join(inviter, as, keep, wasHere);
+    const joining = this.#joining.get(hash) ?? this.#joiner.join(inviter, as, keep, wasHere);
     this.#joining.set(hash, joining);
     try {
       return await this.#handOut(await joining, false, options);
@@ -281,7 +281,7 @@ export class GroupManager {
   async #acceptPatiently<T>(link: string, given: AcceptOptions<T>): Promise<Group<T>> {
     const { as, retention, keep, files, claim } = given;
     const options = { as, retention, keep, files, claim } as AcceptOptions;
-    const wasHere = as !== undefined && this.directory.groups.has(as);
+    const wasHere = as !== undefined && this.registry.groups.has(as);
     await this.#port.waitFor({ link, group: { options, wasHere } });
     return this.accept(link, { ...given, wait: false });
   }
@@ -291,7 +291,7 @@ export class GroupManager {
     const { clock } = this.#port;
     const refusal = (refused: string): Verdict => ({ refused, isMember: false });
     const decide = async (name = invite.group): Promise<Verdict> =>
-      typeof name === 'string' && this.directory.groups.has(name)
+      typeof name === 'string' && this.registry.groups.has(name)
         ? (await this.#admission(name, invite, { device, siblings })).verdict()
         : refusal('not-a-member');
     const late$ = after(clock, VERDICT_MS).pipe(map(() => refusal('unreachable')));
@@ -316,7 +316,7 @@ export class GroupManager {
         await invites.command({ type: 'use', peer: device, token: Buffer.from(token, 'hex') });
       await admission.sign(called);
     }
-    const group = this.directory.groups.get(name)!;
+    const group = this.registry.groups.get(name)!;
     return { name, ...credentialsOf(group), person: invite.isOwn === true ? (group.person ?? this.#port.our) : device };
   }
 

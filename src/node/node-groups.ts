@@ -65,7 +65,7 @@ export class NodeGroups implements GroupsPart {
     const { background } = this.manager.running;
     networkLayer.overlays.onDeclined = (isTopic) => background.asked((name) => isTopic(topicOf(options.network, name)));
     this.me = new MeHandle(port, {
-      directory: this.manager.directory,
+      registry: this.manager.registry,
       running: this.manager.running,
       peers: networkLayer.router,
       topic: topicOf(options.network, ME),
@@ -103,7 +103,7 @@ export class NodeGroups implements GroupsPart {
       sign: identity.sign.bind(identity),
       open: async (name, code, begin) => {
         const { app, started } = await core.open(name, () => host.openBroadcast(name, code, begin));
-        linkAsGuest(networkLayer, events.stream, options.network, this.manager!.directory.groups, app);
+        linkAsGuest(networkLayer, events.stream, options.network, this.manager!.registry.groups, app);
         return started;
       },
       erase: (name) => eraseAgent(store, name),

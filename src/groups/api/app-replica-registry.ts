@@ -34,9 +34,9 @@ export class AppReplicaRegistry {
       if (this.all.get(name) !== replica) return;
       this.all.delete(name);
       this.#next.delete(name);
-      this.#try((core) => core.shared.unshare(name));
+      this.#try((core) => core.replicas.unshare(name));
     };
-    return Object.assign(stop, { changed: () => this.#try((core) => core.shared.changed(name)) });
+    return Object.assign(stop, { changed: () => this.#try((core) => core.replicas.changed(name)) });
   }
 
   /** Resolves once the core knows every replica that was passed to {@link share}. */
@@ -48,7 +48,7 @@ export class AppReplicaRegistry {
     const replicas = new Map(this.#next);
     this.#next.clear();
     this.#shared = undefined;
-    return this.#command((core) => core.shared.share(replicas));
+    return this.#command((core) => core.replicas.share(replicas));
   }
 
   /** Runs a command, and ignores its failure, since the group may be closing. */

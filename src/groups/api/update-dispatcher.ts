@@ -142,7 +142,7 @@ export class UpdateDispatcher<T> {
     view.show(view.history.restore(update.entries, this.#joining.isLive));
     personal.begin(update.entries, reported.isIn);
     view.history.setPending(pendingCopiesIn(group.shell));
-    if (replicas.all.size > 0) group.command((core) => core.shared.share(replicas.all)).catch(() => undefined);
+    if (replicas.all.size > 0) group.command((core) => core.replicas.share(replicas.all)).catch(() => undefined);
     for (const companion of group.companions.values()) companion.restored();
     this.#shareStored();
     presence.listPeople();

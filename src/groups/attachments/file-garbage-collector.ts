@@ -31,7 +31,7 @@ const SPENT_CHARACTERS = 8;
 /** The database key of the list of keepers to which this device may have uploaded files. */
 const KEEPERS = 'file-keepers';
 
-export interface TakenBackPort {
+export interface FileGarbageCollectorPort {
   readonly our: PeerId;
   /** False if the node has no directory for files. */
   readonly hasFolder: boolean;
@@ -43,14 +43,14 @@ export interface TakenBackPort {
 
 export class FileGarbageCollector {
   readonly #index: FileIndex;
-  readonly #port: TakenBackPort;
+  readonly #port: FileGarbageCollectorPort;
   /** For each message, the locations where its files are deleted. It is read at the first use. */
   #notes: Map<string, readonly string[]> | undefined;
   #spentKeys: readonly string[] | undefined;
   #keeperIds: readonly PeerId[] | undefined;
   #messages: FileIndex['takenBack'] | undefined;
 
-  constructor(index: FileIndex, port: TakenBackPort) {
+  constructor(index: FileIndex, port: FileGarbageCollectorPort) {
     this.#index = index;
     this.#port = port;
   }

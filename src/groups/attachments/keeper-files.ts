@@ -65,7 +65,7 @@ export interface SentFile {
 }
 
 export interface KeeperFilesPort {
-  readonly links: Pick<SharedKeeperConnections, 'close' | 'follow' | 'put' | 'read' | 'release'>;
+  readonly connections: Pick<SharedKeeperConnections, 'close' | 'follow' | 'put' | 'read' | 'release'>;
   readonly clock: Clock;
   /** The id of the store in which the keeper holds the group's messages. Each file has a separate store. */
   storeIdAt(keeper: PeerId): string | undefined;
@@ -241,7 +241,7 @@ export class KeeperFiles {
   async #release(keeper: PeerId, takenBack: NonNullable<ReturnType<KeeperFilesPort['takenBack']>>): Promise<boolean> {
     for (const attachment of takenBack.attachments.filter(({ size }) => size <= KEPT_BYTES)) {
       const refused = await this.#poke((done) =>
-        this.#port.links.release(keeper, fileCipherFor(keeper, attachment).storeId, done),
+        this.#port.connections.release(keeper, fileCipherFor(keeper, attachment).storeId, done),
       );
       if (refused === 'forbidden') this.#refusing = [...this.#refusing, keeper];
       // After `not-yours`, the device that uploaded the file deletes it.
@@ -284,7 +284,7 @@ export class KeeperFiles {
     if (state === undefined) return false;
     const [parts = 0, , , , isCut = false] = state.chains[FILE_CHAIN] ?? [];
     const isWhole = parts * PART_BYTES >= attachment.size && !isCut;
-    if (isWhole && !state.isClosed) this.#port.links.close(keeper, storeId);
+    if (isWhole && !state.isClosed) this.#port.connections.close(keeper, storeId);
     // A file that the keeper has evicted for lack of space is not uploaded again, since that would evict another file.
     const mayPut = isLatest && !isWhole && !state.isClosed && !isCut && !verdicts.has(name);
     const verdict = mayPut ? await this.#put(keeper, attachment, state) : isWhole ? 'kept' : 'lacking';
@@ -306,7 +306,7 @@ export class KeeperFiles {
         return undefined;
       const item = seal(part, content.subarray(part * PART_BYTES, (part + 1) * PART_BYTES));
       const put = { shelf: storeId, chain: FILE_CHAIN, after, item, summary: NONE, mark: '', whole: 0, beside };
-      const refused = await this.#poke((done) => this.#port.links.put(keeper, put, done));
+      const refused = await this.#poke((done) => this.#port.connections.put(keeper, put, done));
       if (refused === 'full' || refused === 'forbidden') return 'lacking';
       // After `closed` or `behind`, the retry reads the store's state to find out more.
       if (refused !== undefined) return undefined;
@@ -321,7 +321,7 @@ export class KeeperFiles {
     const parts: Uint8Array[] = [];
     while (parts.length * PART_BYTES < attachment.size) {
       const items = await this.#withTimeout<readonly Uint8Array[]>([], (done) =>
-        this.#port.links.read(keeper, storeId, FILE_CHAIN, parts.length, done),
+        this.#port.connections.read(keeper, storeId, FILE_CHAIN, parts.length, done),
       );
       for (const item of items) {
         const bytes = open(parts.length, item);
@@ -335,7 +335,7 @@ export class KeeperFiles {
 
   #stateOf(keeper: PeerId, storeId: string): Promise<KeeperStoreState | undefined> {
     return this.#withTimeout<KeeperStoreState | undefined>(undefined, (done) =>
-      this.#port.links.follow(keeper, storeId, {
+      this.#port.connections.follow(keeper, storeId, {
         linked: () => undefined,
         receivedState: done,
         lost: () => done(undefined),

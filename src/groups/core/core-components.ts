@@ -74,9 +74,9 @@ export class CoreComponents {
   readonly members: MembershipLog;
   readonly log: MessageLog;
   readonly ring: Keyring;
-  readonly kept: MessageStore;
+  readonly messageStore: MessageStore;
   readonly apps: AppEntryManager;
-  readonly shared: AppReplicas = new AppReplicas(this);
+  readonly replicas: AppReplicas = new AppReplicas(this);
   readonly logProgress: LogProgress = new LogProgress(this);
   readonly outbox: Outbox;
   readonly neighbours: NeighbourSync;
@@ -84,7 +84,7 @@ export class CoreComponents {
   readonly packets: PacketBatcher;
   readonly keepers: KeeperSelection;
   /** The message log as a replica. A device that is too full for messages registers it with no neighbour or keeper. */
-  readonly messages: Replica;
+  readonly messageReplica: Replica;
   readonly forks: ForkRepair;
   readonly broadcasts: BroadcastReceiver;
   readonly map: SharedMapWiring;
@@ -111,7 +111,6 @@ export class CoreComponents {
     };
     const { contexts, sign: signMessage } = this.#signer('message');
     const protocol = (this.protocol = protocolOf(credentials));
-    const { version } = protocol;
     this.our = our;
     this.saved = saved;
     this.maxRumorBytes = limits.maxPayloadBytes - OVERHEAD_BYTES;
@@ -127,28 +126,29 @@ export class CoreComponents {
     const isUnsent = ({ author, number }: Entry): boolean => outbox.holds(author, number);
     const tombstonesChanged = (): void => sync.changed([TOMBSTONES]);
     const stored = { ...limits, saved, contexts, tombstonesChanged, erased, isUnsent };
-    const kept = (this.kept = new MessageStore(our, log, members, protocol, retention, outcome, stored));
-    this.apps = kept.apps;
-    const ring = (this.ring = new Keyring(credentials.secret, version));
+    this.messageStore = new MessageStore(our, log, members, protocol, retention, outcome, stored);
+    const { messageStore } = this;
+    this.apps = messageStore.apps;
+    const ring = (this.ring = new Keyring(credentials.secret, protocol.version));
     this.neighbours = new NeighbourSync(this);
     const sync: AntiEntropy = (this.sync = this.neighbours.sync);
     this.packets = this.neighbours.packets;
     const common: Common = { our, saved, members, log, ring, sync, outcome, now: () => event.nowMs };
-    const told = new AnnouncedKeepers(() =>
+    const announced = new AnnouncedKeepers(() =>
       protocol.hasMap && credentials.purpose === undefined ? this.map : undefined,
     );
     const isErasing = protocol.eraser !== undefined;
     this.keepers = new KeeperSelection({
       ...common,
       credentials,
-      announced: told,
+      announced,
       isErasing,
-      shared: this.shared.names,
+      shared: this.replicas.names,
       merged: () => sync.changed(),
     });
-    const take = (entry: Entry): boolean => kept.take(entry, event.nowMs);
+    const take = (entry: Entry): boolean => messageStore.take(entry, event.nowMs);
     const read = (list: readonly Uint8Array[]): readonly Entry[] => protocol.messages.entriesIn(list, contexts);
-    this.messages = logReplica(log, read, (entry) => {
+    this.messageReplica = logReplica(log, read, (entry) => {
       const isNew = take(entry);
       if (isNew) this.forks.returned(entry);
       return isNew;
@@ -164,7 +164,7 @@ export class CoreComponents {
       take,
       ephemeral,
     });
-    const entries = restore(saved, protocol.messages, members, ring, log, kept.blocks);
+    const entries = restore(saved, protocol.messages, members, ring, log, messageStore.blocks);
     this.map = this.#makeMap(common, credentials, entries);
     this.#addReplicas(take);
     this.author = new LocalAuthor(this, originalProtocolOf(credentials).ordersByTime, profile.past);
@@ -176,24 +176,24 @@ export class CoreComponents {
 
   /** Offers the group's own data to neighbours and keepers. Keepers never get the secrets. */
   #addReplicas(take: (entry: Entry) => boolean): void {
-    const { protocol, members, ring, kept, sync, keepers } = this;
+    const { protocol, members, ring, messageStore, sync, keepers } = this;
     const { membership, more } = membershipReplicas(members, this.#signer('statement').contexts, (signed) =>
       this.membership.merge(signed),
     );
     const secrets = secretsReplica(members, ring, () => this.membership.useSecrets());
-    const hasRoom = kept.retention.isFull !== true;
+    const hasRoom = messageStore.retention.isFull !== true;
     sync.add('roll', membership);
     sync.add('secrets', secrets);
-    if (hasRoom) sync.add('log', this.messages);
+    if (hasRoom) sync.add('log', this.messageReplica);
     sync.add('more', more);
     if (protocol.detectsForks) sync.add(FORK, this.forks);
-    if (protocol.hasApps) sync.add(APP_HOLES, kept.apps.replica(take));
+    if (protocol.hasApps) sync.add(APP_HOLES, messageStore.apps.replica(take));
     keepers.add('roll', membership);
     keepers.add('more', more);
-    if (hasRoom) keepers.add('log', this.messages);
+    if (hasRoom) keepers.add('log', this.messageReplica);
     for (const each of [sync, keepers]) {
       if (protocol.hasMap) each.add(MAP, this.map.replica);
-      if (protocol.hasEdits) each.add(TOMBSTONES, kept.tombstones);
+      if (protocol.hasEdits) each.add(TOMBSTONES, messageStore.tombstones);
     }
   }
 
@@ -201,7 +201,7 @@ export class CoreComponents {
     return new ForkRepair({
       ...common,
       codec: this.protocol.messages,
-      read: (list) => (this.membership.isIn ? read(list).filter((entry) => this.kept.accepts(entry)) : []),
+      read: (list) => (this.membership.isIn ? read(list).filter((entry) => this.messageStore.accepts(entry)) : []),
       forked: () => {
         this.author.restored();
         const reason = 'this node ran on an old copy of its data, and has sent the messages that clashed again';
@@ -256,7 +256,7 @@ export class CoreComponents {
       changed: (inside) => {
         this.neighbours.membersChanged(inside);
         this.map.replica.recount();
-        const dropped = this.kept.recount();
+        const dropped = this.messageStore.recount();
         this.author.dropped(dropped);
         return dropped.filter(({ takeBack }) => takeBack === undefined);
       },

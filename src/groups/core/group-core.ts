@@ -31,7 +31,7 @@ export class GroupCore extends CoreComponents {
 
   /** Runs one event. Call every method that changes something from within `run`. */
   during(nowMs: number, run: () => void): EventOutcome {
-    const { event, forks, neighbours, kept } = this;
+    const { event, forks, neighbours, messageStore } = this;
     event.begin(nowMs);
     run();
     this.roles?.review();
@@ -42,7 +42,7 @@ export class GroupCore extends CoreComponents {
       neighbours.report();
       this.outbox.review();
     }
-    kept.flush();
+    messageStore.flush();
     this.roles?.voids.filter(event.outcome.updates);
     neighbours.flush();
     return event.outcome;
@@ -53,7 +53,7 @@ export class GroupCore extends CoreComponents {
    * @param maySign `false` in a topic that this device has left by an upgrade
    */
   tick(maySign: boolean = true): void {
-    const { event, ring, kept, shared, neighbours, sync, ephemeral } = this;
+    const { event, ring, messageStore, replicas, neighbours, sync, ephemeral } = this;
     const { nowMs } = event;
     // A stale key must rotate before the keepers' tick encrypts anything with it.
     if (maySign) this.membership.rotateIfStale();
@@ -65,10 +65,10 @@ export class GroupCore extends CoreComponents {
     // that opens a hundred documents ticks a hundred times.
     if (Math.abs(nowMs - this.#polledAtMs) >= POLL_INTERVAL_MS) {
       this.#polledAtMs = nowMs;
-      if (shared.names.size > 0) sync.changed();
+      if (replicas.names.size > 0) sync.changed();
       this.keepers.run((keeperSync) => keeperSync.tick(nowMs));
       this.outbox.tick();
-      kept.blocks.join();
+      messageStore.blocks.join();
     }
     if (maySign) this.membership.tick();
   }
@@ -80,13 +80,13 @@ export class GroupCore extends CoreComponents {
 
   /** Whether the last event changed anything that has to be on disk. */
   get hasChanged(): boolean {
-    return this.event.outcome.saves.length > 0 || this.kept.blocks.hasUnsaved;
+    return this.event.outcome.saves.length > 0 || this.messageStore.blocks.hasUnsaved;
   }
 
   /** The first update for a group's handle: all entries, people and map values, and the progress of anti-entropy. */
   get snapshot(): GroupUpdate {
-    const { log, kept, neighbours } = this;
-    const { entries } = kept;
+    const { log, messageStore, neighbours } = this;
+    const { entries } = messageStore;
     return {
       type: 'all',
       entries: this.roles?.voids.visible(entries) ?? entries,
@@ -156,10 +156,12 @@ export class GroupCore extends CoreComponents {
 
   /** Merges statements and messages from elsewhere, mostly from the previous topic after an upgrade. */
   bring(statements: readonly Uint8Array[], messages: readonly Entry[]): void {
-    const { log, kept, sync } = this;
+    const { log, messageStore, sync } = this;
     const isChanged = statements.length > 0 && this.membership.merge(statements);
     const lacking = messages.filter(({ author, number }) => log.get(author, number) === undefined);
-    const added = lacking.filter(({ signed }) => kept.take(this.protocol.messages.entryOf(signed)!, this.nowMs));
+    const added = lacking.filter(({ signed }) =>
+      messageStore.take(this.protocol.messages.entryOf(signed)!, this.nowMs),
+    );
     if (isChanged || added.length > 0) sync.changed();
   }
 
@@ -169,12 +171,12 @@ export class GroupCore extends CoreComponents {
   }
 
   setRetention(retention: Retention): void {
-    const { kept, messages, neighbours, sync, keepers } = this;
-    const wasFull = kept.retention.isFull === true;
-    kept.retention = retention;
+    const { messageStore, messageReplica, neighbours, sync, keepers } = this;
+    const wasFull = messageStore.retention.isFull === true;
+    messageStore.retention = retention;
     if (retention.isFull === true) for (const each of [sync, keepers]) each.remove('log');
     else if (wasFull) {
-      for (const each of [sync, keepers]) each.add('log', messages);
+      for (const each of [sync, keepers]) each.add('log', messageReplica);
       sync.missed(['log'], this.nowMs);
     }
     neighbours.report();
@@ -185,6 +187,6 @@ export class GroupCore extends CoreComponents {
    * storing theirs, and only shows those that arrive while it runs.
    */
   makeRoom(): void {
-    this.setRetention(this.kept.shrink());
+    this.setRetention(this.messageStore.shrink());
   }
 }

@@ -33,13 +33,13 @@ export interface LocalAuthorPort {
   readonly members: MembershipLog;
   readonly log: MessageLog;
   readonly ring: Pick<Keyring, 'seal'>;
-  readonly kept: Pick<MessageStore, 'take' | 'apps'>;
+  readonly messageStore: Pick<MessageStore, 'take' | 'apps'>;
   readonly sync: Pick<AntiEntropy, 'changed' | 'versionOf'>;
   readonly packets: Pick<PacketBatcher, 'add'>;
   readonly keepers: Pick<KeeperSelection, 'isAsking' | 'run' | 'askForSecrets'>;
   readonly membership: Pick<MembershipWriter, 'isIn' | 'rotateIfStale'>;
   readonly ephemeral: Pick<EphemeralMessages, 'send' | 'sendHeartbeat'>;
-  readonly shared: Pick<AppReplicas, 'sentEphemeral'>;
+  readonly replicas: Pick<AppReplicas, 'sentEphemeral'>;
   readonly sign: (body: unknown) => Uint8Array;
 }
 
@@ -71,15 +71,16 @@ export class LocalAuthor {
    * Appends a message to this device's log, and broadcasts it if it fits a rumor. Otherwise anti-entropy delivers it.
    */
   append(fields: MessageFields): void {
-    const { our, protocol, maxRumorBytes, event, log, ring, kept, sync, keepers, membership, sign } = this.#port;
+    const { our, protocol, maxRumorBytes, event, log, ring, messageStore, sync, keepers, membership, sign } =
+      this.#port;
     const { nowMs } = event;
     if (!membership.isIn) return event.refuse('not-a-member');
     if (!protocol.hasEdits && fields.changes !== undefined) return event.refuse('old-rules');
     membership.rotateIfStale();
     const { number, order, before } = this.numbers.next(this.#ordersByTime ? nowMs : 0);
     const position = { author: our, number, order, at: nowMs, before };
-    const entry = protocol.messages.signed(position, kept.apps.linked(fields), sign);
-    const isStored = kept.take(entry, nowMs);
+    const entry = protocol.messages.signed(position, messageStore.apps.linked(fields), sign);
+    const isStored = messageStore.take(entry, nowMs);
     assert(isStored, 'a device never uses a message number twice');
     if (this.#port.storesFiles) this.#port.outbox.sharedFiles.appended(number, fields);
     // A copy of a message that was taken back is erased as it is stored.
@@ -92,9 +93,9 @@ export class LocalAuthor {
 
   /** Broadcasts an ephemeral message. @returns its number, unless it is refused */
   sendEphemeral(kind: string, data: unknown): number | undefined {
-    const { event, keepers, membership, ephemeral, shared } = this.#port;
+    const { event, keepers, membership, ephemeral, replicas } = this.#port;
     if (kind !== 'gone' && kind !== 'got') membership.rotateIfStale();
-    shared.sentEphemeral(kind);
+    replicas.sentEphemeral(kind);
     // `gone` means that the group closes, so the last changes must reach the keepers now.
     if (kind === 'gone') keepers.run((keeperSync) => keeperSync.hurry(event.nowMs));
     return ephemeral.send(kind, data, event.nowMs);

@@ -35,7 +35,7 @@ import { returnedStatements, signedDeviceList, type SignedDeviceList } from './s
 
 export interface DeviceGroupReconcilerPort extends RunningPort, FriendListSyncPort {
   readonly deviceName: string;
-  readonly directory: GroupRegistry;
+  readonly registry: GroupRegistry;
   readonly running: RunningGroups;
   /** The user's name as of the last reconciliation with the device map. */
   readonly agreedName: () => string | undefined;
@@ -160,7 +160,7 @@ export class DeviceGroupReconciler implements OwnDevices {
     );
     this.#subscriptions.add(port.linked$.subscribe((peer) => this.#friends.linked(peer)));
     this.#subscriptions.add(
-      merge(port.directory.changes$, PalsHandle.labelled$(port.pals)).subscribe(() => this.#reconcileSoon()),
+      merge(port.registry.changes$, PalsHandle.labelled$(port.pals)).subscribe(() => this.#reconcileSoon()),
     );
     this.#reconcileSoon();
   }
@@ -256,7 +256,7 @@ export class DeviceGroupReconciler implements OwnDevices {
 
   /** Records that the user leaves a group with these devices. So they do not join it again, and the others hide it. */
   async leaves(name: string, devices: readonly PeerId[]): Promise<void> {
-    const group = this.#port.directory.groups.get(name);
+    const group = this.#port.registry.groups.get(name);
     if (group === undefined || !this.inside.includes(this.#port.our)) return;
     const keys = this.inside.filter((one) => devices.includes(one)).map((one) => leftKey(idOfGroup(group), one));
     await this.#map.write(Object.fromEntries(keys.map((key) => [key, true])));
@@ -264,8 +264,8 @@ export class DeviceGroupReconciler implements OwnDevices {
 
   /** Records that this device replaces a private group with another. It rejoins if the group turns out to be shared. */
   async merges(name: string): Promise<void> {
-    const { our, directory } = this.#port;
-    const group = directory.groups.get(name);
+    const { our, registry } = this.#port;
+    const group = registry.groups.get(name);
     if (group === undefined || !this.inside.includes(our)) return;
     await this.#map.write({ [leftKey(idOfGroup(group), our)]: true, [mergedKey(idOfGroup(group), our)]: true });
   }

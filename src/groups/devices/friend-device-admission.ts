@@ -43,7 +43,7 @@ type Successors = Readonly<Record<string, readonly string[]>>;
 
 interface AdmissionPort {
   readonly our: PeerId;
-  readonly directory: GroupRegistry;
+  readonly registry: GroupRegistry;
   readonly running: RunningGroups;
   readonly peers: RemoteAgents;
   readonly topic: string;
@@ -52,11 +52,11 @@ interface AdmissionPort {
 
 /** Admits the device wherever its person is a member, and sends it the credentials. */
 export async function admitRestored(port: AdmissionPort, request: GroupsRequest): Promise<void> {
-  const { our, directory, peers, topic } = port;
+  const { our, registry, peers, topic } = port;
   const { device, known, inside, lost } = request;
   // A running device of the friend does it better, as the same person. Without an answer, the request comes again.
   if (lost.length === 0 && port.linked().some((peer) => peer !== device && inside.includes(peer))) return;
-  const others = [...directory.groups].filter(([, saved]) => !known.includes(groupTag(our, idOfGroup(saved))));
+  const others = [...registry.groups].filter(([, saved]) => !known.includes(groupTag(our, idOfGroup(saved))));
   const results = await Promise.allSettled(others.map(([name]) => admitTo(name, port, request)));
   const all = results.flatMap((result) => (result.status === 'fulfilled' ? (result.value ?? []) : []));
   const isComplete = all.length <= MAX_WELCOMES && results.every(({ status }) => status === 'fulfilled');
@@ -65,7 +65,7 @@ export async function admitRestored(port: AdmissionPort, request: GroupsRequest)
 }
 
 async function admitTo(name: string, port: AdmissionPort, request: GroupsRequest): Promise<ProvenWelcome | undefined> {
-  const { our, directory, running } = port;
+  const { our, registry, running } = port;
   const { device, inside, lost } = request;
   const group = await running.openForFriends(name);
   // The group may have been closed until now, so a removal or a demotion may be on its way.
@@ -86,7 +86,7 @@ async function admitTo(name: string, port: AdmissionPort, request: GroupsRequest
     if (grant !== undefined)
       core.save({ [SUCCESSORS]: { ...successorsIn(group), [grant]: openGrantsOf(siblings, members) } });
   });
-  const [{ members, statements }, saved] = [group.shell, directory.groups.get(name)];
+  const [{ members, statements }, saved] = [group.shell, registry.groups.get(name)];
   if (saved === undefined || !members.mayRead(our) || !members.mayRead(device)) return undefined;
   const proof = statements
     .filter((signed) => own.includes(authorOf(signed)))

@@ -20,7 +20,7 @@ export interface DeviceLoss {
 
 interface LossPort {
   readonly our: PeerId;
-  readonly directory: GroupRegistry;
+  readonly registry: GroupRegistry;
   readonly running: RunningGroups;
 }
 
@@ -41,7 +41,7 @@ export function lostKey(device: PeerId): string {
 export async function removeLost(port: LossPort, loss: DeviceLoss): Promise<void> {
   if (loss.lost.length === 0) return;
   await Promise.all(
-    [...port.directory.groups].map(([name, saved]) =>
+    [...port.registry.groups].map(([name, saved]) =>
       removeFrom(name, port, loss, loss.covered?.includes(groupTag(port.our, idOfGroup(saved))) ?? true),
     ),
   );

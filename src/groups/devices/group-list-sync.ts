@@ -29,7 +29,7 @@ export interface GroupListSyncPort {
   readonly our: PeerId;
   readonly name: string;
   readonly clock: Clock;
-  readonly directory: GroupRegistry;
+  readonly registry: GroupRegistry;
   readonly running: RunningGroups;
 }
 
@@ -137,7 +137,7 @@ export class GroupListSync {
       if (ids?.includes(id) === false) continue;
       const handle = await this.#open(id, name).catch(() => undefined);
       // The group may have been left meanwhile.
-      if (this.#port.directory.groups.has(name)) all.push({ name, id, handle });
+      if (this.#port.registry.groups.has(name)) all.push({ name, id, handle });
     }
     return all;
   }
@@ -199,7 +199,7 @@ export class GroupListSync {
   }
 
   get #here(): ReadonlyMap<string, readonly [name: string, group: SavedGroup]> {
-    return new Map([...this.#port.directory.groups].map(([name, group]) => [idOfGroup(group), [name, group]]));
+    return new Map([...this.#port.registry.groups].map(([name, group]) => [idOfGroup(group), [name, group]]));
   }
 
   #hasLeft(id: string, device: PeerId): boolean {
@@ -223,20 +223,20 @@ export class GroupListSync {
    * @returns whether this device is in all groups
    */
   async #reconcileList(retries: number): Promise<boolean> {
-    const { our, directory, running } = this.#port;
+    const { our, registry, running } = this.#port;
     const entries = groupEntries(this.#map);
     const outdated = [...this.#here].filter(([id, [, group]]) => isBelow(group, versionOf(entries.get(id) ?? group)));
     const upgraded = await Promise.allSettled(
       outdated.map(([id, [name]]) => running.upgrade(name, versionOf(entries.get(id)!))),
     );
     const others = this.#devices.inside.filter((device) => device !== our);
-    const busy = new Set([...this.#here.keys(), ...directory.pendingLeaves.map(({ group }) => idOfGroup(group))]);
+    const busy = new Set([...this.#here.keys(), ...registry.pendingLeaves.map(({ group }) => idOfGroup(group))]);
     // Do not join a group that all of the user's other devices have left: none of them would admit this device.
     const isLeftByAll = (id: string): boolean => others.length > 0 && others.every((one) => this.#hasLeft(id, one));
     const missing = [...entries].filter(
       ([id, noted]) => isSpoken(noted) && !busy.has(id) && !this.#hasLeft(id, our) && !isLeftByAll(id),
     );
-    const taken = new Set(directory.groups.keys());
+    const taken = new Set(registry.groups.keys());
     const joined = await Promise.allSettled(missing.map(([, noted]) => this.#join(noted, taken, retries)));
     // The user did not ask for these groups, so a `left/` entry that came meanwhile stands.
     if (this.#had !== undefined) this.#had = new Set([...this.#had, ...missing.map(([id]) => id)]);
@@ -267,7 +267,7 @@ export class GroupListSync {
 
   /** Hides the groups that the user left on another device, and clears the `left/` entries of those joined again. */
   async #reconcileLeft(others: readonly PeerId[]): Promise<void> {
-    const { our, directory } = this.#port;
+    const { our, registry } = this.#port;
     const here = this.#here;
     // A group that is about to be left is here, too, but is not new.
     const again = [...here.keys()].filter((id) => this.#had?.has(id) === false && this.#hasLeft(id, our));
@@ -276,7 +276,7 @@ export class GroupListSync {
     for (const [id, [name, group]] of here) {
       const isLeft = others.some((device) => this.#hasLeft(id, device));
       if (isLeft !== (group.isHidden !== undefined))
-        await directory.change(name, { isHidden: isLeft ? true : undefined });
+        await registry.change(name, { isHidden: isLeft ? true : undefined });
     }
   }
 
@@ -291,7 +291,7 @@ export class GroupListSync {
    * may be from before the loss, as after a restore. The periodic reconciliation never readmits a removed device.
    */
   async #readmit(group: DeviceGroup): Promise<void> {
-    const saved = this.#port.directory.groups.get(group.name);
+    const saved = this.#port.registry.groups.get(group.name);
     // A device that the user has removed is on its own, so its invite is not one for the remaining devices.
     if (saved === undefined || !this.#devices.inside.includes(this.#port.our)) return;
     const id = idOfGroup(saved);
@@ -311,10 +311,10 @@ export class GroupListSync {
     taken: Set<string>,
     retries: number,
   ): Promise<boolean> {
-    const { our, directory, running } = this.#port;
+    const { our, registry, running } = this.#port;
     const group: SavedGroup = { ...credentials, ...(person !== our && { person }) };
     const id = idOfGroup(group);
-    const same = directory.groups.get(name);
+    const same = registry.groups.get(name);
     const verdict = same && (await this.#mayReplace(name, same, group, replaces));
     return running.enter(id, async () => {
       // The user may have accepted a link to the group meanwhile.
@@ -328,7 +328,7 @@ export class GroupListSync {
       let free = name;
       for (let i = 2; taken.has(free); i += 1) free = `${name}-${i}`;
       taken.add(free);
-      await directory.save(free, group);
+      await registry.save(free, group);
       await this.#open(id, free);
       return true;
     });
@@ -344,7 +344,7 @@ export class GroupListSync {
     other: SavedGroup,
     replaces?: string,
   ): Promise<'yes' | 'no' | 'later'> {
-    const { running, clock, our, directory } = this.#port;
+    const { running, clock, our, registry } = this.#port;
     const [ours, local] = [idOfGroup(same), await running.openForFriends(name)];
     if (replaces === ours && this.#isOnlyOurs(local.shell)) return 'yes';
     if (!this.#isPrivate(local.shell) || !this.#devices.members.members.has(other.creator)) return 'no';
@@ -364,7 +364,7 @@ export class GroupListSync {
       );
       const late$ = merge(after(clock, VISIT_MS), this.#closed$).pipe(map(() => false));
       if (!(await firstValueFrom(merge(known$, late$)))) return 'later';
-      const isSame = directory.nameOf((group) => idOfGroup(group) === ours) === name;
+      const isSame = registry.nameOf((group) => idOfGroup(group) === ours) === name;
       return isSame && this.#isPrivate(shell) && this.#isPrivate(local.shell) ? 'yes' : 'no';
     });
   }

@@ -42,7 +42,7 @@ const loadFriends = /* @__PURE__ */ lazily(async () => ({
 
 /** The dependencies of `node.me` beyond those that all groups have. */
 export interface MePort
-  extends DevicePort, Pick<DeviceGroupReconcilerPort, 'directory' | 'running' | 'peers' | 'topic' | 'rename'> {
+  extends DevicePort, Pick<DeviceGroupReconcilerPort, 'registry' | 'running' | 'peers' | 'topic' | 'rename'> {
   /** The peers that are connected now. */
   linked(): readonly PeerId[];
   readonly events$: Observable<NodeEvent>;
@@ -191,7 +191,7 @@ export class MeHandle implements Me {
   }
 
   get hidden(): readonly string[] {
-    return [...this.#port.directory.groups].flatMap(([name, { isHidden }]) => (isHidden === true ? name : [])).sort();
+    return [...this.#port.registry.groups].flatMap(([name, { isHidden }]) => (isHidden === true ? name : [])).sort();
   }
 
   async link(options: Parameters<Me['link']>[0]): Promise<string> {

@@ -20,7 +20,7 @@ import { mayBeApp } from './may-be-app.ts';
 import { APP_TRUST, TRUST } from './device-linking-agent.ts';
 import { isEqual, type DeviceMap } from './device-map.ts';
 
-export interface MyTrustPort {
+export interface TrustSettingsSyncPort {
   readonly our: PeerId;
   readonly clock: Clock;
   readonly pals: PalsHandle;
@@ -52,7 +52,7 @@ const UNSHARED: AgentEvent = {
 };
 
 export class TrustSettingsSync {
-  readonly #port: MyTrustPort;
+  readonly #port: TrustSettingsSyncPort;
   /** Apps whose saved config may be newer than their registers. */
   readonly #stale: Set<string>;
   /** Devices that the user has just blocked. Doing so again overrules an unblocking that this device has not seen. */
@@ -63,7 +63,7 @@ export class TrustSettingsSync {
   #isClosed = false;
   #cancelRetry: () => void = () => undefined;
 
-  constructor(port: MyTrustPort) {
+  constructor(port: TrustSettingsSyncPort) {
     this.#port = port;
     this.#stale = new Set(port.store.agents.filter(mayBeApp));
   }

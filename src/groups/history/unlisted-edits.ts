@@ -39,7 +39,7 @@ export function changeOutsideHistory(
   const number = Number(id.split('/')[1]);
   if (!Number.isSafeInteger(number) || number < 1 || id !== idOf(author.device, number)) return undefined;
   const entry = log.get(author.device, number);
-  const tombstones = core.kept.tombstones.entries;
+  const tombstones = core.messageStore.tombstones.entries;
   if (tombstones.some((one) => one.author === author.device && one.number === number)) return undefined;
   const isItsTakeBack = (one: Entry): boolean =>
     isTakeBack(one) &&

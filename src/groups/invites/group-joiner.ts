@@ -19,14 +19,14 @@ const GOODBYE_WAIT_MS = 20_000;
 
 export class GroupJoiner {
   readonly #port: RunningPort;
-  readonly #directory: GroupRegistry;
+  readonly #registry: GroupRegistry;
   readonly #running: RunningGroups;
   /** Serialises joins, so that no two groups get the same local name. */
   #queue: Promise<unknown> = Promise.resolve();
 
-  constructor(port: RunningPort, directory: GroupRegistry, running: RunningGroups) {
+  constructor(port: RunningPort, registry: GroupRegistry, running: RunningGroups) {
     this.#port = port;
-    this.#directory = directory;
+    this.#registry = registry;
     this.#running = running;
   }
 
@@ -40,15 +40,15 @@ export class GroupJoiner {
     inviter: JoinRoute,
     as: string | undefined,
     keep: Retention | undefined,
-    wasHere: boolean = as !== undefined && this.#directory.groups.has(as),
+    wasHere: boolean = as !== undefined && this.#registry.groups.has(as),
   ): Promise<AnyHandle> {
     try {
       return await this.#join(inviter, as, keep, wasHere);
     } catch (error) {
       // Delete the invite's hash, or a retry would skip the inviter, open what is on disk and appear to succeed. If
       // this write fails too, the caller still gets the first error.
-      const name = this.#directory.nameOf(({ invite }) => invite === inviter.hash);
-      if (name !== undefined) await this.#directory.change(name, { invite: undefined }).catch(() => undefined);
+      const name = this.#registry.nameOf(({ invite }) => invite === inviter.hash);
+      if (name !== undefined) await this.#registry.change(name, { invite: undefined }).catch(() => undefined);
       throw error;
     }
   }
@@ -66,7 +66,7 @@ export class GroupJoiner {
       return members.members.has(our) || members.uncounted.includes(our);
     };
     if (!isOut()) return true;
-    if (this.#directory.groups.get(handle.name)?.isAwaited !== true) throw removedError(handle.name);
+    if (this.#registry.groups.get(handle.name)?.isAwaited !== true) throw removedError(handle.name);
     await handle.joining.joined(HISTORY_MS);
     return !isOut();
   }
@@ -84,14 +84,14 @@ export class GroupJoiner {
       this.#running.enter(idOfGroup(welcome), () => this.#enter(welcome, inviter, as, keep, wasHere)),
     );
     this.#queue = entered.catch(() => undefined);
-    const isFirstTime = this.#directory.nameOf((group) => idOfGroup(group) === idOfGroup(welcome)) === undefined;
+    const isFirstTime = this.#registry.nameOf((group) => idOfGroup(group) === idOfGroup(welcome)) === undefined;
     const handle = await entered;
     const isRead = (): boolean => isFirstTime && !this.#hasSiblingIn(handle);
     await handle.joining.joined(HISTORY_MS, isRead);
     if (handle.shell.members.hasLeft) await this.#return(handle, inviter, isRead);
     if (!handle.shell.members.members.has(this.#port.our)) await this.#expectInviterIsMember(handle, inviter);
     if (!isFirstTime && handle.people.some(({ me }) => me) && handle.shell.core.neighbours.state.isCaughtUp)
-      await this.#directory.change(handle.name, { isAwaited: undefined });
+      await this.#registry.change(handle.name, { isAwaited: undefined });
     this.#running.accepted$.next(handle);
     return handle;
   }
@@ -102,7 +102,7 @@ export class GroupJoiner {
     // A pending leave would also end the new grant, and with it the only use of a link key.
     if (groupId !== undefined && !(await this.#running.pendingLeaveEnded(groupId, GOODBYE_WAIT_MS)))
       throw goodbyePendingError();
-    const isLeaving = this.#directory.pendingLeaves.map(({ group }) => idOfGroup(group));
+    const isLeaving = this.#registry.pendingLeaves.map(({ group }) => idOfGroup(group));
     const welcome = await inviter.welcome();
     if (!isLeaving.includes(idOfGroup(welcome))) return welcome;
     if (await this.#running.pendingLeaveEnded(idOfGroup(welcome), GOODBYE_WAIT_MS)) return inviter.welcome();
@@ -149,18 +149,18 @@ export class GroupJoiner {
     wasHere: boolean,
   ): Promise<AnyHandle> {
     const { person } = welcome;
-    const known = this.#directory.nameOf((group) => idOfGroup(group) === idOfGroup(welcome));
+    const known = this.#registry.nameOf((group) => idOfGroup(group) === idOfGroup(welcome));
     if (known !== undefined) {
-      await this.#directory.change(known, { invite, ...asHost, isAwaited: true });
+      await this.#registry.change(known, { invite, ...asHost, isAwaited: true });
       // A device that was out has missed any upgrade, and its new grant is only in the upgraded topic.
       await this.#running.upgrade(known, versionOf(welcome));
       return this.#running.open(known, keep);
     }
     // A private group that another device of the user has brought here since then was not meant to be shared.
     if (as !== undefined)
-      await this.#expectFreeName(as, wasHere || this.#directory.groups.get(as)?.creator === this.#port.our);
+      await this.#expectFreeName(as, wasHere || this.#registry.groups.get(as)?.creator === this.#port.our);
     const name = as ?? (await this.#freeName(welcome.name));
-    const replaced = this.#directory.groups.get(name);
+    const replaced = this.#registry.groups.get(name);
     const group = {
       ...credentialsOf(welcome),
       invite,
@@ -173,14 +173,14 @@ export class GroupJoiner {
 
   /** Checks the local name before the link is used up. It asks the inviter only if a group here may have that name. */
   async #expectFreeNameFor(inviter: JoinRoute, as: string | undefined): Promise<void> {
-    if (as === undefined ? this.#directory.groups.size === 0 : (await this.#whyTaken(as)) !== 'shared') return;
+    if (as === undefined ? this.#registry.groups.size === 0 : (await this.#whyTaken(as)) !== 'shared') return;
     const invitedTo = await inviter.group().catch((error: unknown) => {
       // Only the inviter can tell whether the link leads back into the group of that name.
       const isUntold = inviter.groupId === undefined && (error as HearsayError).code === 'HEARSAY_UNREACHABLE';
       if (as === undefined || isUntold) throw error;
     });
     // An any-member link names its group itself, so the id is known even if no member answers, or all refuse.
-    const known = this.#directory.nameOf((group) => idOfGroup(group) === (invitedTo?.id ?? inviter.groupId));
+    const known = this.#registry.nameOf((group) => idOfGroup(group) === (invitedTo?.id ?? inviter.groupId));
     if (known === undefined) await this.#expectFreeName(as ?? invitedTo?.name, as !== undefined);
   }
 
@@ -201,7 +201,7 @@ export class GroupJoiner {
   }
 
   async #whyTaken(name: string): Promise<'shared' | 'written' | undefined> {
-    if (!this.#directory.groups.has(name)) return undefined;
+    if (!this.#registry.groups.has(name)) return undefined;
     const handle = await this.#running.openForFriends(name);
     const nowMs = this.#port.clock.now();
     const isInviting = this.#port.invites.all.some(({ group, expiresMs }) => group === name && expiresMs > nowMs);

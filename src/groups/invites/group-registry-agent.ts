@@ -32,7 +32,7 @@ import type { PastMembership } from '../membership/membership-log.ts';
 
 /** The name of the agent, run by every node, that saves the list of the node's groups and answers invited newcomers. */
 export const GROUPS = 'groups';
-/** The local path on which the agent emits each {@link DirectoryAnswer}. */
+/** The local path on which the agent emits each {@link RegistryAnswer}. */
 export const ANSWERS_PATH = '/answers';
 const GROUP_PATH = '/group';
 const WELCOME_PATH = '/welcome';
@@ -135,15 +135,15 @@ export type Attempts = Readonly<
 >;
 
 /** A peer's answer to an `ask` command: its fact in `said`, or the reason in `refused`. */
-export interface DirectoryAnswer {
+export interface RegistryAnswer {
   readonly peer: PeerId;
   readonly path: string;
   readonly refused?: string;
   readonly said?: unknown;
 }
 
-export type DirectoryCommand =
-  /** Subscribes to a path of a peer's directory until the first answer. `shown` is sent ahead, in a poke. */
+export type RegistryCommand =
+  /** Subscribes to a path of a peer's registry until the first answer. `shown` is sent ahead, in a poke. */
   | { readonly type: 'ask'; readonly peer: PeerId; readonly path: string; readonly shown?: object | undefined }
   /** Leaves the subscription of an `ask` that got no answer. */
   | { readonly type: 'cancel'; readonly peer: PeerId; readonly path: string }
@@ -160,7 +160,7 @@ export type DirectoryCommand =
   /** Deletes the legacy invites, which the node's table of invites now has. */
   | { readonly type: 'moved' };
 
-export interface DirectoryPort {
+export interface GroupRegistryPort {
   /** Finds this node's invite by its token, in hex. */
   invite(token: string): SavedInvite | undefined;
   /**
@@ -206,12 +206,12 @@ function pendingLeavesIn(saved: ReadonlyMap<string, unknown>): readonly SavedPen
     .map((pending, i) => ({ ...pending, isGivenUp: i >= MAX_PENDING_LEAVES }));
 }
 
-export function directoryAgent(port: DirectoryPort): Agent {
+export function groupRegistryAgent(port: GroupRegistryPort): Agent {
   return {
     open: { pokes: [LINK_REQUEST_MARK], paths: [GROUP_PATH, WELCOME_PATH, LINK_PATH] },
     onPoke: ({ data }, bowl) => {
       const { src, our } = bowl;
-      if (src === our) return runCommand(data as DirectoryCommand, bowl);
+      if (src === our) return runCommand(data as RegistryCommand, bowl);
       return port
         .admission()
         .then((admission) => admission.receive(src, data))
@@ -225,7 +225,7 @@ export function directoryAgent(port: DirectoryPort): Agent {
     onAgent: (wire, sign, { src }) => {
       const refused = 'refused' in sign ? sign.refused : undefined;
       if (!wire.startsWith(ASK_WIRE) || (sign.type !== 'fact' && refused === undefined)) return undefined;
-      const answer: DirectoryAnswer = {
+      const answer: RegistryAnswer = {
         peer: src,
         path: wire.slice(ASK_WIRE.length),
         ...(sign.type === 'fact' ? { said: sign.data } : { refused: refused! }),
@@ -261,7 +261,7 @@ function refusalFor(error: unknown): Effect {
   return refuse(error instanceof HearsayError && typeof error.value === 'string' ? error.value : 'failed');
 }
 
-function runCommand(command: DirectoryCommand, { saved, now }: Bowl): readonly Effect[] {
+function runCommand(command: RegistryCommand, { saved, now }: Bowl): readonly Effect[] {
   if (command.type === 'ask') {
     const { peer, path, shown } = command;
     const asking = watch(ASK_WIRE + path, peer, GROUPS, path);

@@ -11,19 +11,19 @@ import type { SavedInvite } from '../../pals/invite-table.ts';
 import type { Invites } from '../../pals/invites.ts';
 import {
   ANSWERS_PATH,
-  directoryAgent,
+  groupRegistryAgent,
   GROUPS,
-  type DirectoryAnswer,
+  type RegistryAnswer,
   type Attempts,
-  type DirectoryCommand,
-  type DirectoryPort,
+  type RegistryCommand,
+  type GroupRegistryPort,
   type GroupChange,
   type SavedPendingLeave,
   type SavedGroup,
 } from './group-registry-agent.ts';
 import type { RunningAgent } from './running-agent-interface.ts';
 
-export interface DirectoryHost {
+export interface GroupRegistryHost {
   readonly invites: Invites;
   run(name: string, agent: Agent): Promise<RunningAgent>;
 }
@@ -40,11 +40,11 @@ export class GroupRegistry {
 
   /** @param folder the id of the node's data directory, if it has one */
   async start(
-    { invites, run }: DirectoryHost,
-    newcomers: Omit<DirectoryPort, 'invite'>,
+    { invites, run }: GroupRegistryHost,
+    newcomers: Omit<GroupRegistryPort, 'invite'>,
     folder: string | undefined,
   ): Promise<void> {
-    this.#app = await run(GROUPS, directoryAgent({ invite: (token) => invites.of(token), ...newcomers }));
+    this.#app = await run(GROUPS, groupRegistryAgent({ invite: (token) => invites.of(token), ...newcomers }));
     const earlier = this.#app.peek('/invites') as Readonly<Record<string, SavedInvite>>;
     if (Object.keys(earlier).length > 0) {
       await invites.add(earlier);
@@ -95,7 +95,7 @@ export class GroupRegistry {
     return this.command({ type: 'change', name, change });
   }
 
-  command(command: DirectoryCommand): Promise<void> {
+  command(command: RegistryCommand): Promise<void> {
     return this.#app.poke('command', command);
   }
 
@@ -104,10 +104,10 @@ export class GroupRegistry {
    * node would repeat it at each new link, and an inviter would admit a device that has given up.
    * @param shown sent ahead, in a poke
    */
-  ask(peer: PeerId, path: string, shown?: object): Observable<DirectoryAnswer> {
+  ask(peer: PeerId, path: string, shown?: object): Observable<RegistryAnswer> {
     const key = peer + path;
     const answers = this.#app.watch(ANSWERS_PATH).pipe(
-      map(({ data }) => data as DirectoryAnswer),
+      map(({ data }) => data as RegistryAnswer),
       filter((answer) => answer.peer === peer && answer.path === path),
       map((answer) => {
         this.#unanswered.delete(key);

@@ -18,7 +18,7 @@ import { isSpoken } from '../keys/group-credentials.ts';
 import {
   groupPath,
   welcomePath,
-  type DirectoryAnswer,
+  type RegistryAnswer,
   type InvitedTo,
   type SavedGroup,
   type GroupWelcome,
@@ -69,18 +69,18 @@ export class InviteRedemptionClient implements JoinRoute {
   readonly #invite: Invite;
   readonly #token: string;
   readonly #port: InviterPort;
-  readonly #directory: GroupRegistry;
+  readonly #registry: GroupRegistry;
   readonly #own: OwnDevices | undefined;
 
   /** @param invite the parsed link */
-  constructor(link: string, invite: Invite, port: InviterPort, directory: GroupRegistry, own?: OwnDevices) {
+  constructor(link: string, invite: Invite, port: InviterPort, registry: GroupRegistry, own?: OwnDevices) {
     this.#link = link;
     this.#invite = invite;
     const { token } = this.#invite;
     this.#token = readHex(token, 0, token.length);
     this.hash = memberHash(token);
     this.#port = port;
-    this.#directory = directory;
+    this.#registry = registry;
     this.#own = own;
   }
 
@@ -136,18 +136,14 @@ export class InviteRedemptionClient implements JoinRoute {
     return firstValueFrom(merge(near, after(clock, FRIEND_MS).pipe(map(() => false))));
   }
 
-  #ask(path: string): Promise<DirectoryAnswer> {
+  #ask(path: string): Promise<RegistryAnswer> {
     const { inviter, name } = this.#invite;
-    return answerOf(this.#directory.ask(inviter, path), this.#port.clock, () => unreachable(name));
+    return answerOf(this.#registry.ask(inviter, path), this.#port.clock, () => unreachable(name));
   }
 }
 
 /** Waits for a peer's first answer, for at most {@link ANSWER_MS}. `late` makes the error for a timeout. */
-export function answerOf(
-  asked$: Observable<DirectoryAnswer>,
-  clock: Clock,
-  late: () => Error,
-): Promise<DirectoryAnswer> {
+export function answerOf(asked$: Observable<RegistryAnswer>, clock: Clock, late: () => Error): Promise<RegistryAnswer> {
   const late$ = after(clock, ANSWER_MS).pipe(
     map(() => {
       throw late();

@@ -37,7 +37,7 @@ const FIRST_BACKOFF_MS = 5_000;
 
 export class MailboxPoster {
   readonly #port: MailboxPosterPort;
-  readonly #mail: MailboxKeyDistribution;
+  readonly #keyDistribution: MailboxKeyDistribution;
   #lastAnswerMs: number;
   /** When to ask for the secrets because the current store is closed. `Infinity` once this device has asked. */
   #askMs: number | undefined;
@@ -46,29 +46,29 @@ export class MailboxPoster {
   /** @param hadKeepers whether the group used keepers in an earlier run */
   constructor(
     port: MailboxPosterPort,
-    mail: MailboxKeyDistribution,
+    keyDistribution: MailboxKeyDistribution,
     saved: ReadonlyMap<string, unknown>,
     hadKeepers: boolean,
   ) {
     this.#port = port;
-    this.#mail = mail;
+    this.#keyDistribution = keyDistribution;
     this.#lastAnswerMs = (saved.get(LAST_ANSWER_KEY) as number | undefined) ?? (hadKeepers ? -Infinity : Infinity);
   }
 
   /** Whether this device has queued a sealed box that it has yet to post to that keeper. */
   isWaiting(keeper: PeerId): boolean {
-    return this.#mail.outbox.some(({ at }) => !at.includes(keeper));
+    return this.#keyDistribution.outbox.some(({ at }) => !at.includes(keeper));
   }
 
   /** Posts the outbox to a keeper again, after it refused a box, disconnected before it got one, or lost its data. */
   postFailed(keeper: PeerId): void {
-    if (!this.#mail.outbox.some(({ at }) => at.includes(keeper))) return;
+    if (!this.#keyDistribution.outbox.some(({ at }) => at.includes(keeper))) return;
     const nowMs = this.#port.now();
     const before = this.#backoffs.get(keeper);
     const refusals = before === undefined || nowMs > before.sinceMs + 2 * DAY_MS ? 1 : before.refusals + 1;
     this.#backoffs.set(keeper, { refusals, sinceMs: nowMs });
-    this.#mail.saveOutbox(
-      this.#mail.outbox.map((entry) => ({ ...entry, at: entry.at.filter((one) => one !== keeper) })),
+    this.#keyDistribution.saveOutbox(
+      this.#keyDistribution.outbox.map((entry) => ({ ...entry, at: entry.at.filter((one) => one !== keeper) })),
     );
   }
 
@@ -81,7 +81,7 @@ export class MailboxPoster {
     this.#askMs = isClosed ? (this.#askMs ?? nowMs + CLOSED_MS) : undefined;
     const isLeftBehind = nowMs >= (this.#askMs ?? Infinity);
     if (isLeftBehind) this.#askMs = Infinity;
-    if (wasAway || isLeftBehind) this.#mail.askForSecrets();
+    if (wasAway || isLeftBehind) this.#keyDistribution.askForSecrets();
     for (const keeper of answering)
       if (this.isWaiting(keeper) && !this.#isBackingOff(keeper, nowMs)) this.#post(keeper, keeping.includes(keeper));
   }
@@ -94,20 +94,20 @@ export class MailboxPoster {
   /** Encrypts and posts the boxes that this keeper lacks. `hasStore`: it has a store for the current group key. */
   #post(keeper: PeerId, hasStore: boolean): void {
     const { ring, members } = this.#port;
-    const outbox = this.#mail.outbox.map((one) => {
-      const before = this.#mail.confirmedStoreAt(keeper) ?? new Map(one.shelves).get(keeper);
+    const outbox = this.#keyDistribution.outbox.map((one) => {
+      const before = this.#keyDistribution.confirmedStoreAt(keeper) ?? new Map(one.shelves).get(keeper);
       const store = hasStore ? ring.storeAtKeeper(keeper)?.id : before;
       // Without a known store, nobody has asked this friend to be a keeper for the group.
       if (one.at.includes(keeper) || store === undefined) return one;
       for (const [to, bytes] of one.letters ?? [])
         if (members.mayRead(to)) this.#port.post(keeper, { to, bytes, shelf: store });
-      for (const [to, key] of this.#mail.receivers(one.to))
+      for (const [to, key] of this.#keyDistribution.receivers(one.to))
         for (const part of one.parts ?? []) {
           const bytes = sealBox(key, part, ring.sealedBoxTag);
           if (bytes !== undefined) this.#port.post(keeper, { to, bytes, shelf: store });
         }
       return { ...one, at: [...one.at, keeper] };
     });
-    if (outbox.some((one, i) => one !== this.#mail.outbox[i])) this.#mail.saveOutbox(outbox);
+    if (outbox.some((one, i) => one !== this.#keyDistribution.outbox[i])) this.#keyDistribution.saveOutbox(outbox);
   }
 }

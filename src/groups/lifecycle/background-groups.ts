@@ -11,7 +11,7 @@ import { topicOf } from '../keys/group-credentials.ts';
 const START_MS = 1_000;
 
 export class BackgroundGroups {
-  readonly #directory: Pick<GroupRegistry, 'groups'>;
+  readonly #registry: Pick<GroupRegistry, 'groups'>;
   readonly #clock: Clock;
   readonly #replicate: (name: string) => Promise<void>;
   readonly #started = new Set<string>();
@@ -20,12 +20,12 @@ export class BackgroundGroups {
   #state: 'waiting' | 'idle' | 'starting' | 'closed' = 'waiting';
   #cancel: (() => void) | undefined;
 
-  constructor(directory: Pick<GroupRegistry, 'groups'>, clock: Clock, replicate: (name: string) => Promise<void>) {
-    [this.#directory, this.#clock, this.#replicate] = [directory, clock, replicate];
+  constructor(registry: Pick<GroupRegistry, 'groups'>, clock: Clock, replicate: (name: string) => Promise<void>) {
+    [this.#registry, this.#clock, this.#replicate] = [registry, clock, replicate];
   }
 
   start(): void {
-    const { groups } = this.#directory;
+    const { groups } = this.#registry;
     for (const [name, { hasUnsent }] of groups) if (hasUnsent === true) this.#due.add(name);
     if (groups.size === 0) this.#state = 'idle';
     else this.#cancel = this.#clock.after(START_MS, () => void this.#startDue());
@@ -37,7 +37,7 @@ export class BackgroundGroups {
 
   /** @param isTopic whether the peer means the topic of that name */
   asked(isTopic: (name: string) => boolean): void {
-    for (const [name, group] of this.#directory.groups) {
+    for (const [name, group] of this.#registry.groups) {
       if (this.#started.has(name) || this.#due.has(name)) continue;
       if (!this.#topics.has(group)) this.#topics.set(group, topicsOf(group));
       if (this.#topics.get(group)!.some(isTopic)) this.#due.add(name);

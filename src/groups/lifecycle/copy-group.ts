@@ -24,8 +24,8 @@ export async function copyGroup(from: GroupShell, to: GroupShell): Promise<void>
     if (!protocolOf(from).isUpgradable) return;
     // Open documents would carry changes both ways, past the removals and roles of v3.
     await Promise.all([
-      from.command((core) => core.shared.unshareAll()),
-      from.commandEarlier((core) => core.shared.unshareAll()),
+      from.command((core) => core.replicas.unshareAll()),
+      from.commandEarlier((core) => core.replicas.unshareAll()),
     ]);
   }
   if (isCopied || to.succeeds(from)) return;

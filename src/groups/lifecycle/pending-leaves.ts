@@ -23,7 +23,7 @@ const CHECKS_BEFORE_REJOINING = 3;
 export interface PendingLeavesPort {
   readonly our: PeerId;
   readonly clock: Clock;
-  readonly directory: GroupRegistry;
+  readonly registry: GroupRegistry;
   readonly files: FilesContext;
   run(group: SavedGroup): Promise<GroupShell>;
 }
@@ -45,9 +45,9 @@ export class PendingLeaves {
     this.#port = port;
   }
 
-  /** Starts the saved pending leaves that do not run yet, and deletes those that the directory has given up. */
+  /** Starts the saved pending leaves that do not run yet, and deletes those that the registry has given up. */
   resume(): void {
-    for (const { group, isGivenUp } of this.#port.directory.pendingLeaves) {
+    for (const { group, isGivenUp } of this.#port.registry.pendingLeaves) {
       const id = idOfGroup(group);
       const { giveUp } = this.#running.get(id) ?? this.#begin(id, group);
       if (isGivenUp) giveUp.next(true);
@@ -60,7 +60,7 @@ export class PendingLeaves {
     this.#rejoining.add(id);
     if (pending !== undefined) await firstValueFrom(merge(pending.over, after(this.#port.clock, withinMs)));
     this.#rejoining.delete(id);
-    return !this.#port.directory.pendingLeaves.some(({ group }) => idOfGroup(group) === id);
+    return !this.#port.registry.pendingLeaves.some(({ group }) => idOfGroup(group) === id);
   }
 
   /** Stops all pending leaves when the node closes. They resume at its next start. */
@@ -78,7 +78,7 @@ export class PendingLeaves {
   }
 
   async #run(id: string, group: SavedGroup, giveUp$: Observable<boolean>): Promise<void> {
-    const { clock, directory } = this.#port;
+    const { clock, registry } = this.#port;
     const shell = await this.#port.run(group);
     const files = new FilesOfLeaver(shell, this.#port.files, clock);
     const hasFiles = shell.core.outbox.files.all.size > 0;
@@ -111,7 +111,7 @@ export class PendingLeaves {
       out.unsubscribe();
       await Promise.all([files.end(false), shell.close()]);
     }
-    await directory.command({ type: 'farewell-over', id });
+    await registry.command({ type: 'farewell-over', id });
   }
 
   /** Deletes the messages, and waits while the files are needed. @returns `false` if the node closes first */

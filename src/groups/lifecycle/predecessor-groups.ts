@@ -12,27 +12,27 @@ import type { AnyHandle } from './open-group-registry.ts';
 
 export class PredecessorGroups {
   readonly #name: string;
-  readonly #directory: GroupRegistry;
+  readonly #registry: GroupRegistry;
   readonly #runGroup: (group: Predecessor) => Promise<GroupShell>;
 
   /** @param name the local name of the successor */
-  constructor(name: string, directory: GroupRegistry, runGroup: (group: Predecessor) => Promise<GroupShell>) {
-    [this.#name, this.#directory, this.#runGroup] = [name, directory, runGroup];
+  constructor(name: string, registry: GroupRegistry, runGroup: (group: Predecessor) => Promise<GroupShell>) {
+    [this.#name, this.#registry, this.#runGroup] = [name, registry, runGroup];
   }
 
   /** Copies the predecessor into its successor `app`, and attaches the handle. Closes `app` if the copy fails. */
-  async replace(handle: AnyHandle, before: Predecessor, app: GroupShell): Promise<void> {
+  async replace(handle: AnyHandle, before: Predecessor, successor: GroupShell): Promise<void> {
     const old = handle.shellIfAny ?? (await this.#run(before));
     try {
-      if (before.isCopied !== true) await copyGroup(old, app);
+      if (before.isCopied !== true) await copyGroup(old, successor);
     } catch (error) {
-      await app.close();
+      await successor.close();
       if (handle.shellIfAny === undefined) await old.close();
       throw error;
     }
-    await handle.dispatcher.follow(app);
+    await handle.dispatcher.follow(successor);
     // Delete the replaced group in the background. If the node stops meanwhile, the next start repeats the deletion.
-    this.#forget(old, app).catch(() => undefined);
+    this.#forget(old, successor).catch(() => undefined);
   }
 
   async #run(group: Predecessor): Promise<GroupShell> {
@@ -46,20 +46,20 @@ export class PredecessorGroups {
     return shell;
   }
 
-  /** Deletes a predecessor once it is not needed. Awaiting it can deadlock while the directory admits a newcomer. */
-  async #forget(old: GroupShell, app: GroupShell): Promise<void> {
-    const isUpgrade = app.succeeds(old);
+  /** Deletes a predecessor once it is not needed. Awaiting it can deadlock while the registry admits a newcomer. */
+  async #forget(old: GroupShell, successor: GroupShell): Promise<void> {
+    const isUpgrade = successor.succeeds(old);
     if (isUpgrade) {
-      app.earlier = old;
-      await bridgeToSuccessor(old, app);
-      app.earlier = undefined;
+      successor.earlier = old;
+      await bridgeToSuccessor(old, successor);
+      successor.earlier = undefined;
     }
     await old.commandEarlier((core) => core.wipe('', isUpgrade));
     await old.command((core) => core.wipe('', isUpgrade));
     await old.close();
     // Read the record anew: the group may have been upgraded or replaced again meanwhile.
-    const { before } = this.#directory.groups.get(this.#name) ?? {};
-    if (before !== undefined) await this.#directory.change(this.#name, { before: without(old.name, before) });
+    const { before } = this.#registry.groups.get(this.#name) ?? {};
+    if (before !== undefined) await this.#registry.change(this.#name, { before: without(old.name, before) });
   }
 }
 

@@ -53,7 +53,7 @@ type MakeLink = (handle: AnyHandle, options: LinkOptions) => Promise<string>;
 
 export class RunningGroups {
   readonly #port: RunningPort;
-  readonly #directory: GroupRegistry;
+  readonly #registry: GroupRegistry;
   readonly #makeLink: MakeLink;
   readonly #open = new OpenGroupRegistry();
   /**
@@ -81,11 +81,11 @@ export class RunningGroups {
   readonly accepted$: Subject<AnyHandle> = new Subject<AnyHandle>();
 
   /** @param makeLink makes a link that any member can honour */
-  constructor(port: RunningPort, directory: GroupRegistry, makeLink: MakeLink) {
+  constructor(port: RunningPort, registry: GroupRegistry, makeLink: MakeLink) {
     this.#makeLink = makeLink;
     this.#port = port;
-    this.#directory = directory;
-    this.background = new BackgroundGroups(directory, port.clock, (name) => this.#replicate(name));
+    this.#registry = registry;
+    this.background = new BackgroundGroups(registry, port.clock, (name) => this.#replicate(name));
   }
 
   get handles(): readonly AnyHandle[] {
@@ -99,12 +99,12 @@ export class RunningGroups {
 
   #noteUnsent(name: string, hasUnsent: boolean): void {
     // If this write fails, the data wait until the app opens the group.
-    this.#directory.change(name, { hasUnsent: hasUnsent || undefined }).catch(() => undefined);
+    this.#registry.change(name, { hasUnsent: hasUnsent || undefined }).catch(() => undefined);
   }
 
   /** Resumes the delivery of goodbyes to the groups that this device left while it was offline. */
   async resumePendingLeaves(): Promise<void> {
-    if (this.#directory.pendingLeaves.length === 0) return;
+    if (this.#registry.pendingLeaves.length === 0) return;
     const code = await load();
     if (this.#isClosed) return;
     const run = async (group: SavedGroup): Promise<GroupShell> => {
@@ -115,7 +115,7 @@ export class RunningGroups {
     this.#pendingLeaves ??= new code.PendingLeaves({
       our: this.#port.our,
       clock: this.#port.clock,
-      directory: this.#directory,
+      registry: this.#registry,
       files: this.#port.files,
       run,
     });
@@ -165,7 +165,7 @@ export class RunningGroups {
 
   /** Whether this device has a group of that name. */
   async has(name: string): Promise<boolean> {
-    return (await this.#open.has(name)) || this.#directory.groups.has(name);
+    return (await this.#open.has(name)) || this.#registry.groups.has(name);
   }
 
   /** Whether this group has closed, or is closing. */
@@ -183,7 +183,7 @@ export class RunningGroups {
     const handle = await this.#open.get(name, () => this.#start(name, given));
     if (this.isEnding(handle)) return handle;
     handle.presence.appear();
-    if (this.#directory.groups.get(name)?.isHidden === true) await this.#directory.change(name, { isHidden: false });
+    if (this.#registry.groups.get(name)?.isHidden === true) await this.#registry.change(name, { isHidden: false });
     if (given === undefined || (!this.#unclaimed.delete(handle) && given === DEFAULT_RETENTION)) return handle;
     await handle.command((core) => core.setRetention(this.#retentionFor(name, given)));
     await this.#saveRetention(handle, given);
@@ -193,14 +193,14 @@ export class RunningGroups {
   /** The retention that the app has just chosen, or else the one that it chose last. */
   #retentionFor(name: string, given: Retention | undefined): Retention {
     if (given !== undefined && given !== DEFAULT_RETENTION) return given;
-    return this.#directory.groups.get(name)?.retention ?? given ?? this.#fullRetention;
+    return this.#registry.groups.get(name)?.retention ?? given ?? this.#fullRetention;
   }
 
   async #saveRetention(handle: AnyHandle, retention: Retention): Promise<void> {
-    const { messages, bytes } = this.#directory.groups.get(handle.name)?.retention ?? {};
+    const { messages, bytes } = this.#registry.groups.get(handle.name)?.retention ?? {};
     if (retention === DEFAULT_RETENTION || (messages === retention.messages && bytes === retention.bytes)) return;
     // A group has to open on a full disk, too.
-    await this.#directory
+    await this.#registry
       .change(handle.name, { retention })
       .catch(({ message }: Error) =>
         handle.warn({ name: 'not-saved', reason: `\`retention\` is not saved: ${message}` }),
@@ -215,7 +215,7 @@ export class RunningGroups {
     // If the group was left, a failing open must not occupy its name: the app may be creating a new group under it.
     const closed = this.#open.closed(name);
     if (closed !== undefined) await closed;
-    if (!this.#directory.groups.has(name)) throw noGroupError(name);
+    if (!this.#registry.groups.has(name)) throw noGroupError(name);
     const handle = await this.#open.get(name, () => this.#start(name, undefined, 'exists'));
     handle.presence.appear();
     return handle;
@@ -231,9 +231,9 @@ export class RunningGroups {
    */
   async replace(name: string, group: SavedGroup, keep?: Retention): Promise<AnyHandle> {
     const code = await load();
-    // A group that is being created is not in the directory yet. Its record would overwrite this one, or the reverse.
-    while (!this.#directory.groups.has(name) && this.#open.opening(name) !== undefined) await this.#open.opening(name);
-    if (this.#directory.groups.has(name)) await this.own?.merges(name);
+    // A group that is being created is not in the registry yet. Its record would overwrite this one, or the reverse.
+    while (!this.#registry.groups.has(name) && this.#open.opening(name) !== undefined) await this.#open.opening(name);
+    if (this.#registry.groups.has(name)) await this.own?.merges(name);
     return this.#replace(code, name, group, keep);
   }
 
@@ -247,7 +247,7 @@ export class RunningGroups {
 
   async #upgrade(name: string, version: number): Promise<void> {
     const due = (): SavedGroup | undefined => {
-      const group = this.#directory.groups.get(name);
+      const group = this.#registry.groups.get(name);
       return group !== undefined && isBelow(group, version) ? group : undefined;
     };
     while (due() !== undefined) {
@@ -260,26 +260,26 @@ export class RunningGroups {
   }
 
   async #replace(code: Code, name: string, group: SavedGroup, keep?: Retention): Promise<AnyHandle> {
-    const old = this.#directory.groups.get(name);
+    const old = this.#registry.groups.get(name);
     const early = old && (await this.openForFriends(name));
     const handle = early ?? this.#handle(name, code);
     const before = old && withPreviousVersions(old);
     handle.hold();
     const retention = keep === undefined || keep === DEFAULT_RETENTION ? old?.retention : keep;
-    const saved = this.#directory.save(name, { ...group, ...(before && { before }), ...(retention && { retention }) });
+    const saved = this.#registry.save(name, { ...group, ...(before && { before }), ...(retention && { retention }) });
     const follow = async (): Promise<AnyHandle> => {
       try {
         await saved;
         await this.#follow(
           handle,
-          (keep ? undefined : early?.shell.core.kept.retention) ?? this.#retentionFor(name, keep),
+          (keep ? undefined : early?.shell.core.messageStore.retention) ?? this.#retentionFor(name, keep),
         );
         if (keep !== undefined) this.#unclaimed.delete(handle);
         return handle;
       } catch (error) {
         handle.release();
         // Restore the previous record, so that nothing has changed and the link is still good.
-        await this.#directory.save(name, old).catch(() => undefined);
+        await this.#registry.save(name, old).catch(() => undefined);
         if (early !== undefined) void this.#open.set(name, Promise.resolve(early), early);
         throw error;
       }
@@ -292,7 +292,7 @@ export class RunningGroups {
     const tell = async (name: string): Promise<void> =>
       (await this.openForFriends(name)).command((core) => core.tick());
     // Failures are ignored: if a group cannot be opened or written, it publishes the user's new name at its next start.
-    await Promise.allSettled(Array.from(this.#directory.groups.keys(), tell));
+    await Promise.allSettled(Array.from(this.#registry.groups.keys(), tell));
   }
 
   /**
@@ -318,10 +318,10 @@ export class RunningGroups {
   async #start(name: string, keep: Retention | undefined, how?: 'exists' | 'replicates'): Promise<AnyHandle> {
     const code = await load();
     // The group may have been left while the caller waited.
-    if (how !== undefined && !this.#directory.groups.has(name)) throw noGroupError(name);
+    if (how !== undefined && !this.#registry.groups.has(name)) throw noGroupError(name);
     const { our: creator, groupProtocol: rules } = this.#port;
-    if (!this.#directory.groups.has(name))
-      await this.#directory.save(name, { creator, secret: this.#port.newSecret(), rules });
+    if (!this.#registry.groups.has(name))
+      await this.#registry.save(name, { creator, secret: this.#port.newSecret(), rules });
     const handle = this.#handle(name, code);
     if (keep === undefined) this.#unclaimed.add(handle);
     if (how === 'replicates') handle.presence.isHidden = true;
@@ -340,12 +340,12 @@ export class RunningGroups {
       linkForAnyMember: (options) => this.#makeLink(handle, options),
       closes: (closing) => this.#open.closes(handle, closing),
       leaves: async (group, devices) => this.own?.leaves(group, devices),
-      isAwaited: (group) => this.#directory.groups.get(group)?.isAwaited === true,
-      remembers: (group, past) => this.#directory.command({ type: 'past', name: group, past }),
+      isAwaited: (group) => this.#registry.groups.get(group)?.isAwaited === true,
+      remembers: (group, past) => this.#registry.command({ type: 'past', name: group, past }),
       moves: (version) => this.upgrade(name, version),
       left: async (group, isHeard) => {
         await this.#port.invites.leave(group);
-        await (isHeard ? this.#directory.save(group, undefined) : this.#directory.savePendingLeave(group));
+        await (isHeard ? this.#registry.save(group, undefined) : this.#registry.savePendingLeave(group));
         await this.resumePendingLeaves();
       },
     });
@@ -354,30 +354,30 @@ export class RunningGroups {
 
   /**
    * Attaches a handle to the group saved under its name, after copying its predecessor. It must not await a write to
-   * the directory: an admission blocks those, and waits for this method.
+   * the registry: an admission blocks those, and waits for this method.
    */
   async #follow(handle: AnyHandle, keep: Retention): Promise<AnyHandle> {
     const { runGroup, PredecessorGroups, reportMissedUpgrades } = await load();
     const { name } = handle;
     this.background.started(name);
-    const group = this.#directory.groups.get(name)!;
+    const group = this.#registry.groups.get(name)!;
     const { before } = group;
     // Wait for any {@link visit}, so that two instances of the group never run at once.
     await this.#visits.get(topicOf(group));
-    const app = await runGroup(this.#port, group, keep, this.#isOwn);
+    const shell = await runGroup(this.#port, group, keep, this.#isOwn);
     let isNoted = group.hasUnsent === true;
-    app.onUnsent = (hasUnsent) => {
+    shell.onUnsent = (hasUnsent) => {
       // After an upgrade, this shell runs on beside the one that has the outbox.
-      if (hasUnsent !== isNoted && handle.shellIfAny?.succeeds(app) !== true)
+      if (hasUnsent !== isNoted && handle.shellIfAny?.succeeds(shell) !== true)
         this.#noteUnsent(name, (isNoted = hasUnsent));
     };
-    if (group.isRestored === true) await this.#restored(handle, app);
-    if (before === undefined) await handle.dispatcher.follow(app);
+    if (group.isRestored === true) await this.#restored(handle, shell);
+    if (before === undefined) await handle.dispatcher.follow(shell);
     else
-      await new PredecessorGroups(name, this.#directory, (one) => runGroup(this.#port, one, keep)).replace(
+      await new PredecessorGroups(name, this.#registry, (one) => runGroup(this.#port, one, keep)).replace(
         handle,
         before,
-        app,
+        shell,
       );
     if (group.began !== undefined) reportMissedUpgrades(handle, this.#port.clock);
     if (this.#isClosed) await handle.end();
@@ -386,13 +386,13 @@ export class RunningGroups {
   }
 
   /** Tells the core and the app of a restore. New messages must not reuse numbers that the copy lacks. */
-  async #restored(handle: AnyHandle, app: GroupShell): Promise<void> {
-    await app.command((core) => core.author.restored());
+  async #restored(handle: AnyHandle, shell: GroupShell): Promise<void> {
+    await shell.command((core) => core.author.restored());
     handle.warn({
       name: 'restored',
       reason:
         'this node runs on a copy of its directory, such as a backup. Newer data are missing until a member who has them is online',
     });
-    this.#directory.change(handle.name, { isRestored: undefined }).catch(() => undefined);
+    this.#registry.change(handle.name, { isRestored: undefined }).catch(() => undefined);
   }
 }

@@ -18,7 +18,7 @@ import type { Keyring } from '../keys/keyring.ts';
 import type { AntiEntropy } from '../sync/anti-entropy.ts';
 import { listOf } from '../messages/wire-format-codecs.ts';
 
-export interface GroupMembersPort {
+export interface MembershipWriterPort {
   readonly our: PeerId;
   readonly profile: OwnProfile;
   readonly saved: ReadonlyMap<string, unknown>;
@@ -47,7 +47,7 @@ export interface GroupMembersPort {
 }
 
 export class MembershipWriter {
-  readonly #port: GroupMembersPort;
+  readonly #port: MembershipWriterPort;
   readonly #members: MembershipLog;
   readonly #rotation: RotationSchedule;
   /** This device's secret X25519 key for sealed boxes. `#boxPublicKey` caches its public half. */
@@ -61,7 +61,7 @@ export class MembershipWriter {
   keyChanges = 0;
 
   /** The saved statements must be in `port.members` already. */
-  constructor(port: GroupMembersPort) {
+  constructor(port: MembershipWriterPort) {
     this.#port = port;
     this.#members = port.members;
     this.#boxSecretKey = port.saved.get(MAILBOX_SECRET) as Uint8Array | undefined;

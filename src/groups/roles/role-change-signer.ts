@@ -43,68 +43,70 @@ export const CHANGE_REFUSALS: Refusals = {
 };
 
 export class RoleChangeSigner {
-  readonly #core: RoleEnforcement;
+  readonly #enforcement: RoleEnforcement;
   readonly #roles: Roles;
   readonly #statements: RoleStatements;
 
-  constructor(core: RoleEnforcement) {
-    this.#core = core;
-    this.#roles = core.port.members.roles!;
-    this.#statements = new RoleStatements(core.port.members);
+  constructor(enforcement: RoleEnforcement) {
+    this.#enforcement = enforcement;
+    this.#roles = enforcement.port.members.roles!;
+    this.#statements = new RoleStatements(enforcement.port.members);
   }
 
   /** Refuses the current event unless this device can give the person that role. @returns whether it can */
   expectToSet(id: PeerId, role: MemberRole): boolean {
     if (!this.#expectRole(role === 'owner' ? 'owner' : undefined)) return false;
     const person = this.#person(id);
-    return this.#core.expect(person === undefined ? 'nobody' : this.#statements.refusalToSet(person.inside, role));
+    return this.#enforcement.expect(
+      person === undefined ? 'nobody' : this.#statements.refusalToSet(person.inside, role),
+    );
   }
 
   setRole(id: PeerId, role: MemberRole): void {
     if (!this.expectToSet(id, role)) return;
-    const { members, log } = this.#core.port;
+    const { members, log } = this.#enforcement.port;
     const { inside } = this.#person(id)!;
-    this.#core.publish(this.#statements.setRole(inside, role, (device) => log.high(device)));
+    this.#enforcement.publish(this.#statements.setRole(inside, role, (device) => log.high(device)));
     const isAsWanted = (device: PeerId): boolean => voidRangesOf(members).silences(device) === (role === 'reader');
     this.#expectEffect(this.#person(id)?.role === role && inside.every(isAsWanted));
   }
 
   setInviters(inviters: Inviters): void {
     if (!this.#expectRole('owner')) return;
-    this.#core.publish(this.#statements.setInviters(inviters));
+    this.#enforcement.publish(this.#statements.setInviters(inviters));
     this.#expectEffect(this.#roles.inviters === inviters);
   }
 
   takeOver(): void {
-    const { our, members, membership } = this.#core.port;
+    const { our, members, membership } = this.#enforcement.port;
     if (!this.#expectRole()) return;
-    if (this.#roles.roleOf(our) !== 'owner') this.#core.publish(this.#statements.propose());
+    if (this.#roles.roleOf(our) !== 'owner') this.#enforcement.publish(this.#statements.propose());
     membership.introduce();
-    this.#core.releaseOfficer();
+    this.#enforcement.releaseOfficer();
     this.#expectEffect(this.#roles.roleOf(our) === 'owner' && !voidRangesOf(members).silences(our));
   }
 
   follow(id: PeerId): void {
-    const { members, membership } = this.#core.port;
+    const { members, membership } = this.#enforcement.port;
     if (!this.#expectRole()) return;
     const proposal = openProposalsOf(members).findLast(({ person }) => person === id);
     // Another device of the user may have accepted the proposal a moment ago.
     if (proposal === undefined)
-      return void this.#core.expect(this.#person(id)?.role === 'owner' ? undefined : 'no-proposal');
+      return void this.#enforcement.expect(this.#person(id)?.role === 'owner' ? undefined : 'no-proposal');
     this.#roles.follow(proposal.statement);
     membership.introduce();
-    this.#core.hurry();
+    this.#enforcement.hurry();
     this.#expectEffect(this.#person(id)?.role === 'owner');
   }
 
   /** Refuses the current event unless the local user can leave the group to that person. */
   expectSuccessor(id: PeerId): void {
     if (this.expectToSet(id, 'owner'))
-      this.#core.expect(this.#person(id)!.role === 'owner' ? 'own-successor' : undefined);
+      this.#enforcement.expect(this.#person(id)!.role === 'owner' ? 'own-successor' : undefined);
   }
 
   #person(id: PeerId): KnownPerson | undefined {
-    return peopleIn(this.#core.port.members).find((person) => person.id === id && person.isIn);
+    return peopleIn(this.#enforcement.port.members).find((person) => person.id === id && person.isIn);
   }
 
   /**
@@ -112,12 +114,12 @@ export class RoleChangeSigner {
    * @param role by default, any
    */
   #expectRole(role?: 'owner'): boolean {
-    const { our, membership } = this.#core.port;
-    if (!membership.isIn) return this.#core.expect('not-a-member');
-    return this.#core.expect(role === undefined || this.#roles.roleOf(our) === role ? undefined : 'owner-only');
+    const { our, membership } = this.#enforcement.port;
+    if (!membership.isIn) return this.#enforcement.expect('not-a-member');
+    return this.#enforcement.expect(role === undefined || this.#roles.roleOf(our) === role ? undefined : 'owner-only');
   }
 
   #expectEffect(hasEffect: boolean): boolean {
-    return this.#core.expect(hasEffect ? undefined : 'no-effect');
+    return this.#enforcement.expect(hasEffect ? undefined : 'no-effect');
   }
 }

@@ -16,11 +16,11 @@ import { voidRangesOf } from './void-ranges.ts';
  * The components of a group's core that roles need. `protocol-versions.ts` imports this file, so importing the core's
  * own types here would make a cycle.
  */
-export interface CoreRolesPort {
+export interface RoleEnforcementPort {
   readonly our: PeerId;
   readonly members: MembershipLog;
   readonly log: MessageLog;
-  readonly kept: { voids: VoidQuota | undefined };
+  readonly messageStore: { voids: VoidQuota | undefined };
   readonly event: { readonly nowMs: number; notify(news: GroupUpdate): void; refuse(reason: string): void };
   readonly membership: { readonly isIn: boolean; publish(statements: Iterable<object>): boolean; introduce(): void };
   readonly keepers: { run(work: (keeperSync: { hurry(nowMs: number, name: string): void }) => void): void };
@@ -29,19 +29,19 @@ export interface CoreRolesPort {
 
 export class RoleEnforcement {
   readonly voids: VoidEntryFilter;
-  readonly port: CoreRolesPort;
+  readonly port: RoleEnforcementPort;
   readonly #roles: Roles;
   /** The roles as of the end of the last event. */
   #state: RoleState;
   #lastOwner: PeerId | undefined;
 
-  constructor(port: CoreRolesPort) {
+  constructor(port: RoleEnforcementPort) {
     this.port = port;
     this.#roles = port.members.roles!;
     this.#state = stateOf(port.members);
     this.#lastOwner = this.#owner;
     this.voids = new VoidEntryFilter(port.members, port.log);
-    port.kept.voids = new VoidQuota(port.members, port.log);
+    port.messageStore.voids = new VoidQuota(port.members, port.log);
   }
 
   /** Reports changes of roles, and signs what they require. Call it in each event, after all changes of members. */

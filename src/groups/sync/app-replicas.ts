@@ -5,7 +5,7 @@ import type { MembershipWriter } from '../membership/membership-writer.ts';
 import type { Replica, AntiEntropy } from './anti-entropy.ts';
 import { SHARED } from './replica-names.ts';
 
-export interface SharedDataPort {
+export interface AppReplicasPort {
   readonly event: Pick<EffectCollector, 'nowMs'>;
   readonly sync: Pick<AntiEntropy, 'add' | 'remove' | 'changed' | 'missed'>;
   readonly keepers: Pick<KeeperSelection, 'add' | 'remove' | 'run'>;
@@ -19,9 +19,9 @@ export class AppReplicas {
    */
   readonly names: Set<string> = new Set<string>();
   readonly #replicas = new Map<string, Replica>();
-  readonly #port: SharedDataPort;
+  readonly #port: AppReplicasPort;
 
-  constructor(port: SharedDataPort) {
+  constructor(port: AppReplicasPort) {
     this.#port = port;
   }
 

@@ -49,7 +49,7 @@ export class NeighbourSync {
   /** The progress of anti-entropy, as last reported to the app. */
   state: SyncState = { hasNeighbours: false, isCaughtUp: false, isDelivered: true };
   readonly #port: NeighboursPort;
-  readonly #outsiders: NonMemberSyncGate;
+  readonly #nonMemberGate: NonMemberSyncGate;
   readonly #goodbye: GoodbyeTracker;
   /** The neighbours who were members before this event's first change of the members, if there was one. */
   #wereIn: readonly PeerId[] | undefined;
@@ -58,7 +58,7 @@ export class NeighbourSync {
     const { our, protocol, event, members, log, ring } = port;
     this.#port = port;
     this.#goodbye = new GoodbyeTracker(our, members);
-    this.#outsiders = new NonMemberSyncGate({
+    this.#nonMemberGate = new NonMemberSyncGate({
       members,
       log,
       send: (to, message) => this.packets.add(to, message, false),
@@ -90,7 +90,7 @@ export class NeighbourSync {
     const { event } = this.#port;
     this.packets.left(peer);
     this.#goodbye.lost(peer);
-    this.#outsiders.left(peer);
+    this.#nonMemberGate.left(peer);
     this.sync.left(peer, event.nowMs);
     event.notify({ type: 'lost', device: peer });
   }
@@ -126,7 +126,7 @@ export class NeighbourSync {
   }
 
   tick(): void {
-    this.#outsiders.tick();
+    this.#nonMemberGate.tick();
     this.sync.tick(this.#port.event.nowMs);
   }
 
@@ -138,8 +138,9 @@ export class NeighbourSync {
   /** Call it after each event. If the members changed, it turns away neighbours who are out, and admits new ones. */
   admit(): void {
     if (this.#wereIn === undefined) return;
-    this.#outsiders.membersChanged(this.#wereIn);
-    for (const [peer, message] of this.#outsiders.admitted()) this.sync.received(peer, message, this.#port.event.nowMs);
+    this.#nonMemberGate.membersChanged(this.#wereIn);
+    for (const [peer, message] of this.#nonMemberGate.admitted())
+      this.sync.received(peer, message, this.#port.event.nowMs);
     this.#wereIn = undefined;
   }
 
@@ -175,7 +176,7 @@ export class NeighbourSync {
       return ephemeral.receiveForwarded(listOf(message.bytes), event.nowMs);
     if (message.type === 'have') author.numbers.recall(message.summaries['log']);
     const { keyChanges } = membership;
-    const heard = this.#outsiders.receive(from, message);
+    const heard = this.#nonMemberGate.receive(from, message);
     if (heard !== undefined) this.sync.received(from, heard, event.nowMs);
     if (membership.keyChanges !== keyChanges) this.catchUp();
     if (message.type === 'hello') forks.compare(message.tips);
@@ -204,8 +205,8 @@ export class NeighbourSync {
     const { protocol, event, members } = port;
     return {
       send: (to, message) => {
-        this.#outsiders.sent(to, message);
-        if (this.#outsiders.mayGet(to, message)) this.packets.add(to, message);
+        this.#nonMemberGate.sent(to, message);
+        if (this.#nonMemberGate.mayGet(to, message)) this.packets.add(to, message);
       },
       hashOf: (summaries) => shortHash(encodePayload(summaries, Infinity)),
       statusFor: (peer) => (members.mayRead(peer) ? port.author.status : null),
@@ -215,7 +216,7 @@ export class NeighbourSync {
       },
       // Shared data wait for the peer's membership log, or they could pass on to a device whose removal it has.
       mayGive: (peer, name) =>
-        this.#outsiders.mayGive(peer, name, this.#wereIn) &&
+        this.#nonMemberGate.mayGive(peer, name, this.#wereIn) &&
         (!name.startsWith(SHARED) || this.sync.summaryAt(peer, MEMBERSHIP_REPLICA) !== undefined),
       tipsFor: (peer) => (protocol.detectsForks && members.mayRead(peer) ? port.forks.tipsOf(peer) : []),
       learned: (peer, summaries) => this.#learned(peer, summaries),

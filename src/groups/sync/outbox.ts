@@ -28,8 +28,8 @@ export interface OutboxPort {
   readonly members: MembershipLog;
   readonly log: Pick<MessageLog, 'high' | 'floor'>;
   readonly logProgress: Pick<LogProgress, 'confirmed' | 'askNeighbours'>;
-  readonly kept: { prune(): void; readonly isOverfull: boolean; readonly apps: Pick<AppEntryManager, 'log'> };
-  readonly shared: Pick<AppReplicas, 'summaryOf'>;
+  readonly messageStore: { prune(): void; readonly isOverfull: boolean; readonly apps: Pick<AppEntryManager, 'log'> };
+  readonly replicas: Pick<AppReplicas, 'summaryOf'>;
   readonly sync: Pick<AntiEntropy, 'neighbours' | 'summaryAt'>;
   readonly keepers: Pick<KeeperSelection, 'connected'>;
 }
@@ -125,26 +125,26 @@ export class Outbox {
 
   /** Whether a member, or a store on another device, has the same state of a document. */
   #hasCopy(document: string): boolean {
-    const { our, members, shared, sync, keepers } = this.#port;
+    const { our, members, replicas, sync, keepers } = this.#port;
     const name = SHARED + document;
     const copies = [
       ...sync.neighbours.map((peer) => members.isIn(peer) && sync.summaryAt(peer, name)),
       ...keepers.connected.map((store) => store.keeper !== our && intactChainIn(store, name)?.summary),
     ];
-    return copies.some((summary) => Array.isArray(summary) && isSame(summary, shared.summaryOf(document)));
+    return copies.some((summary) => Array.isArray(summary) && isSame(summary, replicas.summaryOf(document)));
   }
 
   #confirm(claimed: number): void {
     const upTo = Math.min(claimed, this.#last);
     if (upTo <= this.#confirmed) return;
     this.#confirmed = upTo;
-    this.#port.kept.prune();
+    this.#port.messageStore.prune();
   }
 
   /** Whether retention or an app's status waits for a confirmation, which is then worth a request. */
   get #isUrgent(): boolean {
-    const { our, kept } = this.#port;
-    return kept.isOverfull || (kept.apps.log.lines.get(our)?.at(-1)?.number ?? 0) > this.#confirmed;
+    const { our, messageStore } = this.#port;
+    return messageStore.isOverfull || (messageStore.apps.log.lines.get(our)?.at(-1)?.number ?? 0) > this.#confirmed;
   }
 
   get #last(): number {

@@ -40,7 +40,7 @@ export interface NodeParts {
   readonly apps: ReadonlyMap<string, RunningApp>;
   readonly host: Pick<Host, 'peek'>;
   readonly networkLayer: Pick<NetworkLayer, 'outlook' | 'router'>;
-  readonly groups: () => Pick<GroupManager, 'directory' | 'nameOf'>;
+  readonly groups: () => Pick<GroupManager, 'registry' | 'nameOf'>;
   readonly clock: Clock;
   /**
    * The name of the network that the node belongs to, from the `network` option of `createNode`. Nodes with different

@@ -59,13 +59,13 @@ export class GroupAgentRunner implements GroupRun {
    * record cannot skip a delivery.
    */
   #revoking = 0;
-  readonly #handled: ProcessedMessageIds;
+  readonly #processed: ProcessedMessageIds;
   readonly outbox: TransactionalOutbox;
 
   constructor(inner: Agent, settings: StaticSettings, ruleOf: RuleOf, view: AppLogView, { random, saved }: Bowl) {
     [this.#inner, this.#settings, this.#ruleOf, this.#view] = [inner, settings, ruleOf, view];
     this.#session = newSession(random);
-    this.#handled = new ProcessedMessageIds(saved, () => view.me);
+    this.#processed = new ProcessedMessageIds(saved, () => view.me);
     this.outbox = new TransactionalOutbox(saved, view);
   }
 
@@ -108,7 +108,7 @@ export class GroupAgentRunner implements GroupRun {
   added(entries: readonly Entry[]): readonly Task[] {
     return entries.toSorted(inOrder).flatMap<Task>((entry) => {
       const message = this.#view.read(entry);
-      if (message === undefined || (this.#revoking === 0 && this.#handled.has(message))) return [];
+      if (message === undefined || (this.#revoking === 0 && this.#processed.has(message))) return [];
       return (bowl) => (this.#view.counts(entry) ? this.#deliver(message, bowl) : undefined);
     });
   }
@@ -120,14 +120,14 @@ export class GroupAgentRunner implements GroupRun {
 
   /** Makes the set of handled messages equal to that in the log: revokes what is gone, and delivers what is new. */
   #reconcile(): readonly Task[] {
-    const channel = this.#view;
-    const entries = channel.log.entries.map(loaded);
-    const waiting = channel.waiting();
-    const logged = [...entries.flatMap((entry) => channel.read(entry) ?? []), ...waiting];
-    const unsent = this.outbox.review(logged).map((message) => ({ ...message, by: channel.me }));
-    const gone = this.#handled.besides([...logged, ...unsent]);
+    const view = this.#view;
+    const entries = view.log.entries.map(loaded);
+    const waiting = view.waiting();
+    const logged = [...entries.flatMap((entry) => view.read(entry) ?? []), ...waiting];
+    const unsent = this.outbox.review(logged).map((message) => ({ ...message, by: view.me }));
+    const gone = this.#processed.besides([...logged, ...unsent]);
     this.#revoking += gone.length;
-    const contentOf = finderIn(gone.length === 0 ? [] : [...channel.revoked(), ...logged]);
+    const contentOf = finderIn(gone.length === 0 ? [] : [...view.revoked(), ...logged]);
     return [
       ...gone.map<Task>((name) => (bowl) => this.#revoke(name, contentOf(name), bowl)),
       ...this.added(entries),
@@ -145,7 +145,7 @@ export class GroupAgentRunner implements GroupRun {
 
   /** Delivers a message. One with an unknown mark or invalid data stays unhandled, and is retried at the next start. */
   #deliver(message: LoggedMessage, bowl: Bowl): Effects {
-    if (this.#handled.has(message)) return undefined;
+    if (this.#processed.has(message)) return undefined;
     const { mark, by, device: src } = message;
     const rule = this.#ruleOf(mark);
     const checked = rule && validate(rule.schema, copyData(message.data));
@@ -154,7 +154,7 @@ export class GroupAgentRunner implements GroupRun {
     const rumor = { id: this.#view.idOf(message), mark, data: checked.value, by, person: by };
     const effects = this.#inner.onAgent?.(RUMORS_PATH, { type: 'fact', ...rumor }, { ...innerBowl(bowl), src });
     return this.#forward(effects, bowl, [
-      this.#handled.add([message]),
+      this.#processed.add([message]),
       ...(rule!.repeat === true ? [] : [remember(this.#seenId(mark, message.data, by, bowl))]),
       report({ type: 'received', rumor: { ...rumor, hops: 0, src } }),
     ]);
@@ -166,14 +166,14 @@ export class GroupAgentRunner implements GroupRun {
    */
   #revoke(name: MessageName, message: LoggedMessage | undefined, bowl: Bowl): Effects {
     this.#revoking -= 1;
-    if (!this.#handled.has(name)) return undefined;
+    if (!this.#processed.has(name)) return undefined;
     const [id, { by }] = [this.#view.idOf(name), name];
     const rule = message && this.#ruleOf(message.mark);
     const checked = rule && validate(rule.schema, message.data);
     const data = { id, by, ...(checked?.ok === true && { mark: message!.mark, data: checked.value }) };
     const sign: Sign = { type: 'fact', mark: GOSSIP_REVOKED, data };
     return this.#forward(this.#inner.onAgent?.(RUMORS_PATH, sign, innerBowl(bowl)), bowl, [
-      this.#handled.delete(name),
+      this.#processed.delete(name),
       save(REVOCATIONS, Number(bowl.saved.get(REVOCATIONS) ?? 0) + 1),
       event({ name: 'revoked', peer: by, count: 1, detail: data }),
     ]);
@@ -206,7 +206,7 @@ export class GroupAgentRunner implements GroupRun {
 
   /** Adds messages to the outbox. As in gossip, duplicates are skipped, unless their mark has `repeat: true`. */
   #publish(facts: readonly FactEffect[], bowl: Bowl, own: readonly Effect[]): readonly Effect[] {
-    const [channel, session, by] = [this.#view, this.#session, this.#view.me];
+    const [view, session, by] = [this.#view, this.#session, this.#view.me];
     const seen = new Set(own.flatMap((effect) => (effect.type === 'remember' ? effect.id : [])));
     const names: MessageName[] = [];
     let { bytes } = this.outbox;
@@ -218,11 +218,11 @@ export class GroupAgentRunner implements GroupRun {
       const rumor = { mark, data: given, hops: 0, src: bowl.our, sent: [], refused: [], passed: false };
       if (seenId !== undefined && (seen.has(seenId) || bowl.seen(seenId) !== undefined))
         return report({ type: 'published', rumor: { ...rumor, id: seenId, known: true } });
-      channel.expectWritable(data, bytes + payload.length);
+      view.expectWritable(data, bytes + payload.length);
       bytes += payload.length + ENTRY_OVERHEAD_BYTES;
       const message: AppMessage = { session, number: (this.#number += 1), mark, data, count: 0 };
       names.push({ by, session, number: message.number });
-      const id = channel.idOf(names.at(-1)!);
+      const id = view.idOf(names.at(-1)!);
       if (seenId !== undefined) seen.add(seenId);
       return [
         ...this.outbox.add(message, payload.length),
@@ -231,7 +231,7 @@ export class GroupAgentRunner implements GroupRun {
       ];
     });
     // Mark own messages as handled, so that they are not delivered back to this device.
-    return names.length === 0 ? effects : [...effects, this.#handled.add(names)];
+    return names.length === 0 ? effects : [...effects, this.#processed.add(names)];
   }
 
   /** The id under which these data are deduplicated in this device's seen-set. */

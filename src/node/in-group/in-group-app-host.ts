@@ -47,13 +47,12 @@ export class InGroupAppHost {
    * @param signAsApp signs under the app's name, which all members know. The agent's name differs on each device
    */
   around(agent: Agent, signAsApp: Bowl['sign']): Agent {
-    const channel = this.#view;
-    const group = { me: () => channel.me };
+    const view = this.#view;
+    const group = { me: () => view.me };
     let started: Bowl | undefined;
     const beginRun = (wrapped: Wrapped): GroupRun => this.#begin(wrapped, started!);
     // In place, since each event has its own bowl, and a copy takes as long as a small handler.
-    const there = (bowl: Bowl): GroupBowl =>
-      Object.assign(bowl, { agent: channel.app, sign: signAsApp, group, beginRun });
+    const there = (bowl: Bowl): GroupBowl => Object.assign(bowl, { agent: view.app, sign: signAsApp, group, beginRun });
     const start = (arm: 'onInit' | 'onLoad', bowl: Bowl): Effects => {
       started = bowl;
       return agent[arm]?.(there(bowl));
@@ -62,7 +61,7 @@ export class InGroupAppHost {
       onInit: (bowl) => start('onInit', bowl),
       onLoad: (bowl) => start('onLoad', bowl),
       onPoke: ({ mark, data }, bowl) => {
-        channel.receipt = data instanceof Poke ? data : {};
+        view.receipt = data instanceof Poke ? data : {};
         return agent.onPoke?.({ mark, data: data instanceof Poke ? data.data : data }, there(bowl));
       },
       onWatch: (path, bowl) => agent.onWatch?.(path, there(bowl)),
@@ -115,15 +114,15 @@ export class InGroupAppHost {
   }
 
   #begin({ inner, code, target }: Wrapped, bowl: Bowl): GroupRun {
-    const channel = this.#view;
+    const view = this.#view;
     if (code.given.pass !== false) throw notInGroups('pass', 'every message there proves its author');
     if (target !== undefined) claim(target.object, bowl);
     const run =
       target === undefined
-        ? new GroupAgentRunner(inner, code, (mark) => ruleOf(code.marks, mark), channel, bowl)
+        ? new GroupAgentRunner(inner, code, (mark) => ruleOf(code.marks, mark), view, bowl)
         : target.replay
-          ? new LoggedObjectRunner(target, channel, bowl)
-          : unloggedRun(target, code, channel, bowl);
+          ? new LoggedObjectRunner(target, view, bowl)
+          : unloggedRun(target, code, view, bowl);
     this.run = run;
     this.#hasOtherPeople();
     // An agent catches up with the group's log in a separate, queued event. A logged object needs none, because it
@@ -134,8 +133,8 @@ export class InGroupAppHost {
 
   /** Whether an author, or this device, belongs to another person than at the last call. */
   #hasOtherPeople(): boolean {
-    const [channel, before] = [this.#view, this.#people];
-    this.#people = new Map([channel.our, ...channel.log.lines.keys()].map((one) => [one, channel.personOf(one)]));
+    const [view, before] = [this.#view, this.#people];
+    this.#people = new Map([view.our, ...view.log.lines.keys()].map((one) => [one, view.personOf(one)]));
     return [...this.#people].some(([device, person]) => (before.get(device) ?? person) !== person);
   }
 

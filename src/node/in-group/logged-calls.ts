@@ -75,13 +75,13 @@ export class LoggedCalls implements ReplicaLog<GroupCall> {
    * because its author was removed from the group, a missing one arrived, or a device now belongs to another person.
    */
   #holds({ log, prefixes }: Mark): boolean {
-    const channel = this.#view;
+    const view = this.#view;
     const holds = ([device, [length, number, person, voids = '']]: readonly [string, Prefix]): boolean =>
-      channel.log.get(device as PeerId, number) !== undefined &&
-      channel.log.countBefore(device as PeerId, number) === length - 1 &&
-      channel.personOf(device as PeerId) === person &&
-      (channel.voids?.versionUpTo(device as PeerId, number) ?? '') === voids;
-    return log === channel.logName && Object.entries(prefixes).every(holds);
+      view.log.get(device as PeerId, number) !== undefined &&
+      view.log.countBefore(device as PeerId, number) === length - 1 &&
+      view.personOf(device as PeerId) === person &&
+      (view.voids?.versionUpTo(device as PeerId, number) ?? '') === voids;
+    return log === view.logName && Object.entries(prefixes).every(holds);
   }
 
   /** The calls in these entries that the object is missing, in order. */
@@ -137,7 +137,7 @@ export class LoggedCalls implements ReplicaLog<GroupCall> {
   }
 
   #read(prefixes: Mark['prefixes']): readonly ListedCall[] {
-    const channel = this.#view;
+    const view = this.#view;
     let room = this.#decoded === undefined ? MAX_HELD_BYTES : Infinity;
     const list = (entry: Entry): ListedCall | undefined => {
       const call = this.#callIn(entry);
@@ -145,17 +145,17 @@ export class LoggedCalls implements ReplicaLog<GroupCall> {
       room -= entry.size!;
       return room >= 0 ? call : { count: call.count, id: call.id, entry };
     };
-    const tails = [...channel.log.lines.keys()].map((device): Tail => {
+    const tails = [...view.log.lines.keys()].map((device): Tail => {
       const [from, before] = prefixes[device] ?? [0, 0];
-      const entries = channel.log.by(device, before);
+      const entries = view.log.by(device, before);
       const calls = entries.map(list);
-      return { device, person: channel.personOf(device), from, before, entries, calls };
+      return { device, person: view.personOf(device), from, before, entries, calls };
     });
-    const waiting = channel.waiting().map((message) => this.callOf(message));
+    const waiting = view.waiting().map((message) => this.callOf(message));
     const known = (this.known = new Map<string, ListedCall>());
     for (const { calls } of [...tails, { calls: waiting }])
       for (const call of calls) if (call) known.set(call.id, call);
-    this.#reading = waiting.length === 0 ? { log: channel.logName, tails, voids: channel.voids } : undefined;
+    this.#reading = waiting.length === 0 ? { log: view.logName, tails, voids: view.voids } : undefined;
     return [...known.values()].sort(byOrder);
   }
 
@@ -174,11 +174,11 @@ export class LoggedCalls implements ReplicaLog<GroupCall> {
   }
 
   #callIn(entry: Entry): GroupCall | undefined {
-    const channel = this.#view;
+    const view = this.#view;
     const decoded = this.#decoded?.get(entry);
-    if (decoded === null || channel.voids?.hides(entry) === true) return undefined;
-    if (decoded?.by === channel.personOf(entry.author)) return decoded;
-    const message = channel.readRevoked(entry);
+    if (decoded === null || view.voids?.hides(entry) === true) return undefined;
+    if (decoded?.by === view.personOf(entry.author)) return decoded;
+    const message = view.readRevoked(entry);
     const call = message && this.callOf(message);
     this.#decoded?.set(entry, call ?? null);
     return call;

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { directoryAgent, GROUPS, type DirectoryCommand } from '../../../src/groups/invites/group-registry-agent.ts';
+import { groupRegistryAgent, GROUPS, type RegistryCommand } from '../../../src/groups/invites/group-registry-agent.ts';
 import { HearsayError } from '../../../src/index.ts';
 import type { SavedInvite } from '../../../src/pals/invite-table.ts';
 import { FRIEND, loneHost, OUR, STRANGER } from '../../support/lone-host.ts';
@@ -16,7 +16,7 @@ test('whoever has redeemed an invite to a group may come again, and others need 
     ['for friends', { ...invite, group: undefined }],
     ['left', { ...invite, group: null }],
   ]);
-  const agent = directoryAgent({
+  const agent = groupRegistryAgent({
     invite: (token) => invites.get(token),
     admission,
     admit: (name, _isOwn, person, called) => {
@@ -26,7 +26,7 @@ test('whoever has redeemed an invite to a group may come again, and others need 
   });
   await host.run(GROUPS, agent);
   const group = { creator: OUR, secret: new Uint8Array(32) };
-  await host.poke(GROUPS, 'command', { type: 'group', name: 'trip', group } satisfies DirectoryCommand);
+  await host.poke(GROUPS, 'command', { type: 'group', name: 'trip', group } satisfies RegistryCommand);
   const refusals: unknown[] = [];
   for (const [peer, path] of [
     [FRIEND, 'token/bob'],
@@ -53,9 +53,9 @@ test('whoever cannot come in hears why if the group says so, and otherwise that 
   ];
   const letIn = (): Promise<never> => Promise.reject(errors.shift()!);
   const invite: SavedInvite = { group: 'trip', expiresMs: Infinity, people: 2, by: [FRIEND] };
-  await host.run(GROUPS, directoryAgent({ invite: () => invite, admit: letIn, admission }));
+  await host.run(GROUPS, groupRegistryAgent({ invite: () => invite, admit: letIn, admission }));
   const group = { creator: OUR, secret: new Uint8Array(32) };
-  await host.poke(GROUPS, 'command', { type: 'group', name: 'trip', group } satisfies DirectoryCommand);
+  await host.poke(GROUPS, 'command', { type: 'group', name: 'trip', group } satisfies RegistryCommand);
   const refusals: unknown[] = [];
   while (errors.length > 0) refusals.push((await watchFrom(FRIEND, GROUPS, '/welcome/token/bob')).refused);
   expect(refusals).toEqual(['full', 'failed', 'failed']);

@@ -40,7 +40,7 @@ class Words implements Replica {
 function share(member: Member, ...words: readonly string[]): Set<string> {
   const replica = new Words();
   for (const word of words) replica.words.add(word);
-  member.act((core) => core.shared.share(new Map([['list', replica]])));
+  member.act((core) => core.replicas.share(new Map([['list', replica]])));
   return replica.words;
 }
 
@@ -97,7 +97,7 @@ test.each([
   ann.act((core) => core.membership.remove([mal.identity.id]));
   circle.settle();
   words[2]!.add('poison');
-  mal.act((core) => core.shared.changed('list'));
+  mal.act((core) => core.replicas.changed('list'));
   circle.pass(30_000);
   expect(words.map((set) => [...set])).toEqual([['milk'], ['milk'], ['milk', 'poison']]);
 });
@@ -119,7 +119,7 @@ test('a returning member learns of a removal before it takes shared data, which 
   bob.isOnline = true;
   bob.act((core) => core.sync.met(ann.identity.id));
   ann.act((core) => core.sync.met(bob.identity.id));
-  bob.act((core) => core.shared.share(new Map([['list', { ...replica, merge }]])));
+  bob.act((core) => core.replicas.share(new Map([['list', { ...replica, merge }]])));
   circle.settle();
   expect([[...replica.words], wasMalIn]).toEqual([['secret'], [false]]);
 });
@@ -137,7 +137,7 @@ test('whoever leaves is heard to the end, and no longer', () => {
   circle.pass(15_000);
   expect([ann.texts, [...list]]).toEqual([['goodbye'], ['milk']]);
   bobs.add('poison');
-  bob.act((core) => core.shared.changed('list'));
+  bob.act((core) => core.replicas.changed('list'));
   circle.pass(15_000);
   expect([...list]).toEqual(['milk']);
 });

@@ -85,11 +85,11 @@ describe.each([
     const circle = new Group('Ann');
     const [ann] = circle.members as [Member];
     for (let i = 0; i < 1_500; i += 1)
-      ann.act((core) => core.shared.share(new Map([[`doc/${i}`, new Document(`text of ${i}`)]])));
+      ann.act((core) => core.replicas.share(new Map([[`doc/${i}`, new Document(`text of ${i}`)]])));
     ann.say('welcome');
     const bob = circle.join('Bob');
     const last = new Document('');
-    bob.act((core) => core.shared.share(new Map([['doc/1499', last]])));
+    bob.act((core) => core.replicas.share(new Map([['doc/1499', last]])));
     circle.pass(5_000);
     expect([bob.names, bob.texts, last.text]).toEqual([['Ann', 'Bob'], ['welcome'], 'text of 1499']);
   });
@@ -97,12 +97,12 @@ describe.each([
   test('to open or change one document, nobody looks at the others', () => {
     const [ann] = new Group('Ann', 'Bob').members as [Member];
     const first = new Document('first');
-    ann.act((core) => core.shared.share(new Map([['first', first]])));
+    ann.act((core) => core.replicas.share(new Map([['first', first]])));
     ann.act((core) => core.tick());
     const { looks } = first;
     for (let i = 0; i < 100; i += 1) {
-      ann.act((core) => core.shared.share(new Map([[`doc/${i}`, new Document('')]])));
-      ann.act((core) => core.shared.changed(`doc/${i}`));
+      ann.act((core) => core.replicas.share(new Map([[`doc/${i}`, new Document('')]])));
+      ann.act((core) => core.replicas.changed(`doc/${i}`));
       ann.act((core) => core.tick());
     }
     expect(first.looks).toBe(looks);

@@ -12,7 +12,7 @@ import { Friends } from '../../groups/support/friends.ts';
 
 /** The retention in force for the group `trip`. Reading it changes nothing. */
 async function retentionAt(node: HearsayNode): Promise<Retention> {
-  return (implementationOf(await node.group('trip', { claim: false })) as GroupHandle<unknown>).shell.core.kept
+  return (implementationOf(await node.group('trip', { claim: false })) as GroupHandle<unknown>).shell.core.messageStore
     .retention;
 }
 

@@ -164,7 +164,7 @@ export class Handoff {
         continue;
       }
       if (open.length > 0 || stored.some(({ job }) => job !== undefined)) this.#idleMs = 0;
-      if (open.length > 0) core.shared.changed(name);
+      if (open.length > 0) core.replicas.changed(name);
       if (stored.length > 0) core.keepers.run((keeperSync) => keeperSync.hurry(core.nowMs, SHARED + name));
     }
   }

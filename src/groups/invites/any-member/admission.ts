@@ -82,11 +82,11 @@ export class Admission {
 
   /** Opens the group with this id. Only its members and those who have an invite link to it know the id. */
   async #open(id: unknown): Promise<Found | undefined> {
-    const { directory, running } = this.#port;
-    const name = directory.nameOf((group) => idOfGroup(group) === id);
+    const { registry, running } = this.#port;
+    const name = registry.nameOf((group) => idOfGroup(group) === id);
     if (name === undefined) return undefined;
     const handle = await running.openForFriends(name);
-    const saved = directory.groups.get(name);
+    const saved = registry.groups.get(name);
     return saved !== undefined && idOfGroup(saved) === id && !handle.isEnding ? { saved, handle } : undefined;
   }
 

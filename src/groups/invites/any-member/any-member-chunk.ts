@@ -10,16 +10,16 @@ import { LinkIssuer } from './link-issuer.ts';
 
 /** One node's three roles in any-member links: as the inviter, as an admitting member, and as a newcomer. */
 export class AnyMemberLinks {
-  readonly own: LinkIssuer;
+  readonly issuer: LinkIssuer;
   readonly admission: Admission;
   readonly #port: AnyMemberLinkPort;
 
   constructor(port: AnyMemberLinkPort) {
     this.#port = port;
-    this.own = new LinkIssuer(port);
+    this.issuer = new LinkIssuer(port);
     this.admission = new Admission(port, (handle) => {
-      this.own.follow(handle);
-      return this.own.maintain(handle);
+      this.issuer.follow(handle);
+      return this.issuer.maintain(handle);
     });
   }
 

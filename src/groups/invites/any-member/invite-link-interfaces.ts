@@ -7,7 +7,7 @@ import type { RunningGroups } from '../../lifecycle/running-groups.ts';
 
 export interface AnyMemberLinkPort {
   readonly node: InviterPort;
-  readonly directory: GroupRegistry;
+  readonly registry: GroupRegistry;
   readonly running: RunningGroups;
 }
 

@@ -47,7 +47,7 @@ export class LinkIssuer {
    * @returns the link
    */
   async make(handle: AnyHandle, { people: maxUses = 1, device = false, befriend }: LinkOptions): Promise<string> {
-    const [{ node, directory }, { name }] = [this.#port, handle];
+    const [{ node, registry }, { name }] = [this.#port, handle];
     expect(!device, 'device', 'to be left out with `anyMember`: only you can let in a device of your own', device);
     expectCount('people', maxUses, MAX_PEOPLE);
     if (!handle.protocol.revokesGrants) throw refusalOf('old-rules', name);
@@ -55,7 +55,7 @@ export class LinkIssuer {
     const token = primitives().randomBytes(TOKEN_BYTES);
     const [link, expiresMs] = [tokenHash(token), node.clock.now() + INVITE_LIFE_MS];
     const keys = keysFrom(token, maxUses).map(({ id }) => id);
-    const saved = directory.groups.get(name);
+    const saved = registry.groups.get(name);
     if (saved === undefined) throw refusalOf('not-a-member', name);
     const id = idOfGroup(saved);
     const write = (grant: Uint8Array): Promise<string> => {
@@ -114,12 +114,12 @@ export class LinkIssuer {
    * any removed member has used, also other people's that this device may revoke.
    */
   async takeBack({ token, group, by }: InviteFilter): Promise<void> {
-    const { node, directory, running } = this.#port;
+    const { node, registry, running } = this.#port;
     const link = token && tokenHash(token);
     const noted = node.invites.all.flatMap((one) => (one.link === undefined ? [] : (one.group ?? [])));
     const open = running.handles.flatMap(({ name, isEnding }) => (isEnding ? [] : name));
     for (const name of new Set([...noted, ...open])) {
-      if ((group ?? name) !== name || !directory.groups.has(name)) continue;
+      if ((group ?? name) !== name || !registry.groups.has(name)) continue;
       const handle = await running.openForFriends(name);
       const under = (): readonly LinkKey[] => keysUnder(handle.shell.members, node.our, by !== undefined);
       const own = (): readonly LinkKey[] => under().filter((key) => (link ?? key.link) === key.link);

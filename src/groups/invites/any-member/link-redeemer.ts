@@ -143,7 +143,7 @@ export class LinkRedeemer implements JoinRoute {
   #choose(offered: readonly KeyGrant[], keys: readonly Identity[], at: PeerContact): [KeyGrant, Identity] | undefined {
     const { members, places: maxUses } = this.#part;
     const lanes = Math.min(members.length, maxUses);
-    const earlier = this.#port.directory.attempts[this.hash]?.key;
+    const earlier = this.#port.registry.attempts[this.hash]?.key;
     const ranked = keys.flatMap((key, index) => {
       const grant = offered.find((one) => one.key === key.id);
       const lane = key.id === earlier ? 0 : (index + 1) % lanes === members.indexOf(at) % lanes ? 1 : 2;
@@ -162,22 +162,22 @@ export class LinkRedeemer implements JoinRoute {
    * @returns the fields to sign
    */
   async #noteAttempt({ id: key }: Identity, offered: unknown): Promise<{ name: string; after?: number }> {
-    const { directory, node } = this.#port;
-    const { [this.hash]: earlier, ...others } = directory.attempts;
+    const { registry, node } = this.#port;
+    const { [this.hash]: earlier, ...others } = registry.attempts;
     const after = earlier?.key === key ? earlier.after : offered;
     const fields = { name: earlier?.name ?? node.name, ...(isCount(after) && { after }) };
     const newest = Object.entries(others).sort(([, a], [, b]) => b.atMs - a.atMs);
     const attempt = { key, ...fields, atMs: node.clock.now() };
     const attempts = { ...Object.fromEntries(newest.slice(0, MAX_ATTEMPTS - 1)), [this.hash]: attempt };
-    await directory.command({ type: 'attempts', attempts });
+    await registry.command({ type: 'attempts', attempts });
     return fields;
   }
 
   async #ask({ id }: PeerContact, shown: Omit<LinkRequest, 'group' | 'link'>): Promise<MemberAnswer> {
-    const { directory, node, running } = this.#port;
+    const { registry, node, running } = this.#port;
     const question = `${LINK_PATH}/${this.groupId}/${this.#link}/${this.#part.places}/${NEWEST_PROTOCOL}`;
     const path = withSiblings(question, node.our, running.own);
-    const asked = directory.ask(id, path, { group: this.groupId, link: this.#link, ...shown } satisfies LinkRequest);
+    const asked = registry.ask(id, path, { group: this.groupId, link: this.#link, ...shown } satisfies LinkRequest);
     const { refused, said } = await answerOf(asked, node.clock, () => refusalError('unreachable'));
     if (refused === undefined && isInvitedTo(said) && said.id === this.groupId) return said;
     throw refusalError(refused ?? 'failed', REFUSALS);

@@ -23,11 +23,11 @@ export interface SelectionPort {
   /** The saved cursors in the keepers' chains, as they were when the group opened. */
   readonly cursors: ReadonlyMap<string, ChainCursor | undefined>;
   /** The outbox of sealed boxes. */
-  readonly mail: MailboxKeyDistribution;
+  readonly keyDistribution: MailboxKeyDistribution;
   /** @param cursor `null` if the chain must be read again, and `undefined` to delete the saved cursor */
   readonly saveCursor: (key: string, cursor: ChainCursor | null | undefined) => void;
   /** Whether the host of a store is a member of the group. */
-  readonly isInside: (keeper: PeerId) => boolean;
+  readonly isGroupMember: (keeper: PeerId) => boolean;
   readonly isFriend: (keeper: PeerId) => boolean;
   /**
    * Requests a new selection of keepers. Called when this device has finished reading all stores at a keeper that only
@@ -59,7 +59,7 @@ const REASONS = {
 } as const;
 
 export function createKeeperClient(port: GroupKeepersPort, selection: SelectionPort): KeeperClient {
-  const { mail, saveCursor, isInside, isFriend, review } = selection;
+  const { keyDistribution, saveCursor, isGroupMember, isFriend, review } = selection;
   const request = (one: KeeperRequest): void => void port.outcome().keeperRequests.push(one);
   const save = (key: string, value: unknown): void => void port.outcome().saves.push([key, value]);
   const former = new FormerKeepers({ ...port, save });
@@ -70,16 +70,17 @@ export function createKeeperClient(port: GroupKeepersPort, selection: SelectionP
   const follow = (keeper: PeerId, storeId: string, isHosted: boolean): void => {
     const ids = hostedBefore.map(({ id }) => id);
     const predecessors = keeper === port.our && !ids.includes(storeId) ? ids : undefined;
-    request({ type: 'follow', keeper, storeId, isInside: isHosted, predecessors });
+    request({ type: 'follow', keeper, storeId, isMemberHosted: isHosted, predecessors });
   };
   const syncPort: KeeperSyncPort = {
     our: port.our,
     retired,
-    isInside,
-    mayBegin: (keeper) => isInside(keeper) || isFriend(keeper),
+    isGroupMember,
+    mayBegin: (keeper) => isGroupMember(keeper) || isFriend(keeper),
     sponsors: new SponsorStores({ saved: port.saved, save }),
     isFormer: (keeper) =>
-      !isInside(keeper) && ((former.has(keeper) && !isFriend(keeper)) || uploads?.isOnlyRedacting(keeper) === true),
+      !isGroupMember(keeper) &&
+      ((former.has(keeper) && !isFriend(keeper)) || uploads?.isOnlyRedacting(keeper) === true),
     isAloneWithStaleKey: () => port.members.isKeyStale && isLastMember(port),
     exhausted: (keeper) => {
       if (!former.has(keeper)) return;
@@ -88,9 +89,10 @@ export function createKeeperClient(port: GroupKeepersPort, selection: SelectionP
     },
     wants: (keeper, name, isHosted) =>
       !isHosted || (port.shared.has(name) && (keeper === port.our || port.sync.lacks(keeper, name))),
-    storeAt: (keeper) => (isInside(keeper) ? port.ring.storeAtMember(keeper) : storeOutside(port, retired, keeper)),
+    storeAt: (keeper) =>
+      isGroupMember(keeper) ? port.ring.storeAtMember(keeper) : storeOutside(port, retired, keeper),
     storesBeforeUpgrade: (keeper) =>
-      isInside(keeper) && port.shared.size === 0 ? [] : storesBeforeUpgrade(port, keeper, isInside(keeper)),
+      isGroupMember(keeper) && port.shared.size === 0 ? [] : storesBeforeUpgrade(port, keeper, isGroupMember(keeper)),
     merged: () => port.merged(),
     hashOf: hashOfItem,
     sealErasable: (name, item, upload) => (name === 'log' ? uploads?.seal(item, upload) : undefined),
@@ -112,7 +114,7 @@ export function createKeeperClient(port: GroupKeepersPort, selection: SelectionP
     },
   };
   const sync = new KeeperSync(syncPort, FIRST, selection.cursors);
-  const followUp = new KeeperFollowUp(port, { sync, mail, poster, uploads, isFriend });
+  const followUp = new KeeperFollowUp(port, { sync, keyDistribution, poster, uploads, isFriend });
   return { sync, former, poster, followUp, uploads, hostedBefore, hosts: () => hostsIn(port) };
 }
 
@@ -141,7 +143,7 @@ function uploadsFor(port: GroupKeepersPort, { isFriend, review }: SelectionPort)
   );
 }
 
-function posterFor(port: GroupKeepersPort, { mail, cursors }: SelectionPort): MailboxPoster {
+function posterFor(port: GroupKeepersPort, { keyDistribution, cursors }: SelectionPort): MailboxPoster {
   return new MailboxPoster(
     {
       members: port.members,
@@ -150,7 +152,7 @@ function posterFor(port: GroupKeepersPort, { mail, cursors }: SelectionPort): Ma
       save: (key, value) => void port.outcome().saves.push([key, value]),
       post: (keeper, post) => void port.outcome().keeperRequests.push({ type: 'post', keeper, post }),
     },
-    mail,
+    keyDistribution,
     port.saved,
     cursors.size > 0,
   );

@@ -12,7 +12,7 @@ import type { KeeperSync } from './keeper-sync.ts';
 
 interface ClientParts {
   readonly sync: KeeperSync;
-  readonly mail: MailboxKeyDistribution;
+  readonly keyDistribution: MailboxKeyDistribution;
   readonly poster: MailboxPoster;
   readonly uploads: Uploads | undefined;
   readonly isFriend: (keeper: PeerId) => boolean;
@@ -33,10 +33,10 @@ export class KeeperFollowUp {
 
   /** Posts queued boxes, starts due redactions, and reports changes of the keepers. */
   run(): void {
-    const { sync, mail, poster, uploads, isFriend } = this.#parts;
+    const { sync, keyDistribution, poster, uploads, isFriend } = this.#parts;
     const ids = [...sync.keepers.keys()];
     const stores = `${ids.join()} ${this.#port.members.secrets.join()}`;
-    if (stores !== this.#notedStores) for (const id of ids) mail.noteStore(id, true);
+    if (stores !== this.#notedStores) for (const id of ids) keyDistribution.noteStore(id, true);
     this.#notedStores = stores;
     poster.flush({ keeping: ids, answering: sync.answering, isClosed: sync.isClosed });
     uploads?.startDue(sync.reachable, (keeper) => sync.isPutting(keeper, 'log'));

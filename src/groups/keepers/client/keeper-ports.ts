@@ -22,7 +22,7 @@ export type StoreRequest =
       readonly type: 'follow';
       readonly keeper: PeerId;
       readonly storeId: string;
-      readonly isInside: boolean;
+      readonly isMemberHosted: boolean;
       /** Set only for the current store that this device hosts: the ids of those that it hosted before an upgrade. */
       readonly predecessors?: readonly string[] | undefined;
     }

@@ -9,7 +9,7 @@ export interface KeeperSyncPort {
   /** Saves the stores from before a key rotation until they are read. */
   readonly retired?: RetiredStores;
   /** Whether the keeper is a member. Its store then stays the same across key rotations. */
-  isInside(keeper: PeerId): boolean;
+  isGroupMember(keeper: PeerId): boolean;
   /** Whether this device may create a store at the keeper without naming an existing one. */
   mayBegin(keeper: PeerId): boolean;
   /** The earlier stores of the group that this device names in order to create a store at any other keeper. */
@@ -25,9 +25,9 @@ export interface KeeperSyncPort {
   exhausted?(keeper: PeerId): void;
   /**
    * Whether the replica is synced through a store at this keeper.
-   * @param isInside whether the store is member-hosted. A member may also hold stores from its time as a keeper
+   * @param isMemberHosted whether the store is member-hosted. A member may also hold stores from its time as a keeper
    */
-  wants(keeper: PeerId, name: string, isInside: boolean): boolean;
+  wants(keeper: PeerId, name: string, isMemberHosted: boolean): boolean;
   /** The keys of the current store at a keeper. `undefined` while this device lacks an epoch secret. */
   storeAt(keeper: PeerId): KeeperStoreKeys | undefined;
   /** The stores of earlier protocol versions. They supply only shared data, so a member has none while none is open. */
@@ -41,9 +41,9 @@ export interface KeeperSyncPort {
   decode(bytes: Uint8Array): unknown;
   /**
    * Subscribes to a store. Call `KeeperSync.linked` at each new link, `receivedState` with each state, and `lost` when
-   * the link ends. `isInside`: the store is member-hosted.
+   * the link ends.
    */
-  follow(keeper: PeerId, storeId: string, isInside: boolean): void;
+  follow(keeper: PeerId, storeId: string, isMemberHosted: boolean): void;
   /** Unsubscribes from a store at a keeper, and cancels all open requests for it. */
   unfollow(keeper: PeerId, storeId: string): void;
   /** Asks the keeper to make a store read-only for good, as after a key rotation. */

@@ -152,7 +152,7 @@ export class KeeperSync {
 
   /** The stores outside the group to which this device uploads. */
   get #inUse(): readonly RemoteStore[] {
-    return this.#current.filter(({ keeper, isInside }) => !isInside && !this.#port.isFormer?.(keeper));
+    return this.#current.filter(({ keeper, isMemberHosted }) => !isMemberHosted && !this.#port.isFormer?.(keeper));
   }
 
   /** The stores that neither a key rotation nor an upgrade has replaced. */
@@ -162,13 +162,13 @@ export class KeeperSync {
 
   /** Whether a member has closed the store of this device's key, which shows that a newer secret exists. */
   get isClosed(): boolean {
-    return this.#current.some(({ isClosed, isInside }) => isClosed && !isInside);
+    return this.#current.some(({ isClosed, isMemberHosted }) => isClosed && !isMemberHosted);
   }
 
   /** Whether data are awaited from a member-hosted store, also this device's own. A host gets `MAX_IDLE` ticks. */
   get isReading(): boolean {
     return [...this.#stores.values()].some((store) => {
-      if (!store.isInside || store.idle > MAX_IDLE) return false;
+      if (!store.isMemberHosted || store.idle > MAX_IDLE) return false;
       if (store.states === undefined)
         return [...this.#replicas.keys()].some((name) => this.#port.wants(store.keeper, name, true));
       return [...store.chains.values()].some(({ job }) => job !== undefined && job.type !== 'put');
@@ -217,7 +217,7 @@ export class KeeperSync {
   /** Sets the friends and members to use as keepers, best first. Call it again after a key rotation. */
   use(keepers: readonly PeerId[], nowMs: number): void {
     // A former member could forge items in its earlier stores, so stop reading them at once, and trust only the pins.
-    const gone = this.#joined.filter((keeper) => !this.#port.isInside(keeper));
+    const gone = this.#joined.filter((keeper) => !this.#port.isGroupMember(keeper));
     for (const store of [...this.#stores.values()])
       if (store.isOld && gone.includes(store.keeper)) this.#finish(Object.assign(store, { idle: Infinity }), nowMs);
     for (const store of unfinishedAt(this.#port, keepers)) this.#subscribe(store.sealed.id, store);
@@ -254,7 +254,7 @@ export class KeeperSync {
     }
     for (const store of [...this.#stores.values()]) {
       // The wait counts only while the keeper answers: for the next store, or for this one if the keeper has joined.
-      const witness = this.#port.isInside(store.keeper) ? store : this.#successorOf(store);
+      const witness = this.#port.isGroupMember(store.keeper) ? store : this.#successorOf(store);
       const isWaitedFor = store.isOld ? witness?.states !== undefined : store.states === undefined;
       if (isWaitedFor) store.idle += 1;
       this.#finish(store, nowMs);
@@ -414,7 +414,10 @@ export class KeeperSync {
       if (sealed === undefined) continue;
       // The group can return to an earlier key, whose store is then no archive any more.
       if (this.#stores.get(sealed.id)?.pins) this.#leave(this.#stores.get(sealed.id)!);
-      now.set(sealed.id, this.#stores.get(sealed.id) ?? remoteStoreOf(keeper, sealed, this.#port.isInside(keeper)));
+      now.set(
+        sealed.id,
+        this.#stores.get(sealed.id) ?? remoteStoreOf(keeper, sealed, this.#port.isGroupMember(keeper)),
+      );
     }
     for (const [id, store] of [...this.#stores]) {
       if (store.isArchive) continue;
@@ -449,7 +452,7 @@ export class KeeperSync {
   #subscribe(id: string, store: RemoteStore): void {
     if (this.#stores.has(id)) return;
     this.#stores.set(id, store);
-    this.#port.follow(store.keeper, id, store.isInside);
+    this.#port.follow(store.keeper, id, store.isMemberHosted);
   }
 
   /**
@@ -492,21 +495,21 @@ export class KeeperSync {
 
   /** The current store at the keeper of an old one, if any. */
   #successorOf({ keeper, isOld }: RemoteStore): RemoteStore | undefined {
-    return isOld ? this.#current.find((other) => other.keeper === keeper && !other.isInside) : undefined;
+    return isOld ? this.#current.find((other) => other.keeper === keeper && !other.isMemberHosted) : undefined;
   }
 
-  #leave({ keeper, sealed, chains, isInside }: RemoteStore): void {
+  #leave({ keeper, sealed, chains, isMemberHosted }: RemoteStore): void {
     this.#stores.delete(sealed.id);
     this.#port.unfollow(keeper, sealed.id);
     // Keep the cursors of a member-hosted store: its host may return, and the store never changes.
-    if (!isInside) for (const chain of chains.values()) this.#cursors.forget(sealed.id, chain.sealed.id);
+    if (!isMemberHosted) for (const chain of chains.values()) this.#cursors.forget(sealed.id, chain.sealed.id);
   }
 
   /** Adds or removes the chains of the replicas in `names`, as they should be synced through this store. */
   #fill(store: RemoteStore, names: Iterable<string> = this.#replicas.keys()): void {
     if (store.states === undefined) return;
     for (const name of names) {
-      const isWanted = this.#port.wants(store.keeper, name, store.isInside) && mayHold(store, name);
+      const isWanted = this.#port.wants(store.keeper, name, store.isMemberHosted) && mayHold(store, name);
       if (isWanted === store.chains.has(name)) continue;
       if (!isWanted) store.chains.delete(name);
       else {
@@ -585,7 +588,7 @@ export class KeeperSync {
     // The new store waits until the old one is read, and then gets only what that lacks.
     const all = [...this.#stores.values()];
     const hasOld = all.some((old) => old.isOld && old.keeper === store.keeper);
-    if (hasOld && !store.isOld && !store.isInside) return true;
+    if (hasOld && !store.isOld && !store.isMemberHosted) return true;
     const [, tip, mark] = stateOf(store, chain);
     // A tip without a `mark` means that another member is uploading in parts. Wait up to `TIMEOUT_MS` for the next.
     if (tip !== '' && mark === '' && nowMs < chain.changedMs + TIMEOUT_MS && nowMs >= chain.changedMs) return true;
@@ -667,7 +670,7 @@ export class KeeperSync {
   #mayPut(store: RemoteStore): boolean {
     if (hasSomething(store)) return true;
     const mayBegin = this.#port.mayBegin(store.keeper) || this.#port.sponsors?.at(store.keeper) !== undefined;
-    return mayBegin && (store.isInside || this.keepers.size < MAX_KEEPERS);
+    return mayBegin && (store.isMemberHosted || this.keepers.size < MAX_KEEPERS);
   }
 
   /**
@@ -676,7 +679,7 @@ export class KeeperSync {
    */
   #accuse(store: RemoteStore, chain: RemoteChain, what: 'lost' | 'changed', nowMs: number): void {
     const [, , , , isCut] = stateOf(store, chain);
-    if (store.isInside || store.isArchive || isCut || nowMs < store.accusedMs + WELL_MS) return;
+    if (store.isMemberHosted || store.isArchive || isCut || nowMs < store.accusedMs + WELL_MS) return;
     store.accusedMs = nowMs;
     this.#port.accuse(store.keeper, what);
   }

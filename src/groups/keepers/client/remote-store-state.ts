@@ -86,7 +86,7 @@ export interface RemoteStore {
   readonly keeper: PeerId;
   readonly sealed: KeeperStoreKeys;
   /** True if a member hosts the store for the group. False for a store from before its keeper joined the group. */
-  readonly isInside: boolean;
+  readonly isMemberHosted: boolean;
   /** True if a rotation has replaced the store, or its keeper has joined the group. It is only read to its end. */
   isOld: boolean;
   /** True if an upgrade overtook this old store. Only shared data are read from it, and none counts as uploaded. */
@@ -152,11 +152,11 @@ export interface RemoteChain {
 export const START: ChainCursor = [0, ''];
 const EMPTY: ChainState = [0, '', '', 0, false];
 
-export function remoteStoreOf(keeper: PeerId, sealed: KeeperStoreKeys, isInside: boolean): RemoteStore {
+export function remoteStoreOf(keeper: PeerId, sealed: KeeperStoreKeys, isMemberHosted: boolean): RemoteStore {
   return {
     keeper,
     sealed,
-    isInside,
+    isMemberHosted,
     isOld: false,
     isClosed: false,
     isFresh: false,

@@ -12,7 +12,7 @@ export class StoreRequests {
   /** The function that unsubscribes from each store, by store id. */
   readonly #followed = new Map<string, () => void>();
   /** The ids of the encrypted stores that members host, as opposed to those at keepers outside the group. */
-  readonly #inside = new Set<string>();
+  readonly #memberHosted = new Set<string>();
   /** The store and chain of each open request, by the function that cancels it. */
   readonly #asked = new Map<() => void, { readonly storeId: string; readonly chain: string }>();
   /** The ids of the store that this device hosts for members, and of those from before an upgrade. */
@@ -29,23 +29,23 @@ export class StoreRequests {
     const { runEvent } = this.#port;
     const storeId = request.type === 'put' ? request.put.shelf : request.storeId;
     if (request.type === 'follow') return this.#follow(request);
-    const links = this.#inside.has(storeId) ? this.#atMembers : this.#atKeepers;
+    const client = this.#memberHosted.has(storeId) ? this.#atMembers : this.#atKeepers;
     switch (request.type) {
       case 'unfollow':
         this.#followed.get(storeId)?.();
         return void this.#followed.delete(storeId);
       case 'close':
-        return links.close(keeper, storeId);
+        return client.close(keeper, storeId);
       case 'ask':
         return this.#ask(storeId, request.chain, (done) =>
-          links.ask(keeper, storeId, request.chain, (summary) => {
+          client.ask(keeper, storeId, request.chain, (summary) => {
             done();
             runEvent((keeperSync, nowMs) => keeperSync.summarized(storeId, request.chain, summary, nowMs));
           }),
         );
       case 'read':
         return this.#ask(storeId, request.chain, (done) =>
-          links.read(keeper, storeId, request.chain, request.after, (items, last) => {
+          client.read(keeper, storeId, request.chain, request.after, (items, last) => {
             done();
             runEvent((keeperSync, nowMs) => {
               for (const item of items) keeperSync.item(storeId, request.chain, item, nowMs);
@@ -54,7 +54,7 @@ export class StoreRequests {
           }),
         );
       case 'put':
-        return links.put(keeper, request.put, (refused) =>
+        return client.put(keeper, request.put, (refused) =>
           runEvent((keeperSync, nowMs) => keeperSync.answered(storeId, request.put.chain, refused, nowMs)),
         );
     }
@@ -72,15 +72,15 @@ export class StoreRequests {
     this.#asked.clear();
   }
 
-  #follow({ keeper, storeId, isInside, predecessors }: Extract<StoreRequest, { type: 'follow' }>): void {
+  #follow({ keeper, storeId, isMemberHosted, predecessors }: Extract<StoreRequest, { type: 'follow' }>): void {
     const { members, runEvent } = this.#port;
     this.#followed.get(storeId)?.();
-    if (isInside) this.#inside.add(storeId);
+    if (isMemberHosted) this.#memberHosted.add(storeId);
     if (predecessors !== undefined) {
       this.#lent = [storeId, predecessors];
       this.membersChanged();
     }
-    const end = (isInside ? this.#atMembers : this.#atKeepers).follow(keeper, storeId, {
+    const end = (isMemberHosted ? this.#atMembers : this.#atKeepers).follow(keeper, storeId, {
       linked: () => runEvent((keeperSync) => keeperSync.linked(storeId)),
       receivedState: (state) => {
         if (state.addresses !== undefined) this.#port.introduced(keeper, state.addresses);

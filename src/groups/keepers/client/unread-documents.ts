@@ -13,7 +13,7 @@ import { isExhausted, type RemoteStore } from './remote-store-state.ts';
  * not count, since their pins are saved.
  */
 export function mayHoldUnopened(store: RemoteStore): boolean {
-  if (store.isInside || store.pins) return false;
+  if (store.isMemberHosted || store.pins) return false;
   return store.states === undefined ? store.idle !== Infinity : pinsOf(store).length > 0;
 }
 

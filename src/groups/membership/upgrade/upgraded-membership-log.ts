@@ -109,7 +109,7 @@ export class UpgradedMembershipLog extends V3MembershipLog {
   /** Whether a v1 `add` or removal is cut by a removal of v2 or v3, or conflicts with the roles of v3. */
   #isOverruled({ id, by, statement }: SignedV1Statement): boolean {
     if (statement.type !== 'add' && statement.type !== 'remove') return false;
-    const { grants, tree, authority, pinned } = this.roster.result;
+    const { grants, tree, permissions, pinned } = this.roster.result;
     if (pinned.has(id)) return false;
     // A statement of v1 names no grant, so it may stand under any of its author's.
     const cuts = grants
@@ -121,7 +121,8 @@ export class UpgradedMembershipLog extends V3MembershipLog {
     const targets = statement.adds.flatMap((grant) => tree.grants.get(grant) ?? []);
     const isProtected = targets.some(
       (grant) =>
-        authority.isOfficer(grant.claimant) && !tree.grantsOf(by).some(({ person }) => authority.mayEnd(person, grant)),
+        permissions.isOfficer(grant.claimant) &&
+        !tree.grantsOf(by).some(({ person }) => permissions.mayEnd(person, grant)),
     );
     const cut = targets.flatMap(({ statements }) => statements.filter((one) => !statement.keeps.includes(one.id)));
     return isProtected || cut.some((one) => pinned.has(one.id) && this.#v1.has(one.id));

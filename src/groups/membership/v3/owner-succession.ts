@@ -73,20 +73,20 @@ export interface DroppedRemoval {
  * settle that dispute by whom they follow.
  */
 export function droppedRemovals(state: V3State): readonly DroppedRemoval[] {
-  const { tree, counted, authority } = state;
+  const { tree, counted, permissions } = state;
   const successionOf = (reign: string): SignedStatement<Succession> | undefined => {
     const one = counted.get(reign);
     return one?.statement.type === 'succession' ? (one as SignedStatement<Succession>) : undefined;
   };
   const dropped: DroppedRemoval[] = [];
-  for (let next = successionOf(authority.terms.reign); next !== undefined;) {
+  for (let next = successionOf(permissions.terms.reign); next !== undefined;) {
     const takeover = next;
     const { reign, owner, admins } = takeover.statement;
     next = successionOf(reign);
     const isHandover = tree.authorGrantOf(takeover).person.id === (next?.statement.owner ?? CREATION);
     if (isHandover) continue;
-    const after = authority.under({
-      ...authority.terms,
+    const after = permissions.under({
+      ...permissions.terms,
       owner: tree.grants.get(owner)!,
       admins: new Set(admins.flatMap((id) => tree.grants.get(id) ?? [])),
     });
@@ -115,7 +115,7 @@ export function stateBeforeOwnTakeover(state: V3State, device: PeerId): V3State 
   })?.before;
 }
 
-function handoverIn({ counted, tree, voids, authority: { terms } }: V3State): SignedStatement | undefined {
+function handoverIn({ counted, tree, voids, permissions: { terms } }: V3State): SignedStatement | undefined {
   const handovers = [...counted.values()].filter(
     (one) =>
       one.statement.type === 'succession' &&
@@ -128,8 +128,8 @@ function handoverIn({ counted, tree, voids, authority: { terms } }: V3State): Si
 }
 
 function siblingsChoiceIn(state: V3State, device: PeerId): SignedStatement<Succession> | undefined {
-  const { tree, counted, authority } = state;
-  const { reign } = authority.terms;
+  const { tree, counted, permissions } = state;
+  const { reign } = permissions.terms;
   const onward = state.proposals.filter(({ statement }) => reign === CREATION || statement.keeps.includes(reign));
   if (onward.length === 0) return undefined;
   const ours = tree.grantsOf(device).filter((grant) => state.isOpen(grant));

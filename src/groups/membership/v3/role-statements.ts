@@ -31,12 +31,12 @@ export class RoleStatements {
   }
 
   get #terms(): RoleTerms {
-    return this.#state.authority.terms;
+    return this.#state.permissions.terms;
   }
 
   /** The reason why this device cannot give that role to the person with these devices, if there is one. */
   refusalToSet(devices: readonly PeerId[], role: MemberRole): string | undefined {
-    const [{ tree, counted, authority }, ours] = [this.#state, this.#roles.roleOf(this.#our)];
+    const [{ tree, counted, permissions }, ours] = [this.#state, this.#roles.roleOf(this.#our)];
     const [grant] = this.#roster.grantsOf(this.#our);
     const people = this.#roles.peopleOf(devices);
     if (grant === undefined || people.length === 0) return 'not-a-member';
@@ -47,7 +47,7 @@ export class RoleStatements {
     if (people.includes(this.#terms.owner)) return role === 'owner' ? undefined : 'owner-stays';
     if (ours === 'admin' && people.includes(grant.person) && (role === 'member' || role === 'reader'))
       return 'admin-stays';
-    const isForOwner = isOffice || people.some((one) => authority.isOfficer(one));
+    const isForOwner = isOffice || people.some((one) => permissions.isOfficer(one));
     if (ours !== 'owner' && (isForOwner || ours !== 'admin')) return isForOwner ? 'owner-only' : 'officers-only';
     const kind = role === 'reader' ? 'restrict' : 'release';
     const used = grant.statements.filter((one) => counted.has(one.id) && kindOf(tree, one) === kind).length;

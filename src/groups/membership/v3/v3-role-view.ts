@@ -32,7 +32,7 @@ export class V3RoleView implements Roles {
   }
 
   get #terms(): RoleTerms {
-    return this.#state.authority.terms;
+    return this.#state.permissions.terms;
   }
 
   roleOf(device: PeerId): MemberRole {
@@ -46,7 +46,7 @@ export class V3RoleView implements Roles {
 
   get mayInvite(): boolean {
     const [grant] = this.roster.grantsOf(this.our);
-    return grant !== undefined && this.#state.authority.mayInvite(grant.person);
+    return grant !== undefined && this.#state.permissions.mayInvite(grant.person);
   }
 
   get proposals(): readonly SuccessionProposal[] {

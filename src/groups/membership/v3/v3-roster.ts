@@ -61,10 +61,10 @@ export class V3Roster extends BaseRoster<V3State> {
     const wanted = isUndecided ? recordedReign(tree, this.#our, this.admittersReign) : this.reign;
     const followed = evaluateFrom(tree, wanted ?? CREATION, this.#our);
     const state = stateBeforeOwnTakeover(followed, this.#our) ?? followed;
-    const { reign } = state.authority.terms;
+    const { reign } = state.permissions.terms;
     const isAwaited = wanted !== CREATION && !followed.pinned.has(wanted ?? '');
     this.reign = isAwaited ? wanted : reign;
-    const hasMoved = reign !== this.state.authority.terms.reign;
+    const hasMoved = reign !== this.state.permissions.terms.reign;
     return this.adopt(state) || hasMoved;
   }
 
@@ -78,9 +78,9 @@ export class V3Roster extends BaseRoster<V3State> {
     const isRefused = (one: SignedStatement): boolean =>
       one.statement.type === 'add' && !state.counted.has(one.id) && state.isOpen(state.tree.authorGrantOf(one));
     const refused = this.statements.filter(isRefused).map(({ id }) => id);
-    const hasAuthority = (one: SignedStatement): boolean => !state.voids.has(one.id) && state.authority.allows(one);
+    const hasAuthority = (one: SignedStatement): boolean => !state.voids.has(one.id) && state.permissions.allows(one);
     const isInOurReign = ({ by }: SignedStatement): boolean =>
-      this.profileBy(by)?.reign === state.authority.terms.reign;
+      this.profileBy(by)?.reign === state.permissions.terms.reign;
     const dropped = droppedRemovals(state).map(({ removal }) => removal);
     return {
       removalsOf: (grant) => state.removalsOf(grant).filter((one) => hasAuthority(one) || dropped.includes(one)),
@@ -166,7 +166,7 @@ export class V3Roster extends BaseRoster<V3State> {
 
   /** The grant of `by` that has the authority to end `grant`, if any. */
   #authorityOver(by: PeerId, grant: GrantNode): GrantNode | undefined {
-    return this.grantsOf(by).find(({ person }) => this.state.authority.mayEnd(person, grant));
+    return this.grantsOf(by).find(({ person }) => this.state.permissions.mayEnd(person, grant));
   }
 
   mayRemove(by: PeerId, device: PeerId): boolean {
@@ -250,7 +250,7 @@ export class V3Roster extends BaseRoster<V3State> {
 
   /** The next removal by which this device makes a goodbye final, which its author could otherwise replace. */
   nextConfirmation(by: PeerId): Removal | undefined {
-    const { tree, grants, authority } = this.state;
+    const { tree, grants, permissions } = this.state;
     const [our] = this.grantsOf(by);
     const isSenior = (one: GrantNode, grant: GrantNode): boolean =>
       grant !== grant.person && (one === one.person || one.add!.statement.count < grant.add!.statement.count);
@@ -260,12 +260,12 @@ export class V3Roster extends BaseRoster<V3State> {
         tree.authorGrantOf(end).person !== grant.person || isSenior(tree.authorGrantOf(end), grant);
       if (our === undefined || ends.length === 0 || ends.some(isFinal)) continue;
       const inviter = grant.person.parent?.line.find(({ isKey }) => !isKey)?.person;
-      const confirmer = inviter !== undefined && authority.mayEnd(inviter, grant) ? inviter : authority.terms.owner;
+      const confirmer = inviter !== undefined && permissions.mayEnd(inviter, grant) ? inviter : permissions.terms.owner;
       const isOurs = our.person === grant.person ? isSenior(our, grant) : our.person === confirmer;
       if (!isOurs || this.#left(by, 'remove') <= RESERVED_REMOVALS) continue;
       const isWhole = ends.some(({ statement }) => statement.last !== undefined);
       const removal = this.#removal(our, isWhole ? grant.claimant : grant, isWhole, new Map(), []);
-      if (authority.mayEnd(our.person, tree.grants.get(removal.ends[0]!)!)) return this.#keepingMembers(by, removal);
+      if (permissions.mayEnd(our.person, tree.grants.get(removal.ends[0]!)!)) return this.#keepingMembers(by, removal);
     }
     return undefined;
   }
@@ -339,12 +339,12 @@ export class V3Roster extends BaseRoster<V3State> {
 
   /** The statements that prove the owner and the admins, each preceded by its dependencies. */
   get termsProof(): readonly SignedStatement[] {
-    const { pinned, authority } = this.state;
+    const { pinned, permissions } = this.state;
     const successions = this.counted('succession').filter(({ id }) => pinned.has(id));
     const owners = successions.flatMap(
       ({ statement }) => ('owner' in statement && this.state.counted.get(statement.owner)) || [],
     );
-    const charters = this.counted('charter').filter((one) => authority.allows(one));
+    const charters = this.counted('charter').filter((one) => permissions.allows(one));
     return this.withDependencies([...owners, ...successions, ...charters]);
   }
 

@@ -52,7 +52,7 @@ export class V3State implements MembershipState {
   readonly voids: Set<string> = new Set<string>();
   /** The valid successions that a member has signed or follows, and that this node does not follow. */
   readonly proposals: readonly SignedStatement<Succession>[];
-  authority: SigningPermissions;
+  permissions: SigningPermissions;
   readonly #discarded = new Set<string>();
   /** The removals that count, by the id of each grant that they end. */
   readonly #removals = new Map<string, SignedStatement<Removal>[]>();
@@ -69,14 +69,14 @@ export class V3State implements MembershipState {
     const succession = pins && (tree.statements.get(reign)!.statement as Succession);
     const owner = tree.grants.get(succession?.owner ?? CREATION)!;
     const terms = { reign: pins ? reign : CREATION, owner, admins: new Set<GrantNode>(), inviters: 'members' as const };
-    this.authority = new SigningPermissions(tree, terms, (person) => this.openRestrictionsOf(person));
+    this.permissions = new SigningPermissions(tree, terms, (person) => this.openRestrictionsOf(person));
     this.#pin(pins ?? [], succession?.voids ?? []);
     this.#takeTurn(owner);
     this.#adopt(succession);
-    const admins = [...this.authority.terms.admins].sort(byId);
+    const admins = [...this.permissions.terms.admins].sort(byId);
     for (const admin of admins) this.#takeTurn(admin);
     for (const person of tree.people.keys())
-      if (!this.authority.isOfficer(person) && this.exists(person)) this.#takeTurn(person);
+      if (!this.permissions.isOfficer(person) && this.exists(person)) this.#takeTurn(person);
     this.grants = this.#listGrants();
     this.proposals = this.#listProposals();
     this.stored = this.#listStored();
@@ -91,7 +91,7 @@ export class V3State implements MembershipState {
   }
 
   roleOf({ person, claimant }: GrantNode): MemberRole {
-    if (this.authority.isOfficer(person)) return person === this.authority.terms.owner ? 'owner' : 'admin';
+    if (this.permissions.isOfficer(person)) return person === this.permissions.terms.owner ? 'owner' : 'admin';
     return this.openRestrictionsOf(claimant).length > 0 ? 'reader' : 'member';
   }
 
@@ -128,19 +128,19 @@ export class V3State implements MembershipState {
 
   /** Takes the admins and the invite policy from the live charters, or else from the succession. */
   #adopt(succession: Succession | undefined): void {
-    const { tree, authority } = this;
+    const { tree, permissions } = this;
     const charters = [...this.counted.values()].filter(
       (one): one is SignedStatement<Charter> =>
         one.statement.type === 'charter' &&
-        one.statement.reign === authority.terms.reign &&
-        tree.authorGrantOf(one).person === authority.terms.owner,
+        one.statement.reign === permissions.terms.reign &&
+        tree.authorGrantOf(one).person === permissions.terms.owner,
     );
     const isReplaced = ({ id }: SignedStatement): boolean =>
       charters.some(({ statement }) => statement.replaces.includes(id));
     const live = charters.filter((one) => !isReplaced(one)).map(({ statement }) => statement);
     const kept = live
       .flatMap(({ keeps }) => keeps.flatMap((id) => tree.statements.get(id) ?? []))
-      .flatMap((one) => (tree.authorGrantOf(one).person === authority.terms.owner ? [] : one.id));
+      .flatMap((one) => (tree.authorGrantOf(one).person === permissions.terms.owner ? [] : one.id));
     const pins = kept.length === 0 ? [] : tree.pinnedBy([...this.counted.keys(), ...kept]);
     const voids = live.flatMap((charter) => charter.voids);
     this.#pin(pins, voids);
@@ -149,9 +149,9 @@ export class V3State implements MembershipState {
     const admins = (all[0]?.admins ?? [])
       .filter((id) => all.every((one) => one.admins.includes(id)))
       .flatMap((id) => tree.grants.get(id) ?? [])
-      .filter((grant) => this.exists(grant) && isPerson(grant) && grant !== authority.terms.owner);
+      .filter((grant) => this.exists(grant) && isPerson(grant) && grant !== permissions.terms.owner);
     const inviters = all.some((one) => one.inviters === 'admins') ? 'admins' : 'members';
-    this.authority = authority.under({ ...authority.terms, admins: new Set(admins), inviters });
+    this.permissions = permissions.under({ ...permissions.terms, admins: new Set(admins), inviters });
   }
 
   #pin(pins: readonly SignedStatement[], voids: readonly string[]): void {
@@ -182,14 +182,14 @@ export class V3State implements MembershipState {
   }
 
   #candidatesOf(person: GrantNode): ReadonlyMap<string, readonly SignedStatement[]> {
-    const { authority, counted } = this;
+    const { permissions, counted } = this;
     const candidates = new Map<string, readonly SignedStatement[]>();
     for (const grant of this.tree.people.get(person)!) {
       if (!this.exists(grant) && candidates.get(grant.parent!.id)?.includes(grant.add!) !== true) continue;
       const cuts = (this.#removals.get(grant.id) ?? []).map(({ statement }) => new Set(statement.keeps));
-      const isVoid = ({ id }: SignedStatement): boolean => person !== authority.terms.owner && this.voids.has(id);
+      const isVoid = ({ id }: SignedStatement): boolean => person !== permissions.terms.owner && this.voids.has(id);
       const isCandidate = (one: SignedStatement): boolean =>
-        !counted.has(one.id) && !isVoid(one) && cuts.every((keeps) => keeps.has(one.id)) && authority.allows(one);
+        !counted.has(one.id) && !isVoid(one) && cuts.every((keeps) => keeps.has(one.id)) && permissions.allows(one);
       candidates.set(grant.id, grant.statements.filter(isCandidate));
     }
     return candidates;

@@ -18,8 +18,8 @@ type Draft =
 
 /** Completes a draft with these terms, and with the `keeps` and `voids` that leave the past as it is. */
 export function withTerms(state: V3State, draft: Draft, terms: RoleTerms): Charter | Succession {
-  const { tree, counted, authority } = state;
-  const next = authority.under(terms);
+  const { tree, counted, permissions } = state;
+  const next = permissions.under(terms);
   const acts = [...state.stored.values()].filter(({ statement }) => ACTS.has(statement.type));
   const author = tree.grants.get(draft.place)!;
   const keeps = new Set<string>();
@@ -42,7 +42,7 @@ export function withTerms(state: V3State, draft: Draft, terms: RoleTerms): Chart
   const voids = new Set([
     ...[...state.voids].filter((id) => tree.statements.has(id)),
     ...state.proposals.map(({ id }) => id),
-    ...acts.filter((one) => !counted.has(one.id) && !authority.allows(one) && next.allows(one)).map(({ id }) => id),
+    ...acts.filter((one) => !counted.has(one.id) && !permissions.allows(one) && next.allows(one)).map(({ id }) => id),
   ]);
   const admins = [...terms.admins].map(({ id }) => id);
   // An earlier pin may also have protected a statement from a cut. A trial evaluation finds such statements, and each

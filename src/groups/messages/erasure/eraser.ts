@@ -50,7 +50,7 @@ export class Eraser {
   /** The index that is saved under {@link HOLDERS}. It is read at its first use. */
   #holderNumbers: Map<PeerId, Set<number>> | undefined;
   #hasUnsavedHolders = false;
-  #index: TakeBackTargetMatcher | undefined;
+  #matcher: TakeBackTargetMatcher | undefined;
   /** The take-backs that the current event has brought. {@link flush} applies them to the log. */
   readonly #due: Entry[] = [];
   /**
@@ -108,7 +108,7 @@ export class Eraser {
     for (const entry of entries) {
       const takeBack = takeBackIn(entry);
       if (takeBack === undefined) continue;
-      this.#index?.delete(takeBack);
+      this.#matcher?.delete(takeBack);
       if (this.#port.log.get(entry.author, entry.number) !== undefined) continue;
       if (this.#holders.get(entry.author)?.delete(entry.number) === true) this.#hasUnsavedHolders = true;
       if (entry !== takeBack) this.#port.save(filesKey(entry), undefined);
@@ -171,14 +171,14 @@ export class Eraser {
   #apply(takeBacks: readonly Entry[]): void {
     if (takeBacks.length === 0) return;
     const { log, members } = this.#port;
-    const index = new TakeBackTargetMatcher(takeBacks);
+    const matcher = new TakeBackTargetMatcher(takeBacks);
     for (const device of this.#devicesBeside(takeBacks))
       for (const entry of log.messagesBy(device)) {
-        const takeBack = entry.takeBack === undefined ? index.covering(entry, members.members) : undefined;
+        const takeBack = entry.takeBack === undefined ? matcher.covering(entry, members.members) : undefined;
         if (takeBack !== undefined) this.#erase(entry, takeBack);
       }
     for (const [key, entry] of this.#blanks) {
-      const takeBack = entry && index.covering(entry, members.members);
+      const takeBack = entry && matcher.covering(entry, members.members);
       if (takeBack !== undefined && this.#release(key)) this.#port.take(erased(entry!, takeBack));
     }
   }
@@ -237,7 +237,7 @@ export class Eraser {
   }
 
   get #takeBacks(): TakeBackTargetMatcher {
-    return (this.#index ??= new TakeBackTargetMatcher(
+    return (this.#matcher ??= new TakeBackTargetMatcher(
       [...this.#holderEntries, ...this.#port.tombstones()].flatMap((entry) => takeBackIn(entry) ?? []),
     ));
   }

@@ -229,7 +229,7 @@ export class SimulatedClient {
       {
         ...codec,
         our: this.id,
-        isInside: () => false,
+        isGroupMember: () => false,
         mayBegin: () => true,
         wants: () => true,
         follow: (keeper, storeId) => {

@@ -23,7 +23,7 @@ test('a question to a keeper whose link is lost ends with the link', () => {
   const port = { our: ANN, runEvent: () => undefined } as unknown as KeeperAdapterPort;
   const talk = new StoreRequests(port, keepers, keepers);
   talk.perform({ type: 'ask', keeper: DAN, storeId: 'another', chain: 'log' });
-  talk.perform({ type: 'follow', keeper: CAT, storeId: 'trip', isInside: false });
+  talk.perform({ type: 'follow', keeper: CAT, storeId: 'trip', isMemberHosted: false });
   talk.perform({ type: 'ask', keeper: CAT, storeId: 'trip', chain: 'log' });
   events!.lost();
   expect(ended).toEqual(['trip']);

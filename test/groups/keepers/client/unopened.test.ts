@@ -30,7 +30,7 @@ class Lines implements Replica {
     this.all.add(line);
     const handle = implementationOf(this.#group) as GroupHandle;
     await handle.replicas.whenShared();
-    await handle.command((core) => core.shared.changed('lines'));
+    await handle.command((core) => core.replicas.changed('lines'));
     await handle.barrier.caughtUp(1_000);
   }
 

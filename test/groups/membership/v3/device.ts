@@ -40,7 +40,7 @@ export class Device {
 
   /** The id of the succession that it follows. */
   get reign(): string {
-    return this.log['roster'].result.authority.terms.reign;
+    return this.log['roster'].result.permissions.terms.reign;
   }
 
   /** The names of the devices that are in. */

@@ -37,9 +37,9 @@ export function outcomeOf(creator: string, signed: readonly Uint8Array[], reign:
   );
   const current = secrets.filter(({ id }) => !secrets.some(({ replaces }) => replaces.includes(id)));
   return {
-    reign: shown(census.authority.terms.reign),
+    reign: shown(census.permissions.terms.reign),
     counted: [...census.counted.keys()].sort(),
-    inviters: census.authority.terms.inviters,
+    inviters: census.permissions.terms.inviters,
     grants: Object.fromEntries(
       grants.map((grant) => [
         shown(grant.id),

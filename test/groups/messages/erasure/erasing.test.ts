@@ -167,7 +167,7 @@ test('a member who was away erases a message whose take-back has become a tombst
 test('a full device erases a stored message, although it does not store the take-back', () => {
   const [circle, ann, bob] = circleOf('Ann', 'Bob');
   const message = say(ann, SECRET);
-  bob.act((core) => core.setRetention({ ...core.kept.retention, isFull: true }));
+  bob.act((core) => core.setRetention({ ...core.messageStore.retention, isFull: true }));
   takeBack(ann, message);
   expect(holders(circle)).toEqual([]);
 });

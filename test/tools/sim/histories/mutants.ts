@@ -91,7 +91,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
       CACHES_HANDLES,
       change(
         'groups/devices/group-list-sync.ts',
-        'if (this.#port.directory.groups.has(name)) all.push',
+        'if (this.#port.registry.groups.has(name)) all.push',
         'if (handle?.isClosed === false) all.push',
       ),
     ],
@@ -113,7 +113,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
         '...this.#stores.tidy(now), ...this.#mailboxes.tidy(now),',
       ),
       change('groups/keys/mailbox-key-distribution.ts', 'if (given.length > 0) {', 'if (given.length > 0) { return;'),
-      change('groups/keys/mailbox-poster.ts', 'if (wasAway || isLeftBehind) this.#mail.askForSecrets();'),
+      change('groups/keys/mailbox-poster.ts', 'if (wasAway || isLeftBehind) this.#keyDistribution.askForSecrets();'),
     ],
     checker: 'keepers-deliver',
     seed: 15,

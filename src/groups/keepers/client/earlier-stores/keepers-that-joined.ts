@@ -16,7 +16,7 @@ import type { RetiredStores } from './retired-stores.ts';
  * @param chosen this device's keepers. It is among them itself whenever it needs any
  */
 export function joinedKeepers(port: KeeperSyncPort, chosen: readonly PeerId[]): readonly PeerId[] {
-  return chosen.includes(port.our) ? (port.retired?.keepers ?? []).filter((keeper) => port.isInside(keeper)) : [];
+  return chosen.includes(port.our) ? (port.retired?.keepers ?? []).filter((keeper) => port.isGroupMember(keeper)) : [];
 }
 
 /** The earlier stores that this device has yet to finish, at the `chosen` keepers or at those that have joined. */
@@ -35,8 +35,8 @@ export function unfinishedAt(port: KeeperSyncPort, chosen: readonly PeerId[]): r
  * has refused the subscription or reported an empty store. For `chosen`, see {@link joinedKeepers}.
  */
 export function mustFinish(port: KeeperSyncPort, chosen: readonly PeerId[], store: RemoteStore): boolean {
-  if (store.isInside) return false;
-  if (!port.isInside(store.keeper)) return chosen.includes(store.keeper);
+  if (store.isMemberHosted) return false;
+  if (!port.isGroupMember(store.keeper)) return chosen.includes(store.keeper);
   const mayHaveData = store.states === undefined ? store.idle !== Infinity : hasSomething(store);
   return chosen.includes(port.our) && (store.isOld || mayHaveData);
 }

@@ -47,7 +47,7 @@ function tipsOf({ sealed, states }: RemoteStore, names: Iterable<string>): reado
  */
 export function pinBeforeRotation(port: KeeperSyncPort, all: readonly RemoteStore[], names: readonly string[]): void {
   for (const store of all) {
-    if (!store.isArchive || store.isInside || store.pins || !store.states) continue;
+    if (!store.isArchive || store.isMemberHosted || store.pins || !store.states) continue;
     const current = all.find(({ keeper, isOld, isArchive }) => keeper === store.keeper && !isOld && !isArchive);
     if (current?.states && !current.isClosed && (hasSomething(current) || port.isAloneWithStaleKey?.()))
       port.retired?.repin(store.keeper, store.sealed, tipsOf(store, names));
@@ -66,7 +66,7 @@ export function archivesAt(
   const archives = new Map<string, RemoteStore>();
   for (const keeper of new Set([...keepers, ...joinedKeepers(port, keepers)])) {
     const add = (sealed: KeeperStoreKeys, pins?: Map<string, string>): void => {
-      const store = remoteStoreOf(keeper, sealed, !pins && port.isInside(keeper));
+      const store = remoteStoreOf(keeper, sealed, !pins && port.isGroupMember(keeper));
       if (!archives.has(sealed.id)) archives.set(sealed.id, { ...store, isArchive: true, pins });
     };
     if (keepers.includes(keeper)) for (const sealed of port.storesBeforeUpgrade?.(keeper) ?? []) add(sealed);

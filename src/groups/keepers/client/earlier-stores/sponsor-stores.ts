@@ -54,8 +54,8 @@ export function updateSponsor(
   current: readonly RemoteStore[],
 ): RemoteStore | undefined {
   const { keeper, sealed } = store;
-  const next = current.find((one) => one.keeper === keeper && !one.isInside);
-  if (next === undefined || store.isInside) return undefined;
+  const next = current.find((one) => one.keeper === keeper && !one.isMemberHosted);
+  if (next === undefined || store.isMemberHosted) return undefined;
   if (hasSomething(next)) return void port.sponsors?.set(keeper, undefined);
   if (!hasSomething(store) || port.mayBegin(keeper) || port.isFormer?.(keeper)) return undefined;
   if (port.sponsors?.at(keeper) !== undefined) return undefined;

@@ -13,19 +13,19 @@ import type { KeeperStoreKeys } from '../remote-store-state.ts';
 /**
  * The group's stores at a keeper under earlier protocol versions. Outside the group they derive from the current
  * secrets, so a rotation drops them on purpose: a removed member could write there. Only their pins remain.
- * @param isInside whether the keeper is a member
+ * @param isMemberHosted whether the keeper is a member
  */
 export function storesBeforeUpgrade(
   { credentials, ring, members }: GroupKeepersPort,
   keeper: PeerId,
-  isInside: boolean,
+  isMemberHosted: boolean,
 ): readonly KeeperStoreKeys[] {
   // Protocol v3 names an epoch secret by its full hash. No earlier version has had a store under such a secret.
-  if (!isInside && members.secrets.some(({ length }) => length > 2 * LINK_BYTES)) return [];
+  if (!isMemberHosted && members.secrets.some(({ length }) => length > 2 * LINK_BYTES)) return [];
   const stores: KeeperStoreKeys[] = [];
   for (let version = credentials.began ?? Infinity; version < versionOf(credentials); version += 1) {
     const earlier = new Keyring(credentials.secret, version);
-    if (isInside) stores.push(earlier.storeAtMember(keeper));
+    if (isMemberHosted) stores.push(earlier.storeAtMember(keeper));
     else if (ring.current !== undefined) {
       const secrets = ring.secrets(members.secrets);
       for (const secret of secrets) earlier.add(secret);

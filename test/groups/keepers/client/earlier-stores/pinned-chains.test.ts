@@ -33,7 +33,7 @@ function visit(stores: Stores, saved: Map<string, unknown>, keys: readonly Step[
     {
       our: idOf(1),
       retired: new RetiredStores({ version: 3, saved, save: (name, value) => void saved.set(name, value) }),
-      isInside: () => now.isMember === true,
+      isGroupMember: () => now.isMember === true,
       mayBegin: () => true,
       wants: () => true,
       storeAt: (keeper) => (keeper === KEEPER ? storeKeysAt(KEEPER, new Uint8Array(32).fill(now.key)) : undefined),

@@ -110,7 +110,7 @@ function firstPut(input: Input<'shelf'>): Put {
   const puts: Put[] = [];
   const port: Partial<KeeperSyncPort> = {
     our: input.creator as PeerId,
-    isInside: () => input.isAtMember,
+    isGroupMember: () => input.isAtMember,
     mayBegin: () => true,
     wants: () => true,
     storeAt: () => store,
