@@ -6,6 +6,7 @@
  * hash. So one signature proves them all, and a receiver notices if some are missing. Entries count as long as their
  * author is a member.
  */
+import { assert } from '../../base/errors.ts';
 import { ID_BYTES, type PeerId } from '../../base/ids.ts';
 import { encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { authorOf, bodyOf, shortHash } from '../keys/keyring.ts';
@@ -171,6 +172,10 @@ export class SharedMap implements Replica {
 
   /** Verifies and merges entries of one row. @param given sorted by number */
   #learn(row: string, given: readonly MapEntry[]): boolean {
+    assert(
+      given.every(({ number }, i) => number >= (given[i - 1]?.number ?? number)),
+      'a row is sorted by number',
+    );
     const before = this.#written.get(row) ?? new Map<string, MapEntry>();
     const isNew = ({ key, number }: MapEntry): boolean => number > (before.get(key)?.number ?? 0);
     const { isGenuine } = this.#port;

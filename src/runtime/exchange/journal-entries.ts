@@ -21,6 +21,7 @@
  * with the flag {@link IS_CHECKPOINT} in place of the hops. No rumor has that id, so a release that does not know
  * checkpoints skips the entry. A checkpoint is always the first entry of its part. Sans-I/O.
  */
+import { assert } from '../../base/errors.ts';
 import { HALF_ID_BYTES } from '../../base/ids.ts';
 import { giveBack, lend, share } from '../../base/util/buffer-pool.ts';
 import { HEAD_BYTES, HOPS_AT, ID_AT, LENGTH_AT, OFFER, RUMOR, SOURCE_AT } from './rumor-frame-format.ts';
@@ -105,6 +106,7 @@ export class JournalEntries {
 
   /** Appends a checkpoint. It must be the first entry of its part, so call this only while {@link isEmpty}. */
   checkpoint(body: Uint8Array): void {
+    assert(this.isEmpty, 'a checkpoint is the first entry of its part');
     const at = this.#head(OFFER, IS_CHECKPOINT, 0, body.length, new Uint8Array(HALF_ID_BYTES), 0, body.length);
     this.#bytes.set(body, at + HEAD_BYTES);
   }

@@ -14,6 +14,7 @@
  *
  * Numbers are little-endian. Every Rumor and Offer takes the next sequence number of its subscription. Sans-I/O.
  */
+import { assert } from '../../base/errors.ts';
 import { HALF_ID_BYTES } from '../../base/ids.ts';
 
 /** Record kind: a rumor. Without a body, it says that the sender no longer has the rumor. */
@@ -150,6 +151,7 @@ export class RumorFrameWriter {
 
   /** Appends a record of a kind above {@link ACK}. Its body must fit the frame. */
   other(kind: number, body: Uint8Array): void {
+    assert(this.#end + COUNT_BYTES + body.length <= this.#bytes.length, 'a record fits its frame');
     this.count(kind, body.length);
     this.#bytes.set(body, this.#end);
     this.#end += body.length;

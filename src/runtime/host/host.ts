@@ -3,7 +3,7 @@
  * facts between them, the app and peers. See docs/reference/agents.md.
  */
 import type { Agent, Sign } from '../../base/agent.ts';
-import { expect, HearsayError } from '../../base/errors.ts';
+import { assert, expect, HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
 import { isName } from '../../marks/name-validation.ts';
@@ -66,6 +66,7 @@ export class Host {
       replaceOne: () => undefined,
     },
   ): void {
+    assert(this.#running.size + this.#starting.size === 0, 'a host is connected before anything runs');
     this.#peers = peers;
     this.#sources = sources;
     this.#agentHost = {

@@ -8,6 +8,7 @@
  *     message or an admission.
  *   - A device that left or was removed can be admitted again.
  */
+import { assert } from '../../../base/errors.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { keepNewest } from '../../../base/util/fifo-eviction.ts';
 import { v1NameOf } from '../../../marks/v1-name.ts';
@@ -272,6 +273,10 @@ function grantsIn(
   creator: PeerId,
   sorted: readonly SignedV1Statement[],
 ): { readonly grants: readonly V1Grant[]; readonly counted: Set<string> } {
+  assert(
+    sorted.every(({ id }, i) => i === 0 || sorted[i - 1]!.id < id),
+    'statements are evaluated in the order of their ids',
+  );
   const adds = byAuthor(allOf<Add>(sorted, 'add'));
   const profiles = newestOf(allOf<Profile>(sorted, 'profile'));
   const removals = allOf<V1Removal>(sorted, 'remove');

@@ -1,4 +1,5 @@
 /** The roles of a group under protocol v3 as one device sees them. `role-statements.ts` changes them. */
+import { assert } from '../../../base/errors.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import type { SuccessionProposal, MemberRole, Roles } from '../membership-log.ts';
 import { lastOf as lastMessageIn } from '../log-evaluation-result.ts';
@@ -112,6 +113,7 @@ export class V3RoleView implements Roles {
   }
 
   followAdmitter(reign: string | undefined): void {
+    assert(this.roster.statements.length === 0, 'the succession is chosen before the first merge');
     this.roster.admittersReign = reign;
   }
 
