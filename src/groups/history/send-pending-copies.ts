@@ -4,6 +4,7 @@
  */
 import type { PeerId } from '../../base/ids.ts';
 import { copyData, encodePayload } from '../../marks/payload-cbor-codec.ts';
+import type { PendingMessage } from './history.ts';
 import { pendingCopiesIn } from './pending-copies.ts';
 import { isFinal } from '../messages/change-index.ts';
 import { discardFiles } from '../attachments/discard-files.ts';
@@ -28,7 +29,7 @@ export async function sendPendingCopies(group: GroupShell, our: PeerId): Promise
     });
     const next = waiting.splice(0, end === -1 ? waiting.length : end);
     await group.command((core) => {
-      copies ??= copiesIn(core, our);
+      copies ??= copiesIn(core, our, [...next, ...waiting]);
       for (const { key, data, origin, changes, editedBy } of next) {
         const said = { data: copyData(data), changes, origin: core.protocol.hasOrigins ? origin : undefined };
         const copy = copies.get(origin);
@@ -49,11 +50,15 @@ export async function sendPendingCopies(group: GroupShell, our: PeerId): Promise
 function copiesIn(
   { snapshot: all, members: { members } }: GroupCore,
   our: PeerId,
+  pending: readonly PendingMessage[],
 ): ReadonlyMap<string | undefined, Entry> {
   const entries = all.type === 'all' ? all.entries : [];
   const ours = entries.filter(({ author }) => members.get(author)?.person === members.get(our)?.person);
   const takeBacks = ours.flatMap((entry) =>
     entry.changes?.isTakenBack === true ? [[entry.changes.id, entry] as const] : [],
   );
-  return new Map([...ours.map((entry) => [entry.origin, entry] as const), ...takeBacks]);
+  // Only a holder of the private group can make the first such copy, even if it shows as another person here.
+  const wanted = new Map(pending.map(({ origin, data }) => [origin, data]));
+  const same = entries.filter(({ origin, data }) => origin !== undefined && isSame(data, wanted.get(origin)));
+  return new Map([...[...same, ...ours].map((entry) => [entry.origin, entry] as const), ...takeBacks]);
 }

@@ -1039,3 +1039,16 @@ test('anti-entropy goes on with a neighbour after a packet has timed out on a li
     ['sleep', { hours: 768 }],
     ['settle', { n: 100000 }],
   ]));
+
+test('a private group that two devices bring along as different people shows once', () =>
+  expectToHold(9381542, [
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Bob' }],
+    ['link', { by: 'Ann', device: 'Ann2' }],
+    ['open', { by: 'Ann', group: 'trip' }],
+    ['settle', { n: 1200 }],
+    ['lose', { by: 'Ann2', device: 'Ann', now: false }],
+    ['open', { by: 'Bob', group: 'trip' }],
+    ['join', { by: 'Bob', group: 'trip', who: 'Ann2', as: 'trip' }],
+    ['join', { by: 'Bob', group: 'trip', who: 'Ann', as: 'trip' }],
+  ]));
