@@ -335,11 +335,26 @@ export const CHECKERS = {
   'apps-converge': appsConverge(membersByGroup),
   status: statusHolds(membersByGroup),
   'keepers-deliver': { promise: 'Members who only ever meet at a keeper get each other’s messages, after any absence' },
+  'named-keepers-store': {
+    promise:
+      'A keeper for anybody gets all of each group whose members name it in `keepers`, without being their friend',
+    *settled(world) {
+      for (const keeper of world.namedKeepers.filter(({ wasFull }) => !wasFull))
+        for (const members of membersByGroup(world))
+          for (const open of members.filter((one) => members.length > 1 && !mayStall(world, one)))
+            if (!open.group.keepers.some(({ id, hasAll }) => id === keeper.id && hasAll))
+              yield `${at(open)} does not say that ${keeper.label} has all`;
+    },
+  },
   'files-arrive': {
     promise: 'A file arrives unchanged from a member who has it, or from a keeper who was said to have all',
   },
   'links-are-limited': {
     promise: 'An invite link admits no more people than its use limit, and nobody after `uninvite`',
+  },
+  'waits-end': {
+    promise:
+      'A link that is used with `wait` takes effect once its inviter is back, also across restarts, unless `uninvite` ends the wait',
   },
   'calls-take-effect': { promise: 'A call that resolves has had its effect, such as `part`, `mute` or `me.remove`' },
   'calls-end': { promise: 'Each call resolves or fails within ten minutes' },

@@ -62,6 +62,8 @@ export class Killed extends Error {}
 export interface Traits {
   /** Always on, in no group, and reachable from every island. */
   readonly isKeeper?: boolean;
+  /** A keeper with `storeForAnybody`, which the devices that start after it name in `keepers`. */
+  readonly isForAnybody?: boolean;
   /** It keeps for the groups of its friends, as a keeper does. Tabs do not. */
   readonly keeps?: boolean;
   /** `keep.messages` of its groups. */
@@ -85,6 +87,8 @@ export class Device {
   /** The sibling that last called `me.remove` for it. */
   lostBy: Device | undefined;
   wasFull = false;
+  /** How often it has emitted `invite-failed`. */
+  failedInvites = 0;
   disk: Disk = new Disk();
   copy: { readonly disk: Disk; readonly step: number; readonly isLinked: boolean } | undefined;
   /** When its process last began. */
@@ -135,6 +139,12 @@ export class Device {
     return { ...(keep !== undefined && { keep: { messages: keep } }), ...(latest !== undefined && { latest }) };
   }
 
+  get #keeperOptions(): Partial<NodeOptions> {
+    if (this.traits.isForAnybody === true) return { keep: false, storeForAnybody: { maxBytes: 2 ** 30 } };
+    const keepers = this.#world.namedKeepers.map(({ address }) => address);
+    return keepers.length === 0 ? {} : { keepers };
+  }
+
   /** Lets time pass until a call of this node ends. @throws Killed */
   call<T>(promise: Promise<T>): Promise<T> {
     return machine.time.until(Promise.race([promise, this.#process!.ended]));
@@ -157,6 +167,7 @@ export class Device {
       direct: false,
       groupProtocol: world.protocol,
       keep: this.traits.keeps ?? this.traits.isKeeper ?? false,
+      ...this.#keeperOptions,
       clock: {
         now: () => clock.now() + this.clockAheadMs,
         after: (delayMs, run) => clock.after(delayMs, () => process.isAlive && machine.guarded(run)),

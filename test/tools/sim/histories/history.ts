@@ -5,7 +5,7 @@
 import { seededRandom } from '../../../../src/base/random.ts';
 import { check } from './checkers.ts';
 import type { ExemptionName } from './exemptions.ts';
-import { formOf } from './forms.ts';
+import { FIRST_FORM_SEED, formOf } from './forms.ts';
 import type { Violation } from './model.ts';
 import { DEVICES } from './steps/devices.ts';
 import { DOCUMENTS } from './steps/documents.ts';
@@ -17,10 +17,11 @@ import { MESSAGES } from './steps/messages.ts';
 import { hasRoles, ROLES } from './steps/roles.ts';
 import { SETTLING } from './steps/settling.ts';
 import { Picker, type Kind } from './steps/step.ts';
+import { WAITING } from './steps/waiting.ts';
 import { World } from './world.ts';
 
 const WEIGHTED = { ...MESSAGES, ...MEMBERS, ...DEVICES, ...FRIENDS, ...FAULTS, ...SETTLING };
-const KINDS = { ...WEIGHTED, ...GROUP_APPS, ...DOCUMENTS, ...ROLES };
+const KINDS = { ...WEIGHTED, ...GROUP_APPS, ...DOCUMENTS, ...ROLES, ...WAITING };
 type Kinds = typeof KINDS;
 type Name = keyof Kinds;
 
@@ -56,6 +57,8 @@ const MIN_STEPS = 50;
 const hasGroupApps = (seed: number): boolean => seed % 9 === 4 || formOf(seed) !== undefined;
 /** One history in seven has Yjs documents, and nodes whose apps open no group. */
 const hasDocuments = (seed: number): boolean => seed % 7 === 4 && formOf(seed) === undefined;
+/** From seed 800000000 on, all name a keeper that is nobody's friend, and some links wait for their inviter. */
+const isOfWebApp = (seed: number): boolean => seed >= 800_000_000 && seed < FIRST_FORM_SEED;
 const PEOPLE = ['Ann', 'Bob', 'Cat', 'Dan'];
 const PAUSES_MS: readonly (readonly number[])[] = [
   [0, 0, 40, 300],
@@ -67,7 +70,7 @@ const BASICS: readonly string[] = ['send', 'open', 'join', 'start', 'freeDisk'];
 
 const byWeight = (kinds: Readonly<Record<string, { readonly weight: number }>>): readonly Name[] =>
   Object.entries(kinds).flatMap(([name, { weight }]) => Array<Name>(weight).fill(name as Name));
-const [ROLE_STEPS, DOCUMENT_STEPS] = [byWeight(ROLES), byWeight(DOCUMENTS)];
+const [ROLE_STEPS, DOCUMENT_STEPS, WAITING_STEPS] = [byWeight(ROLES), byWeight(DOCUMENTS), byWeight(WAITING)];
 
 /** What a history is mostly about. Its lists are what it draws from, in place of the usual ones. */
 interface Theme {
@@ -213,9 +216,11 @@ function* draw(world: World, done: readonly Step[]): Iterable<Step> {
     }
     if (from.oneIn(settlesOneIn)) yield ['settle', {}];
   };
-  const apps = hasGroupApps(world.seed) ? new Picker(world, seededRandom(`apps ${world.seed}`)) : undefined;
-  const roles = hasRoles(world.seed) ? new Picker(world, seededRandom(`roles ${world.seed}`)) : undefined;
-  const documents = hasDocuments(world.seed) ? new Picker(world, seededRandom(`documents ${world.seed}`)) : undefined;
+  // Each has a random source of its own, so that it leaves the other histories as they are.
+  const pickerOf = (label: string, has: (seed: number) => boolean): Picker | undefined =>
+    has(world.seed) ? new Picker(world, seededRandom(`${label} ${world.seed}`)) : undefined;
+  const [apps, roles] = [pickerOf('apps', hasGroupApps), pickerOf('roles', hasRoles)];
+  const [documents, waits] = [pickerOf('documents', hasDocuments), pickerOf('waits', isOfWebApp)];
   if (apps !== undefined) yield* drawn('runInGroups', apps);
   yield* opening(picker, theme);
   if (roles?.oneIn(world.protocol === 2 ? 4 : 2) === true) yield* changeOfRoles(roles, 2);
@@ -227,6 +232,7 @@ function* draw(world: World, done: readonly Step[]): Iterable<Step> {
     yield* drawn(weights.find(([, weight]) => (left -= weight) < 0)![0]);
     if (apps?.oneIn(3) === true) yield* drawn(apps.oneIn(6) ? 'restartInGroup' : 'callInGroup', apps);
     if (documents?.oneIn(2) === true) yield* drawn(documents.pick(DOCUMENT_STEPS)!, documents);
+    if (waits?.oneIn(10) === true) yield* drawn(waits.pick(WAITING_STEPS)!, waits);
     if (roles?.oneIn(10) === true) yield* changeOfRoles(roles, 8);
   }
   if (world.isApart || 'absence' in theme.favours || picker.oneIn(6)) yield* drawn('takeTurns');
@@ -263,13 +269,15 @@ function* opening(picker: Picker, theme: Theme): Iterable<Step> {
   const people = PEOPLE.slice(0, picker.pick(theme.people ?? [2, 2, 3, 3, 3, 4]));
   picker.maxUsers = people.length + picker.pick(theme.moreDevices ?? [0, 1, 1, 2])!;
   const keepers = ['Kim', 'Lee'].slice(0, picker.pick(theme.keepers ?? [0, 0, 0, 1, 1, 2]));
+  const hasRelay = isOfWebApp(picker.world.seed);
+  if (hasRelay) yield ['add', { device: 'Ray', isKeeper: true, isForAnybody: true }];
   const [isSmall, isFriendly, keepsNothing] = [picker.oneIn(5), !picker.oneIn(4), !picker.oneIn(4)];
   if ('publish' in theme.favours || picker.oneIn(8)) yield ['runTips', SETTLING.runTips.draw(picker)!];
   for (const device of people) {
     const limit = isSmall && picker.oneIn(2) ? picker.pick([{ keep: 3 }, { keep: 8 }, { latest: 3 }]) : {};
     yield ['add', { device, ...limit, ...(!keepsNothing && { keeps: true }) }];
   }
-  yield* befriendKeepers(picker, keepers, people, isFriendly);
+  yield* befriendKeepers(picker, keepers.slice(Number(hasRelay)), people, isFriendly);
   yield* secondDevices(picker, theme, people);
   yield* firstGroup(picker, people);
   if (picker.oneIn(3)) yield ['settle', {}];

@@ -351,6 +351,10 @@ export class Model {
     this.trace.addName(event.type);
     this.emitted(device, 'events$', peer?.index ?? 0);
     if (event.type === 'link-up' && peer !== undefined) device.met.add(peer);
+    if (event.type === 'invite-failed') {
+      device.failedInvites += 1;
+      this.log(`${device.label}: ${event.type} ${event.error.code}`);
+    }
     if (event.type.startsWith('link-')) this.log(`${device.label}: ${event.type} ${peer?.label}`);
     if (event.type === 'stopped' && !device.disk.isFull)
       this.broke('no-crash', `the agent ${event.agent} of ${device.label} stopped: ${event.error.message}`);

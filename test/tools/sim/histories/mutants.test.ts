@@ -195,6 +195,32 @@ const SHRUNK: Readonly<Record<string, readonly Step[]>> = {
     ['settle', {}],
   ],
   'upgrade-stays-local': [...TRIO, ['upgrade', { by: 'Bob', group: 'trip' }], ['settle', {}]],
+  'closed-document-stays': [
+    ...TRIO,
+    ['goOffline', { device: 'Bob' }],
+    ['writeDocument', { by: 'Bob', group: 'trip', name: 'list', n: 1, closes: true }],
+    ['stop', { device: 'Bob' }],
+    ['openDocument', { by: 'Ann', group: 'trip', name: 'list' }],
+    ['settle', {}],
+  ],
+  'unopened-group-stays': [
+    ...TRIO,
+    ['goOffline', { device: 'Ann' }],
+    ['send', { by: 'Bob', group: 'trip', n: 1 }],
+    ['readAlone', { by: 'Ann', group: 'trip', name: 'list' }],
+  ],
+  'unsent-evicted': [
+    ['add', { device: 'Ann', keep: 3 }],
+    ...TRIO.slice(1),
+    ['goOffline', { device: 'Ann' }],
+    ...[1, 2, 3, 4, 5, 6].map((n): Step => ['send', { by: 'Ann', group: 'trip', n }]),
+    ['settle', {}],
+  ],
+  'named-keeper-refuses': [['add', { device: 'Ray', isKeeper: true, isForAnybody: true }], ...TRIO, ['settle', {}]],
+  'wait-forgotten': [
+    ...TRIO.slice(0, -1),
+    ['joinLater', { by: 'Ann', group: 'trip', who: 'Cat', hours: 0, restart: 'kill' }],
+  ],
 };
 
 /** Other ids and latencies, in case a change of the sources has shifted a race. */

@@ -231,4 +231,41 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     checker: 'upgrade-spreads',
     seed: 100012,
   },
+  'closed-document-stays': {
+    fault: 'After a restart, a document syncs only once the app opens it',
+    changes: [change('groups/api/update-dispatcher.ts', 'documentLibrary.shareStored?.(this.#group);')],
+    checker: 'documents',
+    ignored: ['stored-replicates'],
+    seed: 18,
+  },
+  'unopened-group-stays': {
+    fault: 'A stored group replicates only once the app opens it',
+    changes: [change('groups/lifecycle/background-groups.ts', 'this.#replicate(name)', 'Promise.resolve()')],
+    checker: 'stored-replicates',
+    seed: 214,
+  },
+  'unsent-evicted': {
+    fault: 'Retention evicts a message of which nobody has a copy',
+    changes: [change('groups/sync/outbox.ts', 'number > this.#confirmed && this.hasRecipients', 'false')],
+    checker: 'unsent-stays',
+    seed: 97687,
+  },
+  'named-keeper-refuses': {
+    fault: 'A keeper for anybody stores only for its friends',
+    changes: [
+      change(
+        'groups/keepers/server/keeper-database-adapter.ts',
+        'isFriend: () => true, about',
+        'isFriend: () => false, about',
+      ),
+    ],
+    checker: 'named-keepers-store',
+    seed: 800100002,
+  },
+  'wait-forgotten': {
+    fault: 'A restart ends the wait for an inviter',
+    changes: [change('node/node-core.ts', 'await this.waitingInvites.resume();')],
+    checker: 'waits-end',
+    seed: 800100002,
+  },
 };

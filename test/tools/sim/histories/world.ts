@@ -75,6 +75,10 @@ export class World {
     return this.devices.filter(({ traits, isGone }) => traits.isKeeper !== true && !isGone);
   }
 
+  get namedKeepers(): readonly Device[] {
+    return this.devices.filter(({ traits }) => traits.isForAnybody === true);
+  }
+
   get running(): readonly Device[] {
     return this.devices.filter(({ node }) => node !== undefined);
   }

@@ -1,4 +1,5 @@
 /** Steps that change who is in a group. */
+import type { AcceptOptions } from '../../../../../src/groups/group-manager.ts';
 import type { Device, Open } from '../device.ts';
 import type { Act, Admission, Data, Invitation, GroupModel } from '../model.ts';
 import type { Outcome, World } from '../world.ts';
@@ -23,7 +24,7 @@ const sharedLinks = new WeakMap<Invitation, SharedLink>();
 /** Admissions that their inviter need not have seen. */
 const byAnyMember = new WeakSet<Admission>();
 
-async function invite(world: World, open: Open, options: NonNullable<Parameters<Open['group']['invite']>[0]>) {
+export async function invite(world: World, open: Open, options: NonNullable<Parameters<Open['group']['invite']>[0]>) {
   const { device: by, name, groupModel, group } = open;
   const made = await world.try(by, () => group.invite(options));
   const [role, inviters] = [
@@ -74,7 +75,14 @@ function doubtMembership({ model }: World, device: Device, groupModel: GroupMode
   if (memory !== undefined && !isShown && model.wasCut(device, groupModel)) memory.memberSince = Infinity;
 }
 
-async function accept(world: World, device: Device, invitation: Invitation, as: string | undefined): Promise<void> {
+/** @param before runs once the model expects the admission, and resolves with `false` if the newcomer gave up */
+export async function accept(
+  world: World,
+  device: Device,
+  invitation: Invitation,
+  as: string | undefined,
+  before?: (options: AcceptOptions<Data>) => Promise<boolean>,
+): Promise<void> {
   const { model } = world;
   const { link, by: inviter, users } = invitation;
   // The inviter's group of that name may have taken the grant of the one that the link was made in.
@@ -92,18 +100,25 @@ async function accept(world: World, device: Device, invitation: Invitation, as: 
     .filter(({ person }) => person === device.person)
     .forEach((one) => doubtMembership(world, one, groupModel));
   const options = { ...device.groupOptions, ...(as !== undefined && { as }) };
+  if (before !== undefined && !(await before(options))) return refuse(admissions);
   const outcome = await world.meet(device, hostOf(world, device, invitation), () =>
     world.try(device, () => device.node!.accept<Data>(link, options)),
   );
   doubtSharedUse(world, admissions[0]!, invitation);
-  const isDead = outcome.is === 'refused' && /INVITE_(USED|EXPIRED)/.test(outcome.code);
-  if (isDead) for (const admission of admissions) admission.outcome = 'refused';
+  if (isDead(outcome)) refuse(admissions);
   if (outcome.is !== 'done' || device.node === undefined) return;
   const open = device.hold(outcome.value);
   open.listed.filter(({ person }) => person === device.person).forEach((one) => open.groupModel.leavers.delete(one));
   // The same link opens the group again, and lets nobody in.
   if (!users.has(device) && open.groupModel === groupModel && !wasKnown) admissions[0]!.outcome = 'done';
   if (!wasKnown) consumeUse(world, device, invitation);
+}
+
+const isDead = (outcome: Outcome<unknown>): boolean =>
+  outcome.is === 'refused' && /INVITE_(USED|EXPIRED)/.test(outcome.code);
+
+function refuse(admissions: readonly Admission[]): void {
+  for (const admission of admissions) admission.outcome = 'refused';
 }
 
 function consumeUse({ model, devices }: World, device: Device, invitation: Invitation): void {
