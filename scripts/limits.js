@@ -33,6 +33,8 @@ const ELSEWHERE = {
     'Wait of `leave` for copies of files and documents': 'groups/api/leave/handoff.ts HANDOFF_MS',
     'The same wait, while no transfer is under way': 'groups/api/leave/handoff.ts IDLE_MS',
     'Your latest files for which `leave` waits': 'groups/api/leave/handoff.ts MAX_FILES',
+    'An unconfirmed document that `leave` sends with the last messages':
+      'groups/api/leave/documents-of-leaver.ts MAX_BYTES',
     'Devices that `leave` asks for those files': 'groups/api/leave/handoff.ts MAX_PROBED',
     'One value in a document. A larger one stays on its device.':
       'integrations/yjs/document-replica.ts MAX_VALUE_BYTES',
@@ -156,8 +158,9 @@ const ELSEWHERE = {
     'Time after which an unused store is deleted': 'groups/keepers/server/keeper-agent.ts KEEPER_STORE_LIMITS.unusedMs',
     'The latest files of one person that keepers hold, for each group': 'groups/attachments/keeper-files.ts MAX_KEPT',
     'Total size of those files, for each group': 'groups/attachments/keeper-files.ts KEPT_BYTES',
-    'Further files that `notKept` lists': 'groups/attachments/keeper-files.ts MAX_RECENT',
-    'Age up to which `notKept` lists them': 'groups/attachments/keeper-files.ts RECENT_MS',
+    'Further files that `notKept` lists, with a second copy and without, each':
+      'groups/attachments/keeper-files.ts MAX_RECENT',
+    'Age up to which `notKept` lists those with a second copy': 'groups/attachments/keeper-files.ts RECENT_MS',
     'Sealed boxes that wait for one device': 'groups/keepers/server/keeper-agent.ts MAILBOX_LIMITS.maxWaiting',
     'Sealed boxes of one writer': 'groups/keepers/server/keeper-agent.ts MAILBOX_LIMITS.maxWritten',
     'One sealed box. Larger content is split.': 'groups/keepers/server/wire.ts MAX_MAILBOX_ITEM_BYTES',
