@@ -103,6 +103,21 @@ describe('files, in real folders', () => {
     await until(() => filesAt(annNode) === 0);
   }, 60_000);
 
+  test('a member who was offline downloads the file that a leaver put into a document', async () => {
+    const { ann, annNode, bobNode } = await pair();
+    await bobNode.close();
+    const photo = await ann.attach(new Uint8Array(200_000).fill(7));
+    openDoc(ann, 'notes').getMap('pictures').set('view', photo);
+    await ann.leave();
+    expect(filesAt(annNode)).toBe(1);
+    const bob = await (await restart(bobNode)).group('trip');
+    await until(() => filesAt(annNode) === 0);
+    await annNode.close();
+    const pictures = openDoc(bob, 'notes').getMap<typeof photo>('pictures');
+    await until(() => pictures.has('view'));
+    expect((await bob.file(pictures.get('view')!).blob()).size).toBe(200_000);
+  }, 60_000);
+
   test('a leaver retains no file that a member has downloaded, or that was taken back', async () => {
     const { ann, bob, annNode, bobNode } = await pair();
     const photo = await ann.attach(new Uint8Array(20_000).fill(1));

@@ -6,6 +6,7 @@ import { HARD_MAX_PAYLOAD_BYTES } from '../../../base/limits.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import { encodePayload } from '../../../marks/payload-cbor-codec.ts';
 import type { GroupCore } from '../../core/group-core.ts';
+import { MAX_IN_MESSAGE } from '../../files/attachment.ts';
 import { APP_ENTRY } from '../../messages/app-entry-log.ts';
 import type { Entry } from '../../messages/message-log.ts';
 import type { Replica } from '../../sync/anti-entropy.ts';
@@ -30,6 +31,17 @@ export function appendDocument(core: GroupCore, our: Entry['author'], name: stri
   core.append({ data, changes: { id: DOCUMENT, isTakenBack: false } });
   core.save({ [mergedKey(our, core.author.past.number)]: true });
   outbox.documents.delete(name);
+}
+
+/** Names the documents' unsent files in the log, since members ask a leaver only for the files of its entries. */
+export function appendFilesOfDocuments(core: GroupCore): void {
+  const { protocol, outbox } = core;
+  if (!protocol.hasApps) return;
+  const unsent = outbox.sharedFiles.all.flatMap(({ attachment, item }) =>
+    item !== undefined && outbox.files.has(attachment.file) ? [attachment] : [],
+  );
+  while (unsent.length > 0)
+    core.append({ data: [null, unsent.splice(0, MAX_IN_MESSAGE)], changes: { id: DOCUMENT, isTakenBack: false } });
 }
 
 /**

@@ -15,7 +15,7 @@ import { intactChainIn } from '../../keepers/client/remote-store-state.ts';
 import type { Replica } from '../../sync/anti-entropy.ts';
 import { SHARED } from '../../sync/replica-names.ts';
 import type { GroupContext } from '../group-context.ts';
-import { appendDocument } from './documents-of-leaver.ts';
+import { appendDocument, appendFilesOfDocuments } from './documents-of-leaver.ts';
 import type { SyncBarrier } from '../sync-barrier.ts';
 
 /** The longest wait for files and replicas, in ms (our choice). A download of 16 MiB at 5 Mbit/s fits into it. */
@@ -79,18 +79,22 @@ export class Handoff {
 
   async #appendDocuments(): Promise<void> {
     const group = this.#group;
+    if (group.isReader) return;
+    // A full disk must not keep this device from leaving.
+    const append = (what: string, run: (core: GroupCore) => void): Promise<void> =>
+      group
+        .command(run)
+        .catch(({ message }: Error) =>
+          group.warn({ name: 'not-saved', reason: `unsent ${what} are lost: ${message}` }),
+        );
     for (const [name, replica] of this.#replicas) {
-      if (!('isClosedDocument' in replica) || group.isReader) continue;
+      if (!('isClosedDocument' in replica)) continue;
       // A change enters the outbox when it is saved.
       await group.companions.get(name)?.finish();
       if (this.#isEverywhere || group.shell.core.outbox.documents.has(name))
-        // A full disk must not keep this device from leaving.
-        await group
-          .command((core) => appendDocument(core, group.shell.our, name, replica))
-          .catch(({ message }: Error) =>
-            group.warn({ name: 'not-saved', reason: `unsent changes of ${name} are lost: ${message}` }),
-          );
+        await append(`changes of ${name}`, (core) => appendDocument(core, group.shell.our, name, replica));
     }
+    await append('files of documents', appendFilesOfDocuments);
   }
 
   get #isDone(): boolean {
