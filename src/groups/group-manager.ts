@@ -136,8 +136,8 @@ export class GroupManager {
     );
     this.#joiner = new GroupJoiner(port, this.registry, this.running);
     // An open grant whose device is no member is that of a link key.
-    const hasLinks = ({ shell }: AnyHandle): boolean =>
-      shell.members.grants.some(({ device, isOpen }) => isOpen && !shell.members.isIn(device));
+    const hasLinks = ({ shellIfAny: shell }: AnyHandle): boolean =>
+      shell?.members.grants.some(({ device, isOpen }) => isOpen && !shell.members.isIn(device)) === true;
     const isNoted = (): boolean => port.invites.all.some(({ link }) => link !== undefined);
     port.invites.beforeRevoke = (which) =>
       isNoted() || this.running.handles.some(hasLinks)

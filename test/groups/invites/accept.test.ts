@@ -78,10 +78,10 @@ test('messages that came along wait for a member, in sight, and are said once, a
 });
 
 test.each([
-  { when: 'before anything is copied', stop: (trip: GroupHandle) => Object.assign(trip.shell, { news$: NEVER }) },
+  { when: 'before anything is copied', stop: (trip: GroupHandle) => Object.assign(trip.shell, { updates$: NEVER }) },
   {
     when: 'once all is copied',
-    stop: (trip: GroupHandle) => Object.assign(trip, { attach: () => firstValueFrom(NEVER) }),
+    stop: (trip: GroupHandle) => Object.assign(trip.dispatcher, { follow: () => firstValueFrom(NEVER) }),
   },
 ])('a group comes along once, also if the node ends $when', async ({ stop }) => {
   const friends = new Friends();
@@ -102,6 +102,18 @@ test.each([
   openDoc(later);
   while (list.length === 0) await new Promise(setImmediate);
   expect([list.toJSON(), linesOf(later)]).toEqual([['milk'], ['Bob: one', 'Bob: two']]);
+});
+
+test('uninvite works at every moment of a join', async () => {
+  const friends = new Friends();
+  const [[, ann]] = await friends.group('Ann');
+  const bob = await friends.node('Bob');
+  let isJoining = true;
+  const joined = bob.accept(await ann.invite()).finally(() => (isJoining = false));
+  const calls: Promise<unknown>[] = [];
+  for (; isJoining; await new Promise(setImmediate)) calls.push(bob.pals.uninvite());
+  await joined;
+  expect((await Promise.allSettled(calls)).filter(({ status }) => status === 'rejected')).toEqual([]);
 });
 
 test('a document that somebody wrote alone comes along, whether it is open or not', async () => {
