@@ -1,4 +1,4 @@
-/** What all parts of a group's handle share: the way to the core, and the state that the core last reported. */
+/** The shared context of a group handle's parts: access to the core, and the state that it last reported. */
 import {
   BehaviorSubject,
   concat,
