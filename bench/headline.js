@@ -11,7 +11,7 @@ import { CHATS } from './lib/systems.js';
 /** @import { Figure, Ratios } from './lib/ratios.js' */
 
 const CHART = 'docs/pictures/headline.svg';
-const REPETITIONS = 5;
+const REPETITIONS = 3;
 const FLOOD = 'ws-sealed-batched';
 
 export const HEADLINE_SYSTEMS = [
@@ -28,7 +28,7 @@ const PER_DELIVERY = 'CPU µs per delivery';
 /** @type {readonly { run: string, peers: readonly string[], figures: readonly Figure[] }[]} */
 const RUNS = [
   {
-    run: 'app',
+    run: 'app --seconds 1',
     peers: ['hypercore', 'gossipsub', 'automerge'],
     figures: [
       figure('five friends, busy', 'app.call', 'busyMicros', PER_DELIVERY),
@@ -66,7 +66,7 @@ const RUNS = [
     ],
   },
   {
-    run: 'lone',
+    run: 'lone --seconds 21',
     peers: ['hypercore'],
     figures: [figure('a lone message', 'group.send', 'cpuMs', 'CPU ms per message')],
   },
@@ -90,7 +90,7 @@ function figure(work, api, column, unit) {
 
 /**
  * Writes the chart, unless a repetition failed.
- * @param {string | undefined} baseline the directory of another build, which takes turns in the rows of `withGossip`
+ * @param {string | undefined} baseline the directory of another build, which takes turns where a scenario allows it
  * @param {(line: string) => void} say
  * @returns {Promise<string | undefined>} the first part of the page; `undefined` if a repetition failed
  */
@@ -101,11 +101,7 @@ export async function headline(baseline, say) {
   for (const { run, peers, figures } of RUNS) {
     const command = `${run} --systems ${[...figures.flatMap(({ system }) => system ?? []), ...peers].join()}`;
     // The table says how busy the machine was. Trying again could take all day.
-    const given = {
-      repetitions: REPETITIONS,
-      tolerateLoad: true,
-      baseline: peers.includes(FLOOD) ? baseline : undefined,
-    };
+    const given = { repetitions: REPETITIONS, tolerateLoad: true, baseline };
     const { text, lines, incomplete } = await section({ ...parseOptions(command.split(' ')), ...given }, say);
     say(text);
     if (incomplete) return undefined;

@@ -28,7 +28,8 @@ export function ratiosOf(figure, peer, turns) {
     ours: spreadOf(turns.map((turn) => valueOf(turn, ours))),
     theirs: spreadOf(turns.map((turn) => valueOf(turn, peer))),
     ratio: over(peer),
-    toBaseline: turns.some((turn) => 'baseline' in turn) ? over('baseline') : undefined,
+    // The baseline runs only the API that `hearsay` runs.
+    toBaseline: ours === 'hearsay' && turns.some((turn) => 'baseline' in turn) ? over('baseline') : undefined,
     foreignShare: median(turns.flatMap((turn) => Object.values(turn).map(({ foreignShare }) => foreignShare))),
   };
 }
