@@ -1,6 +1,6 @@
 /**
  * The CPU of opening a group after 1,000 invites and 900 removals, beside a new group with the same people and as many
- * messages. docs/guides/roles.md has the figures and the method.
+ * messages. BENCHMARKS.md has the figures and the method.
  *
  *   npm run build && node bench/long-life.js [directory that keeps both groups for the next run]
  */
@@ -23,7 +23,7 @@ const INVITES = 1_000;
 const PEOPLE = 100;
 /** The last guests, who write a message each. An inviter forgets earlier ones whether they wrote or not. */
 const AUTHORS = 300;
-/** Between `createNode` and `node.group`. The node dials its friends then, and those whom it still owes a goodbye. */
+/** Between `createNode` and `node.group`. It counts, since the node may open the group by itself then. */
 const IDLE_MS = 1_500;
 const PATIENCE_MS = 60_000;
 
@@ -60,7 +60,7 @@ async function build(dir, invites, messages = 0) {
   await owner.close();
 }
 
-/** @typedef {{ groupMs: number, allMs: number, people: number, messages: number }} Opening */
+/** @typedef {{ spentMs: number, people: number, messages: number }} Opening */
 
 function cpuMs() {
   const { user, system } = process.cpuUsage();
@@ -71,13 +71,11 @@ function cpuMs() {
 async function openHere(dir) {
   const startMs = cpuMs();
   const owner = await start('owner', { dir });
-  const startedMs = cpuMs();
   await delay(IDLE_MS);
-  const openMs = cpuMs();
   const { people, history } = await owner.group('club');
-  const groupMs = cpuMs() - openMs;
+  const spentMs = cpuMs() - startMs;
   await owner.close();
-  return { groupMs, allMs: startedMs - startMs + groupMs, people: people.length, messages: history.length };
+  return { spentMs, people: people.length, messages: history.length };
 }
 
 /** @param {string} dir @returns {Opening} */
@@ -106,12 +104,9 @@ async function compare(root) {
     const [{ people, messages }] = /** @type {[Opening, Opening]} */ (pairs.shift());
     if (people !== PEOPLE + 1 || pairs.flat().some((one) => one.people !== people || one.messages !== messages))
       throw new Error('The groups differ in their people or messages.');
+    const [a, b] = [median(pairs.map(([one]) => one.spentMs)), median(pairs.map(([, other]) => other.spentMs))];
     console.log(`${people} people and ${messages} messages, in ${where}`);
-    for (const part of /** @type {const} */ (['groupMs', 'allMs'])) {
-      const [a, b] = [median(pairs.map(([one]) => one[part])), median(pairs.map(([, other]) => other[part]))];
-      const name = part === 'groupMs' ? 'node.group' : 'with createNode';
-      console.log(`  ${name}: ${(a / b).toFixed(2)}, ${a.toFixed(0)} ms and ${b.toFixed(0)} ms`);
-    }
+    console.log(`  ${(a / b).toFixed(2)}, ${a.toFixed(0)} ms and ${b.toFixed(0)} ms`);
   }
 }
 

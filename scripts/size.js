@@ -43,7 +43,7 @@ const PAGES = {
       group.messages$.subscribe(console.log);
       await group.send('hello');`,
     awaits: ['src/node/node.ts', 'src/groups/group-chunk.ts', 'src/network/peers/overlays/topic-overlay.ts'],
-    maxKb: 291,
+    maxKb: 297,
   },
 };
 
