@@ -23,6 +23,11 @@ test('a ratio is the median of the ratios of each turn, and not the ratio of the
   );
 });
 
+test('an API that the baseline did not run has no ratio to it', () => {
+  const costs = turn({ hearsay: 10, other: 5, peer: 40, baseline: 20 });
+  expect(ratiosOf({ ...figure, system: 'other' }, 'peer', [costs])).toHaveProperty('toBaseline', undefined);
+});
+
 test.each([{ hearsay: 1 }, { hearsay: NaN, peer: 1 }, { hearsay: 1, peer: 0 }])(
   'a turn that has only %j gives no ratio',
   (costs) => {
