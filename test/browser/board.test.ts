@@ -20,7 +20,11 @@ interface Element {
   click(): void;
   focus(): void;
 }
-declare const document: { querySelectorAll(selector: string): Iterable<Element> };
+interface Input {
+  value: string;
+  readonly form: { requestSubmit(): void };
+}
+declare const document: { querySelectorAll(selector: string): Iterable<Element>; readonly activeElement: Input };
 declare const MutationObserver: new (listener: () => void) => {
   observe(target: object, options: object): void;
   disconnect(): void;
@@ -96,8 +100,26 @@ async function draw(browser: Browser, tabs: readonly Tab[]): Promise<void> {
 }
 
 const chromium = await findChromium();
+const inBrowser = chromium === undefined ? test.skip : test;
 
-(chromium === undefined ? test.skip : test)('two people share a board, first together and then in turns', async () => {
+inBrowser('the field is empty as soon as a card is added, so that the next title is typed whole', async () => {
+  const relay = await startRelay();
+  const server = await serve({ '/page.js': await page(relay.url) });
+  const browser = await openBrowser(chromium!);
+  try {
+    const ann = await browser.open(`http://127.0.0.1:${server.port}/`, 'Ann');
+    await find(ann, '[aria-label="Add a card to To do"]', '', 'focus');
+    await ann.write('Book the ferry');
+    expect(await ann.run(() => (document.activeElement.form.requestSubmit(), document.activeElement.value))).toBe('');
+    expect(await find(ann, 'article input')).toBe('Book the ferry');
+  } finally {
+    await browser.close();
+    server.close();
+    await end(relay);
+  }
+});
+
+inBrowser('two people share a board, first together and then in turns', async () => {
   const relay = await startRelay(['--store', '256MB', '-d', newDir()]);
   const server = await serve({ '/page.js': await page(relay.url) });
   const [url, browser] = [`http://127.0.0.1:${server.port}/`, await openBrowser(chromium!)];

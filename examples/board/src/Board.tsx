@@ -1,4 +1,4 @@
-import type { ReactNode } from 'react';
+import type { ReactNode, SubmitEvent } from 'react';
 import { COLUMNS, useBoard, type Card, type Column } from './store.ts';
 
 export function Board(): ReactNode {
@@ -14,9 +14,12 @@ export function Board(): ReactNode {
 function Lane({ column }: { readonly column: Column }): ReactNode {
   const { cards, add, change } = useBoard();
   const own = cards.filter((card) => card.column === column);
-  const submit = (form: FormData): void => {
-    const title = (form.get('title') as string).trim();
+  // Not an `action`: React would clear the form later, when the next title is being typed.
+  const submit = (event: SubmitEvent<HTMLFormElement>): void => {
+    event.preventDefault();
+    const title = (new FormData(event.currentTarget).get('title') as string).trim();
     if (title !== '') add(column, title);
+    event.currentTarget.reset();
   };
   return (
     <section
@@ -30,7 +33,7 @@ function Lane({ column }: { readonly column: Column }): ReactNode {
       {own.map((card) => (
         <Note key={card.id} card={card} />
       ))}
-      <form action={submit}>
+      <form onSubmit={submit}>
         <input name="title" placeholder="+ Add a card" aria-label={`Add a card to ${column}`} autoComplete="off" />
       </form>
     </section>
