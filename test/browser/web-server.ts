@@ -54,7 +54,7 @@ export async function serve(
     response.end(script ?? (found ? PAGE : ''));
   };
   const server = tls === undefined ? createServer(answer) : createHttpsServer(tls, answer);
-  await new Promise<void>((resolve) => server.listen(0, resolve));
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   return {
     port: (server.address() as AddressInfo).port,
     requested,
