@@ -1,6 +1,6 @@
 /** Runs nodes in the tabs of a real browser, from the same sources as in Node. */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { networkInterfaces, tmpdir } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 import { filter, firstValueFrom } from 'rxjs';
@@ -16,12 +16,8 @@ declare global {
   var logged: Promise<unknown>;
 }
 
-/** For a machine that has no address but 127.0.0.1. */
+/** A name for 127.0.0.1. Its pages are no secure context, like those from an address in the local network. */
 const NAME = 'tab.example';
-const address =
-  Object.values(networkInterfaces())
-    .flat()
-    .find((one) => one?.family === 'IPv4' && !one.internal)?.address ?? NAME;
 
 const chromium = await findChromium();
 let browser: Browser;
@@ -73,7 +69,7 @@ const inBrowser = (): void => {
 
   describe.each([
     { host: '127.0.0.1', locks: true },
-    { host: address, locks: false },
+    { host: NAME, locks: false },
   ])('on a page from $host', ({ host, locks }) => {
     test('a tab joins by an invite, and both hear each other', async () => {
       const tab = await openTab(host);
