@@ -20,18 +20,24 @@ export interface MeetingPort {
 const KEY = 'contact';
 /** The most devices that are dialled, and the most addresses of each (our choice). */
 const MAX_DIALLED = 8;
+/** A failed write is repeated at the group's next change, which the failure itself may cause (our choice). */
+const MAX_ATTEMPTS = 3;
 
 export function meetMembers(port: MeetingPort, shell: GroupShell): void {
   const links = new Map<string, Subscription>();
   const all = new Subscription(() => links.forEach((link) => link.unsubscribe()));
   let noted = '';
+  let failures = 0;
+  const onFailure = (): void => {
+    if (++failures < MAX_ATTEMPTS) noted = '';
+  };
   const review = (): void => {
     if (all.closed || !hadLinks(shell.members)) return;
     const today = Math.floor(shell.port.clock.now() / DAY_MS);
     const own = [today, ...port.addresses().slice(0, MAX_DIALLED)];
     if (shell.members.isIn(shell.our) && own.length > 1 && noted !== String(own)) {
       noted = String(own);
-      shell.command((core) => core.map.noteOwn(KEY, own)).catch(() => undefined);
+      shell.command((core) => core.map.noteOwn(KEY, own)).then(() => (failures = 0), onFailure);
     }
     const wanted = new Map(newestContacts(shell, today).map((one) => [[one.by, ...one.addresses].join(), one]));
     for (const [key, link] of links) if (!wanted.has(key) && links.delete(key)) link.unsubscribe();
