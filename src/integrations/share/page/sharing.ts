@@ -261,11 +261,11 @@ export class Sharing {
     const guard = options.keys === undefined ? new WipeGuard(() => this.start.isTouched) : undefined;
     const own: StateAccess = {
       get: () => baseline ?? access.get(),
-      set: (next) => (this.replacing.next([access.get(), next]), guard?.shown(next), access.set(next)),
+      set: (next) => (this.replacing.next([access.get(), next]), guard?.shown(next, Date.now()), access.set(next)),
       subscribe: (listener) => access.subscribe(listener),
       // An edit from the present data to themselves shares nothing, and the store gets the log's again.
       takeBefore: () =>
-        guard?.refuses(access.get()) ? (warn('wipe-undone', WIPE), access.get()) : access.takeBefore?.(),
+        guard?.refuses(access.get(), Date.now()) ? (warn('wipe-undone', WIPE), access.get()) : access.takeBefore?.(),
       initial: this.initial,
     };
     const read = (_: object, member: string): unknown => Reflect.get(member in own ? own : access, member);

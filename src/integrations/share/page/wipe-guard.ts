@@ -21,14 +21,14 @@ export class WipeGuard {
   }
 
   /** The store has got these data from the log. */
-  shown(data: unknown): void {
-    this.#untilMs ??= Date.now() + YOUNG_MS;
-    this.#items = new Set(this.#isOn ? itemsIn(data) : []);
+  shown(data: unknown, nowMs: number): void {
+    this.#untilMs ??= nowMs + YOUNG_MS;
+    this.#items = new Set(this.#isOn(nowMs) ? itemsIn(data) : []);
   }
 
   /** Whether to undo the edit that has left these data. */
-  refuses(data: unknown): boolean {
-    if (this.#items.size === 0 || !this.#isOn) return false;
+  refuses(data: unknown, nowMs: number): boolean {
+    if (this.#items.size === 0 || !this.#isOn(nowMs)) return false;
     const items = new Set(itemsIn(data));
     const isWipe = [...this.#items].some((item) => !items.has(item));
     if (isWipe) this.#refusals += 1;
@@ -36,8 +36,8 @@ export class WipeGuard {
     return isWipe;
   }
 
-  get #isOn(): boolean {
-    return !this.#isTouched() && this.#refusals < MAX_REFUSALS && Date.now() < this.#untilMs!;
+  #isOn(nowMs: number): boolean {
+    return !this.#isTouched() && this.#refusals < MAX_REFUSALS && nowMs < this.#untilMs!;
   }
 }
 
