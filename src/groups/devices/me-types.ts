@@ -79,7 +79,7 @@ export interface SavedBackup {
   readonly atMs: number | undefined;
 }
 
-/** What a backup has brought back, which may be out of date. */
+/** Describes a restored backup, whose contents may be out of date. */
 export interface Restored {
   /** When the backup was made, in ms since 1970. `undefined` for one of release 0.4 or earlier. */
   readonly atMs: number | undefined;

@@ -1,4 +1,4 @@
-/** What the Redux adapter knows of redux-persist. */
+/** The Redux adapter's support for redux-persist. */
 import { kindOf } from '../../wrapper/layer/values.ts';
 import { valueAt, withValue, type Data } from './selection.ts';
 

@@ -138,7 +138,7 @@ export function storedKeys(): string[] {
   return Object.keys(storage() ?? {}).filter((key) => !key.startsWith(OWN_PREFIX));
 }
 
-/** What the page reads. */
+/** The text that the page's own `getItem` returns. */
 export function shownText(key: string): string | undefined {
   return storage()?.getItem(key) ?? undefined;
 }

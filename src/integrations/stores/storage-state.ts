@@ -147,7 +147,7 @@ class View implements KeyOwner {
   }
 }
 
-/** What a page that is behind has written, such that only its own changes count. */
+/** Reduces the write of a page that is behind to its own changes. */
 function staleEdit(seen: unknown, written: unknown, shared: unknown): unknown {
   // Removing a list removes the items that the page has seen. Any other value has changed since, and stays.
   if (written === undefined) return Array.isArray(shared) ? [] : baseOf(seen, shared);

@@ -47,7 +47,7 @@ export interface Party {
   readonly certificate: Uint8Array;
 }
 
-/** What the secure channel must do after a handshake message from the peer. */
+/** The secure channel's next step after a handshake message from the peer. */
 export type HandshakeStep =
   | { readonly type: 'reply'; readonly message: Uint8Array }
   /** The peer is authenticated. The dialler still has to send `message`. */

@@ -54,7 +54,7 @@ export class Interception {
   readonly #pokeSelf: Bowl['pokeSelf'];
   readonly #outgoing: Pipeline | undefined;
   readonly #incoming: Pipeline | undefined;
-  /** What an incoming message does not show. */
+  /** The fields of an incoming message that operators do not see. */
   readonly #arrivals = new WeakMap<Message, { readonly fact: Fact; readonly hops: number }>();
   #detach: (() => void) | undefined;
 

@@ -33,7 +33,7 @@ const LEAST_RATE = { bytes: 262_144, ms: 30_000 };
 interface Turn {
   readonly peer: PeerId;
   readonly round: number;
-  /** Of the last page. */
+  /** The last page's number. */
   number: number;
   left: number;
   /** The new calls' bytes since `sinceMs`. */

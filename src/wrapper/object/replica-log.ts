@@ -1,4 +1,4 @@
-/** What a replay needs from a log of calls: the agent's own among friends, or the message log of a group. */
+/** A log of calls, as a replay needs it: the agent's own among friends, or the message log of a group. */
 import type { PeerId, RumorId } from '../../base/ids.ts';
 import type { CallPosition } from './call-codec.ts';
 

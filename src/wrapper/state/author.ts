@@ -1,4 +1,4 @@
-/** What one session remembers of its own edits, so that the next ones continue them. */
+/** A session remembers its own edits, so that the next ones continue them. */
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
 import { inputOf, notePlace, type Input } from './carets.ts';
 import { mergedText, replacement, textEdits, type TextEdit } from './text-diff.ts';

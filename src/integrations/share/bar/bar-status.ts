@@ -22,7 +22,7 @@ export interface BarStatus {
   readonly detail?: string | undefined;
 }
 
-/** What has not reached the others: changes first, then files. */
+/** Names the work that has not reached the others: changes first, then files. */
 function pendingWork(say: Say, { status, isLate, isOffline }: Situation): string | undefined {
   const count = status.unconfirmed;
   if (count > 0) {

@@ -22,7 +22,7 @@ export class BarView {
   /** A live region. A button's content cannot be one. */
   readonly #spoken = element('span', { class: 'unseen', role: 'status' });
   readonly #notes = element('div', { class: 'notes', 'aria-live': 'polite' });
-  /** What each part shows. A part that stays the same keeps the focus, and is not announced again. */
+  /** The content of each part. A part that stays the same keeps the focus, and is not announced again. */
   readonly #drawn = new Map<Element, string>();
   readonly #dismissed = new Set<string>();
   #unconfirmed = 0;
