@@ -12,6 +12,15 @@ export interface Clock {
   after(delayMs: number, run: () => void): () => void;
 }
 
+/** A simulation's clock, which never goes back. It runs the timers of links too, since it would outrun real ones. */
+export interface VirtualClock extends Clock {
+  readonly isVirtual: true;
+}
+
+export function isVirtual(clock: Clock): clock is VirtualClock {
+  return 'isVirtual' in clock && clock.isVirtual === true;
+}
+
 /** The longest delay of a Node timer. Longer ones would fire at once. */
 const MAX_DELAY_MS = 2 ** 31 - 1;
 
@@ -42,6 +51,15 @@ export const systemClock: Clock = {
       clearTimeout(timer);
       stopWaking?.();
     };
+  },
+};
+
+/** The monotonic time and the timers of this process, for links. A delay beyond `MAX_DELAY_MS` ends early. */
+export const processClock: Clock = {
+  now: () => performance.now(),
+  after(delayMs, run) {
+    const timer = setTimeout(run, Math.min(Math.ceil(delayMs), MAX_DELAY_MS));
+    return () => clearTimeout(timer);
   },
 };
 

@@ -1,4 +1,5 @@
 /** A peer that authenticates itself correctly, and then sends whatever a test wants. */
+import { processClock } from '../../src/base/clock.ts';
 import { topicOf } from '../../src/runtime/host/broadcast-registry.ts';
 import type { PeerId } from '../../src/base/ids.ts';
 import { nodeLimits } from '../../src/base/limits.ts';
@@ -34,6 +35,7 @@ export class HostilePeer {
       transports: [transport],
       limits: nodeLimits({ maxStalledBytes: 2 ** 30 }),
       now: () => Date.now(),
+      timers: processClock,
       addressesOf: () => [],
       events: {
         onUp: () => this.#changed(),

@@ -12,7 +12,7 @@ import {
 } from '../relay/reservation-agent.ts';
 import type { RelayLoad, RelayServer, Carry } from '../relay/relay-server.ts';
 import { withRelayClient } from '../relay/relay-client.ts';
-import type { Clock } from '../../base/clock.ts';
+import { isVirtual, processClock, type Clock } from '../../base/clock.ts';
 import {
   SIGNALLING_AGENT,
   SIGNAL_WIRE,
@@ -472,6 +472,7 @@ export class NetworkLayer {
       transports: this.#transports.map((transport) => withRelayClient(transport, clock)),
       limits,
       now: () => clock.now(),
+      timers: isVirtual(clock) ? clock : processClock,
       addressesOf: (peer) => this.addressesOf(peer),
       vet: (peer, url) => this.#guard.vet(peer, url),
       needOf: (peer) => this.#connections.needOf(peer),

@@ -71,7 +71,7 @@ export class ConnectionIoAdapter {
   readonly #staticKey: StaticKey;
   readonly #transports: TransportsByScheme;
   readonly #connections = new Map<ConnectionId, OpenConnection>();
-  readonly #readScheduler = new ReadScheduler();
+  readonly #readScheduler: ReadScheduler;
   /** Traffic of the connections that have closed. */
   #past: Traffic = { sentBytes: 0, receivedBytes: 0 };
 
@@ -82,6 +82,7 @@ export class ConnectionIoAdapter {
     this.#port = port;
     this.#staticKey = new StaticKey(identity, { id: networkId, key: networkKey, otherKeys: otherNetworkKeys }, now());
     this.#transports = new TransportsByScheme(transports);
+    this.#readScheduler = new ReadScheduler(options.timers);
   }
 
   get size(): number {

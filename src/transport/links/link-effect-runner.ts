@@ -8,9 +8,6 @@ import type { ConnectionIoAdapter } from './connection-io-adapter.ts';
 import type { LinksOptions } from './options.ts';
 import type { LinkEventQueue } from './link-event-queue.ts';
 
-/** The longest delay of a Node timer. If the timer fires too early, the core sets it again. */
-const MAX_TIMER_MS = 2 ** 31 - 1;
-
 /** A link and its current connection. */
 export interface OpenLink {
   connection: ConnectionId;
@@ -35,7 +32,7 @@ export class LinkEffectRunner {
   readonly #eventQueue: LinkEventQueue;
   readonly #port: LinkEffectRunnerPort;
   readonly #openLinks = new Map<PeerId, OpenLink>();
-  #timer: ReturnType<typeof setTimeout> | undefined;
+  #cancelTimer: (() => void) | undefined;
 
   constructor(
     options: LinksOptions,
@@ -95,7 +92,7 @@ export class LinkEffectRunner {
   }
 
   stop(): void {
-    clearTimeout(this.#timer);
+    this.#cancelTimer?.();
   }
 
   #dial(id: ConnectionId): void {
@@ -130,7 +127,7 @@ export class LinkEffectRunner {
   }
 
   #setTimer(delayMs: number): void {
-    clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => this.#port.onTimer(this.readings), Math.min(Math.ceil(delayMs), MAX_TIMER_MS));
+    this.#cancelTimer?.();
+    this.#cancelTimer = this.#options.timers.after(delayMs, () => this.#port.onTimer(this.readings));
   }
 }

@@ -360,7 +360,7 @@ export class Links {
     this.#stepping = true;
     try {
       for (let head = this.#inputs.shift(); head !== undefined; head = this.#inputs.shift()) {
-        for (const effect of this.#core.step(head, performance.now())) this.#effects.perform(effect);
+        for (const effect of this.#core.step(head, this.#options.timers.now())) this.#effects.perform(effect);
       }
     } finally {
       this.#stepping = false;

@@ -1,4 +1,5 @@
 /** Options and event callbacks of `Links`. */
+import type { Clock } from '../../base/clock.ts';
 import type { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { NodeLimits } from '../../base/limits.ts';
@@ -46,8 +47,10 @@ export interface LinksOptions {
   readonly otherNetworkKeys?: readonly Uint8Array[] | undefined;
   readonly transports: readonly Transport[];
   readonly limits: NodeLimits;
-  /** Wall clock for certificates: ms since 1970, a whole number. Everything else uses a monotonic clock. */
+  /** Wall clock for certificates: ms since 1970, a whole number. */
   readonly now: () => number;
+  /** The monotonic clock of heartbeats, timeouts, the polling of a congested link, and the budget for reading. */
+  readonly timers: Clock;
   /** The known addresses of a peer, the most promising first. */
   readonly addressesOf: (peer: PeerId) => readonly string[];
   /**

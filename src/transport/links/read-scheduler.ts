@@ -5,6 +5,7 @@
  * without competitors gets all the time there is. I/O adapter.
  */
 import { nextTurn } from '#platform';
+import type { Clock } from '../../base/clock.ts';
 import type { Connection, ConnectionListener } from '../transport.ts';
 
 /** The time budget of one turn (our choice: too short to notice, and a hundred times what most messages take). */
@@ -23,11 +24,16 @@ interface Reader {
 }
 
 export class ReadScheduler {
+  readonly #clock: Pick<Clock, 'now'>;
   readonly #waiting = new Set<Reader>();
   #turn = 0;
   /** The time spent handling the messages of all connections in the current event-loop turn. */
   #usedMs = 0;
   #isScheduled = false;
+
+  constructor(clock: Pick<Clock, 'now'>) {
+    this.#clock = clock;
+  }
 
   /** Wraps a listener, so that its calls wait once the turn's budget is used, unless the connection cannot pause. */
   share(connection: Connection, listener: ConnectionListener, isFriend: () => boolean): ConnectionListener {
@@ -52,9 +58,9 @@ export class ReadScheduler {
 
   #run(reader: Reader, call: () => void): void {
     if (reader.turn !== this.#turn) [reader.turn, reader.usedMs] = [this.#turn, 0];
-    const startMs = performance.now();
+    const startMs = this.#clock.now();
     call();
-    const tookMs = performance.now() - startMs;
+    const tookMs = this.#clock.now() - startMs;
     reader.usedMs += tookMs;
     this.#usedMs += tookMs;
     if (this.#usedMs >= CARRY_OVER_MS) this.#schedule();

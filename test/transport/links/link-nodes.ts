@@ -1,5 +1,6 @@
 /** Nodes with links and nothing else, on a memory network, for tests. */
 import { jest } from '@jest/globals';
+import { processClock } from '../../../src/base/clock.ts';
 import type { HearsayError } from '../../../src/base/errors.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
 import { nodeLimits, type NodeLimits } from '../../../src/base/limits.ts';
@@ -45,6 +46,7 @@ export class Node {
       transports: [transport],
       limits: nodeLimits(given),
       now: () => NOW_MS,
+      timers: processClock,
       addressesOf: (peer) => this.book.get(peer) ?? [],
       events: {
         onUp: (peer, { dialled, host }) => {

@@ -1,16 +1,13 @@
-import { afterEach, expect, jest, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 import { ReadScheduler } from '../../../src/transport/links/read-scheduler.ts';
 import type { Connection } from '../../../src/transport/transport.ts';
-
-afterEach(() => void jest.restoreAllMocks());
 
 const nextTurn = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
 
 /** Connections whose messages take as long as the test says. */
 function stage() {
   let nowMs = 0;
-  jest.spyOn(performance, 'now').mockImplementation(() => nowMs);
-  const turns = new ReadScheduler();
+  const turns = new ReadScheduler({ now: () => nowMs });
   const said: string[] = [];
   const connect = (name: string, isFriend = false) => {
     const connection = {

@@ -2,7 +2,7 @@
  * A virtual clock for real nodes. It jumps to the next event as soon as all nodes are idle. Nodes interact only through
  * events that were scheduled earlier, so the order in which they work at one instant does not matter. I/O adapter.
  */
-import type { Clock } from '../../../base/clock.ts';
+import type { VirtualClock } from '../../../base/clock.ts';
 import { HearsayError } from '../../../base/errors.ts';
 import { MinHeap } from '../min-heap.ts';
 
@@ -42,8 +42,9 @@ export class VirtualTime {
     return () => (event.run = undefined);
   }
 
-  clockOf(owner: number): Clock {
-    return { now: () => START_MS + this.#nowMs, after: (delayMs, run) => this.after(delayMs, owner, run) };
+  clockOf(owner: number): VirtualClock {
+    const after: VirtualClock['after'] = (delayMs, run) => this.after(delayMs, owner, run);
+    return { isVirtual: true, now: () => START_MS + this.#nowMs, after };
   }
 
   async pass(ms: number): Promise<void> {

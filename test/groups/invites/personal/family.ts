@@ -94,8 +94,7 @@ export class Storage {
     await loadAll();
     const place = { identity, store, clock: time.clockOf(0), transports: [network.transport(identity.id)] };
     const asTab = { listen: false, direct: false, keep: false, keepers: [RELAY] } as const;
-    // A congested link is polled by a real timer, which the virtual clock would outrun.
-    this.node = await this.#start({ ...place, ...asTab, ...this.#options }, { maxBufferedBytes: 2 ** 22 });
+    this.node = await this.#start({ ...place, ...asTab, ...this.#options });
     running.add(this);
     return this;
   }
