@@ -1,12 +1,19 @@
 /** Removed devices that stay in a group's overlay. */
-import { expect, jest, test } from '@jest/globals';
+import { afterEach, expect, jest, test } from '@jest/globals';
 import { primitives } from '../../../src/base/crypto/index.ts';
 import { seededRandom } from '../../../src/base/random.ts';
+import { Broadcast } from '../../../src/runtime/broadcast/broadcast.ts';
 import { Timed } from '../support/timed.ts';
 
-test.each([true, false])('the overlay calms down after removals from a large group, befriend: %s', async (befriend) => {
+afterEach(() => void jest.restoreAllMocks());
+
+// With these seeds, members who answered each new neighbour with requests would send tens of thousands.
+test.each([
+  [true, 4],
+  [false, 3],
+])('the overlay calms down after removals from a large group, befriend: %s', async (befriend, seed) => {
   // The ids and the nodes' choices shape the overlay, and with it the traffic.
-  const random = seededRandom(1);
+  const random = seededRandom(seed);
   jest
     .spyOn(primitives(), 'randomBytes')
     .mockImplementation((length) => Buffer.alloc(length).map(() => random.below(256)));
@@ -23,8 +30,12 @@ test.each([true, false])('the overlay calms down after removals from a large gro
     return after.mock.calls.length;
   };
   const before = await eventsInAMinute();
+  const requests = jest.spyOn(Broadcast.prototype, 'seek').mock;
   for (const { id } of removed) await world.until(ann.trip.remove(id));
   expect(await eventsInAMinute()).toBeLessThan(2 * before);
+  // Without any request, the seed no longer surrounds a member with removed devices: choose another.
+  expect(requests.calls.length).toBeGreaterThan(0);
+  expect(requests.calls.length).toBeLessThan(members.length ** 2);
   await ann.say('calm');
   expect(members.map(({ texts }) => texts)).toEqual(members.map(() => ['calm']));
 });
