@@ -100,6 +100,16 @@ describe.each(['among friends', 'in a group'])('%s', (place) => {
     ]);
   });
 
+  test('an agent’s own methods `onMessage` and `onPublish` are no hooks', async () => {
+    const calls: unknown[] = [];
+    const note = (given: unknown) => void calls.push(given);
+    const { ann, bob, settle } = await pair({}, {}, { ...notes, onMessage: note, onPublish: note } as Agent);
+    await ann.app.publish('note', 'a');
+    await bob.app.publish('note', 'b');
+    await settle();
+    expect([calls, bob.got(), bob.received, ann.got()]).toEqual([[], ['a'], ['a'], ['b']]);
+  });
+
   test('a throwing operator ends one message, and fails `publish`', async () => {
     const { ann, bob, settle } = await pair({ outgoing: failOn('out') }, { incoming: failOn('in') });
     await ann.app.poke('add', 'out');

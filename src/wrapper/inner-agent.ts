@@ -1,0 +1,14 @@
+/** The agent inside `withGossip`. Its hooks have symbols, since an app's agent may have methods of any name. */
+import type { Agent, Bowl, Effect, Effects, Sign } from '../base/agent.ts';
+
+export type Fact = Extract<Sign, { type: 'fact' }>;
+
+export const ON_PUBLISH: unique symbol = Symbol('onPublish');
+export const ON_MESSAGE: unique symbol = Symbol('onMessage');
+
+export interface InnerAgent extends Agent {
+  /** Gives the effects of `app.publish`, in place of the message itself. */
+  readonly [ON_PUBLISH]?: (message: Effect, bowl: Bowl) => readonly Effect[];
+  /** Takes a rumor in place of `onAgent`, and reports to `received$` what the agent gets of it. */
+  readonly [ON_MESSAGE]?: (fact: Fact, hops: number, bowl: Bowl) => Effects;
+}
