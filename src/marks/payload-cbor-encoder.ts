@@ -115,6 +115,9 @@ export function kindOf(value: unknown): string {
   return tag === 'Object' ? 'an instance of a class' : `${/^[AEIO]/.test(tag) ? 'an' : 'a'} ${tag}`;
 }
 
+/** The key of a message's origin inside an operator. Payloads leave it out, since a batch has messages as its data. */
+export const ORIGIN: unique symbol = Symbol('origin');
+
 /** Whether an object is a literal or made by `Object.create(null)`, in any realm. */
 export function isPlain(value: object): boolean {
   const prototype: unknown = Object.getPrototypeOf(value);
@@ -208,7 +211,8 @@ class Writer {
   }
 
   #map(value: object): void {
-    if (Object.getOwnPropertySymbols(value).length > 0) this.#refuse('to have strings as keys', 'a symbol');
+    if (Object.getOwnPropertySymbols(value).some((key) => key !== ORIGIN))
+      this.#refuse('to have strings as keys', 'a symbol');
     // Reads each value once, so that a getter cannot change it between the check and the writing.
     const entries: Entry[] = [];
     for (const key of Object.keys(value)) {

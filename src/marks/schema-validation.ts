@@ -108,3 +108,15 @@ function reasonOf(text: string): string {
   const cut = text.length > MAX_REASON_CHARACTERS ? `${text.slice(0, MAX_REASON_CHARACTERS - 1)}…` : text;
   return oneLine(cut, ' ');
 }
+
+/** The parameters for a list of schemas. The last ones are optional if their schemas allow `undefined`. */
+export type Inputs<S> = S extends readonly [infer First, ...infer Rest]
+  ? [undefined, []] extends [InputOf<First>, Inputs<Rest>]
+    ? [InputOf<First>?, ...Inputs<Rest>]
+    : [InputOf<First>, ...Inputs<Rest>]
+  : [];
+
+/** A schema as it is, or the schema of the list that `args` stands for. */
+export type ShapeSchema<Shape> = Shape extends { readonly argumentSchemas: infer All extends readonly unknown[] }
+  ? StandardSchemaV1<Inputs<All>, { -readonly [K in keyof All]: OutputOf<All[K]> }>
+  : Extract<Shape, Schema>;

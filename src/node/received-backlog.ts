@@ -5,11 +5,7 @@
 import type { Observable, Subscriber } from 'rxjs';
 import type { Rumor } from '../base/agent.ts';
 import type { Clock } from '../base/clock.ts';
-import { isBytes } from '../base/util/is-bytes.ts';
-import { UnreadQueue, type UnreadLimits } from './topics/unread-queue.ts';
-
-/** After `node.run`, the backlog waits this long for a subscriber (our choice: a slow first render). */
-export const BACKLOG_MS = 30_000;
+import { BACKLOG_MS, sizeOf, UnreadQueue, type UnreadLimits } from '../base/util/unread-queue.ts';
 
 const liveStreams = new WeakMap<object, unknown>();
 
@@ -59,11 +55,4 @@ export class ReceivedBacklog {
     if (queue.length > 0) this.#queue = queue;
     return queue.takeLost();
   }
-}
-
-/** About the size of the data's payload. */
-function sizeOf(data: unknown, depth = 0): number {
-  if (typeof data === 'string' || isBytes(data)) return data.length;
-  if (typeof data !== 'object' || data === null || depth > 16) return 8;
-  return Object.entries(data).reduce((sum, [key, value]) => sum + key.length + sizeOf(value, depth + 1), 0);
 }

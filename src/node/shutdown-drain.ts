@@ -28,10 +28,10 @@ export class ShutdownDrain {
     this.#nudge = nudge;
   }
 
-  /** Waits until `wait` calls back, or the timeout expires. */
-  atMost(wait: Wait): Promise<void> {
+  /** Waits until `wait` calls back, or the timeout and `extraMs` have passed. */
+  atMost(wait: Wait, extraMs = 0): Promise<void> {
     return new Promise((resolve) => {
-      const cancel = this.#clock.after(this.#timeoutMs, resolve);
+      const cancel = this.#clock.after(this.#timeoutMs + extraMs, resolve);
       wait(() => {
         cancel();
         resolve();

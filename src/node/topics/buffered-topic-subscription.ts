@@ -3,7 +3,7 @@
  * does not delay the others.
  */
 import type { TopicMessage } from './topic-message-format.ts';
-import { UnreadQueue, type UnreadLimits } from './unread-queue.ts';
+import { UnreadQueue, type UnreadLimits } from '../../base/util/unread-queue.ts';
 
 /**
  * A local subscription to a topic, from `topic.subscribe()`. It keeps messages until you read them. If more than

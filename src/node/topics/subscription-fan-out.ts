@@ -4,7 +4,7 @@
  */
 import { Observable, Subject } from 'rxjs';
 import type { TopicMessage } from './topic-message-format.ts';
-import { UnreadQueue, type UnreadLimits } from './unread-queue.ts';
+import { UnreadQueue, type UnreadLimits } from '../../base/util/unread-queue.ts';
 
 export class SubscriptionFanOut {
   readonly #messages = new Subject<TopicMessage>();

@@ -4,7 +4,7 @@
  */
 import { map, Observable, startWith } from 'rxjs';
 import type { Bowl, Deferred, Effect, Effects, Emission } from '../../base/agent.ts';
-import { isPromise, isStream, listOf } from '../../base/effect-guards.ts';
+import { isPromise, isStream, listOf, type Stream } from '../../base/effect-guards.ts';
 import { innerBowl } from './wrapped-agent-context.ts';
 
 /**
@@ -20,13 +20,29 @@ export type Transform = (effects: readonly Effect[], bowl: Bowl) => readonly Eff
  */
 export function mapEffects(effects: Effects, bowl: Bowl, each: Transform, whole: Transform = each): Effects {
   if (isStream(effects)) {
-    // An Observable from another library may lack the `pipe` of RxJS.
-    const stream = new Observable<Emission>((emissions) => effects.subscribe(emissions));
-    const mapped = stream.pipe(map((emission): Emission => later(emission, each)));
+    const mapped = mapStream(effects, (emission) => later(emission, each));
     return whole === each ? mapped : mapped.pipe(startWith<Emission>(whole([], bowl)));
   }
   if (isPromise(effects)) return effects.then((emission) => later(emission, whole));
   return typeof effects === 'function' ? later(effects, whole) : whole(listOf(effects), bowl);
+}
+
+/** Runs a handler, and the functions that it returns or emits, for another sender than that of the event. */
+export function handledAs(
+  { src, admin }: Pick<Bowl, 'src' | 'admin'>,
+  bowl: Bowl,
+  handle: (bowl: Bowl) => Effects,
+): Effects {
+  const effects = handle({ ...bowl, src, admin });
+  const bound = (emission: Emission): Emission =>
+    typeof emission === 'function' ? (now) => emission({ ...now, src, admin }) : emission;
+  if (isStream(effects)) return mapStream(effects, bound);
+  return isPromise(effects) ? effects.then(bound) : bound(effects);
+}
+
+/** An Observable from another library may lack the `pipe` of RxJS. */
+function mapStream(stream: Stream, change: (emission: Emission) => Emission): Observable<Emission> {
+  return new Observable<Emission>((emissions) => stream.subscribe(emissions)).pipe(map(change));
 }
 
 function later(emission: Emission, transform: Transform): Deferred {

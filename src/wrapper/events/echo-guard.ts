@@ -17,7 +17,7 @@ const MAX_PENDING = 16_384;
 export const MAX_REPEATS = 4;
 export const MAX_REPEATS_IF_KEPT = 64;
 
-/** `loop`: it cannot be told, and has happened too often. */
+/** `loop`: the event may be an echo or new, and has repeated so often that it is dropped. */
 export type EchoVerdict = 'own' | 'echo' | 'loop';
 
 interface Delivery {
@@ -38,6 +38,8 @@ export class EchoGuard {
   /** Earlier deliveries that have not come back, oldest first. */
   readonly #pending = new Set<Delivery>();
   readonly #byKey = new Map<string, Set<Delivery>>();
+  /** By their data, if those are an object. A listener may change it before an asynchronous emitter calls ours. */
+  readonly #byData = new WeakMap<object, Delivery>();
   /** For each key: the repeats in a row, and the time of the last. Ordered by that time. */
   readonly #repeats = new Map<string, { readonly count: number; readonly atMs: number }>();
   /** By mark, since its last echo: how often an own event followed a delivery, and whether a delivery came last. */
@@ -104,6 +106,8 @@ export class EchoGuard {
 
   #judgeLate(event: Message, nowMs: number): EchoVerdict {
     this.#expire(nowMs);
+    const same = this.#echoes === true ? this.#byData.get(event.data as object) : undefined;
+    if (same?.event.mark === event.mark && this.#pending.has(same)) return this.#echo(same);
     const key = this.#keyOf(event);
     const [[oldest], equal] = [this.#pending, this.#byKey.get(key) ?? []];
     const [first] = equal;
@@ -128,7 +132,9 @@ export class EchoGuard {
 
   #expect(delivery: Delivery): void {
     const key = this.#key(delivery);
+    const { data } = delivery.event;
     this.#pending.add(delivery);
+    if (typeof data === 'object' && data !== null) this.#byData.set(data, delivery);
     this.#byKey.set(key, (this.#byKey.get(key) ?? new Set<Delivery>()).add(delivery));
     this.#expire(delivery.atMs);
   }

@@ -7,8 +7,17 @@ import {
   defineMarks,
   withGossip,
   type AgentEvent,
+  type EmitterOf,
+  type EventPort,
+  type EventSchemas,
   type GossipOptions,
   type HearsayNode,
+  type Incoming,
+  type MarkedData,
+  type MarkOf,
+  type MarkOutput,
+  type MarkSchemas,
+  type Outgoing,
 } from '../../../src/index.ts';
 
 declare const node: HearsayNode;
@@ -55,3 +64,32 @@ withGossip(new Set<string>(), { methods: { add: z.string() }, accept: () => true
 
 // An event's name completes, and takes any string.
 export const own: AgentEvent = { name: String('of-a-wrapper') };
+
+// A table of events may stand in a variable, and serves as the argument of each type.
+const table = { move: args(z.string(), z.number()), score: { schema: z.number(), signed: true } };
+const port: EventPort<typeof table> = {
+  subscribe: (send) => send({ mark: 'score', data: 1, hops: 1 }),
+  next: (event) => (event.mark === 'move' ? event.data[1] : event.data).toFixed() + event.src,
+};
+withGossip(port, { events: table, accept: (event: Incoming<typeof table>) => event.by !== undefined });
+export const moved: Outgoing<typeof table> = { mark: 'move', data: ['rook', 'four'] }; // expect: TS2322
+
+// The types also take a message, or a type parameter.
+export const plain: EventPort<{ mark: 'chat'; data: string }> = { subscribe() {}, next: ({ data }) => data.trim() };
+export const wider: EventPort = plain;
+export function tapped<R>(inner: EventPort<R>, first: R, log: (event: R) => void): EventPort<R> {
+  inner.next(first);
+  return { subscribe: (send) => inner.subscribe(send), next: (event) => log(event) };
+}
+export const markOf = <R extends MarkedData>(): EventPort<R> => ({ subscribe() {}, next: ({ mark }) => mark.trim() });
+export const asPort = <R>(subject: Subject<R>): EventPort<R, R> => subject;
+declare function firstOf<R>(from: EventPort<R>): R;
+firstOf({ subscribe() {}, next: (event: { mark: 'chat'; data: string }) => event }).data.trim();
+export const dataOf = <S extends MarkSchemas>(event: Incoming<S>): MarkOutput<S, MarkOf<S>> => event.data;
+export const shared = <E extends EventSchemas>(target: EventPort, all: E) => withGossip(target, { events: all });
+
+// A typed emitter is checked on request.
+new EventEmitter<{ move: [string, number]; score: [number]; local: [] }>() satisfies EmitterOf<typeof table>;
+emitter satisfies EmitterOf<typeof table>;
+new EventEmitter<{ chat: [number] }>() satisfies EmitterOf<typeof events>; // expect: TS1360
+new EventEmitter<{ talk: [string] }>() satisfies EmitterOf<typeof events>; // expect: TS1360

@@ -182,6 +182,7 @@ test('an operator that has completed passes nothing, and one that repeats does n
   await settle();
   expect(bob.got()).toEqual(['a', 'b']);
   await people.until(bob.app.close());
+  expect([ann, bob].map(({ reported }) => reported('operator-ended').length)).toEqual([1, 0]);
 });
 
 test('a function that is no operator fails the start, and an output that is no message is reported', async () => {
@@ -239,17 +240,19 @@ describe('answers', () => {
       ['a', 'live'],
       ['a', 'live'],
     ]);
+    expect(bob.reported('operator-dropped')).toEqual([]);
   });
 
-  test('that an operator delays go to nobody', async () => {
+  test('that an operator delays go to nobody, and are reported', async () => {
     const { nodes, settle } = await row(2);
     const gate = new Subject();
-    await run(nodes[0], { outgoing: delayWhen(() => gate) }, { onWatch: () => answers });
+    const ann = await run(nodes[0], { outgoing: delayWhen(() => gate) }, { onWatch: () => answers });
     const bob = await run(nodes[1]);
     await settle();
     gate.next(0);
     await settle();
     expect([bob.got(), gate.observed]).toEqual([[], false]);
+    expect(ann.reported('operator-dropped')).toMatchObject([{ peer: nodes[1].id, count: 3 }]);
   });
 
   test.each([
@@ -338,6 +341,32 @@ describe('`accept`', () => {
     await ann.app.publish('note', 'a');
     await settle();
     expect(cat.got()).toEqual([]);
+  });
+
+  test('keeps a proxy from taking a passed message of an unknown mark', async () => {
+    const { people, nodes } = await row(3);
+    const pass = { pass: 'stem', hops: 3 };
+    const older = { ...pass, marks: defineMarks({ other: String }), accept: () => true };
+    const [ann, , cat] = [await run(nodes[0], pass), await run(nodes[1], older, {}), await run(nodes[2], pass)];
+    await people.pass(2_000);
+    await ann.app.publish('note', 'a');
+    await people.pass(180_000);
+    expect(cat.got()).toEqual([]);
+  });
+
+  test('judges a message once an update has made its mark known', async () => {
+    const { nodes, settle } = await row(2);
+    const accept = ({ data }: Message): boolean => data === 'ham';
+    const [ann, old] = [
+      await run(nodes[0]),
+      await run(nodes[1], { marks: defineMarks({ other: String }), accept }, {}),
+    ];
+    for (const text of ['spam', 'ham']) await ann.app.publish('note', text);
+    await settle();
+    await old.app.close();
+    const bob = await run(nodes[1], { accept });
+    await settle();
+    expect([bob.got(), bob.reported('not-accepted')]).toMatchObject([['ham'], [{ peer: nodes[0].id }]]);
   });
 
   test('is refused in a group', async () => {

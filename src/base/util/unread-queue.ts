@@ -1,5 +1,9 @@
 /** A queue of unread messages, which drops the oldest ones beyond `limits.maxUnread` and `limits.maxUnreadBytes`. */
-import type { NodeLimits } from '../../base/limits.ts';
+import type { NodeLimits } from '../limits.ts';
+import { isBytes } from './is-bytes.ts';
+
+/** After `node.run`, unread messages wait this long for their first reader (our choice: a slow first render). */
+export const BACKLOG_MS = 30_000;
 
 export type UnreadLimits = Pick<NodeLimits, 'maxUnread' | 'maxUnreadBytes'>;
 
@@ -45,4 +49,11 @@ export class UnreadQueue<Message> {
     this.#reported = this.lost;
     return count;
   }
+}
+
+/** About the size of the data's payload. */
+export function sizeOf(data: unknown, depth = 0): number {
+  if (typeof data === 'string' || isBytes(data)) return data.length;
+  if (typeof data !== 'object' || data === null || depth > 16) return 8;
+  return Object.entries(data).reduce((sum, [key, value]) => sum + key.length + sizeOf(value, depth + 1), 0);
 }

@@ -1,0 +1,71 @@
+/** `handlers`: makes a port of an object whose methods send and receive. */
+import type { Mark } from '../../base/agent.ts';
+import { expect } from '../../base/errors.ts';
+import { kindOf } from '../../marks/payload-cbor-encoder.ts';
+import type { Message } from '../intercept/operator-types.ts';
+import { isReplaceable } from '../replace-method.ts';
+import { PORT_HOOKS } from './event-ports.ts';
+import { HandlerObject, type Route } from './handler-object.ts';
+import type { HandlerMethods, HandlersPort } from './target-types.ts';
+
+/**
+ * Makes a target for `withGossip` of an object with handler methods. While the app runs, each call of an event's `send`
+ * method is shared, and friends' events call its `receive` method, with the sender after the declared arguments.
+ * @param methods for each event: `{ send, receive }`, either of these, or the name of one method that does both
+ * @param options with `waits: false`, the next delivery does not wait for a handler's promise
+ * @throws HearsayError `HEARSAY_BAD_CONFIG` for a method that is missing, or that cannot be replaced
+ * @category Basics
+ * @example
+ * const target = handlers(chat, { line: { send: 'send', receive: 'onMessage' } });
+ * await node.run('chat', withGossip(target, { events: { line: z.string() }, hops: 2 }));
+ * chat.send('hello');
+ */
+export function handlers<T extends object, const M extends HandlerMethods<T>>(
+  object: T,
+  methods: M,
+  options: { readonly waits?: boolean | undefined } = {},
+): HandlersPort<T, M> {
+  expect(Object(object) === object, 'object', 'to be an object with handler methods', kindOf(object));
+  expect(kindOf(options) === 'an object', 'options', 'to be an object', kindOf(options));
+  const { waits = true, ...others } = options;
+  expect(Object.keys(others).length === 0, 'options', 'to have only `waits`', Object.keys(others).join(', '));
+  expect(typeof waits === 'boolean', 'waits', 'to be true or false', waits);
+  const wrapped = new HandlerObject(object, routesOf(object, methods));
+  const port = {
+    echoes: false,
+    waits,
+    subscribe: (share: (event: Message) => void) => wrapped.subscribe(share),
+    next: (event: Message) => wrapped.next(event),
+    [PORT_HOOKS]: wrapped,
+  };
+  return port;
+}
+
+function routesOf(object: object, methods: object): ReadonlyMap<Mark, Route> {
+  const isTable = kindOf(methods) === 'an object' && Object.keys(methods).length > 0;
+  const example = "`{ line: { send: 'send', receive: 'onMessage' } }`";
+  expect(isTable, 'methods', `to name the methods of each event, as in ${example}`, kindOf(methods));
+  const routes = new Map<Mark, Route>();
+  for (const [mark, given] of Object.entries(methods)) {
+    const field = `methods.${mark}`;
+    const route = routeOf(object, field, given);
+    const isTaken = route.send !== undefined && [...routes.values()].some(({ send }) => send === route.send);
+    expect(!isTaken, field, 'to have a sending method of its own. Make one event of both, with `args`', route.send);
+    routes.set(mark, route);
+  }
+  return routes;
+}
+
+function routeOf(object: object, field: string, given: unknown): Route {
+  const fields = typeof given === 'string' ? { send: given, receive: given } : (Object(given) as Partial<Route>);
+  const { send, receive, sender = true, ...others }: Partial<Route> = fields;
+  const isValid = (send ?? receive) !== undefined && typeof sender === 'boolean' && Object.keys(others).length === 0;
+  expect(isValid, field, 'to be the name of a method, or `{ send, receive, sender }`', given);
+  for (const name of [send, receive]) {
+    const isMethod = typeof name === 'string' && typeof Reflect.get(object, name) === 'function';
+    expect(name === undefined || isMethod, field, 'to name a method of the object', name);
+  }
+  const rule = 'to name a method that hearsay can replace, but the object is frozen or sealed';
+  expect(send === undefined || isReplaceable(object, send), field, rule, send);
+  return { send, receive, sender };
+}

@@ -1,0 +1,48 @@
+/** The one interface to which each target of the form `events` is adapted. */
+import type { Mark } from '../../base/agent.ts';
+import type { Message } from '../intercept/operator-types.ts';
+import type { SharedEvent } from './event-marks.ts';
+
+export type Events = ReadonlyMap<Mark, SharedEvent>;
+export type Methods<Name extends string> = Record<Name, (...given: unknown[]) => unknown>;
+
+export interface PortListener {
+  /**
+   * @param token the object that stands for a delivery, if the event is its echo
+   * @param hasSurplus the event had more arguments than it has schemas
+   */
+  heard(event: Message, token: unknown, hasSurplus: boolean): void;
+  /** Events that the app means to share stay local. Each reason is reported once. */
+  notShared(reason: string): void;
+  /** A delivery has reached no handler. */
+  unheard(event: Message): void;
+  failed(error: unknown): void;
+}
+
+export interface Port {
+  readonly echoes: boolean | undefined;
+  readonly waits?: boolean | undefined;
+  /** @returns the function that ends this, which may throw or reject */
+  listen(listener: PortListener): () => unknown;
+  /** @param note called with an object that the target hands back, before it does */
+  dispatch(event: Message, note: (token: object) => void): unknown;
+  /** Whether the app is certain to have no listener for this event. */
+  isUnheard?(mark: Mark): boolean;
+}
+
+/** The data of an event with these arguments. `arity` is set under `args`. */
+export function dataOf(given: readonly unknown[], arity: number | undefined): unknown {
+  return arity === undefined ? given[0] : given.slice(0, arity);
+}
+
+export function argumentsOf(data: unknown, arity: number | undefined): readonly unknown[] {
+  return arity !== undefined && Array.isArray(data) ? data : [data];
+}
+
+export function hasSurplus(given: readonly unknown[], arity: number | undefined): boolean {
+  return given.findLastIndex((one) => one !== undefined) >= (arity ?? 1);
+}
+
+export function hasMethods(value: unknown, ...names: string[]): boolean {
+  return names.every((name) => typeof Reflect.get(Object(value), name) === 'function');
+}

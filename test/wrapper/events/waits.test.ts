@@ -1,0 +1,92 @@
+import { describe, expect, test } from '@jest/globals';
+import { buffer, mergeAll, NEVER, pipe } from 'rxjs';
+import { handlers } from '../../../src/index.ts';
+import { room, row, share } from './rooms.ts';
+
+/** Each job lasts until the test ends it, and then gets a reply. */
+class Worker {
+  readonly begun: string[] = [];
+  end: (error?: Error) => void = () => undefined;
+  isSlow = true;
+
+  reply(_text: string): void {}
+
+  async onJob(job: string): Promise<void> {
+    this.begun.push(job);
+    if (this.isSlow) await new Promise<void>((done, fail) => (this.end = (error) => (error ? fail(error) : done())));
+    this.reply(`${job} done`);
+  }
+}
+
+describe.each(['among friends', 'in a group'])('%s', (place) => {
+  async function withJobs(waits?: boolean, options: object = {}) {
+    const { people, nodes, settle } = await row(2);
+    const group = place === 'in a group' ? await nodes[0].group('us') : undefined;
+    if (group) await people.until(nodes[1].accept(await group.invite()));
+    const worker = new Worker();
+    const target = handlers(worker, { chat: { send: 'reply', receive: 'onJob' } }, { waits });
+    const start = async () => share(nodes[1], target, options, group && (await nodes[1].group('us')));
+    const [ann, bob] = [await room(nodes[0], {}, group), await start()];
+    await Promise.all(['a', 'b', 'c'].map((job) => ann.app.publish('chat', job)));
+    await settle();
+    return { people, nodes, settle, ann, bob, worker, start };
+  }
+
+  test('one handler runs at a time, and its reply does not wait for the backlog', async () => {
+    const { settle, ann, worker } = await withJobs();
+    expect(worker.begun).toEqual(['a']);
+    worker.end();
+    await settle();
+    expect([worker.begun, ann.got]).toEqual([['a', 'b'], ['a done']]);
+    worker.isSlow = false;
+    worker.end();
+  });
+
+  test('with `waits: false`, all run at once', async () => {
+    expect((await withJobs(false)).worker.begun).toEqual(['a', 'b', 'c']);
+  });
+
+  test.each(['app', 'node'])('a close of the %s finishes the running one, and the rest come later', async (closed) => {
+    const { people, nodes, ann, bob, worker, start } = await withJobs();
+    let isClosed = false;
+    const closing = (closed === 'app' ? bob.app : nodes[1]).close().then(() => (isClosed = true));
+    await people.pass(15_000);
+    expect(isClosed).toBe(false);
+    worker.isSlow = false;
+    worker.end();
+    await people.pass(2_000);
+    expect([isClosed, worker.begun]).toEqual([true, ['a']]);
+    await closing;
+    if (closed === 'node') nodes[1] = await people.node('person1', nodes[1].remains);
+    await people.until(start());
+    await people.pass(60_000);
+    expect([worker.begun, ann.got]).toEqual([
+      ['a', 'b', 'c'],
+      ['a done', 'b done', 'c done'],
+    ]);
+  });
+
+  test('a rejection hands its event back, a time-out is reported, and the next begins after either', async () => {
+    const { people, settle, bob, worker, start } = await withJobs();
+    worker.end(new Error('no'));
+    await settle();
+    worker.isSlow = false;
+    await people.pass(31_000);
+    expect(bob.reported('failed')).toMatchObject([
+      { error: { cause: { message: 'no' } }, value: [{ mark: 'chat', data: 'a' }] },
+      { error: { code: 'HEARSAY_TIMEOUT' }, value: [{ mark: 'chat', data: 'b' }] },
+    ]);
+    await people.until(bob.app.close());
+    await people.until(start());
+    await settle();
+    expect(worker.begun).toEqual(['a', 'b', 'c']);
+  });
+
+  test('the handlers of what `incoming` gives up at a close can still reply', async () => {
+    const { people, settle, ann, bob, worker } = await withJobs(true, { incoming: pipe(buffer(NEVER), mergeAll()) });
+    worker.isSlow = false;
+    await people.until(bob.app.close());
+    await settle();
+    expect(ann.got).toEqual(['a done', 'b done', 'c done']);
+  });
+});

@@ -1,0 +1,126 @@
+/** Drawn pipelines of the usual operators. Each message's data list the inputs that they truly stem from. */
+import { expect, test } from '@jest/globals';
+import * as rx from 'rxjs';
+import { seededRandom } from '../../../src/base/random.ts';
+import type { Message, Operator } from '../../../src/wrapper/intercept/operator-types.ts';
+import { Pipeline, type Outcome, type Output } from '../../../src/wrapper/intercept/pipeline.ts';
+
+const SEED = Number(process.env['SEED'] ?? 1);
+const RUNS = 3_000;
+
+interface Tools {
+  readonly ms: () => number;
+  readonly time: rx.VirtualTimeScheduler;
+}
+type Draw = (tools: Tools) => Operator;
+
+const stemsOf = ({ data }: Message) => data as number[];
+const spread = (one: Message): Message => ({ ...one, data: [...stemsOf(one)] });
+const bare = (one: Message): Message => ({ mark: one.mark, data: [...stemsOf(one)] });
+const merged = (all: readonly Message[]): Message => ({ mark: 'note', data: all.flatMap(stemsOf) });
+const late = (one: Message, { ms, time }: Tools) => rx.of(one).pipe(rx.delay(ms(), time));
+
+const withDelays = (make: typeof bare): Record<string, Draw> => ({
+  [`mergeMap ${make.name}`]: (tools) => rx.mergeMap((one) => late(make(one), tools)),
+  [`concatMap ${make.name}`]: (tools) => rx.concatMap((one) => late(make(one), tools)),
+  [`switchMap ${make.name}`]: (tools) => rx.switchMap((one) => late(make(one), tools)),
+  [`exhaustMap ${make.name}`]: (tools) => rx.exhaustMap((one) => late(make(one), tools)),
+  [`now and later ${make.name}`]: (tools) => rx.mergeMap((one) => rx.merge([make(one)], late(make(one), tools))),
+  [`cached ${make.name}`]: (tools) => rx.concatMap((one) => (tools.ms() < 10 ? [make(one)] : late(make(one), tools))),
+  [`previous ${make.name}`]: () =>
+    rx.pipe(
+      rx.pairwise(),
+      rx.map(([one]) => make(one)),
+    ),
+  [`grouped ${make.name}`]: ({ ms, time }) =>
+    rx.pipe(
+      rx.groupBy(({ by }) => by),
+      rx.mergeMap(rx.pipe(rx.debounceTime(ms(), time), rx.map(make))),
+    ),
+  [`second last ${make.name}`]: () =>
+    rx.pipe(
+      rx.scan((all: Message[], one: Message) => [...all, one].slice(-2), []),
+      rx.map(([one]) => make(one!)),
+    ),
+});
+
+/** Steps through which each output must keep its own input. */
+const EXACT: Record<string, Draw> = {
+  ...withDelays(spread),
+  filter: ({ ms }) => rx.filter(() => ms() < 12),
+  'map spread': () => rx.map(spread),
+  'map bare': () => rx.map(bare),
+  'by way of text': ({ ms }) =>
+    rx.pipe(
+      rx.map(({ data }) => JSON.stringify(data)),
+      rx.filter(() => ms() < 15),
+      rx.map((text) => ({ mark: 'note', data: JSON.parse(text) as unknown })),
+    ),
+  twice: () => rx.mergeMap((one) => [bare(one), bare(one)]),
+  delay: ({ ms, time }) => rx.delay(ms(), time),
+  debounceTime: ({ ms, time }) => rx.debounceTime(ms(), time),
+  throttleTime: ({ ms, time }) => rx.throttleTime(ms(), time, { leading: true, trailing: true }),
+  auditTime: ({ ms, time }) => rx.auditTime(ms(), time),
+  bufferCount: () => rx.pipe(rx.bufferCount(3), rx.mergeAll()),
+  skipLast: () => rx.skipLast(1),
+  share: () => rx.share(),
+  retry: () => rx.retry(),
+};
+
+const ALL: Record<string, Draw> = {
+  ...EXACT,
+  ...withDelays(bare),
+  'merged by count': () => rx.pipe(rx.bufferCount(2), rx.map(merged)),
+  'merged by time': ({ time }) => rx.pipe(rx.bufferTime(15, time), rx.map(merged)),
+  'merged by window': () => rx.pipe(rx.windowCount(2), rx.mergeMap(rx.toArray()), rx.map(merged)),
+  'merged with the last': () => rx.pipe(rx.startWith(merged([])), rx.pairwise(), rx.map(merged)),
+};
+
+function history(seed: number, steps: Record<string, Draw>) {
+  const random = seededRandom(seed);
+  const pick = <T>(all: readonly T[]): T => all[random.below(all.length)]!;
+  const time = new rx.VirtualTimeScheduler();
+  const names = Array.from({ length: 1 + random.below(4) }, () => pick(Object.keys(steps)));
+  const operator: Operator = (input$) =>
+    names.reduce((output$, name) => steps[name]!({ ms: () => random.below(20), time })(output$), input$);
+  const outcomes: Outcome[] = [];
+  const pipeline = new Pipeline('notes.incoming', operator, { later: (outcome) => outcomes.push(outcome) });
+  const people = ['ann', 'bob', undefined].slice(0, 1 + random.below(3));
+  const inputs = Array.from({ length: pick([3, 8, 8, 8, 130]) }, (_, at) => {
+    const by = pick(people);
+    return { mark: 'note', data: [at], id: `${at}`, by, person: by, src: pick(people), hops: pick([1, 2, undefined]) };
+  }) as Message[];
+  for (const input of inputs) time.schedule(() => void outcomes.push(...pipeline.push(input)), random.below(60));
+  time.schedule(() => void outcomes.push(...pipeline.close()), 300);
+  time.flush();
+  const outputs = outcomes.filter((outcome): outcome is Output => 'message' in outcome);
+  return outputs.map(({ message, origin }) => ({
+    seed,
+    names,
+    origin,
+    stems: stemsOf(message).map((at) => inputs[at]!),
+  }));
+}
+
+const outputsOf = (steps: Record<string, Draw>) =>
+  Array.from({ length: RUNS }, (_, run) => history(SEED * RUNS + run, steps)).flat();
+
+test(`a spread and a synchronous map keep their own input (seed ${SEED})`, () => {
+  const outputs = outputsOf(EXACT);
+  expect(outputs.length).toBeGreaterThan(RUNS);
+  expect(outputs.find(({ origin, stems: [stem] }) => origin.input !== stem || origin.fields !== stem)).toBeUndefined();
+});
+
+test(`no output names another author or sender, or lifts a limit (seed ${SEED})`, () => {
+  const outputs = outputsOf(ALL);
+  const wrong = outputs.find(({ origin: { fields }, stems }) =>
+    stems.some(
+      (stem) =>
+        (fields.hops ?? Infinity) > (stem.hops ?? Infinity) ||
+        (['id', 'src', 'by', 'person'] as const).some((field) => ![undefined, stem[field]].includes(fields[field])),
+    ),
+  );
+  expect(wrong).toBeUndefined();
+  const authors = outputs.filter(({ origin }) => origin.input === undefined).map(({ origin }) => origin.fields.by);
+  expect(new Set(authors)).toEqual(new Set(['ann', 'bob', undefined]));
+});
