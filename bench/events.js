@@ -1,4 +1,4 @@
-// The CPU time of one delivery through `events` and through `marks`: node bench/events.js [a build of 0.4] [turns]
+// The CPU time of one delivery through each form: node bench/events.js [a build of 0.5] [turns]
 import { execFileSync } from 'node:child_process';
 import { EventEmitter } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -21,7 +21,7 @@ const script = fileURLToPath(import.meta.url);
  * @param {Hearsay} hearsay @param {import('hearsay').HearsayNode} node @param {string} form @param {() => void} heard
  * @returns {Promise<(text: string) => unknown>} sends a message
  */
-async function runApp({ defineMarks, withGossip }, node, form, heard) {
+async function runApp({ defineMarks, handlers, withGossip }, node, form, heard) {
   if (form.startsWith('marks')) {
     const marks = defineMarks({ chat: z.string() });
     /** @type {import('hearsay').Agent} */
@@ -29,10 +29,16 @@ async function runApp({ defineMarks, withGossip }, node, form, heard) {
     const app = await node.run('chat', withGossip(agent, { marks }));
     return (text) => app.publish('chat', text);
   }
+  if (form === 'handlers') {
+    const chat = { send: (/** @type {string} */ text) => text, onMessage: heard };
+    const target = handlers(chat, { chat: { send: 'send', receive: 'onMessage' } });
+    await node.run('chat', withGossip(target, { events: { chat: z.string() } }));
+    return (text) => chat.send(text);
+  }
   const emitter = new EventEmitter();
   let isOwn = false;
   emitter.on('chat', () => isOwn || heard());
-  const operators = form === 'events' ? {} : { outgoing: filter(() => true), incoming: filter(() => true) };
+  const operators = form.includes('filters') ? { outgoing: filter(() => true), incoming: filter(() => true) } : {};
   await node.run('chat', withGossip(emitter, { events: { chat: z.string() }, .../** @type {object} */ (operators) }));
   return (text) => ((isOwn = true), emitter.emit('chat', text), (isOwn = false));
 }
@@ -40,7 +46,7 @@ async function runApp({ defineMarks, withGossip }, node, form, heard) {
 /** Five friends in this process take turns to send a burst. @param {string} form */
 async function microsPerDelivery(form) {
   /** @type {Hearsay} */
-  const hearsay = await (form === 'marks on 0.4'
+  const hearsay = await (form.endsWith('on 0.5')
     ? importBaseline()
     : import(String(new URL('../dist/bundled/index.js', import.meta.url))));
   const dir = mkdtempSync(join(tmpdir(), 'hearsay-events-'));
@@ -75,7 +81,8 @@ const [first, second = '9'] = process.argv.slice(2);
 if (first === '--form') process.stdout.write(String(await microsPerDelivery(second)));
 else {
   if (first !== undefined) process.env[BASELINE_VARIABLE] = resolve(first);
-  const forms = ['marks', 'events', 'events with two filters', ...(first === undefined ? [] : ['marks on 0.4'])];
+  const earlier = first === undefined ? [] : ['events on 0.5', 'events with two filters on 0.5'];
+  const forms = ['marks', 'handlers', 'events', 'events with two filters', ...earlier];
   const turns = Array.from({ length: Number(second) }, (_, turn) => {
     const order = turn % 2 === 0 ? forms : forms.toReversed();
     return new Map(order.map((form) => [form, Number(execFileSync(process.execPath, [script, '--form', form]))]));

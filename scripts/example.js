@@ -3,7 +3,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import process, { argv, exit } from 'node:process';
 
 const SHOWS = {
-  'wrap-existing-agent': 'Start here: an emitter, a class and an agent are shared as they are.',
+  'wrap-existing-agent': 'Start here: an object with handlers, a class and an agent are shared as they are.',
   'trust-at-runtime': '`hops`, `hear` and `tell` change while an app runs.',
   'replay-after-restart': 'The seen-set stops repeats after a restart, and moves to another machine.',
   rumors: 'Rumors at a terminal, for your pals and their pals.',

@@ -1,11 +1,13 @@
-/** A chat room: an ordinary emitter, which knows nothing about hearsay. */
-import { EventEmitter } from 'node:events';
+/** A chat room: an ordinary class with handler methods, which knows nothing about hearsay. */
 
-export class Room extends EventEmitter {
+export class Room {
   readonly lines: string[] = [];
 
-  constructor() {
-    super();
-    this.on('chat', (name: string, text: string) => this.lines.push(`${name}: ${text}`));
+  send(name: string, text: string): void {
+    this.onMessage(name, text);
+  }
+
+  onMessage(name: string, text: string): void {
+    this.lines.push(`${name}: ${text}`);
   }
 }

@@ -1,20 +1,20 @@
-/** Shares the events of `Room` over two hops, from Ann through Bob to Cat. An operator keeps commands at home. */
-import { once } from 'node:events';
+/** Shares the lines of `Room` over two hops, from Ann through Bob to Cat. An operator keeps commands at home. */
 import { join } from 'node:path';
-import { args, createNode, withGossip, type HearsayNode } from 'hearsay';
-import { filter } from 'rxjs';
+import { args, createNode, handlers, withGossip, type HearsayNode } from 'hearsay';
+import { filter, firstValueFrom, type Observable } from 'rxjs';
 import * as z from 'zod';
 import { Room } from './room.ts';
 
-async function share(node: HearsayNode): Promise<Room> {
+async function share(node: HearsayNode): Promise<{ room: Room; received$: Observable<unknown> }> {
   const room = new Room();
-  const shared = withGossip(room, {
+  const target = handlers(room, { chat: { send: 'send', receive: 'onMessage' } });
+  const shared = withGossip(target, {
     events: { chat: args(z.string(), z.string()) },
     outgoing: filter(({ data: [, text] }) => !text.startsWith('/')),
     hops: 2,
   });
-  await node.run('room', shared);
-  return room;
+  const { received$ } = await node.run('room', shared);
+  return { room, received$ };
 }
 
 export async function shareRoom(dir: string, print: (line: string) => void): Promise<void> {
@@ -24,10 +24,10 @@ export async function shareRoom(dir: string, print: (line: string) => void): Pro
   for (const node of [ann, cat]) await node.pals.redeem(await bob.pals.invite());
   const [atAnn, , atCat] = await Promise.all([share(ann), share(bob), share(cat)]);
 
-  const heard = once(atCat, 'chat');
-  atAnn.emit('chat', 'ann', '/mute bob');
-  atAnn.emit('chat', 'ann', 'hello');
+  const heard = firstValueFrom(atCat.received$);
+  atAnn.room.send('ann', '/mute bob');
+  atAnn.room.send('ann', 'hello');
   await heard;
-  print(`ann's room: ${atAnn.lines.join(', ')}`);
-  print(`cat's room: ${atCat.lines.join(', ')}`);
+  print(`ann's room: ${atAnn.room.lines.join(', ')}`);
+  print(`cat's room: ${atCat.room.lines.join(', ')}`);
 }

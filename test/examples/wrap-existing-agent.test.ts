@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { main } from '../../examples/wrap-existing-agent/main.ts';
 
-test('wrap-existing-agent: an emitter shares its events, a class its tips, and an agent keeps its notes and shares new ones', async () => {
+test('wrap-existing-agent: a handler object shares its lines, a class its tips, and an agent keeps its notes and shares new ones', async () => {
   const printed: string[] = [];
   await main((line) => printed.push(line));
   expect(printed).toEqual([
