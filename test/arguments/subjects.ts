@@ -142,6 +142,7 @@ const main: Subject = async ({ node, bob, dir }) => {
     wait: effect(path, required(1)),
     watch: effect(path, peer, name, path),
     args: [required(z.string(), 'function')],
+    handlers: [required({ say() {} }), required({ line: 'say' }), options({ waits: flag })],
     withGossip: [
       agent,
       options({ marks: required(marks), ...config, durable: flag, keep: flag, maxHops: optional(), pinConfig: flag }),

@@ -61,7 +61,7 @@ describe('a held backlog', () => {
     const emitter = new EventEmitter();
     const { people, ann, bob, got } = await afterBacklog(emitter);
     emitter.on('chat', (text) => got.push(text));
-    await people.until(what === 'a close' ? bob.app.close() : ann.app.publish('chat', 'd'));
+    await people.until<unknown>(what === 'a close' ? bob.app.close() : ann.app.publish('chat', 'd'));
     await people.pass(50);
     expect(got.join('')).toBe(what === 'a close' ? 'abc' : 'abcd');
   });

@@ -93,7 +93,7 @@ describe('`incoming`', () => {
     const { people, nodes, settle } = await row(2);
     const gate = new rx.Subject();
     await people.until(nodes[1].close());
-    const node = await people.node('person1', { ...nodes[1].remains, admins: [nodes[0].id] });
+    const node = await people.node('person1', nodes[1].remains, { admins: [nodes[0].id] });
     const bob = await run(node, { incoming: behind(gate, make) });
     await (await run(nodes[0])).app.publish('note', 'a');
     await people.pass(60_000);
@@ -123,6 +123,21 @@ test('a member’s message in a group is not `admin`', async () => {
   await (await run(nodes[0], {}, group)).app.publish('note', 'a');
   await settle();
   expect(bob.got).toEqual([{ data: 'a', by: nodes[0].id, src: nodes[0].id, admin: false }]);
+});
+
+test('a backlog whose neighbour was kept off the disk is not `admin` after a restart', async () => {
+  const { people, nodes, settle } = await row(2);
+  const pass = { pass: 'stem', hops: 2 } as const;
+  const stuck = await nodes[1].run(
+    'notes',
+    withGossip({ onAgent: () => new Promise<never>(() => 0) }, { marks, ...pass }),
+  );
+  await (await run(nodes[0])).app.publish('note', 'a');
+  await settle();
+  await people.until(stuck.close());
+  const bob = await run(nodes[1], pass);
+  await settle();
+  expect(bob.got).toEqual([{ data: 'a', by: nodes[0].id, src: nodes[1].id, admin: false }]);
 });
 
 describe('`outgoing`', () => {

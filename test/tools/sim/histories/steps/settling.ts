@@ -1,5 +1,5 @@
 /** Steps that end all faults, and wait for what is promised to come true in the end. */
-import type { AppKind } from '../apps.ts';
+import { hasHandlers, type AppKind } from '../apps.ts';
 import { formOf } from '../forms.ts';
 import { check } from '../checkers.ts';
 import type { Device, Open } from '../device.ts';
@@ -152,7 +152,9 @@ export const SETTLING = {
   runTips: kind({
     weight: 0,
     draw: (picker): { as: AppKind } => ({
-      as: formOf(picker.world.seed) ? 'object' : picker.pick(['agent', 'object']),
+      as: formOf(picker.world.seed)
+        ? 'object'
+        : picker.pick(hasHandlers(picker.world.seed) ? ['agent'] : ['agent', 'object']),
     }),
     run: async (world, { as }) => void (world.app = as),
   }),
