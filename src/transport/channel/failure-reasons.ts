@@ -66,6 +66,16 @@ export function isNotHearsay(error: unknown): boolean {
   return error instanceof HearsayError && error.code === 'HEARSAY_HANDSHAKE_FAILED' && error.value === 'not-hearsay';
 }
 
+/**
+ * Whether a program of another protocol has answered, such as a mail server. An HTTP response or a TLS alert does not
+ * count: a proxy sends those while the node behind it starts, or while it waits for its certificate.
+ */
+export function isForeignProgram(error: unknown): boolean {
+  if (!isNotHearsay(error)) return false;
+  const { statusCode, code, message } = Object((error as Error).cause) as Readonly<Record<string, unknown>>;
+  return statusCode === undefined && code !== 'HPE_HEADER_OVERFLOW' && !/\balert\b/.test(String(message));
+}
+
 /** Formats a time from a peer, which may be any number and so no valid date. */
 function shownTime(ms: number): string {
   const date = new Date(ms);

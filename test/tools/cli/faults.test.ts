@@ -160,12 +160,12 @@ describe('bad input', () => {
     expect(await run(['status', '-d', (await shared()).dir])).toMatchObject({ code: 0 });
   });
 
-  test('an address where something else answers is reported, and dialled again, since a waiting page goes away', async () => {
+  test('an address where a web server answers is reported, and dialled again, since a waiting page goes away', async () => {
     const other: Server = createServer((socket) => {
       socket
         .on('error', () => undefined)
         .resume()
-        .end('220 mail.example ESMTP\r\n');
+        .end('HTTP/1.1 200 OK\r\n\r\nStarting');
     });
     await once(other.listen(0, 'localhost'), 'listening');
     const { port } = other.address() as AddressInfo;

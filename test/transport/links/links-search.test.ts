@@ -12,7 +12,7 @@ describe('a search', () => {
     const { ann, bob } = await pair();
     const other = '7'.repeat(64);
     ann.book.set(bob.id, ['memory://nowhere', 'nonsense', `memory://bob#${other}`, 'memory://bob']);
-    expect(await ann.links.search(bob.id)).toEqual({ peer: bob.id });
+    expect(await ann.links.search(bob.id)).toEqual({ peer: bob.id, isForeign: false });
     expect(ann.events).toEqual([
       'dial failed memory://nowhere',
       'dial failed nonsense',
@@ -62,17 +62,17 @@ describe('a search', () => {
 
   test('finds whoever is at an address, and reports a name that leads nowhere', async () => {
     const { ann, bob } = await pair();
-    expect(await ann.links.search('memory://bob')).toEqual({ peer: bob.id });
-    expect(await ann.links.search(`memory://elsewhere#${bob.id}`)).toEqual({ peer: bob.id });
-    expect(await ann.links.search('dnsaddr://nowhere.invalid')).toEqual({ peer: undefined });
+    expect(await ann.links.search('memory://bob')).toEqual({ peer: bob.id, isForeign: false });
+    expect(await ann.links.search(`memory://elsewhere#${bob.id}`)).toEqual({ peer: bob.id, isForeign: false });
+    expect(await ann.links.search('dnsaddr://nowhere.invalid')).toEqual({ peer: undefined, isForeign: false });
     await until(() => ann.events.includes('dial failed dnsaddr://nowhere.invalid'));
   });
 
-  test('finds nobody where something other than hearsay answers', async () => {
+  test('says if only something other than hearsay answers', async () => {
     const { ann, network } = await pair();
     await network.transport('mallory').listen('memory://garbage', (connection) => connection.send(new Uint8Array(500)));
-    expect(await ann.links.search('memory://garbage')).toEqual({ peer: undefined });
-    expect(await ann.links.search('memory://nowhere')).toEqual({ peer: undefined });
+    expect(await ann.links.search('memory://garbage')).toEqual({ peer: undefined, isForeign: true });
+    expect(await ann.links.search('memory://nowhere')).toEqual({ peer: undefined, isForeign: false });
   });
 });
 

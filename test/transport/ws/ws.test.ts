@@ -4,6 +4,7 @@ import { crc32 } from 'node:zlib';
 import { afterEach, describe, expect, test } from '@jest/globals';
 import { friendPageOf } from '../../../src/tools/web/server/friend-page.ts';
 import { WebSocket, WebSocketServer } from 'ws';
+import { isForeignProgram } from '../../../src/transport/channel/failure-reasons.ts';
 import { parseAddress } from '../../../src/transport/address/address.ts';
 import { MAX_MESSAGE_BYTES, type Connection, type Listening } from '../../../src/transport/transport.ts';
 import type { WebResponse, WsRefusal, WsTransportOptions } from '../../../src/transport/ws/options.ts';
@@ -614,6 +615,18 @@ describe('dialling', () => {
     ['has a header over 4 KiB', `HTTP/1.1 200 OK\r\nX: ${'x'.repeat(4096)}\r\n\r\n`, /Header overflow/],
   ])('a server that %s is not hearsay', async (_name, text, cause) => {
     await expect(wsTransport().dial(await answering(text), never)).rejects.toEqual(notHearsay(cause));
+  });
+
+  test.each([
+    ['a mail server', true, 'ws:', '220 mail.example ESMTP\r\n'],
+    ['a mail server at a wss address', true, 'wss:', '220 mail.example ESMTP\r\n'],
+    ['a busy proxy', false, 'ws:', 'HTTP/1.1 429 Busy\r\n\r\n'],
+    ['a waiting page', false, 'ws:', 'HTTP/1.1 200 OK\r\n\r\n'],
+    ['a page with long headers', false, 'ws:', `HTTP/1.1 200 OK\r\nX: ${'x'.repeat(4096)}\r\n\r\n`],
+    ['a proxy that sends a TLS alert', false, 'wss:', '\x15\x03\x03\x00\x02\x02\x50'],
+  ])('%s is a foreign program: %s', async (_name, isForeign, scheme, text) => {
+    const address = (await answering(text)).replace('ws:', scheme);
+    expect(await wsTransport().dial(address, never).catch(isForeignProgram)).toBe(isForeign);
   });
 
   test('a server without TLS at a wss address is not hearsay', async () => {

@@ -34,10 +34,10 @@ const input = fc.oneof(
     reason: fc.constantFrom('lost', 'crowded'),
     isBroken: fc.boolean(),
   }),
-  fc.record({ type: fc.constant('Searched'), target: listenAddress, peer: maybe }),
+  fc.record({ type: fc.constant('Searched'), target: listenAddress, peer: maybe, isForeign: fc.boolean() }),
   fc
     .record({ target: peer, isFound: fc.boolean() })
-    .map(({ target, isFound }) => ({ type: 'Searched', target, peer: isFound ? target : undefined })),
+    .map(({ target, isFound }) => ({ type: 'Searched', target, peer: isFound ? target : undefined, isForeign: false })),
   fc.record({ type: fc.constant('ReservationOpened'), peer, address: fc.constantFrom('ws://a/to/1', 'ws://b/to/2') }),
   fc.record({
     type: fc.constant('ReservationClosed'),

@@ -100,8 +100,8 @@ class Story {
     return this.happens({ type: 'Released', target, why: 'request' });
   }
 
-  finds(target: string, peer: PeerId | undefined): this {
-    return this.happens({ type: 'Searched', target, peer });
+  finds(target: string, peer: PeerId | undefined, isForeign = false): this {
+    return this.happens({ type: 'Searched', target, peer, isForeign });
   }
 
   links(peer: PeerId, address?: string, isRelayed = false): this {
@@ -186,7 +186,7 @@ describe('dials', () => {
 
   test('after waking, everybody who is missing is dialled, and all backoffs restart', () => {
     const story = new Story().adds(ann).adds(bob).needs(ADDRESS).links(bob).finds(ann, undefined);
-    story.finds(ADDRESS, undefined).did();
+    story.finds(ADDRESS, undefined, true).did();
     expect(story.happens({ type: 'Woken' }).did()).toEqual(['Search ann', `Search ${ADDRESS}`]);
     expect(story.finds(ann, undefined).untilNext()).toBe(133);
   });
@@ -252,10 +252,14 @@ describe('needed addresses', () => {
     expect(story.did()).toEqual([`Found ${ADDRESS} ann`]);
   });
 
-  test('an address that fails at the start is dialled again soon, whatever answered there', () => {
-    const story = new Story().needs(ADDRESS).finds(ADDRESS, undefined);
+  test('an address where something else answers is dialled as rarely as possible, unless a node was there before', () => {
+    const story = new Story().needs(ADDRESS).finds(ADDRESS, undefined, true);
     story.did();
-    expect(story.untilNext()).toBe(133);
+    expect(story.untilNext()).toBe(400_000);
+    story.links(ann).finds(ADDRESS, ann).loses(ann).did();
+    story.untilNext();
+    story.finds(ADDRESS, undefined, true).did();
+    expect(story.untilNext()).toBe(266);
   });
 
   test('the address of a node that has too many links is left alone for as long as possible, but a pal is not', () => {

@@ -32,7 +32,7 @@ function stage(): {
     links: {
       search: async (target) => {
         log.push(`search ${target[0]}`);
-        return { peer: undefined };
+        return { peer: undefined, isForeign: false };
       },
       listenAtRelay: () => new Promise((resolve, reject) => opening.push({ resolve, reject })),
       isDialled: () => true,
