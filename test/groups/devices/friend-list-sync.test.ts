@@ -75,3 +75,16 @@ test('a friend who is dropped while the map is full stays away, and other device
   await apart(world, laptop, phone);
   expect([labelsAt(laptop), labelsAt(phone)]).toEqual([[], []]);
 });
+
+test('`person` of a friend stays when they link a device and remove their first one', async () => {
+  const { world, laptop, bob } = await family();
+  const person = bob.id;
+  expect(laptop.node.pals.people()).toMatchObject([{ id: person, person }]);
+  const tablet = await bob.link();
+  await world.until(tablet.node.me.remove(person, { now: true }));
+  await world.settle();
+  expect(laptop.node.pals.people()).toMatchObject([{ id: tablet.id, person }]);
+  await laptop.stop();
+  await laptop.start();
+  expect(laptop.node.pals.people()).toMatchObject([{ id: tablet.id, person }]);
+});
