@@ -52,6 +52,30 @@ describe.each([{}, { inPlace: true }])('with %j', (form) => {
     expect(events[0]!.previous).toEqual({ films: ['x'.repeat(200_000)] });
   });
 
+  class Hidden {
+    #films = ['Alien'];
+    add(film: string): void {
+      this.#films.push(film);
+    }
+    clear(): void {
+      this.#films = [];
+    }
+  }
+
+  test('private fields of a base class get a warning', async () => {
+    const object = new (class extends Hidden {
+      title = 'Mine';
+    })();
+    const { events } = await start(object, { ...form, reset: () => object.clear() });
+    expect(events).toMatchObject([{ name: 'state-unseen' }]);
+  });
+
+  test('private fields get a warning beside public ones that are handed over', async () => {
+    const object = Object.assign(new Hidden(), { count: 1 });
+    const { events } = await start(object, { ...form, reset: () => Object.assign(object, { count: 0 }).clear() });
+    expect(events).toMatchObject([{ name: 'state-replaced', previous: { count: 1 } }, { name: 'state-unseen' }]);
+  });
+
   test('data in a closure get a warning', async () => {
     const films = ['Alien'];
     const { events } = await start(
