@@ -52,3 +52,32 @@ test.each(['inviter', 'member', 'nobody'])(
     expect((await accept(link)).people.map(({ name }) => name).sort()).toEqual(['Ann', 'Bob', 'Cat']);
   },
 );
+
+test.each(['its maker', 'a member', 'a member who hears of both at once'])(
+  'an `anyMember` link refuses a device that somebody else has removed since, at %s, also after a restart',
+  async (who) => {
+    const world = new Timed();
+    const [ann, bob, cat, dan] = await world.group('Ann', 'Bob', 'Cat', 'Dan');
+    const isAway = who.endsWith('at once');
+    if (isAway) await dan.stop();
+    const link = await world.until(bob.trip.invite({ anyMember: true, people: 2 }));
+    await world.until(ann.trip.remove(cat.id, { now: true }));
+    await world.settle();
+    if (isAway) await dan.start();
+    await world.settle();
+    for (const device of [ann, bob, dan]) await device.stop();
+    const member = await (who === 'its maker' ? bob : dan).start();
+    await expect(world.until(cat.node.accept(link))).rejects.toMatchObject(USED);
+    await world.until((await world.device('Eve')).node.accept(link));
+    expect(member.people).toEqual(['Ann: 1', 'Bob: 1', 'Dan: 1', 'Eve: 1']);
+  },
+);
+
+test("an `anyMember` link from after somebody else's removal readmits the device, also after a restart", async () => {
+  const { world, ann, bob, accept } = await removed(false);
+  const link = await world.until(bob.trip.invite({ anyMember: true }));
+  for (const device of [ann, bob]) await device.stop();
+  await ann.start();
+  await accept(link);
+  expect(ann.people).toEqual(['Ann: 1', 'Bob: 1', 'Cat: 1']);
+});

@@ -73,7 +73,8 @@ export class Admission {
     }
     const others = siblingsIn(members, siblings);
     if (hasReaderSibling(members, from, others)) return refuse('reader');
-    const offer = offerOf(members, link, [from, ...others], Number(maxUses), this.#port.node.clock.now());
+    const { arrivals } = handle.shell.core.membership;
+    const offer = offerOf(members, arrivals, link, [from, ...others], Number(maxUses), this.#port.node.clock.now());
     if (typeof offer === 'string') return refuse(offer);
     const grants = offer.map(({ signed }) => signed);
     const context = contextFor(saved, offer[0]!);
@@ -108,7 +109,7 @@ export class Admission {
   ): void {
     const { members, nowMs } = core;
     const { name, signatures, after } = request;
-    const offer = offerOf(members, link, [device], 1, nowMs);
+    const offer = offerOf(members, core.membership.arrivals, link, [device], 1, nowMs);
     const key = typeof offer === 'string' ? undefined : offer.find((one) => one.key === request.key);
     if (key === undefined || members.mayRead(device) || !members.mayRead(this.#port.node.our)) return;
     if (!isPersonName(name) || !Array.isArray(signatures)) return;

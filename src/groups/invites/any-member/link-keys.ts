@@ -3,6 +3,7 @@
  * (docs/protocol/joining.md, "At any member"). Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
+import { arrivedAfter, type ArrivalOrder } from '../../membership/arrival-order.ts';
 import type { Grant } from '../../membership/grants.ts';
 import type { Expulsion, MembershipLog } from '../../membership/membership-log.ts';
 import { keyGrantIn, type KeyGrant } from './link-statements.ts';
@@ -75,12 +76,13 @@ function hasRemovedUser(members: MembershipLog, link: string): boolean {
 }
 
 /**
- * Whether the link's inviter removed this device after making the link. Another person's removal cannot be ordered
- * against it, since Lamport timestamps are per person.
+ * Whether the device was removed after the link was made. Lamport timestamps order the inviter's own removals against
+ * the link. For those of other people, it counts which of the two this member heard of first.
  */
-function isRemovedByInviter(members: MembershipLog, { inviter, count }: LinkKey, device: PeerId): boolean {
+function isRemovedSince(members: MembershipLog, arrivals: ArrivalOrder, key: LinkKey, device: PeerId): boolean {
   const personOf = (one: PeerId): PeerId | undefined => members.members.get(one)?.person;
-  const isLater = (one: Expulsion): boolean => personOf(one.by) === personOf(inviter) && one.count > count;
+  const isLater = (one: Expulsion): boolean =>
+    personOf(one.by) === personOf(key.inviter) ? one.count > key.count : arrivedAfter(arrivals, one, key.id);
   return members.isRemoved(device) && (members.expulsions ?? []).some((one) => one.device === device && isLater(one));
 }
 
@@ -91,6 +93,7 @@ function isRemovedByInviter(members: MembershipLog, { inviter, count }: LinkKey,
  */
 export function offerOf(
   members: MembershipLog,
+  arrivals: ArrivalOrder,
   link: string,
   devices: readonly PeerId[],
   maxUses: number,
@@ -98,7 +101,8 @@ export function offerOf(
 ): readonly LinkKey[] | LinkRefusal {
   const [keys, free] = [keysOf(members, link), freeKeys(members, link)];
   const live = free.filter(({ expiresMs }) => expiresMs > nowMs);
-  if (live.some((key) => devices.some((device) => isRemovedByInviter(members, key, device)))) return 'invite-used';
+  if (live.some((key) => devices.some((device) => isRemovedSince(members, arrivals, key, device))))
+    return 'invite-used';
   if (live.length > 0) return live;
   if (free.length > 0) return 'invite-expired';
   if (hasRemovedUser(members, link)) return 'invite-used';
