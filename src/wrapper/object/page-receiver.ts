@@ -11,13 +11,13 @@ import {
   type ObjectTask,
 } from '../../base/agent.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
-import { claimedAuthor } from '../../marks/define-marks.ts';
 import { LinkedCalls } from '../../marks/linked-calls.ts';
 import { rumorId } from '../../marks/rumor-format.ts';
 import type { GossipCore } from '../core/gossip-core.ts';
 import { receivedEffect } from '../effects/core-to-host-effects.ts';
 import type { StaticSettings } from '../effects/route-effects.ts';
 import type { Body } from '../rumor/decode-body.ts';
+import { blockedAuthor } from '../rumor/rumor-validator.ts';
 import { byOrder, type CallMessage } from './call-codec.ts';
 import type { CallLog } from './call-log.ts';
 import { BUSY, isPage, type Page } from './catch-up-pokes.ts';
@@ -134,11 +134,13 @@ export class PageReceiver {
   #sort({ calls }: Page, { agent, trust }: Bowl): Parts {
     const parts: Parts = { fresh: [], raised: new Map(), blocked: new Set() };
     for (const [mark, payload, offered] of calls) {
-      const [id, hops] = [rumorId(agent, mark, payload), Math.min(offered, this.#code.maxHops - 1)];
-      const [stored, author] = [this.#sides.log.hopsOf(id), claimedAuthor(payload)];
+      const id = rumorId(agent, mark, payload);
+      const hops = Math.min(offered, this.#core.maxRelayHops);
+      const stored = this.#sides.log.hopsOf(id);
       if (stored >= hops) continue;
+      const blocked = blockedAuthor({ payload }, trust);
       if (stored >= 0) parts.raised.set(id, hops);
-      else if (author !== undefined && trust?.isBlocked(author) === true) parts.blocked.add(author);
+      else if (blocked !== undefined) parts.blocked.add(blocked);
       else parts.fresh.push({ id, mark, payload, hops });
     }
     return parts;
@@ -153,7 +155,7 @@ export class PageReceiver {
       if (found.verdict !== 'valid') return undefined;
       const [{ by }, data] = [found, found.data as CallMessage];
       // The user may have blocked the author during the wait for WebCrypto.
-      if (by !== undefined && bowl.trust?.isBlocked(by) === true) return undefined;
+      if (blockedAuthor({ payload }, bowl.trust) !== undefined) return undefined;
       const call = { count: data.count, id, method, payload: data.payload, ...(by !== undefined && { by }) };
       calls.set(id, { call, hops, data });
     }

@@ -140,6 +140,16 @@ describe('a newcomer', () => {
     expect([cat.items.length, dan.items.length, eve.items.length]).toEqual([41, 41, 0]);
   });
 
+  test('cuts the hops of paged calls to its own `maxHops`', async () => {
+    const [ann, bob] = await friends(new Timed(), { ...STORE, hops: 5 }, { ...STORE, maxHops: 2 });
+    await ann.add(...LONG.slice(0, 40));
+    const logged = spyOnLogged();
+    const left: number[] = [];
+    bob.app.received$.subscribe(({ hops }) => left.push(hops));
+    await ann.befriend(bob);
+    expect([countOf(logged), left]).toEqual([40, Array(40).fill(1)]);
+  });
+
   test('leaves out a blocked author, and gets those calls after an unblock', async () => {
     const [ann, bob, cat] = await friends(new Timed(), FAR, FAR, STORE);
     await ann.befriend(bob);
