@@ -30,6 +30,7 @@ interface PageGlobals {
   readonly dispatchEvent: (event: Event) => void;
   readonly addEventListener: (type: string, listener: () => void) => void;
   readonly IDBObjectStore: { readonly prototype: { put: unknown } };
+  readonly IDBTransaction: { readonly prototype: { commit: unknown } };
 }
 
 /** A list and a counter, so that a lost change and a repeated one both show. */
@@ -279,8 +280,14 @@ suite.each([
     const setup = fresh();
     const page = await open(setup);
     await page.run(async (when) => {
-      const { dispatchEvent, IDBObjectStore } = globalThis as unknown as PageGlobals;
-      if (when === 'before') IDBObjectStore.prototype.put = () => undefined;
+      const { dispatchEvent, IDBObjectStore, IDBTransaction } = globalThis as unknown as PageGlobals;
+      if (when === 'before') {
+        // An idle transaction would complete, and the node would take its write for done.
+        IDBTransaction.prototype.commit = () => undefined;
+        IDBObjectStore.prototype.put = function stayBusy(this: { get(key: number): { onsuccess: unknown } }) {
+          this.get(0).onsuccess = () => stayBusy.call(this);
+        };
+      }
       add('in flight');
       await new Promise<void>((next) => queueMicrotask(() => queueMicrotask(next)));
       dispatchEvent(new Event('pagehide'));
