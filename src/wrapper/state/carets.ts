@@ -41,6 +41,7 @@ interface Page {
 /** Newest first. */
 const places: Place[] = [];
 let last: (Omit<Input, 'caret'> & { readonly field: WeakRef<Field> }) | undefined;
+let composition: object | undefined;
 
 function heard(event: { composedPath(): Field[] }): void {
   const [field = {}] = event.composedPath();
@@ -61,6 +62,22 @@ export function inputOf(text: string): Input | undefined {
   if (input === undefined || field?.value !== text) return undefined;
   last = undefined;
   return { ...input, caret: field.selectionEnd ?? 0 };
+}
+
+/** Notes that an IME's composition has begun. @returns ends it */
+export function beginComposition(): () => void {
+  const token = {};
+  composition = token;
+  // A store captures the composition's last edit in a microtask, which is queued by then.
+  return () =>
+    queueMicrotask(() => {
+      if (composition === token) composition = undefined;
+    });
+}
+
+/** The same object for all edits of one composition. */
+export function currentComposition(): object | undefined {
+  return composition;
 }
 
 export function notePlace(place: Place): void {

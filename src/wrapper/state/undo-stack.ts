@@ -12,16 +12,20 @@ export type Direction = 'undo' | 'redo';
 export class UndoStack {
   readonly #steps: Record<Direction, Inverse[][]> = { undo: [], redo: [] };
   #editedAt = -Infinity;
+  /** That of the last edit. */
+  #composition: object | undefined;
 
   has(direction: Direction): boolean {
     return this.#steps[direction].length > 0;
   }
 
-  edited(inverses: readonly Inverse[], nowMs: number): void {
+  /** @param composition identifies an IME's composition, within which no pause ends a step */
+  edited(inverses: readonly Inverse[], nowMs: number, composition?: object): void {
     if (inverses.length === 0) return;
     const { undo, redo } = this.#steps;
-    if (Math.abs(nowMs - this.#editedAt) >= UNDO_GAP_MS || undo.at(-1)!.length >= MAX_STEP_INVERSES)
-      this.push('undo', []);
+    const gapMs = composition !== undefined && composition === this.#composition ? Infinity : UNDO_GAP_MS;
+    this.#composition = composition;
+    if (Math.abs(nowMs - this.#editedAt) >= gapMs || undo.at(-1)!.length >= MAX_STEP_INVERSES) this.push('undo', []);
     for (const one of inverses) addInverse(undo.at(-1)!, one);
     [this.#editedAt, redo.length] = [nowMs, 0];
   }
