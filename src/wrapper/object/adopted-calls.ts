@@ -1,6 +1,8 @@
 /** Among friends, a start logs the calls of `adopt` in one commit, and publishes them in the commit that ends it. */
 import { fact, forget, save, type Bowl, type Effect } from '../../base/agent.ts';
+import { HearsayError } from '../../base/errors.ts';
 import { SOURCE_PATH } from '../../marks/reserved-paths.ts';
+import { encodeRumor } from '../../marks/rumor-format.ts';
 import { readConfig } from '../gossip-config-accessors.ts';
 import type { Call, CallMessage } from './call-codec.ts';
 import type { CallLog } from './call-log.ts';
@@ -17,8 +19,22 @@ export function logAdopted(
   bowl: Bowl,
 ): MaybePromise {
   if (calls.length === 0) return undefined;
-  const ids = calls.flatMap(({ id, isLocal }) => (isLocal === true ? [] : id));
+  const shared = calls.filter(({ isLocal }) => isLocal !== true);
+  if (readConfig(bowl).pass !== false) expectRoomToHold(shared, bowl);
+  const ids = shared.map(({ id }) => id);
   return bowl.commit?.([...calls.flatMap(append), save(ADOPTED, ids)]);
+}
+
+/** A call that cannot be held for a proxy would go straight to friends, and so reveal its author. */
+function expectRoomToHold(calls: readonly Call[], { limits }: Bowl): void {
+  const maxCalls = Math.min(limits.maxHeld, MAX_PUBLISHED.calls);
+  const maxBytes = Math.min(limits.maxHeldBytes, MAX_PUBLISHED.bytes);
+  const bytes = calls.reduce((sum, { method, payload }) => sum + encodeRumor(method, payload).bytes.length, 0);
+  if (calls.length <= maxCalls && bytes <= maxBytes) return;
+  throw new HearsayError('HEARSAY_OVERLOADED', {
+    field: 'adopt',
+    message: `The earlier data make ${calls.length} calls of ${bytes} bytes, but \`pass\` can hide the author of only ${maxCalls} calls or ${maxBytes} bytes at once. Adopt less, and add the rest later, a little at a time.`,
+  });
 }
 
 export function publishAdopted(log: CallLog, bowl: Bowl): readonly Effect[] {

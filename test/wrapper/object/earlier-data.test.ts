@@ -136,3 +136,20 @@ test("adopted calls sort after the group's, and a start that logged half of them
   await world.settle();
   expect([atAnn.items.join(''), atBob.items.join('')]).toEqual(['123456789ab', '123456789ab']);
 });
+
+test.each([
+  ['1,000 calls', 1_001, 1],
+  ['8 MiB', 140, 60_000],
+])('under `pass`, a start refuses to adopt more than %s, and touches nothing', async (_name, length, bytes) => {
+  const { world, ann, bob, run } = await pairIn('among friends');
+  const items = Array.from({ length }, (_, n) => String(n).padEnd(bytes));
+  const atAnn = listOf(items, (list) => ({ ...adopting(list), pass: true, hops: 3 }));
+  const atBob = listOf([]);
+  await run(bob, atBob.shared);
+  await expect(run(ann, atAnn.shared)).rejects.toMatchObject({ code: 'HEARSAY_OVERLOADED', field: 'adopt' });
+  expect([atAnn.items.length, atAnn.adds]).toEqual([length, 0]);
+  atAnn.load(items.slice(0, 3));
+  await run(ann, atAnn.shared);
+  await world.settle(600_000);
+  expect(atBob.items.map(Number)).toEqual([0, 1, 2]);
+});
