@@ -88,3 +88,19 @@ test('`person` of a friend stays when they link a device and remove their first 
   await laptop.start();
   expect(laptop.node.pals.people()).toMatchObject([{ id: tablet.id, person }]);
 });
+
+test('`part` rejects if the disk fails before the other devices can learn of it, and can be repeated', async () => {
+  const { world, laptop, phone, bob } = await family();
+  await world.settle();
+  const batch = jest.spyOn(laptop.store as { batch(): unknown }, 'batch');
+  const failing = laptop.node.pals.changes$.subscribe(({ type }) => {
+    if (type === 'part') batch.mockImplementation(() => Promise.reject(new Error('disk full')));
+  });
+  await expect(world.until(laptop.node.pals.part(bob.id))).rejects.toMatchObject({ code: 'HEARSAY_STORE_FAILED' });
+  failing.unsubscribe();
+  batch.mockRestore();
+  await world.settle();
+  await world.until(laptop.node.pals.part(bob.id));
+  await apart(world, laptop, phone);
+  expect([labelsAt(laptop), labelsAt(phone)]).toEqual([[], []]);
+});
