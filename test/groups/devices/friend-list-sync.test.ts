@@ -75,3 +75,32 @@ test('a friend who is dropped while the map is full stays away, and other device
   await apart(world, laptop, phone);
   expect([labelsAt(laptop), labelsAt(phone)]).toEqual([[], []]);
 });
+
+test('`person` of a friend stays when they link a device and remove their first one', async () => {
+  const { world, laptop, bob } = await family();
+  const person = bob.id;
+  expect(laptop.node.pals.people()).toMatchObject([{ id: person, person }]);
+  const tablet = await bob.link();
+  await world.until(tablet.node.me.remove(person, { now: true }));
+  await world.settle();
+  expect(laptop.node.pals.people()).toMatchObject([{ id: tablet.id, person }]);
+  await laptop.stop();
+  await laptop.start();
+  expect(laptop.node.pals.people()).toMatchObject([{ id: tablet.id, person }]);
+});
+
+test('`part` rejects if the disk fails before the other devices can learn of it, and can be repeated', async () => {
+  const { world, laptop, phone, bob } = await family();
+  await world.settle();
+  const batch = jest.spyOn(laptop.store as { batch(): unknown }, 'batch');
+  const failing = laptop.node.pals.changes$.subscribe(({ type }) => {
+    if (type === 'part') batch.mockImplementation(() => Promise.reject(new Error('disk full')));
+  });
+  await expect(world.until(laptop.node.pals.part(bob.id))).rejects.toMatchObject({ code: 'HEARSAY_STORE_FAILED' });
+  failing.unsubscribe();
+  batch.mockRestore();
+  await world.settle();
+  await world.until(laptop.node.pals.part(bob.id));
+  await apart(world, laptop, phone);
+  expect([labelsAt(laptop), labelsAt(phone)]).toEqual([[], []]);
+});
