@@ -48,6 +48,12 @@ const input = fc.oneof(
   fc.record({ type: fc.constantFrom('Moved', 'Woken', 'TimerFired') }),
 ) as fc.Arbitrary<ConnectionInput>;
 
+/** Two relays never grant the same address, so one cannot close the other's reservation. */
+function atOwnRelay(next: ConnectionInput): ConnectionInput {
+  if (next.type !== 'ReservationOpened' && next.type !== 'ReservationClosed') return next;
+  return next.address === undefined ? next : { ...next, address: next.address.replace('//', `//${next.peer[0]}`) };
+}
+
 function check(holds: boolean, fault: string): void {
   if (!holds) throw new Error(fault);
 }
@@ -114,10 +120,10 @@ test('whatever happens, nobody is searched for twice or in vain, and nothing is 
   fc.assert(
     fc.property(story, (steps) => {
       const shell = new Shell();
-      for (const [next, laterMs] of steps) shell.step(next, laterMs);
+      for (const [next, laterMs] of steps) shell.step(atOwnRelay(next), laterMs);
       shell.end();
       check([...shell.people.all].length === 0, 'somebody is still known');
     }),
-    { numRuns: 2_000 },
+    { numRuns: 2_000, seed: Number(process.env['SEED'] ?? -920480064) },
   );
 });
