@@ -36,6 +36,7 @@ const CONTEXT = `
   type Hearsay = typeof import('hearsay');
   declare const createNode: Hearsay['createNode'], withGossip: Hearsay['withGossip'];
   declare const HearsayProvider: typeof import('hearsay/yjs').HearsayProvider, Y: typeof import('yjs');
+  declare const handlers: Hearsay['handlers'];
   declare const z: typeof import('zod');
   ${Object.entries({
     "import('hearsay').HearsayNode": 'node ann bob',
@@ -50,7 +51,7 @@ const CONTEXT = `
     "import('hearsay').GossipStore": 'shared',
     string: 'link relay',
     // These belong to the reader's own app, or to an editor.
-    any: 'emitter bus io bot store machine feed tips films methods show showNames showQuestions user element editor schema EditorState EditorView CollaborationPlugin useCreateBlockNote',
+    any: 'emitter bus io bot database store machine feed tips films methods show showNames showQuestions user element editor schema EditorState EditorView CollaborationPlugin useCreateBlockNote',
   })
     .flatMap(([type, names]) => names.split(' ').map((name) => `declare const ${name}: ${type};`))
     .join('\n')}
