@@ -38,6 +38,7 @@ withGossip(handlers(game, { move: 'jump' }), { events: { move: args(z.string(), 
 withGossip(handlers(game, { move: 'handle' }), { events: { move: { schema: move, signed: true } } });
 withGossip(handlers(game, { move: 'handle' }), { events: { move: args(z.any(), z.any()) } });
 withGossip(handlers(JSON.parse('{}'), { line: 'untyped' }), { events });
+withGossip(handlers({ say(_text: string) {} }, { line: { send: 'say' } }), { events });
 
 export class Bot {
   say(_text: string): void {}
@@ -56,3 +57,5 @@ withGossip(handlers(game, { line: { receive: 'onSigned' } }), { events }); // ex
 withGossip(handlers(game, { line: { receive: 'onLine' } }), { events }); // expect: TS2769
 withGossip(handlers(game, { line: 'handle' }), { events }); // expect: TS2769
 withGossip(handlers(game, { move: { send: 'sendAny' } }), { events: { move } }); // expect: TS2769
+handlers({ say(_text: string) {} }, { line: 'sya' }); // expect: TS2322
+withGossip(handlers({ say(_count: number) {} }, { line: 'say' }), { events }); // expect: TS2769

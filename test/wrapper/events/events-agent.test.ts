@@ -356,6 +356,7 @@ describe('data that are not plain', () => {
     ann.emitter.emit('any', new User());
     await settle();
     expect([bob.got, ann.reported('failed').length]).toEqual([[{ by: [{ name: 'Ann!' }] }], 1]);
+    expect(ann.reported('events-not-shared')).toMatchObject([{ method: 'any' }]);
   });
 
   test('a Subject of bare values is reported once', async () => {

@@ -1,6 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { buffer, mergeAll, NEVER, pipe } from 'rxjs';
 import { handlers } from '../../../src/index.ts';
+import { MAX_START_EVENTS } from '../../../src/node/app-events.ts';
 import { room, row, share } from './rooms.ts';
 
 /** Each job lasts until the test ends it, and then gets a reply. */
@@ -89,4 +90,24 @@ describe.each(['among friends', 'in a group'])('%s', (place) => {
     await settle();
     expect(ann.got).toEqual(['a done', 'b done', 'c done']);
   });
+});
+
+test('in a group, each event of a stored backlog that fails is handed back', async () => {
+  const { people, nodes, settle } = await row(2);
+  const group = await nodes[0].group('us');
+  const joined = await people.until(nodes[1].accept(await group.invite()));
+  const ann = await room(nodes[0], {}, group);
+  await Promise.all(Array.from({ length: 2 * MAX_START_EVENTS }, () => ann.app.publish('chat', 'job')));
+  await settle();
+  let done!: () => void;
+  let left = 2 * MAX_START_EVENTS;
+  const tried = new Promise<void>((resolve) => (done = resolve));
+  const next = (): Promise<void> => {
+    if ((left -= 1) === 0) done();
+    return Promise.reject(new Error('down'));
+  };
+  const bob = await share(nodes[1], { subscribe() {}, next, waits: true }, {}, joined);
+  await tried;
+  await settle();
+  expect(bob.reported('failed')).toHaveLength(2 * MAX_START_EVENTS);
 });
