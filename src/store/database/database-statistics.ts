@@ -152,13 +152,14 @@ async function read(db: Database): Promise<Omit<Inspection, 'diskBytes'>> {
       case 'journal':
         journalBytes += bytes;
         break;
+      case 'keeper':
       case 'cold':
       case 'agents': {
-        const name = agentOf(key);
+        const name = kindOf(key) === 'keeper' ? 'hearsay/kept' : agentOf(key);
         const agent = agents.get(name) ?? { name, entries: 0, bytes: 0 };
         agents.set(name, {
           name,
-          entries: agent.entries + Number(kindOf(key) === 'agents'),
+          entries: agent.entries + Number(kindOf(key) !== 'cold'),
           bytes: agent.bytes + bytes,
         });
         break;

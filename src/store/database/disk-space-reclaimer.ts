@@ -5,7 +5,7 @@
 import { VIEW, type Database } from './abstract-level-operations.ts';
 
 /** Methods of `classic-level` that are not part of `abstract-level`. */
-interface CompactableDatabase {
+export interface CompactableDatabase {
   approximateSize(start: Uint8Array, end: Uint8Array, options: typeof KEYS): Promise<number>;
   compactRange(start: Uint8Array, end: Uint8Array, options: typeof KEYS): Promise<void>;
 }

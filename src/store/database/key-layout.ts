@@ -11,6 +11,7 @@
  *     a <length> <agent> timer <wire>    a timer's deadline, ms since 1970 as a double
  *     a <length> <agent> handed          the agent has processed its rumors up to this number, a double
  *     c <length> <agent> saved <key>     a cold value, see cold-values.ts
+ *     k <key>                            a record of a keeper for anybody, see keeper/embedded-database.ts
  *     s <bucket> <sequence>              a batch of the seen-log, see seen/id-record.ts
  *     j <position>                       a journal record, only in IndexedDB or a database that the app supplied
  *
@@ -21,7 +22,7 @@
  */
 
 /** The schema of a new database. Raise it when any key or value changes, and add a step to migrations.ts. */
-export const SCHEMA_VERSION = 7;
+export const SCHEMA_VERSION = 8;
 
 /** Encodes the database's schema version as it is stored: in ASCII digits. */
 export function schemaBytes(version: number): Uint8Array {
@@ -48,7 +49,15 @@ export const LOG_START: LogPosition = { bucket: 0, sequence: 0 };
  */
 export const AgentPart = { ran: 0, saved: 1, timer: 2, handed: 3 } as const;
 
-const PREFIX = { header: 0x68, journal: 0x6a, values: 0x6d, agents: 0x61, cold: 0x63, ids: 0x73 } as const;
+const PREFIX = {
+  header: 0x68,
+  journal: 0x6a,
+  values: 0x6d,
+  agents: 0x61,
+  cold: 0x63,
+  ids: 0x73,
+  keeper: 0x6b,
+} as const;
 const KINDS = Object.keys(PREFIX) as readonly (keyof typeof PREFIX)[];
 const LOG_KEY_BYTES = 13;
 const TWO_TO_32 = 0x1_0000_0000;
@@ -68,6 +77,8 @@ interface KeyRange {
 
 /** The key ranges that a start verifies: agent state, the database's header, and the values of the node itself. */
 export const VALUES_RANGES: readonly KeyRange[] = [PREFIX.agents, PREFIX.header, PREFIX.values].map(rangeOf);
+
+export const KEEPER_RANGE: KeyRange = rangeOf(PREFIX.keeper);
 
 /** The key of the cold value whose stub has this key. */
 export function coldKey(key: Uint8Array): Uint8Array {

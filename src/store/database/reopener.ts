@@ -24,8 +24,10 @@ const NOT_NEW = { createIfMissing: false } as const;
  * @throws the system's error
  */
 export async function expectFreeSpace(folder: string): Promise<void> {
-  const { bavail, bsize } = await statfs(folder);
-  if (bavail * bsize < MIN_FREE_BYTES) throw new Error(`no space left on device: ${bavail * bsize} bytes`);
+  const { bavail, blocks, bsize } = await statfs(folder);
+  // A very small volume never has that much, and must recover too.
+  if (bavail * bsize < MIN_FREE_BYTES && bavail <= blocks / 2)
+    throw new Error(`no space left on device: ${bavail * bsize} bytes`);
   // `statfs` does not reflect quotas or a failing disk, so a trial write follows.
   const trial = join(folder, TRIAL_FILE);
   await writeFile(trial, randomBytes(TRIAL_BYTES), { mode: 0o600, flush: true }).finally(() =>

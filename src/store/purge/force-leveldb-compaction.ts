@@ -48,7 +48,7 @@ export async function compactAgents(port: AgentCompactionPort, agents: readonly 
  * Throws if the seen-log is being read, since an iterator pins the tables and values of its snapshot. Iterators over
  * agents need no check: they are serialised with the purge's writes.
  */
-async function awaitIterators({ seenLog }: AgentCompactionPort): Promise<void> {
+export async function awaitIterators({ seenLog }: AgentCompactionPort): Promise<void> {
   await seenLog.idle();
   if (seenLog.readers > 0) throw new Error('the ids are being read');
 }

@@ -11,7 +11,7 @@ import { scrubJournal, type ScrubPort } from './journal-value-eraser.ts';
 /** Erasures within this time share one purge, in ms. Our choice. */
 export const PURGE_DELAY_MS = 10_000;
 /** The rate limit of purges, which read the journal and rewrite tables: a burst, then one per interval (our choice). */
-const PURGE_BURST = 10;
+export const PURGE_BURST = 10;
 export const PURGE_INTERVAL_MS: number = 15 * 60 * 1000;
 
 export interface PurgerPort extends ScrubPort, AgentCompactionPort {

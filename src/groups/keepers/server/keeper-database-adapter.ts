@@ -4,10 +4,9 @@ import type { Store } from '../../../store/store.ts';
 import type { Agent } from '../../../base/agent.ts';
 import { keeperAgent, type KeeperDisk, type KeeperPort } from './keeper-agent.ts';
 import type { MemberHostedStores } from './member-hosted-stores.ts';
-import { OpenKeeperPolicy, type OpenKeeperOptions, type OpenKeeperPort } from './open-keeper-policy.ts';
 
 /** The agent names for friends' and for members' data. No running agent has them, so the values stay out of RAM. */
-const KEPT = 'hearsay/kept';
+export const KEPT = 'hearsay/kept';
 const KEPT_FOR_MEMBERS = 'hearsay/kept-for-members';
 
 /** Items and summaries are saved as raw bytes, and all other values as CBOR. */
@@ -15,16 +14,6 @@ const isBytes = (key: string): boolean => key.startsWith('item/') || key.startsW
 
 export function keeperOn(store: Store, friends: Pick<KeeperPort, 'isFriend' | 'about' | 'devicesOf'>): Agent {
   return keeperAgent({ disk: keeperDisk(store), ...friends });
-}
-
-/** The keeper agent of `storeForAnybody`. */
-export function keeperForAnybody(
-  store: Store,
-  sizes: Required<OpenKeeperOptions>,
-  { about, ...port }: Required<Pick<KeeperPort, 'about'>> & OpenKeeperPort,
-): Agent {
-  const policy = new OpenKeeperPolicy(sizes, port);
-  return keeperAgent({ disk: keeperDisk(store), isFriend: () => true, about, policy });
 }
 
 /** The keeper agent that hosts stores for the members of this node's own groups. */

@@ -7,7 +7,16 @@
  */
 import type { PeerId } from '../../../base/ids.ts';
 import { maxBy, ofLargestOwner } from '../../../base/util/fair-eviction.ts';
-import { FILE_CHAIN, type ChainState, type Put, type KeeperStoreState } from './wire.ts';
+import {
+  advanced,
+  firstToRead,
+  isNewUse,
+  newChain,
+  refusalOfPut,
+  stateOfChain,
+  type ChainPosition,
+} from './store-rules.ts';
+import { FILE_CHAIN, type Put, type KeeperStoreState } from './wire.ts';
 
 export interface KeeperStoreLimits {
   /** The quota of all stores. Past it, the person who uses most loses the oldest files, then the oldest messages. */
@@ -21,12 +30,8 @@ export interface KeeperStoreLimits {
   readonly maxChains: number;
   /** A store that is unused for this long is deleted, in ms. */
   readonly unusedMs: number;
-  /** The same for a store that is open or holds a file. @defaultValue `unusedMs` */
-  readonly retainedMs?: number;
   /** How long items outlive their snapshot, in ms, so that a just-removed member cannot destroy unread ones. */
   readonly replacedMs: number;
-  /** Bytes charged for each store, chain and item beside its content, for RAM and disk. @defaultValue 128 */
-  readonly overheadBytes?: number;
 }
 
 /** A write to the keeper's disk. A value of `undefined` deletes the key. */
@@ -48,17 +53,8 @@ export interface KeeperOutcome {
 
 type PersonOf = (device: string) => string;
 
-interface Chain {
+interface Chain extends ChainPosition {
   readonly name: string;
-  /** The device that created the chain. */
-  readonly by: PeerId;
-  /** The sequence number of the newest item that was uploaded to this chain. */
-  last: number;
-  tip: string;
-  mark: string;
-  /** The first item of the latest snapshot, and the time of its upload. */
-  whole: number;
-  wholeMs: number;
   summaryBytes: number;
   /** The size of each item that is still there, by number, oldest first. */
   readonly items: Map<number, number>;
@@ -76,10 +72,10 @@ interface KeeperStore {
   readonly chains: Map<string, Chain>;
 }
 
-type SavedKeeperStore = readonly [by: string, usedMs: number, isClosed: boolean];
-type SavedChain = readonly [last: number, tip: string, mark: string, whole: number, wholeMs: number, by: PeerId];
+export type SavedKeeperStore = readonly [by: string, usedMs: number, isClosed: boolean];
+export type SavedChain = readonly [last: number, tip: string, mark: string, whole: number, wholeMs: number, by: PeerId];
 
-const DAY_MS: number = 24 * 60 * 60 * 1000;
+/** Charged for each store, chain and item beside its content, for RAM and disk. */
 const OVERHEAD_BYTES = 128;
 /** The most items and bytes in the answer to one read (our choice: about a tenth of a second). */
 const MAX_READ = 4_096;
@@ -91,12 +87,7 @@ export class KeeperStores {
   #bytes = 0;
   /** The bytes in use, by the device that is charged for them, or by the id of a member-hosted store. */
   readonly #shares = new Map<string, number>();
-  /** By owner, the files that the last `tidy` found unused for `unusedMs`, the longest unused last. */
-  readonly #staleFiles = new Map<string, KeeperStore[]>();
-  /** By owner, the closed stores that are no files and have chains, in the order of closing or of last use. */
-  readonly #closed = new Map<string, Set<KeeperStore>>();
   readonly #personOf: PersonOf;
-  readonly #overhead: number;
   /** The writes of the current call, which it returns. */
   #changes: KeeperWrite[] = [];
   readonly #changed = new Map<Chain, KeeperStore>();
@@ -105,18 +96,16 @@ export class KeeperStores {
   constructor(limits: KeeperStoreLimits, saved: readonly KeeperRecord[] = [], personOf: PersonOf = (device) => device) {
     this.#limits = limits;
     this.#personOf = personOf;
-    this.#overhead = limits.overheadBytes ?? OVERHEAD_BYTES;
     const kinds: Readonly<Record<string, KeeperRecord[]>> = { shelf: [], chain: [], summary: [], item: [] };
     for (const one of saved) kinds[one.key.slice(0, one.key.indexOf('/'))]?.push(one);
     const { shelf: stores = [], chain: chains = [], summary: summaries = [], item: items = [] } = kinds;
     for (const { key, value } of stores) this.#add(key.split('/')[1]!, value as SavedKeeperStore);
     for (const { key, value } of chains) {
       const [, id, name] = key.split('/');
-      this.#begin(this.#stores.get(id!)!, name!, value as SavedChain);
+      this.#begin(this.#stores.get(id!)!, name!, positionIn(value as SavedChain));
     }
     for (const { key, bytes } of summaries) this.#summarize(...this.#at(key), bytes);
     this.#restore(items);
-    for (const store of [...this.#stores.values()].sort((a, b) => a.usedMs - b.usedMs)) this.#noteClosed(store);
   }
 
   /** Must be fast: there may be a hundred thousand items, and the node's start waits for this. */
@@ -167,45 +156,9 @@ export class KeeperStores {
   /** Postpones a store's expiry, at most once a day. Returns the writes. */
   use(id: string, nowMs: number): readonly KeeperWrite[] {
     const store = this.#stores.get(id);
-    if (store === undefined || Math.abs(nowMs - store.usedMs) < DAY_MS) return [];
+    if (store === undefined || !isNewUse(store.usedMs, nowMs)) return [];
     store.usedMs = nowMs;
     return [saved(store)];
-  }
-
-  /**
-   * The bytes that an upload adds, and those of the device that began the store, or would begin it. {@link emptyClosed}
-   * can free `closedBytes` of the latter.
-   */
-  costOf(
-    src: PeerId,
-    { shelf, chain: name, item, summary }: Put,
-  ): Record<'bytes' | 'ownerBytes' | 'closedBytes', number> {
-    const store = this.#stores.get(shelf);
-    const chain = store?.chains.get(name);
-    const entries = [store === undefined, chain === undefined, item.length > 0].filter(Boolean).length;
-    const summaryBytes = summary.length > 0 ? summary.length - (chain?.summaryBytes ?? 0) : 0;
-    const bytes = entries * this.#overhead + item.length + summaryBytes;
-    const owner = store?.by ?? src;
-    let closedBytes = 0;
-    for (const { chains } of this.#closed.get(owner) ?? [])
-      for (const one of chains.values()) closedBytes += this.#bytesOf(one);
-    return { bytes, ownerBytes: this.#shares.get(owner) ?? 0, closedBytes };
-  }
-
-  /** Empties the oldest closed store of the device that an upload counts against. It stays closed until it expires. */
-  emptyClosed(src: PeerId, { shelf }: Put): readonly KeeperWrite[] {
-    const [store] = this.#closed.get(this.#stores.get(shelf)?.by ?? src)!;
-    this.#changes = [];
-    for (const chain of [...store!.chains.values()]) this.#end(store!, chain);
-    return this.#changes;
-  }
-
-  #noteClosed(store: KeeperStore): void {
-    const all = this.#closed.get(store.by) ?? new Set();
-    if (store.isClosed && store.chains.size > 0 && !isFile(store)) all.add(store);
-    else all.delete(store);
-    if (all.size > 0) this.#closed.set(store.by, all);
-    else this.#closed.delete(store.by);
   }
 
   /**
@@ -227,25 +180,17 @@ export class KeeperStores {
     const by = hasOwner ? owner : isFriend === undefined ? put.shelf : src;
     if (isFriend?.(by as PeerId) === false) return 'forbidden';
     const before = known?.chains.get(put.chain);
-    const refusal = this.refusalOf(put);
+    const hasRoomForChain = (known?.chains.size ?? 0) < this.#limits.maxChains;
+    const refusal = refusalOfPut({ isClosed: known?.isClosed === true, hasRoomForChain }, before, put);
     if (refusal !== undefined) return refusal;
     this.#changes = [...this.use(put.shelf, nowMs)];
     if (known === undefined && this.#stores.size >= this.#limits.maxStores && !this.#freeStore()) return 'full';
     const store = known ?? this.#add(put.shelf, [by, nowMs, false]);
     if (known === undefined) this.#changes.push(saved(store));
     else if (store.by !== by) this.#give(store, by);
-    this.#write(store, before ?? this.#begin(store, put.chain, [0, '', '', 1, nowMs, src]), put, tip, nowMs);
+    this.#write(store, before ?? this.#begin(store, put.chain, newChain(src, nowMs)), put, tip, nowMs);
     while (this.#bytes > this.#limits.maxBytes) this.#makeRoom();
     return { changes: this.#changes, updates: this.#takeUpdates() };
-  }
-
-  /** Why the store or the chain cannot take this upload, whoever sends it. */
-  refusalOf({ shelf, chain: name, after }: Put): string | undefined {
-    const store = this.#stores.get(shelf);
-    const chain = store?.chains.get(name);
-    if (store?.isClosed === true) return 'closed';
-    if ((chain?.tip ?? '') !== after) return 'behind';
-    return chain === undefined && (store?.chains.size ?? 0) >= this.#limits.maxChains ? 'full' : undefined;
   }
 
   /** Makes a store read-only for good, as after a key rotation or a file's complete upload. */
@@ -253,7 +198,6 @@ export class KeeperStores {
     const store = this.#stores.get(id);
     if (store === undefined || store.isClosed) return { changes: [], updates: [] };
     store.isClosed = true;
-    this.#noteClosed(store);
     return { changes: [saved(store)], updates: [{ storeId: id, state: { isClosed: true, chains: {} } }] };
   }
 
@@ -275,13 +219,14 @@ export class KeeperStores {
     return chains.length === 0 ? [] : this.drop(id);
   }
 
-  /** The item numbers for one read after `number`. From the start if the chain has not reached it, as after a loss. */
+  /** The item numbers for one read after `number`. */
   after(id: string, name: string, number: number): readonly number[] {
     const chain = this.#stores.get(id)?.chains.get(name);
+    if (chain === undefined) return [];
     const found: number[] = [];
     let room = MAX_READ_BYTES;
-    for (const [each, bytes] of chain?.items ?? []) {
-      if (each <= number && number <= chain!.last) continue;
+    for (const [each, bytes] of chain.items) {
+      if (each < firstToRead(chain, number)) continue;
       if (room <= 0 || found.length >= MAX_READ) break;
       found.push(each);
       room -= bytes;
@@ -292,47 +237,29 @@ export class KeeperStores {
   /** Deletes expired stores, and items that a snapshot replaced more than `limits.replacedMs` ago. */
   tidy(nowMs: number): readonly KeeperWrite[] {
     this.#changes = [];
-    const { unusedMs, retainedMs = unusedMs } = this.#limits;
     for (const store of [...this.#stores.values()]) {
-      // The store of an earlier key may hold content that was taken back.
-      if (store.usedMs + (store.isClosed && !isFile(store) ? unusedMs : retainedMs) < nowMs) this.#remove(store);
+      if (store.usedMs + this.#limits.unusedMs < nowMs) this.#remove(store);
       for (const chain of store.chains.values()) {
         if (chain.wholeMs + this.#limits.replacedMs >= nowMs) continue;
         for (const number of [...chain.items.keys()]) if (number < chain.whole) this.#drop(store, chain, number);
       }
     }
-    const stale = [...this.#stores.values()].filter((store) => this.#isStaleFile(store, nowMs));
-    this.#staleFiles.clear();
-    for (const file of stale.sort((a, b) => b.usedMs - a.usedMs))
-      if (this.#staleFiles.get(file.by)?.push(file) === undefined) this.#staleFiles.set(file.by, [file]);
     this.#changed.clear();
     return this.#changes;
-  }
-
-  /** Deletes the longest unused file of the device that an upload counts against. `undefined` if none is stale. */
-  dropStaleFile(src: PeerId, { shelf }: Put, nowMs: number): readonly KeeperWrite[] | undefined {
-    const files = this.#staleFiles.get(this.#stores.get(shelf)?.by ?? src) ?? [];
-    for (let file = files.pop(); file !== undefined; file = files.pop())
-      if (file.id !== shelf && this.#isStaleFile(file, nowMs)) return this.drop(file.id);
-    return undefined;
-  }
-
-  #isStaleFile(store: KeeperStore, nowMs: number): boolean {
-    return isFile(store) && store.usedMs + this.#limits.unusedMs < nowMs;
   }
 
   #remove(store: KeeperStore): void {
     for (const chain of [...store.chains.values()]) this.#end(store, chain);
     this.#stores.delete(store.id);
-    this.#resize(store, -this.#overhead);
+    this.#resize(store, -OVERHEAD_BYTES);
     this.#changes.push({ key: `shelf/${store.id}`, value: undefined });
   }
 
-  #write(store: KeeperStore, chain: Chain, { item, summary, mark, whole }: Put, tip: string, nowMs: number): void {
+  #write(store: KeeperStore, chain: Chain, put: Put, tip: string, nowMs: number): void {
+    const { item, summary, whole } = put;
     const path = `${store.id}/${chain.name}`;
+    Object.assign(chain, advanced(chain, put, tip, nowMs));
     if (item.length > 0) {
-      chain.last += 1;
-      chain.tip = tip;
       this.#addItem(store, chain, chain.last, item.length);
       this.#changes.push({ key: `item/${path}/${chain.last}`, value: item });
     }
@@ -341,10 +268,9 @@ export class KeeperStores {
       this.#changes.push({ key: `summary/${path}`, value: summary });
     }
     if (whole > 0) {
-      Object.assign(chain, { whole: Math.max(1, chain.last + 1 - whole), wholeMs: nowMs, neededBytes: 0 });
+      chain.neededBytes = 0;
       for (const [number, bytes] of chain.items) if (number >= chain.whole) chain.neededBytes += bytes;
     }
-    chain.mark = mark;
     const toSave: SavedChain = [chain.last, chain.tip, chain.mark, chain.whole, chain.wholeMs, chain.by];
     this.#changes.push({ key: `chain/${path}`, value: toSave });
     this.#changed.set(chain, store);
@@ -410,7 +336,7 @@ export class KeeperStores {
 
   /** Charges a store to another friend, because its owner is no friend any more. */
   #give(store: KeeperStore, by: string): void {
-    const bytes = [...store.chains.values()].reduce((sum, chain) => sum + this.#bytesOf(chain), this.#overhead);
+    const bytes = [...store.chains.values()].reduce((sum, chain) => sum + this.#bytesOf(chain), OVERHEAD_BYTES);
     this.#resize(store, -bytes);
     store.by = by;
     this.#resize(store, bytes);
@@ -420,34 +346,21 @@ export class KeeperStores {
   #add(id: string, [by, usedMs, isClosed]: SavedKeeperStore): KeeperStore {
     const store: KeeperStore = { id, by, usedMs, isClosed, chains: new Map() };
     this.#stores.set(id, store);
-    this.#resize(store, this.#overhead);
+    this.#resize(store, OVERHEAD_BYTES);
     return store;
   }
 
-  #begin(store: KeeperStore, name: string, [last, tip, mark, whole, wholeMs, by]: SavedChain): Chain {
-    const chain: Chain = {
-      name,
-      by,
-      last,
-      tip,
-      mark,
-      whole,
-      wholeMs,
-      summaryBytes: 0,
-      items: new Map(),
-      itemBytes: 0,
-      neededBytes: 0,
-    };
+  #begin(store: KeeperStore, name: string, position: ChainPosition): Chain {
+    const chain: Chain = { name, ...position, summaryBytes: 0, items: new Map(), itemBytes: 0, neededBytes: 0 };
     store.chains.set(name, chain);
-    this.#resize(store, this.#overhead);
+    this.#resize(store, OVERHEAD_BYTES);
     return chain;
   }
 
   #end(store: KeeperStore, chain: Chain): void {
     for (const number of [...chain.items.keys()]) this.#drop(store, chain, number);
     store.chains.delete(chain.name);
-    this.#noteClosed(store);
-    this.#resize(store, -this.#overhead - chain.summaryBytes);
+    this.#resize(store, -OVERHEAD_BYTES - chain.summaryBytes);
     const path = `${store.id}/${chain.name}`;
     this.#changes.push({ key: `chain/${path}`, value: undefined }, { key: `summary/${path}`, value: undefined });
     // Subscribers see the deleted chain as an empty one.
@@ -459,7 +372,7 @@ export class KeeperStores {
     chain.items.set(number, bytes);
     chain.itemBytes += bytes;
     if (number >= chain.whole) chain.neededBytes += bytes;
-    this.#resize(store, this.#overhead + bytes);
+    this.#resize(store, OVERHEAD_BYTES + bytes);
   }
 
   #drop(store: KeeperStore, chain: Chain, number: number): void {
@@ -467,7 +380,7 @@ export class KeeperStores {
     chain.items.delete(number);
     chain.itemBytes -= bytes;
     if (number >= chain.whole) chain.neededBytes -= bytes;
-    this.#resize(store, -this.#overhead - bytes);
+    this.#resize(store, -OVERHEAD_BYTES - bytes);
     this.#changes.push({ key: `item/${store.id}/${chain.name}/${number}`, value: undefined });
     this.#changed.set(chain, store);
   }
@@ -478,7 +391,7 @@ export class KeeperStores {
   }
 
   #bytesOf({ itemBytes, summaryBytes, items }: Chain): number {
-    return itemBytes + summaryBytes + this.#overhead * (items.size + 1);
+    return itemBytes + summaryBytes + OVERHEAD_BYTES * (items.size + 1);
   }
 
   #resize({ by }: KeeperStore, bytes: number): void {
@@ -494,8 +407,8 @@ function saved({ id, by, usedMs, isClosed }: KeeperStore): KeeperWrite {
   return { key: `shelf/${id}`, value };
 }
 
-function isFile({ chains }: KeeperStore): boolean {
-  return chains.size === 1 && chains.has(FILE_CHAIN);
+export function positionIn([last, tip, mark, whole, wholeMs, by]: SavedChain): ChainPosition {
+  return { by, last, tip, mark, whole, wholeMs };
 }
 
 /** The store of the earliest file. Those saved by release 0.2 have no upload time, and go by their last use. */
@@ -507,9 +420,9 @@ function oldestFile(stores: readonly KeeperStore[]): KeeperStore | undefined {
 
 function statesOf(chains: Iterable<Chain>): KeeperStoreState['chains'] {
   return Object.fromEntries(
-    [...chains].map(({ name, last, tip, mark, whole, items, neededBytes }) => {
-      const [first = last + 1] = items.keys();
-      return [name, [last, tip, mark, neededBytes, first > whole]] as const satisfies readonly [string, ChainState];
+    [...chains].map((chain) => {
+      const [first = chain.last + 1] = chain.items.keys();
+      return [chain.name, stateOfChain(chain, first, chain.neededBytes)];
     }),
   );
 }

@@ -28,8 +28,8 @@ export interface StoredMailboxItem {
   readonly bytes: Uint8Array;
 }
 
-/** The items of a mailbox that outlast the others (our choice: a secret takes up to five, and requests may follow). */
-const LASTING_ITEMS = 8;
+/** With these limits, mailboxes take at most 16 MiB, and usually a tenth of that. */
+export const MAILBOX_LIMITS: MailboxLimits = { maxWritten: 256, maxWaiting: 64, maxItems: 4_096 };
 
 export class Mailboxes {
   readonly #limits: MailboxLimits;
@@ -41,27 +41,6 @@ export class Mailboxes {
     this.#limits = limits;
     this.#items = new Map([...saved].sort((a, b) => a.number - b.number).map((item) => [item.number, item] as const));
     for (const number of this.#items.keys()) this.#last = number;
-  }
-
-  get count(): number {
-    return this.#items.size;
-  }
-
-  /**
-   * Deletes the items that were posted before `beforeMs`, except the newest of each mailbox that has got one since
-   * `unusedMs`. A personal link finds the group's key there.
-   */
-  expire(beforeMs: number, unusedMs: number): readonly KeeperWrite[] {
-    const newer = new Map<PeerId, number>();
-    const isExpired = ({ to, atMs }: StoredMailboxItem): boolean => {
-      const count = newer.get(to) ?? (atMs < unusedMs ? Infinity : 0);
-      newer.set(to, count + 1);
-      return atMs < beforeMs && count >= LASTING_ITEMS;
-    };
-    return [...this.#items.values()]
-      .reverse()
-      .filter(isExpired)
-      .map((item) => this.#drop(item));
   }
 
   for(to: PeerId): readonly StoredMailboxItem[] {
@@ -101,7 +80,7 @@ export class Mailboxes {
 }
 
 /** The item to evict: the oldest from the busiest sender to that sender's most frequent recipient. */
-function surplus(items: readonly StoredMailboxItem[]): StoredMailboxItem {
+export function surplus<Item extends Readonly<Record<'by' | 'to', string>>>(items: readonly Item[]): Item {
   const ofWriter = ofLargestOwner(items, ({ by }) => by);
   return ofLargestOwner(ofWriter, ({ to }) => to)[0]!;
 }

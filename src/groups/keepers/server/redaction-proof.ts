@@ -5,6 +5,8 @@
  */
 import { primitives } from '../../../base/crypto/index.ts';
 import type { PeerId } from '../../../base/ids.ts';
+import { isBytes } from '../../../base/util/is-bytes.ts';
+import type { Replacement } from './wire.ts';
 
 const NONCE_BYTES = 12;
 
@@ -16,4 +18,10 @@ export function nonceOf(uploader: PeerId, salt: string): Uint8Array {
 
 export function isUploadedBy(item: Uint8Array, uploader: PeerId, salt: string): boolean {
   return nonceOf(uploader, salt).every((byte, i) => byte === item[i]);
+}
+
+/** Only its uploader may overwrite an item. The length must stay, so no quota changes. */
+export function refusalOfReplacement(stored: unknown, src: PeerId, { salt, item }: Replacement): string | undefined {
+  if (!isBytes(stored) || !isUploadedBy(stored, src, salt)) return 'not-yours';
+  return item.length === stored.length ? undefined : 'bad-form';
 }

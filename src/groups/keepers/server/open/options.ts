@@ -1,0 +1,15 @@
+/** The sizes of a keeper that stores for anybody, for the option `storeForAnybody` of `createNode`. */
+export interface OpenKeeperOptions {
+  /** The size of all stores and sealed boxes together, from 1,000,000 bytes. */
+  readonly maxBytes: number;
+  /**
+   * The size of the stores that one device has begun, from 64 KiB to `maxBytes`.
+   * @defaultValue a sixteenth of `maxBytes`, within 64 KiB and 64 MiB
+   */
+  readonly quotaBytes?: number;
+  /**
+   * How long a group's current store, its files and its mailboxes stay without a visit, from 30 to 36,500 days.
+   * @defaultValue 400
+   */
+  readonly days?: number;
+}
