@@ -33,5 +33,6 @@ export function withoutChecksum(key: Uint8Array, stored: Uint8Array): Uint8Array
 }
 
 function checksum(key: Uint8Array, value: Uint8Array): number {
-  return crc32(value, crc32(key));
+  // Node's `crc32` forgets its second argument for an empty array without memory.
+  return value.length === 0 ? crc32(key) : crc32(value, crc32(key));
 }
