@@ -19,6 +19,7 @@ export type CircuitLimits = Pick<
 
 export class Circuit {
   readonly #ends: readonly [Connection, Connection];
+  readonly #pipes: readonly Pipe[];
   readonly #onEnd: () => void;
   #openEnds = 2;
   /** Whether a message was forwarded since the last call of {@link wasUsed}. */
@@ -29,8 +30,13 @@ export class Circuit {
     this.#ends = [caller, callee];
     this.#onEnd = onEnd;
     const [out, back] = [new Pipe(caller, callee, clock, limits), new Pipe(callee, caller, clock, limits)];
+    this.#pipes = [out, back];
     this.#splice(caller, callee, out, back);
     this.#splice(callee, caller, back, out);
+  }
+
+  get isThrottled(): boolean {
+    return this.#pipes.some((pipe) => pipe.isThrottled);
   }
 
   /** Whether the circuit has forwarded a message since this method was last called, for the relay's idle timeout. */
@@ -85,6 +91,10 @@ class Pipe {
     this.#clock = clock;
     this.#maxBufferedBytes = maxCarriedBufferedBytes;
     this.#bucket = new TokenBucket(maxCarriedBytesPerSecond, maxCarriedBurstBytes, clock.now());
+  }
+
+  get isThrottled(): boolean {
+    return this.#cancelPause !== undefined;
   }
 
   forward(message: Uint8Array): void {

@@ -49,7 +49,7 @@ export async function main(args: readonly string[], terminal: Terminal, simulato
     if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.ok : EXIT.usage;
     // The reader of standard output closed the pipe, which is no failure.
     if ((error as NodeJS.ErrnoException | undefined)?.code === 'EPIPE') return EXIT.ok;
-    note(terminal, `hearsay: ${explain(error)}`, 'red');
+    note(terminal, `hearsay: ${withoutDatabaseUrl(explain(error))}`, 'red');
     return error instanceof HearsayError && USAGE.has(error.code) ? EXIT.usage : EXIT.failed;
   }
 }
@@ -77,7 +77,7 @@ function program(terminal: Terminal, failed: () => void): Command {
     .exitOverride()
     .configureOutput({
       writeOut: (text) => void output.write(text),
-      writeErr: (text) => void errors.write(text),
+      writeErr: (text) => void errors.write(withoutDatabaseUrl(text)),
       getOutHasColors: () => showsColours(output),
       getErrHasColors: () => showsColours(errors),
     })
@@ -102,6 +102,11 @@ function program(terminal: Terminal, failed: () => void): Command {
   addExplain(hearsay, terminal);
   addStore(hearsay, terminal);
   return hearsay;
+}
+
+/** An error quotes the value of a mistyped flag, and a database's URL holds a password. */
+function withoutDatabaseUrl(text: string): string {
+  return text.replace(/(postgres(?:ql)?:\/\/)\S+?(?=['`]?(\s|$))/g, '$1…');
 }
 
 function explain(error: unknown): string {

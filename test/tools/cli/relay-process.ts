@@ -14,6 +14,9 @@ export interface Relay extends Running {
   readonly port: number;
   readonly url: string;
   counts(): Promise<Counts>;
+  statusOf(path: string): Promise<number>;
+  /** Needs `--metrics-port`. */
+  metrics(): Promise<string>;
 }
 
 export function spawnRelay(args: readonly string[], env: NodeJS.ProcessEnv = {}): Running {
@@ -25,8 +28,10 @@ export function spawnRelay(args: readonly string[], env: NodeJS.ProcessEnv = {})
 
 export async function startRelay(args: readonly string[] = [], env?: NodeJS.ProcessEnv): Promise<Relay> {
   const running = spawnRelay(['--json', ...args], env);
-  const { id, port, url } = JSON.parse(await running.line()) as Relay;
+  const { id, port, url, metricsPort } = JSON.parse(await running.line()) as Relay & { metricsPort?: number };
   const counts = async (): Promise<Counts> =>
     (await fetch(`http://127.0.0.1:${port}/health`)).json() as Promise<Counts>;
-  return Object.assign(running, { id, port, url, counts });
+  const statusOf = async (path: string): Promise<number> => (await fetch(`http://127.0.0.1:${port}${path}`)).status;
+  const metrics = async (): Promise<string> => (await fetch(`http://127.0.0.1:${metricsPort}/metrics`)).text();
+  return Object.assign(running, { id, port, url, counts, statusOf, metrics });
 }

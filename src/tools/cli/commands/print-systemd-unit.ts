@@ -33,6 +33,8 @@ const FIRST_FREE_PORT = 1_024;
 const SPARE_FILES = 2_048;
 /** The node's directory, which systemd creates for `StateDirectory=hearsay`. */
 const DIR = '/var/lib/hearsay';
+/** Every user can read a unit, so the database's URL and the seed stand in this file. */
+const SECRETS = '/etc/hearsay.env';
 /** Paths that `ProtectHome` and `PrivateTmp` hide from the service. */
 const HIDDEN = /^\/(home|root|run\/user|tmp|var\/tmp)\//;
 
@@ -84,6 +86,12 @@ export function addService(program: Command, terminal: Terminal): void {
     // `hearsay` on the PATH is a symlink, which may lie where the service cannot read.
     const command = await realpath(process.argv[1]!);
     for (const text of unitOf(options, runs, [process.execPath, command])) line(terminal, text);
+    if (options.relay === true && options.database !== undefined)
+      note(
+        terminal,
+        `Set HEARSAY_DATABASE and HEARSAY_SEED in ${SECRETS}, and let only root read that file.`,
+        'yellow',
+      );
     for (const path of [process.execPath, command].filter((each) => HIDDEN.test(each)))
       note(
         terminal,
@@ -101,27 +109,34 @@ async function check({ port, hostAlias, name, user }: ServiceOptions): Promise<v
   if (name !== undefined) expectPersonName(name);
 }
 
-/** The options of `hearsay relay` that the user typed. */
-function relayFlags(service: Command): readonly string[] {
+/** The options of `hearsay relay` that the user typed, each with its values. */
+function relayFlags(service: Command): readonly (readonly string[])[] {
   return relayOptions().flatMap((option) => {
     const name = option.attributeName();
     if (service.getOptionValueSource(name) !== 'cli') return [];
-    return [option.long!, ...[service.getOptionValue(name) as unknown].flat().map(String)];
+    return [[option.long!, ...[service.getOptionValue(name) as unknown].flat().map(String)]];
   });
 }
 
-async function serviceOf(given: ServiceOptions & RelayOptions, flags: readonly string[]): Promise<Service> {
+async function serviceOf(
+  given: ServiceOptions & RelayOptions,
+  flags: readonly (readonly string[])[],
+): Promise<Service> {
   const { relay, hostAlias, name } = given;
   if (relay === true) {
     const { maxSockets } = (await import('../relay/options.ts')).relayConfig({ ...given, dir: DIR }).ws;
     return {
       description: 'relay',
       command: ['relay'],
-      options: flags,
-      settings: [`LimitNOFILE=${maxSockets + SPARE_FILES}`],
+      options: flags.filter(([flag]) => flag !== '--database').flat(),
+      // A connection that is forwarded to another instance takes a second socket.
+      settings:
+        given.database === undefined
+          ? [`LimitNOFILE=${maxSockets + SPARE_FILES}`]
+          : [`LimitNOFILE=${2 * maxSockets + SPARE_FILES}`, `EnvironmentFile=${SECRETS}`],
     };
   }
-  expect(flags.length === 0, '--relay', `to be given with ${flags[0]}`, relay);
+  expect(flags.length === 0, '--relay', `to be given with ${flags[0]?.[0]}`, relay);
   const options = [
     ...(hostAlias === undefined ? [] : ['--host-alias', hostAlias]),
     ...(name === undefined ? [] : ['--name', name]),

@@ -1,0 +1,131 @@
+/** `hearsay relay --database`: processes on one PostgreSQL, behind a round-robin balancer. */
+import { execFileSync } from 'node:child_process';
+import { afterEach, expect, test } from '@jest/globals';
+import { freePort, PASSWORD, startPgBouncer } from '../../../../bench/lib/postgres.js';
+import { startRoundRobin } from '../../../../bench/lib/round-robin.js';
+import { readPages } from '../../../support/markdown.ts';
+import { next } from '../../../support/nodes.ts';
+import { newDatabase, postgres, through } from '../../../support/postgres.ts';
+import { run } from '../command.ts';
+import { complains, end, newDir } from '../processes.ts';
+import { SEED, spawnRelay, startRelay, type Relay } from '../relay-process.ts';
+import { pair, visit } from '../relay-users.ts';
+import { eventually } from './eventually.ts';
+
+const cleanups: (() => unknown)[] = [];
+afterEach(() => Promise.all(cleanups.splice(0).map((cleanup) => cleanup())));
+
+async function instance(database: string, ...flags: string[]): Promise<Relay> {
+  const port = await freePort();
+  return startRelay(['--store', '16MB', '--metrics-port', '0', ...flags], {
+    PORT: String(port),
+    HEARSAY_SEED: SEED,
+    HEARSAY_DATABASE: database,
+    HEARSAY_INSTANCE_URL: `ws://127.0.0.1:${port}`,
+  });
+}
+
+async function balance(...servers: { readonly port: number }[]) {
+  const balancer = await startRoundRobin(servers.map(({ port }) => port));
+  cleanups.push(() => balancer.close());
+  return Object.assign(balancer, { options: { keepers: [`ws://127.0.0.1:${balancer.port}`] } });
+}
+
+test('one-time invites work under round robin, and confirmed changes outlive each instance', async () => {
+  const database = await newDatabase();
+  const [a, b] = await Promise.all([instance(database), instance(database)]);
+  const balancer = await balance(a, b);
+  for (let i = 0; i < 3; i += 1) await pair(balancer.options);
+  const [ann, bob] = await pair(balancer.options);
+  expect(await visit(ann, 3)).toBe(0);
+  await Promise.all([a.kill(), b.kill()]);
+  const c = await instance(database);
+  balancer.targets = [c.port];
+  expect(await visit(bob, 0)).toBe(3);
+  await end(c);
+});
+
+test('while the database is down, the relay is alive but not ready, and confirms nothing', async () => {
+  const relay = await instance(await newDatabase(), '--verbose');
+  const [ann, bob] = await pair({ keepers: [relay.url] });
+  const { node, app, add } = await ann();
+  await next(app.status$, ({ isCaughtUp }) => isCaughtUp);
+  await postgres.crash();
+  try {
+    await add(2);
+    await eventually(async () => (await relay.statusOf('/ready')) === 503);
+    await complains(relay, /The PostgreSQL of --database failed/);
+    expect([await relay.statusOf('/health'), app.status.unconfirmed]).toEqual([200, 2]);
+    expect(relay.errors).not.toContain(PASSWORD);
+  } finally {
+    await postgres.start();
+  }
+  await next(app.status$, ({ unconfirmed }) => unconfirmed === 0);
+  await node.close();
+  await eventually(async () => (await relay.statusOf('/ready')) === 200);
+  expect(await visit(bob, 0)).toBe(2);
+  await end(relay);
+});
+
+test('a relay that is cut off from its database ends at a signal', async () => {
+  const wire = await balance(postgres);
+  const relay = await instance(through(wire, await newDatabase()));
+  wire.cut();
+  expect(await relay.kill('SIGTERM')).toEqual({ code: 0, signal: null });
+});
+
+test('behind PgBouncer in transaction mode it works, and warns that no notifications arrive', async () => {
+  const pooler = await startPgBouncer(postgres);
+  cleanups.push(() => pooler.stop());
+  const database = through(pooler, await newDatabase());
+  const [a, b] = await Promise.all([instance(database), instance(database)]);
+  const [ann, bob] = await pair((await balance(a, b)).options);
+  expect([await visit(ann, 3), await visit(bob, 2), await visit(ann, 0)]).toEqual([0, 3, 5]);
+  await complains(a, /pooler in transaction mode/);
+  await end(a, b);
+});
+
+test('a directory moves to the database once, so a forgotten device stays forgotten', async () => {
+  const dir = newDir();
+  const database = await newDatabase();
+  const embedded = await startRelay(['--store', '16MB', '-d', dir], { HEARSAY_SEED: SEED });
+  const balancer = await balance(embedded);
+  const [ann, bob] = await pair(balancer.options);
+  await visit(ann, 3);
+  await end(embedded);
+  const moved = await instance(database, '-d', dir);
+  balancer.targets = [moved.port];
+  expect(await visit(bob, 0)).toBe(3);
+  await complains(moved, /Imported --dir into --database/);
+  await end(moved);
+
+  const largest = async () => (await run(['relay', 'largest', '--database', database])).output;
+  const before = await largest();
+  for (const line of before) await run(['relay', 'forget', line.slice(0, 64), '--database', database]);
+  await end(await instance(database, '-d', dir));
+  expect([before.length > 0, await largest()]).toEqual([true, []]);
+});
+
+test('another seed and a wrong password end the start, and no error shows a password', async () => {
+  const database = await newDatabase();
+  await end(await instance(database));
+  for (const [url, seed, error] of [
+    [database, '11'.repeat(32), /belongs to the relay/],
+    [database.replace(PASSWORD, `${PASSWORD}-not`), SEED, /password authentication failed/],
+  ] as const) {
+    const relay = spawnRelay(['--store', '16MB', '--database', url], { HEARSAY_SEED: seed });
+    expect([(await relay.ended).code, relay.errors]).toEqual([1, expect.stringMatching(error)]);
+    expect(relay.errors).not.toContain(PASSWORD);
+  }
+});
+
+test('promtool accepts the metrics, and the reference lists each', async () => {
+  const relay = await instance(await newDatabase());
+  const input = await relay.metrics();
+  execFileSync('promtool', ['check', 'metrics'], { input });
+  const names = Array.from(input.matchAll(/^# TYPE hearsay_relay_(?!max_)(\w+)/gm), ([, name]) => name);
+  const reference = readPages().find(({ path }) => path === 'docs/reference/cli.md')?.prose;
+  expect(names).toContain('queued_queries');
+  for (const name of names) expect(reference).toContain(`\`${name}\``);
+  await end(relay);
+});

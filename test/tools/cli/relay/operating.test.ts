@@ -1,0 +1,113 @@
+/** Operating `hearsay relay` without a database server: flags, warnings, a lost seed and `forget`. */
+import { execFileSync } from 'node:child_process';
+import { connect } from 'node:net';
+import { pathToFileURL } from 'node:url';
+import { expect, test } from '@jest/globals';
+import { startRoundRobin } from '../../../../bench/lib/round-robin.js';
+import { hasOtherInstance, INSTANCE_HEADER } from '../../../../src/tools/cli/relay/other-instance.ts';
+import { run } from '../command.ts';
+import { complains, end, file, newDir } from '../processes.ts';
+import { SEED, spawnRelay, startRelay } from '../relay-process.ts';
+import { pair, user, visit } from '../relay-users.ts';
+
+/** No test gets as far as to connect to it. */
+const DATABASE = 'postgres://relay:hunter2@127.0.0.1:1/relay';
+
+test.each([
+  [['--database', DATABASE], '`--store`'],
+  [['--store', '1GB', '--database', DATABASE], 'HEARSAY_SEED'],
+  [['--database', 'mysql://relay:hunter2@127.0.0.1/relay'], '`--database`'],
+  [['--database', 'postgres://relay:1/hunter2@127.0.0.1/relay'], 'percent-encoded'],
+  [['--database', ''], '`--database`'],
+  [[`--databse=${DATABASE}`], 'unknown option'],
+  [['--url', DATABASE], '`--url`'],
+  [['--instance-url', 'ws://127.0.0.1:7700'], '`--database`'],
+  [['--instance-url', 'ws://:7700'], '`--instance-url`'],
+  [['--instance-url', 'ws://0.0.0.0:7700'], '`--instance-url`'],
+  [['--metrics-port', '65536'], '`--metrics-port`'],
+  [['--metrics-host', 'localhost'], '`--metrics-host`'],
+  [['--replaces', 'abc'], '`--replaces`'],
+  [['forget', 'abcd1234'], '`device`'],
+  [['forget', 'a'.repeat(64)], '`--dir`'],
+])('it refuses %j, says "%s", and shows no password', async (args, text) => {
+  const { code, errors } = await run(['relay', '--host', '127.0.0.1', ...args]);
+  expect([code, errors.join()]).toEqual([2, expect.stringContaining(text)]);
+  expect(errors.join()).not.toContain('hunter2');
+});
+
+test("a unit reads the database's URL from a file", async () => {
+  const { output, errors } = await run(['service', '--relay', '--store', '1GB', '--database', DATABASE]);
+  expect(output).toContain('EnvironmentFile=/etc/hearsay.env');
+  expect([...output, ...errors].join()).not.toMatch(/hunter2|--database/);
+});
+
+test('without the package pg, --database says how to install it', async () => {
+  file(
+    'hooks.mjs',
+    "export const resolve = (name, context, next) => next(name === 'pg' ? './absent' : name, context);",
+  );
+  const preload = file('no-pg.mjs', "(await import('node:module')).register('./hooks.mjs', import.meta.url);");
+  const env = { HEARSAY_SEED: SEED, NODE_OPTIONS: `--import=${pathToFileURL(preload).href}` };
+  const relay = spawnRelay(['--store', '1GB', '--database', DATABASE], env);
+  expect([(await relay.ended).code, relay.errors]).toEqual([1, expect.stringContaining('`npm install pg`')]);
+});
+
+test('it warns before a limit is reached, and serves its gauge only at --metrics-port', async () => {
+  const relay = await startRelay(['--max-users', '4', '--metrics-port', '0']);
+  for (let i = 0; i < 3; i += 1) await user({ bootstrap: [relay.url] })();
+  await complains(relay, /3 of at most 4.*--max-users/);
+  expect((await relay.metrics()).split('\n')).toEqual(
+    expect.arrayContaining(['hearsay_relay_users 3', 'hearsay_relay_max_users 4', 'hearsay_relay_ready 1']),
+  );
+  expect([await relay.statusOf('/metrics'), await relay.statusOf('/relay/ready')]).toEqual([404, 200]);
+  await end(relay);
+});
+
+(process.platform === 'linux' ? test : test.skip)('it warns when its file descriptors run out', async () => {
+  const relay = await startRelay();
+  execFileSync('prlimit', ['--pid', String(relay.process.pid), '--nofile=100']);
+  const sockets = Array.from({ length: 120 }, () => connect(relay.port, '127.0.0.1').on('error', () => undefined));
+  await complains(relay, /Open file descriptors: .*ulimit -n/);
+  await end(relay);
+  for (const socket of sockets) socket.destroy();
+});
+
+test('it warns of another instance at its --url, and does not take itself for one', async () => {
+  const balancer = await startRoundRobin();
+  const url = `ws://127.0.0.1:${balancer.port}`;
+  const [one, other] = await Promise.all([startRelay(['--url', url]), startRelay()]);
+  const name = (await fetch(`http://127.0.0.1:${one.port}/health`)).headers.get(INSTANCE_HEADER);
+  balancer.targets = [one.port];
+  expect(await hasOtherInstance(url, String(name), new AbortController().signal)).toBe(false);
+  balancer.targets = [one.port, other.port];
+  await user({ bootstrap: [`ws://127.0.0.1:${one.port}`] })();
+  await complains(one, /Another instance answers at --url/);
+  await end(one, other);
+  balancer.close();
+});
+
+test('a store refuses another seed, until --replaces names its relay', async () => {
+  const flags = ['--store', '1MB', '-d', newDir()];
+  const first = await startRelay(flags, { HEARSAY_SEED: SEED });
+  await end(first);
+  const env = { HEARSAY_SEED: '11'.repeat(32) };
+  const id = first.id.slice(0, 8);
+  const refused = spawnRelay([...flags, '--replaces', '00000000'], env);
+  expect([(await refused.ended).code, refused.errors]).toEqual([1, expect.stringContaining(`--replaces ${id}`)]);
+  await end(await startRelay([...flags, '--replaces', id], env));
+  await end(await startRelay(flags, env));
+});
+
+test.each(['running', 'stopped'])("forget deletes one device's stores at a %s relay, and no others", async (state) => {
+  const dir = newDir();
+  const relay = await startRelay(['--store', '16MB', '-d', dir]);
+  for (let i = 0; i < 2; i += 1) await visit((await pair({ keepers: [relay.url] }))[0], 1);
+  if (state === 'stopped') await end(relay);
+  const largest = async () => (await run(['relay', 'largest', '-d', dir])).output.map((line) => line.slice(0, 64));
+  const [device = '', ...others] = await largest();
+  const forget = async () => (await run(['relay', 'forget', device, '-d', dir])).output.join();
+  expect(await forget()).toMatch(/^Deleted \d+ store/);
+  expect(await forget()).toMatch(/nothing was deleted/);
+  expect([others.length > 0, await largest()]).toEqual([true, others]);
+  await end(relay);
+});
