@@ -54,7 +54,7 @@ const CONTEXT = `
   })
     .flatMap(([type, names]) => names.split(' ').map((name) => `declare const ${name}: ${type};`))
     .join('\n')}
-  ${['@tiptap/*', 'codemirror', 'quill*', 'svelte/store', 'y-*', 'react-dom/client', '*.jsx', '*/store.js', '*/share.js'].map((name) => `declare module '${name}';`).join('\n')}
+  ${['@tiptap/*', 'codemirror', 'express', 'quill*', 'svelte/store', 'y-*', 'react-dom/client', '*.jsx', '*/store.js', '*/share.js'].map((name) => `declare module '${name}';`).join('\n')}
 `;
 const JAVASCRIPT_OPTIONS = {
   allowJs: true,
