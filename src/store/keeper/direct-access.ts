@@ -10,10 +10,12 @@ import {
   type Operation,
 } from '../database/abstract-level-operations.ts';
 import { KEEPER_RANGE } from '../database/key-layout.ts';
+import type { Journal } from '../journal/journal-interface.ts';
 import type { AgentCompactionPort } from '../purge/force-leveldb-compaction.ts';
 import { PAGE_BYTES, textOf } from './keeper-database.ts';
 
 export interface DirectAccess extends AgentCompactionPort {
+  readonly journal: Journal;
   /** Whether every write must survive a power cut. */
   readonly isSynced: boolean;
   /** Notes a failed read, so that the next start verifies and repairs the database. @returns its argument */

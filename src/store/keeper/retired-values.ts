@@ -1,7 +1,7 @@
 /** Reads and deletes, page by page, the saved values of an agent that no longer runs. They need not fit in RAM. */
-import { put } from '../database/abstract-level-operations.ts';
+import { put, type Operation } from '../database/abstract-level-operations.ts';
 import { compactable, KEYS } from '../database/disk-space-reclaimer.ts';
-import { agentKey, agentPart, AgentPart } from '../database/key-layout.ts';
+import { agentKey, agentPart, AgentPart, isKeyOf } from '../database/key-layout.ts';
 import { nameOf } from '../journal/write-behind.ts';
 import type { Store } from '../store.ts';
 import { notWritable, readPage, writeBatch } from './direct-access.ts';
@@ -9,6 +9,8 @@ import type { Entry, KeyRange } from './keeper-database.ts';
 
 /** Outlasts all other values, so that a start after a crash finds that their purge has yet to be requested. */
 const LAST_VALUE = 'retired';
+/** Keeps a record of the journal small. */
+const DELETIONS_AT_ONCE = 4_096;
 const CBOR_TRUE = 0xf5;
 
 export class RetiredValues {
@@ -48,8 +50,25 @@ export class RetiredValues {
   }
 
   /** Has the store purge the deleted values from its journal and tables. */
-  finish(): Promise<void> {
-    const changes = { agent: this.#agent, saves: [{ key: LAST_VALUE, value: undefined }], isErasure: true };
+  async finish(): Promise<void> {
+    // A purge zeroes a value in the journal only if the journal has its deletion, too.
+    const names = await this.#namesInJournal();
+    while (names.length > 0) await this.#appendDeletions(names.splice(-DELETIONS_AT_ONCE), false);
+    await this.#appendDeletions([LAST_VALUE], true);
+  }
+
+  async #namesInJournal(): Promise<string[]> {
+    const names = new Set<string>();
+    const isOurs = isKeyOf(this.#agent);
+    const operation = ({ type, key }: Operation): void => {
+      if (type === 'put' && isOurs(key)) names.add(agentPart(this.#agent, key).name);
+    };
+    await this.#store.direct.journal.scan(() => ({ operation, rumors: () => undefined }));
+    return [...names];
+  }
+
+  #appendDeletions(names: readonly string[], isErasure: boolean): Promise<void> {
+    const changes = { agent: this.#agent, saves: names.map((key) => ({ key, value: undefined })), isErasure };
     return new Promise((resolve, reject) =>
       this.#store.append(changes, (error) => (error === undefined ? resolve() : reject(error))),
     );
