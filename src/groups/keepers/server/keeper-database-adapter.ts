@@ -3,10 +3,10 @@ import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';
 import type { Store } from '../../../store/store.ts';
 import type { Agent } from '../../../base/agent.ts';
 import { keeperAgent, type KeeperDisk, type KeeperPort } from './keeper-agent.ts';
+import { KEPT } from './keeper-stores.ts';
 import type { MemberHostedStores } from './member-hosted-stores.ts';
 
-/** The agent names for friends' and for members' data. No running agent has them, so the values stay out of RAM. */
-export const KEPT = 'hearsay/kept';
+/** Like {@link KEPT}, for the data of members. */
 const KEPT_FOR_MEMBERS = 'hearsay/kept-for-members';
 
 /** Items and summaries are saved as raw bytes, and all other values as CBOR. */

@@ -75,6 +75,8 @@ interface KeeperStore {
 export type SavedKeeperStore = readonly [by: string, usedMs: number, isClosed: boolean];
 export type SavedChain = readonly [last: number, tip: string, mark: string, whole: number, wholeMs: number, by: PeerId];
 
+/** The agent name under which a node saves these records. No running agent has it, so they stay out of RAM. */
+export const KEPT = 'hearsay/kept';
 /** Charged for each store, chain and item beside its content, for RAM and disk. */
 const OVERHEAD_BYTES = 128;
 /** The most items and bytes in the answer to one read (our choice: about a tenth of a second). */

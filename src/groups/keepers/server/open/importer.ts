@@ -1,5 +1,11 @@
 /** Adds stores and boxes from elsewhere to a keeper's database, whatever its limits. Each call may be repeated. */
-import { textOf, type Entry, type KeeperDatabase } from '../../../../store/keeper/keeper-database.ts';
+import {
+  PAGE_BYTES,
+  PAGE_ENTRIES,
+  textOf,
+  type Entry,
+  type KeeperDatabase,
+} from '../../../../store/keeper/keeper-database.ts';
 import type { StoredMailboxItem } from '../mailboxes.ts';
 import { Heads } from './heads.ts';
 import { asMailbox, boxKey, commitOf, mailboxPath, sizeOf, sum, type StoreHead } from './records.ts';
@@ -40,7 +46,7 @@ export class Importer {
   }
 
   /**
-   * The head goes with the last page, so nobody sees a part of a store.
+   * The head goes last, so nobody sees a part of a store.
    * @param headOf called once `content` is read
    */
   async addStore(path: string, content: AsyncIterable<readonly Entry[]>, headOf: () => StoreHead): Promise<void> {
@@ -49,8 +55,10 @@ export class Importer {
     let isAbsent = true;
     for await (const page of content) {
       this.#options.signal?.throwIfAborted();
-      if (puts.length > 0) isAbsent &&= await database.commit({ guard: path, was: undefined, puts });
-      puts = page;
+      puts = [...puts, ...page];
+      if (puts.length < PAGE_ENTRIES && sum(puts.map(([, value]) => value.length)) < PAGE_BYTES) continue;
+      isAbsent &&= await database.commit({ guard: path, was: undefined, puts });
+      puts = [];
     }
     const head = headOf();
     isAbsent &&= await database.commit(commitOf(path, undefined, undefined, { head, puts }));

@@ -71,7 +71,7 @@ test('a conversion that is killed again and again ends with everything, once', a
   let kills = 0;
   const run = () => spawnFixture('groups/keepers/server/open/fixtures/killed-import', [dir, `${kills + 2}`]).ended;
   while ((await run()).signal === 'SIGKILL') kills += 1;
-  expect(kills).toBeGreaterThan(3);
+  expect(kills).toBeGreaterThan(2);
   await expectWhole(dir, before);
 }, 120_000);
 
@@ -87,7 +87,7 @@ test('a conversion stops at a signal, and the next one does the rest', async () 
   await expect(stopped).rejects.toBe('stop');
   const onImport = jest.fn();
   await convertRecords(store, database, { onImport });
-  expect(onImport).toHaveBeenLastCalledWith(expect.objectContaining({ stores: 2, boxes: 9, isDone: true }));
+  expect(onImport).toHaveBeenLastCalledWith(expect.objectContaining({ skipped: 0, boxes: 9, isDone: true }));
   await close();
   await expectWhole(dir, before);
 });
