@@ -8,6 +8,12 @@ import { licences } from './bundle.js';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const REST = 'hearsay-node.js';
+/** The code of `storeForAnybody` has a file of its own, since hardly any page is a keeper. */
+const KEEPER = 'hearsay-keeper.js';
+const withoutKeeper = {
+  name: 'without-keeper',
+  setup: ({ onResolve }) => onResolve({ filter: /open-keeper-chunk/ }, () => ({ path: `./${KEEPER}`, external: true })),
+};
 
 const bundle = (entry, options) =>
   build({
@@ -30,13 +36,15 @@ const bundle = (entry, options) =>
 
 /** @param {string} into a folder */
 export async function buildScript(into) {
-  const rest = await bundle('sharing-with-bar', { format: 'esm' });
+  const rest = await bundle('sharing-with-bar', { format: 'esm', plugins: [withoutKeeper] });
+  const keeper = await bundle('../../../node/open-keeper-chunk', { format: 'esm' });
   const [{ text }] = rest.outputFiles;
   // A cache must not pair the files of two releases.
   const path = `./${REST}?v=${createHash('sha256').update(text).digest('hex').slice(0, 8)}`;
   const first = await bundle('classic-script', { format: 'iife', define: { REST_PATH: JSON.stringify(path) } });
   await mkdir(into, { recursive: true });
   await writeFile(`${into}/${REST}`, text);
+  await writeFile(`${into}/${KEEPER}`, keeper.outputFiles[0].text);
   await writeFile(`${into}/hearsay.js`, first.outputFiles[0].text);
   await writeFile(`${into}/hearsay-licences.txt`, await licences(Object.keys(rest.metafile.inputs)));
 }
