@@ -43,6 +43,10 @@ test('the schema of a later release is refused', async () => {
   await expect(open(url)).rejects.toMatchObject({ code: 'HEARSAY_NEWER_SCHEMA' });
 });
 
+test("an operator's command creates no tables in another database", async () => {
+  await expect(PostgresDatabase.open(await newDatabase(), { mustExist: true })).rejects.toThrow(/does not exist/);
+});
+
 test('keys that look like SQL stay text', async () => {
   const database = await open(await newDatabase());
   const keys = ["');drop/**/table/**/hearsay_relay;--", '{"\\}', 'NULL', '$1'];
@@ -54,6 +58,9 @@ test('with sslmode=verify-full it refuses an unknown certificate, and encrypts w
   const url = await newDatabase();
   await expect(open(`${url}?sslmode=verify-full`)).rejects.toThrow(/self.signed certificate/);
   const database = await open(`${url}?sslmode=verify-full&sslrootcert=${file('ca.pem', CERT)}`);
+  // Later connections do not depend on the file.
+  file('ca.pem', 'gone');
+  await Promise.all(['a', 'b', 'c', 'd'].map((key) => create(database, key)));
   await eventually(() => database.isListening);
   const ours = "application_name = 'hearsay' and datname = current_database()";
   expect(

@@ -12,6 +12,8 @@ export const MAX_QUEUED = 4_096;
 /** Covers both the wait for a pooled connection and the opening of a new one. */
 const CONNECT_TIMEOUT_MS = 5_000;
 const QUERY_TIMEOUT_MS = 10_000;
+/** Each of these in a URL overrides the option `ssl`. */
+const TLS_PARAMETERS = /(?<=[?&])ssl(mode|cert|key|rootcert|negotiation)?=[^&]*/g;
 
 /** @throws HearsayError `HEARSAY_NOT_SUPPORTED` */
 export async function loadPg(): Promise<typeof Pg> {
@@ -34,7 +36,7 @@ export class Connections {
   constructor(pg: typeof Pg, url: string) {
     this.#pg = pg;
     this.#config = {
-      connectionString: url,
+      ...withCertificatesRead(pg, url),
       fallback_application_name: 'hearsay',
       connectionTimeoutMillis: CONNECT_TIMEOUT_MS,
       query_timeout: QUERY_TIMEOUT_MS,
@@ -85,6 +87,19 @@ export class Connections {
     const socket = new Socket();
     this.#sockets.add(socket);
     return socket.once('close', () => this.#sockets.delete(socket));
+  }
+}
+
+/**
+ * `pg` reads the files that a URL names for each new connection. If that fails, as it does without a free file
+ * descriptor, the pool throws where nobody can catch it.
+ */
+function withCertificatesRead(pg: typeof Pg, url: string): ClientConfig {
+  try {
+    const { ssl } = new pg.Client(url);
+    return { ssl, connectionString: url.replace(/\?.*/, (query) => query.replace(TLS_PARAMETERS, '')) };
+  } catch (error) {
+    throw failure(error as Error);
   }
 }
 

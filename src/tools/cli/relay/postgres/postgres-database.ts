@@ -16,6 +16,8 @@ export interface PostgresOptions {
   readonly signal?: AbortSignal;
   /** Called if LISTEN succeeds and yet no hints arrive, as behind a pooler in transaction mode. */
   readonly onDeaf?: () => void;
+  /** Fails on a database without a relay's tables, in place of creating them. */
+  readonly mustExist?: boolean;
 }
 
 export class PostgresDatabase implements KeeperDatabase {
@@ -24,12 +26,16 @@ export class PostgresDatabase implements KeeperDatabase {
   readonly #listeners: ((guard: string) => void)[] = [];
 
   /** @throws HearsayError `HEARSAY_NOT_SUPPORTED` without `pg`, `HEARSAY_STORE_FAILED`, `HEARSAY_NEWER_SCHEMA` */
-  static async open(url: string, { signal, onDeaf }: PostgresOptions = {}): Promise<PostgresDatabase> {
+  static async open(
+    url: string,
+    { signal, onDeaf, mustExist = false }: PostgresOptions = {},
+  ): Promise<PostgresDatabase> {
     const database = new PostgresDatabase(new Connections(await loadPg(), url), () => onDeaf?.());
     signal?.addEventListener('abort', () => void database.close());
     try {
       signal?.throwIfAborted();
-      await database.#prepare();
+      if (!mustExist) await database.#connections.query(CREATE_SCHEMA);
+      await database.#checkVersion();
     } catch (error) {
       await database.close();
       throw error;
@@ -87,8 +93,7 @@ export class PostgresDatabase implements KeeperDatabase {
     return rows.map(([key, value]) => [key, new Uint8Array(value.buffer, value.byteOffset, value.length)]);
   }
 
-  async #prepare(): Promise<void> {
-    await this.#connections.query(CREATE_SCHEMA);
+  async #checkVersion(): Promise<void> {
     const [row] = await this.#connections.query<[number]>(READ_VERSION);
     const version = row?.[0];
     if (version === SCHEMA_VERSION) return;
