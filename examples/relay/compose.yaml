@@ -2,6 +2,8 @@ x-relay: &relay
   build: .
   command: --store 20GB --origin ${ORIGIN:-http://localhost} --url ${RELAY_URL:-ws://127.0.0.1:7700}
   restart: unless-stopped
+  read_only: true
+  tmpfs: /tmp
   ulimits:
     nofile: 65536
   depends_on:

@@ -52,6 +52,12 @@ test('without the package pg, --database says how to install it', async () => {
   expect([(await relay.ended).code, relay.errors]).toEqual([1, expect.stringContaining('`npm install pg`')]);
 });
 
+test('without a temporary directory, it says how to provide one', async () => {
+  const notAFolder = file('not-a-folder', '');
+  const relay = spawnRelay([], { TMPDIR: notAFolder, TEMP: notAFolder });
+  expect([(await relay.ended).code, relay.errors]).toEqual([1, expect.stringContaining('Mount a tmpfs')]);
+});
+
 test('it warns before a limit is reached, and serves its gauge only at --metrics-port', async () => {
   const relay = await startRelay(['--max-users', '4', '--metrics-port', '0']);
   for (let i = 0; i < 3; i += 1) await user({ bootstrap: [relay.url] })();
