@@ -11,7 +11,7 @@ interface LogProgressPort {
   readonly members: MembershipLog;
   readonly log: MessageLog;
   readonly sync: AntiEntropy;
-  readonly keepers: Pick<KeeperSelection, 'logCopies'>;
+  readonly keepers: Pick<KeeperSelection, 'logCopies' | 'hasBoxes'>;
   readonly membership: { readonly mayLackKey: boolean };
 }
 
@@ -25,7 +25,8 @@ export class LogProgress {
   /** The sequence number up to which a connected member or keeper has this device's entries. */
   get confirmed(): number {
     const { our, members, log, keepers } = this.#port;
-    const vectors = [...this.#vectors, ...keepers.logCopies.map(({ summary }) => summary)];
+    const copies = keepers.logCopies.filter(({ keeper }) => keepers.hasBoxes(keeper));
+    const vectors = [...this.#vectors, ...copies.map(({ summary }) => summary)];
     return Math.max(0, ...vectors.map((vector) => receiptIn(vector, our, members, log)?.[our] ?? 0));
   }
 

@@ -51,6 +51,7 @@ export class Cat {
     else if (wish.type === 'post') {
       const isAllowed = isFriend || this.#begun.has(wish.post.shelf);
       if (isAllowed && wish.post.bytes.length <= MAX_MAILBOX_ITEM_BYTES) this.letters.push(wish.post);
+      member.act((core) => core.keepers.posted(CAT, undefined));
     } else if (wish.type === 'ask')
       said((keeping) =>
         keeping.summarized(wish.storeId, wish.chain, this.#stores.summary(wish.storeId, wish.chain), nowMs),

@@ -82,7 +82,7 @@ export class KeeperFollowUp {
     const { sync, poster, uploads } = this.#parts;
     return [...sync.keepers].map(([id, hasAll]) => ({
       id,
-      hasAll: hasAll && !poster.isWaiting(id) && uploads?.isBusy(id) !== true,
+      hasAll: hasAll && poster.hasDelivered(id) && uploads?.isBusy(id) !== true,
       ...(sync.connected.some((store) => store.keeper === id && isFull(store)) && { isFull: true as const }),
     }));
   }

@@ -82,7 +82,7 @@ export interface KeeperAdapterPort {
   runEvent(run: (keeperSync: KeeperSync, nowMs: number) => void): void;
   /** Called when a keeper reports its own network addresses, which it does only to its friends. */
   introduced(keeper: PeerId, addresses: unknown): void;
-  /** Called when a keeper refused a sealed box, or became unreachable before it got one. */
-  returned(keeper: PeerId): void;
+  /** Called when a keeper has answered a sealed box, or became unreachable before that, which counts as a refusal. */
+  posted(keeper: PeerId, refused: string | undefined): void;
   redacted(job: Redaction, how: Redacted): void;
 }

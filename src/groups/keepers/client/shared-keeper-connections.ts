@@ -137,7 +137,10 @@ export class SharedKeeperConnections extends KeeperStoreClient implements Keeper
   }
 
   post(keeper: PeerId, post: Post, done: (refused: string | undefined) => void): void {
-    this.poke(keeper, POST, post, done);
+    this.poke(keeper, POST, post, (refused) => {
+      if (refused === 'full') this.#report(keeper, refused);
+      done(refused);
+    });
   }
 
   /**
