@@ -23,6 +23,9 @@ export async function fill(dir, shape) {
   const db = new Level(join(dir, 'db'), { keyEncoding: 'view', valueEncoding: 'view' });
   await db.open();
   let batch = db.batch();
+  // Without a number, 0.5 takes the agent for one that never ran.
+  const ran = agentKey('hearsay/kept', AgentPart.ran);
+  batch.put(ran, withChecksum(ran, Uint8Array.of(100)));
   for (const [name, value] of recordsOf(shape)) {
     const key = agentKey('hearsay/kept', AgentPart.saved, name);
     batch.put(key, withChecksum(key, value));

@@ -8,8 +8,15 @@ import { KeyedMutex } from '../../base/util/keyed-mutex.ts';
 import { readsSynchronously } from '../cold-values.ts';
 import { checkedValue, put, storeError, VIEW, type Operation } from '../database/abstract-level-operations.ts';
 import { keeperKey, keeperName, readPage, writeBatch, type DirectAccess } from './direct-access.ts';
-import { bytesOf, countIn, past } from './keeper-database.ts';
-import type { Commit, Entry, KeeperDatabase, KeyRange } from './keeper-database.ts';
+import {
+  bytesOf,
+  countIn,
+  past,
+  type Commit,
+  type Entry,
+  type KeeperDatabase,
+  type KeyRange,
+} from './keeper-database.ts';
 import { purgeRequest, RangePurger } from './range-purger.ts';
 
 type Value = Uint8Array | undefined;

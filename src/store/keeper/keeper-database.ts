@@ -14,7 +14,7 @@ export interface Commit {
   readonly was: Uint8Array | undefined;
   readonly clears?: readonly KeyRange[];
   readonly puts?: readonly Entry[];
-  /** Additions to counters, whose values are decimal text. A missing counter is 0, and one that reaches 0 is deleted. */
+  /** Additions to counters, which hold decimal text. A missing counter is 0, and one that reaches 0 is deleted. */
   readonly adds?: readonly (readonly [key: string, amount: number])[];
   /** The deleted and overwritten values of this range should soon leave the disk, if the engine can see to that. */
   readonly purges?: KeyRange | undefined;

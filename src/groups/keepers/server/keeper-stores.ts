@@ -182,8 +182,7 @@ export class KeeperStores {
     const by = hasOwner ? owner : isFriend === undefined ? put.shelf : src;
     if (isFriend?.(by as PeerId) === false) return 'forbidden';
     const before = known?.chains.get(put.chain);
-    const hasRoomForChain = (known?.chains.size ?? 0) < this.#limits.maxChains;
-    const refusal = refusalOfPut({ isClosed: known?.isClosed === true, hasRoomForChain }, before, put);
+    const refusal = this.#refusalOf(known, put);
     if (refusal !== undefined) return refusal;
     this.#changes = [...this.use(put.shelf, nowMs)];
     if (known === undefined && this.#stores.size >= this.#limits.maxStores && !this.#freeStore()) return 'full';
@@ -193,6 +192,11 @@ export class KeeperStores {
     this.#write(store, before ?? this.#begin(store, put.chain, newChain(src, nowMs)), put, tip, nowMs);
     while (this.#bytes > this.#limits.maxBytes) this.#makeRoom();
     return { changes: this.#changes, updates: this.#takeUpdates() };
+  }
+
+  #refusalOf(store: KeeperStore | undefined, put: Put): string | undefined {
+    const hasRoomForChain = (store?.chains.size ?? 0) < this.#limits.maxChains;
+    return refusalOfPut({ isClosed: store?.isClosed === true, hasRoomForChain }, store?.chains.get(put.chain), put);
   }
 
   /** Makes a store read-only for good, as after a key rotation or a file's complete upload. */

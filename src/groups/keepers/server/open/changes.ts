@@ -3,8 +3,20 @@ import type { PeerId } from '../../../../base/ids.ts';
 import { only, type Entry, type KeyRange } from '../../../../store/keeper/keeper-database.ts';
 import { advanced, DAY_MS, isNewUse, newChain, REPLACED_MS } from '../store-rules.ts';
 import { FILE_CHAIN, UNUSED_STORE_MS, type Put } from '../wire.ts';
-import { boxKey, contentOf, itemKey, kindOf, storePath, summaryKey } from './records.ts';
-import type { Box, Chain, Change, Head, MailboxHead, StoreHead } from './records.ts';
+import {
+  boxKey,
+  contentOf,
+  itemKey,
+  kindOf,
+  storePath,
+  summaryKey,
+  type Box,
+  type Chain,
+  type Change,
+  type Head,
+  type MailboxHead,
+  type StoreHead,
+} from './records.ts';
 
 /** A device that returns later asks the members for the key. Many browser profiles never return. */
 const OPEN_BOX_MS: number = 90 * DAY_MS;

@@ -1,6 +1,13 @@
 /** Copies one keeper's database into another, once. The source stays as it is, and the target has the cursor. */
-import { bytesOf, only, pagesOf, textOf, under } from '../../../../store/keeper/keeper-database.ts';
-import type { Entry, KeeperDatabase } from '../../../../store/keeper/keeper-database.ts';
+import {
+  bytesOf,
+  only,
+  pagesOf,
+  textOf,
+  under,
+  type Entry,
+  type KeeperDatabase,
+} from '../../../../store/keeper/keeper-database.ts';
 import { Importer, type ImportOptions } from './importer.ts';
 import { asMailbox, asStore, boxKey, contentOf, headIn, HEADS, lastPartOf } from './records.ts';
 

@@ -3,8 +3,17 @@ import { OutgoingFact } from '../../../../runtime/host/subscriptions/outgoing-fa
 import type { KeeperDatabase } from '../../../../store/keeper/keeper-database.ts';
 import { firstToRead, stateOfChain } from '../store-rules.ts';
 import type { ChainState, KeeperStoreState } from '../wire.ts';
-import { asMailbox, asStore, boxKey, isStorePath, itemKey, lastPartOf } from './records.ts';
-import type { Chain, Head, StoreHead } from './records.ts';
+import {
+  asMailbox,
+  asStore,
+  boxKey,
+  isStorePath,
+  itemKey,
+  lastPartOf,
+  type Chain,
+  type Head,
+  type StoreHead,
+} from './records.ts';
 
 /** The default size of a payload, for which wire.ts chooses its limits. */
 const MAX_FACT_BYTES: number = 2 ** 16;

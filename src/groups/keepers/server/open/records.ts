@@ -14,8 +14,15 @@
  *     w/<sender>/<number>/<device>         indexes the boxes of a sender
  */
 import type { PeerId } from '../../../../base/ids.ts';
-import { bytesOf, only, textOf, under } from '../../../../store/keeper/keeper-database.ts';
-import type { Commit, Entry, KeyRange } from '../../../../store/keeper/keeper-database.ts';
+import {
+  bytesOf,
+  only,
+  textOf,
+  under,
+  type Commit,
+  type Entry,
+  type KeyRange,
+} from '../../../../store/keeper/keeper-database.ts';
 import type { ChainPosition } from '../store-rules.ts';
 import { FILE_CHAIN } from '../wire.ts';
 
