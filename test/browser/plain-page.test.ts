@@ -50,7 +50,8 @@ const settled = (tab: Tab, status: string): Promise<unknown> =>
       chromium!,
       (relay) => `default-src 'self'; connect-src ${relay}; require-trusted-types-for 'script'`,
     );
-    for (const name of ['hearsay.js', 'hearsay-node.js']) site.files.set(`/${name}`, readFileSync(`${dir}/${name}`));
+    for (const name of ['hearsay.js', 'hearsay-node.js', 'hearsay-keeper.js'])
+      site.files.set(`/${name}`, readFileSync(`${dir}/${name}`));
   });
   afterAll(() => site.close());
 
@@ -121,6 +122,16 @@ const settled = (tab: Tab, status: string): Promise<unknown> =>
     await item(ann, 'bread');
     expect(await items(ann)).toEqual(['bread', 'milk']);
     await Promise.all([ann.close(), bob.close()]);
+  });
+
+  test('a page with storeForAnybody starts, with the third file', async () => {
+    const asKeeper = (html: string): string => html.replace('node: {', '$& storeForAnybody: { maxBytes: 1e6 },');
+    const cat = await site.browser.open(serve('keeper', asKeeper), 'Keeper');
+    await add(cat, 'milk');
+    await cat.run(() => page.app.saved());
+    const loaded = await cat.run(() => performance.getEntries().map(({ name }) => name));
+    expect([loaded.some((url) => url.endsWith('/hearsay-keeper.js')), cat.complaints]).toEqual([true, []]);
+    await cat.close();
   });
 
   test('edits survive if the rest of the script does not load, and it is tried again', async () => {

@@ -75,6 +75,22 @@ test('a conversion that is killed again and again ends with everything, once', a
   await expectWhole(dir, before);
 }, 120_000);
 
+test('a conversion fails while the database takes no writes, and the next one does the rest', async () => {
+  const dir = newDir();
+  const before = await fill(dir);
+  const { store, database, close } = await openEmbedded({ dir });
+  const { prewrite } = store.direct.db.hooks;
+  const fail = (): never => {
+    throw new Error('No space left on device');
+  };
+  const failed = convertRecords(store, database, { onImport: ({ stores }) => stores === 1 && prewrite.add(fail) });
+  await expect(failed).rejects.toThrow('Is the disk full?');
+  prewrite.delete(fail);
+  await convertRecords(store, database, {});
+  await close();
+  await expectWhole(dir, before);
+});
+
 test('a conversion stops at a signal, and the next one does the rest', async () => {
   const dir = newDir();
   const before = await fill(dir);

@@ -244,6 +244,7 @@ function requests(): void {
 
   test("other marks and paths, and another device's mailbox, are refused", async () => {
     for (const mark of ['drop', 'constructor']) expect(await keeper.poke(ANN, mark, storeOf(ANN))).toBe('forbidden');
+    expect(await keeper.put(ANN, { chain: 'constructor' })).toBe('bad-form');
     for (const path of [`/letters/${BOB}`, `${PATH}/constructor`, `${PATH}/${CHAIN}/-1`])
       await expect(keeper.watch(path)).rejects.toThrow('no-such-path');
     await expect(keeper.watch('k/id')).rejects.toThrow('forbidden');
