@@ -184,7 +184,7 @@ test.each([SECOND, THIRD])('%s refuses a new directory, and changes nothing', as
   const before = await contentOf('ann');
   await expect(start(await versionOf(release), 'ann')).rejects.toMatchObject({
     code: 'HEARSAY_NEWER_SCHEMA',
-    message: expect.stringMatching(/schema 8.*Update hearsay/),
+    message: expect.stringMatching(/schema 7.*Update hearsay/),
   });
   expect(await contentOf('ann')).toEqual(before);
 });

@@ -14,7 +14,7 @@ import {
   LAST_KEY,
   logPosition,
   SCHEMA_KEY,
-  SCHEMA_VERSION,
+  KEEPER_SCHEMA,
   stubKey,
 } from './key-layout.ts';
 import { withoutChecksum } from './checksum.ts';
@@ -66,7 +66,7 @@ async function salvage(db: Database): Promise<string[] | undefined> {
   const number = schema === undefined ? '' : String.fromCharCode(...schema);
   if (!/^[1-9][0-9]*$/.test(number)) return undefined;
   // Schema 1 has no checksums, and schemas newer than this release may have different ones.
-  if (Number(number) === 1 || Number(number) > SCHEMA_VERSION) return [];
+  if (Number(number) === 1 || Number(number) > KEEPER_SCHEMA) return [];
   // Without the checkpoint, the next start replays the whole journal, which restores lost changes.
   await db.del<Uint8Array>(CHECKPOINT_KEY, { keyEncoding: VIEW.keyEncoding });
   return deleteUnsound(db);

@@ -22,7 +22,12 @@
  */
 
 /** The schema of a new database. Raise it when any key or value changes, and add a step to migrations.ts. */
-export const SCHEMA_VERSION = 8;
+export const SCHEMA_VERSION = 7;
+/**
+ * Schema 7 with the records of a keeper for anybody, which earlier releases would not serve. Only such a keeper sets
+ * it, so that other nodes can go back to 0.5. The next schema is 9.
+ */
+export const KEEPER_SCHEMA = 8;
 
 /** Encodes the database's schema version as it is stored: in ASCII digits. */
 export function schemaBytes(version: number): Uint8Array {

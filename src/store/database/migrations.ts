@@ -23,7 +23,7 @@ import { withChecksum } from './checksum.ts';
 type Step = (key: Uint8Array, value: Uint8Array) => Uint8Array | Operation[] | undefined;
 
 /** `STEPS[n]` migrates from schema n + 1 to n + 2. Never change a step that was released. */
-const STEPS: readonly Step[] = [addChecksumsAndWiden, dropLogs, keepAll, keepAll, keepAll, separateCold, keepAll];
+const STEPS: readonly Step[] = [addChecksumsAndWiden, dropLogs, keepAll, keepAll, keepAll, separateCold];
 /** The limits of one migration batch, in entries and in bytes. Our choice: a few full batches of the store. */
 const BATCH_ENTRIES = 1000;
 const BATCH_BYTES: number = 1024 * 1024;
@@ -90,7 +90,6 @@ function changed(key: Uint8Array, before: Uint8Array, value: ReturnType<Step>): 
  * - 3 to 4: documents are stored as hash-linked chains.
  * - 4 to 5: older messages are stored in blocks.
  * - 5 to 6: groups may have protocol v3.
- * - 7 to 8: a keeper for anybody has a key range of its own.
  */
 function keepAll(_key: Uint8Array, value: Uint8Array): Uint8Array {
   return value;

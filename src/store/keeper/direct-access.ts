@@ -9,7 +9,7 @@ import {
   VIEW,
   type Operation,
 } from '../database/abstract-level-operations.ts';
-import { KEEPER_RANGE } from '../database/key-layout.ts';
+import { KEEPER_RANGE, KEEPER_SCHEMA, SCHEMA_KEY, schemaBytes } from '../database/key-layout.ts';
 import type { Journal } from '../journal/journal-interface.ts';
 import type { AgentCompactionPort } from '../purge/force-leveldb-compaction.ts';
 import { PAGE_BYTES, textOf } from './keeper-database.ts';
@@ -65,6 +65,13 @@ export async function writeBatch(
   } catch (cause) {
     throw cause instanceof HearsayError ? cause : notWritable(cause);
   }
+}
+
+/** Makes earlier releases refuse the database. Call it before the first commit. */
+export async function markAsKeeper(access: DirectAccess): Promise<void> {
+  const schema = await access.behind.read(() => access.db.get<Uint8Array, Uint8Array>(SCHEMA_KEY, VIEW));
+  if (Number(textOf(schema)) < KEEPER_SCHEMA)
+    await writeBatch(access, () => [{ type: 'put', key: SCHEMA_KEY, value: schemaBytes(KEEPER_SCHEMA) }]);
 }
 
 export function notWritable(cause: unknown): HearsayError {

@@ -45,7 +45,7 @@ describe('inspecting a database', () => {
     const before = contents();
     const found = await inspectStore(dir);
     expect(found).toEqual({
-      schema: 8,
+      schema: 7,
       diskBytes: expect.any(Number),
       damaged: 0,
       ids: { groups: 2, records: 25, bytes: 2 * (13 + 4) + 25 * 36, oldestMs: NOW, newestMs: NOW + BUCKET_MS },

@@ -179,7 +179,7 @@ describe.each(['classic-level', 'memory-level'] as const)('an unknown or damaged
     await expect(open(location)).rejects.toMatchObject({
       code: 'HEARSAY_NEWER_SCHEMA',
       value: SCHEMA_VERSION + 41,
-      message: expect.stringMatching(/schema 49.* 8 at most/),
+      message: expect.stringMatching(/schema 48.* 8 at most/),
     });
     expect(await entriesOf(location)).toEqual(before);
   });
