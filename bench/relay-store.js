@@ -15,18 +15,20 @@ import { createInterface } from 'node:readline';
 import { setTimeout as after } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { systemClock } from '../dist/base/clock.js';
-import { nodeLimits } from '../dist/base/limits.js';
-import { EmbeddedDatabase } from '../dist/store/keeper/embedded-database.js';
-import { pagesOf, under } from '../dist/store/keeper/keeper-database.js';
-import { openStore } from '../dist/store/open-store.js';
-import { PURGE_DELAY_MS } from '../dist/store/purge/purger.js';
-import { PostgresDatabase } from '../dist/tools/cli/relay/postgres/postgres-database.js';
 import { treeCpuMs } from './lib/machine.js';
 import { startPostgres } from './lib/postgres.js';
 import { fill, storeOf } from './lib/relay-fills.js';
 import { connectUser, SEED } from './lib/relay-user.js';
 import { median } from './lib/statistics.js';
+import { built } from './lib/built.js';
+
+const { systemClock } = await built('base/clock');
+const { nodeLimits } = await built('base/limits');
+const { EmbeddedDatabase } = await built('store/keeper/embedded-database');
+const { pagesOf, under } = await built('store/keeper/keeper-database');
+const { openStore } = await built('store/open-store');
+const { PURGE_DELAY_MS } = await built('store/purge/purger');
+const { PostgresDatabase } = await built('tools/cli/relay/postgres/postgres-database');
 
 /** @import { Shape } from './lib/relay-fills.js' */
 /** @typedef {'0.5' | 'embedded' | 'PostgreSQL'} System */

@@ -2,9 +2,11 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { Level } from 'level';
-import { encodePayload } from '../../dist/marks/payload-cbor-codec.js';
-import { withChecksum } from '../../dist/store/database/checksum.js';
-import { agentKey, AgentPart } from '../../dist/store/database/key-layout.js';
+import { built } from './built.js';
+
+const { encodePayload } = await built('marks/payload-cbor-codec');
+const { withChecksum } = await built('store/database/checksum');
+const { agentKey, AgentPart } = await built('store/database/key-layout');
 
 /** @typedef {{ families: number, items: number, bytes: number }} Shape */
 
