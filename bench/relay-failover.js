@@ -16,13 +16,20 @@ import process from 'node:process';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { implementationOf } from '../dist/base/util/public-api-facade.js';
-import { KeeperStoreClient } from '../dist/groups/keepers/client/keeper-store-client.js';
-import { hashOfItem } from '../dist/groups/keepers/server/item-hash.js';
 import { createNode, identityFromSeed } from '../dist/index.js';
-import { topicOf } from '../dist/runtime/host/broadcast-registry.js';
 import { freePort, startPostgres } from './lib/postgres.js';
 import { startRoundRobin } from './lib/round-robin.js';
+
+/** The build has no types for its internal modules. @param {string} path */
+const internal = (path) => import(`../dist/${path}.js`);
+/** @type {typeof import('../src/base/util/public-api-facade.ts')} */
+const { implementationOf } = await internal('base/util/public-api-facade');
+/** @type {typeof import('../src/groups/keepers/client/keeper-store-client.ts')} */
+const { KeeperStoreClient } = await internal('groups/keepers/client/keeper-store-client');
+/** @type {typeof import('../src/groups/keepers/server/item-hash.ts')} */
+const { hashOfItem } = await internal('groups/keepers/server/item-hash');
+/** @type {typeof import('../src/runtime/host/broadcast-registry.ts')} */
+const { topicOf } = await internal('runtime/host/broadcast-registry');
 
 const FAMILIES = 8;
 /** Confirmed uploads before the fault, and again after it. */
@@ -34,7 +41,7 @@ const CHAIN = 'c'.repeat(16);
 const HASH_DIGITS = 32;
 
 const seed = randomBytes(32);
-const keeper = identityFromSeed(seed).id;
+const keeper = /** @type {any} */ (identityFromSeed(seed).id);
 const home = mkdtempSync(join(tmpdir(), 'hearsay-failover-'));
 const newDir = () => mkdtempSync(join(home, 'node-'));
 const postgres = await startPostgres();

@@ -17,6 +17,7 @@ const env = { PATH: [process.env['PATH'], ...versions, '/usr/sbin'].join(delimit
 /** Both servers refuse to run as root. */
 const owner = process.getuid?.() === 0 ? { uid: idOfNobody('-u'), gid: idOfNobody('-g') } : undefined;
 
+/** @param {{ cert: string, key: string }} [tls] */
 export async function startPostgres(tls) {
   const port = await freePort();
   const cwd = folderWith({ password: PASSWORD, ...tls });
@@ -36,6 +37,7 @@ export async function startPostgres(tls) {
   return startServer('postgres', args, { cwd, port, ready: /ready to accept connections/, signal: 'SIGQUIT' });
 }
 
+/** @param {{ port: number }} before */
 export async function startPgBouncer(before) {
   const port = await freePort();
   const config = `[databases]
@@ -56,21 +58,27 @@ default_pool_size = 4
 export async function freePort() {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
-  const { port } = server.address();
+  const { port } = /** @type {import('node:net').AddressInfo} */ (server.address());
   await once(server.close(), 'close');
   return port;
 }
 
+/**
+ * @param {string} command
+ * @param {string[]} args
+ * @param {{ cwd: string, port: number, ready: RegExp, signal: NodeJS.Signals }} options
+ */
 async function startServer(command, args, { cwd, port, ready, signal }) {
+  /** @type {import('node:child_process').ChildProcess} */
   let child;
   const kill = () => child.kill(signal);
   const start = () =>
     new Promise((resolve, reject) => {
       let log = '';
       child = spawn(command, args, { cwd, env, ...owner, stdio: ['ignore', 'ignore', 'pipe'] });
-      child.stderr.on('data', (chunk) => {
+      child.stderr?.on('data', (chunk) => {
         log = log.slice(-4_000) + chunk;
-        if (ready.test(log)) resolve();
+        if (ready.test(log)) resolve(undefined);
       });
       child.once('error', (cause) => reject(new Error(`Install ${command}: see test/README.md.`, { cause })));
       child.once('close', () => reject(new Error(`${command} ended: ${log}`)));
@@ -97,6 +105,7 @@ async function startServer(command, args, { cwd, port, ready, signal }) {
   };
 }
 
+/** @param {Record<string, string>} files */
 function folderWith(files) {
   // Root's own temporary folder may be closed to the servers' user.
   const folder = mkdtempSync(join(owner ? '/tmp' : tmpdir(), 'hearsay-postgres-'));
@@ -105,6 +114,7 @@ function folderWith(files) {
   return folder;
 }
 
+/** @param {string} flag */
 function idOfNobody(flag) {
   return Number(execFileSync('id', [flag, 'nobody']));
 }
