@@ -2,9 +2,11 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { Level } from 'level';
-import { encodePayload } from '../../dist/marks/payload-cbor-codec.js';
-import { withChecksum } from '../../dist/store/database/checksum.js';
-import { agentKey, AgentPart } from '../../dist/store/database/key-layout.js';
+import { built } from './built.js';
+
+const { encodePayload } = await built('marks/payload-cbor-codec');
+const { withChecksum } = await built('store/database/checksum');
+const { agentKey, AgentPart } = await built('store/database/key-layout');
 
 /** @typedef {{ families: number, items: number, bytes: number }} Shape */
 
@@ -23,6 +25,9 @@ export async function fill(dir, shape) {
   const db = new Level(join(dir, 'db'), { keyEncoding: 'view', valueEncoding: 'view' });
   await db.open();
   let batch = db.batch();
+  // Without a number, 0.5 takes the agent for one that never ran.
+  const ran = agentKey('hearsay/kept', AgentPart.ran);
+  batch.put(ran, withChecksum(ran, Uint8Array.of(100)));
   for (const [name, value] of recordsOf(shape)) {
     const key = agentKey('hearsay/kept', AgentPart.saved, name);
     batch.put(key, withChecksum(key, value));
