@@ -44,6 +44,11 @@ const { values: flags, positionals } = parseArgs({
 if (flags.baseline === '') throw new Error('Name a built checkout of release 0.5 with --baseline.');
 /** @type {readonly System[]} */
 const ON_DISK = ['0.5', 'embedded'];
+const STARTS = {
+  empty: { families: 0, items: 300, bytes: 450 },
+  '100,000 small families': { families: 100_000, items: 4, bytes: 450 },
+  '2 GB': { families: 6_900, items: 300, bytes: 450 },
+};
 const USERS = 8;
 const ROUNDS = 5;
 /** In one round, each user visits this many families, and uploads `UPLOADS` times to each. */
@@ -130,8 +135,9 @@ function spread(values, digits) {
 
 async function start() {
   for (const system of ON_DISK)
-    for (const families of [0, 6_900]) {
-      const dir = await filled(system, { families, items: 300, bytes: 450 });
+    for (const [name, shape] of Object.entries(STARTS)) {
+      if (system === '0.5' && shape.families > 16_384) continue; // It holds no more sealed boxes.
+      const dir = await filled(system, shape);
       const [cpu, ram] = /** @type {[number[], number[]]} */ ([[], []]);
       for (let round = 0; round < (system === '0.5' ? 1 : ROUNDS); round += 1) {
         const relay = await startRelay(system, dir).catch(() => undefined);
@@ -140,7 +146,7 @@ async function start() {
         await relay?.stop();
       }
       const result = cpu.includes(NaN) ? 'failed' : `${spread(cpu, 0)} ms, ${spread(ram, 0)} MiB`;
-      console.log(`start, ${system}, ${families === 0 ? 'empty' : '2 GB'}: ${result}`);
+      console.log(`start, ${system}, ${name}: ${result}`);
     }
 }
 
