@@ -71,6 +71,7 @@ export class Importer {
   async addBoxes(to: string, items: readonly Omit<StoredMailboxItem, 'to'>[]): Promise<void> {
     this.#options.signal?.throwIfAborted();
     const path = mailboxPath(to);
+    let addedBytes = 0;
     await this.#heads.insist(path, (head) => {
       const mailbox = asMailbox(head);
       const fresh = items.filter(({ number }) => !mailbox.boxes.some((box) => box.number === number));
@@ -78,10 +79,11 @@ export class Importer {
       const added = fresh.map(({ number, by, atMs, bytes }) => ({ number, by, atMs, length: bytes.length }));
       const boxes = [...mailbox.boxes, ...added].sort((a, b) => a.number - b.number);
       const last = Math.max(mailbox.last, ...added.map(({ number }) => number));
+      addedBytes = sizeOf({ last, boxes }) - sizeOf(head);
       return { head: { last, boxes }, puts: fresh.map(({ number, bytes }) => [boxKey(path, number), bytes]) };
     });
     this.#counts.boxes += items.length;
-    this.#counts.bytes += sum(items.map(({ bytes }) => bytes.length));
+    this.#counts.bytes += addedBytes;
     this.report(false);
   }
 
