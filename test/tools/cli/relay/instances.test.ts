@@ -45,6 +45,16 @@ test('one-time invites work under round robin, and confirmed changes outlive eac
   await end(c);
 });
 
+test('an instance announces only --url, and prints the port at which it listens', async () => {
+  const [balancer, dir] = [await balance(), newDir()];
+  const relay = await instance(await newDatabase(), '--url', ...balancer.options.keepers, '-d', dir);
+  const status = (await run(['status', '--json', '-d', dir])).output.join();
+  expect(status).toContain(`127.0.0.1:${balancer.port}`);
+  expect(status).not.toContain(`127.0.0.1:${relay.port}`);
+  expect(await relay.statusOf('/health')).toBe(200);
+  await end(relay);
+});
+
 test('while the database is down, the relay is alive but not ready, and confirms nothing', async () => {
   const relay = await instance(await newDatabase(), '--verbose');
   const [ann, bob] = await pair({ keepers: [relay.url] });
