@@ -33,7 +33,7 @@ export function handledAs(
   bowl: Bowl,
   handle: (bowl: Bowl) => Effects,
 ): Effects {
-  const effects = handle({ ...bowl, src, admin });
+  const effects = handle(src === bowl.src && admin === bowl.admin ? bowl : { ...bowl, src, admin });
   const bound = (emission: Emission): Emission =>
     typeof emission === 'function' ? (now) => emission({ ...now, src, admin }) : emission;
   if (isStream(effects)) return mapStream(effects, bound);
