@@ -8,7 +8,7 @@ export const MAX_CHAINS = 512;
 /** How long items outlive their snapshot, so that a just-removed member cannot destroy unread ones. */
 export const REPLACED_MS: number = DAY_MS;
 
-/** What a keeper knows of a chain, apart from sizes. */
+/** A chain's state at a keeper, apart from sizes. */
 export interface ChainPosition {
   /** The device that created the chain. */
   by: PeerId;

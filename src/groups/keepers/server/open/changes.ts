@@ -1,4 +1,4 @@
-/** What each request, and the passing of time, does to a head and its content. `undefined` means no change. */
+/** The effect of each request, and of the passing of time, on a head and its content. `undefined` means no change. */
 import type { PeerId } from '../../../../base/ids.ts';
 import { only, type Entry, type KeyRange } from '../../../../store/keeper/keeper-database.ts';
 import { advanced, DAY_MS, isNewUse, newChain, REPLACED_MS } from '../store-rules.ts';
