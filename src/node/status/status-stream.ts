@@ -23,6 +23,10 @@ export interface AppStatus extends OnlineStatus {
   readonly isRemoved?: true;
   /** Present while a keeper of the app's group has no room for its history. */
   readonly isKeeperFull?: true;
+  /** Present while the group has used 80 % of its room at a keeper, and that keeper is not full yet. */
+  readonly isKeeperNearlyFull?: true;
+  /** Present while this device knows of entries that it lacks, and that no connected keeper has. */
+  readonly isIncomplete?: true;
 }
 
 export interface StatusSource<S extends OnlineStatus = AppStatus> {
