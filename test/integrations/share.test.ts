@@ -6,6 +6,7 @@ import { changeRows } from '../../src/integrations/share/bar/change-rows.ts';
 import { changedTitle } from '../../src/integrations/share/bar/changed-title.ts';
 import { share, type ShareOptions } from '../../src/integrations/share/index.ts';
 import { lostItems } from '../../src/integrations/share/page/lost-items.ts';
+import { SelfSaveWatch } from '../../src/integrations/share/page/self-save-watch.ts';
 import { textOfError, textsOf } from '../../src/integrations/share/texts.ts';
 
 const OPTIONS = { name: 'todos', relay: 'wss://relay.example', keys: ['todos'] };
@@ -133,4 +134,17 @@ describe('the bar', () => {
   ])('counts the lost items of %s', (_what, before, after, lost) => {
     expect(lostItems(before, after)).toBe(lost);
   });
+});
+
+test.each([
+  { page: 'ticks each second', gapMs: 1_000, isTyped: false, found: ['timer.left'] },
+  { page: 'saves each minute', gapMs: 60_000, isTyped: false, found: [] },
+  { page: 'saves what its user types', gapMs: 1_000, isTyped: true, found: [] },
+])('a page that $page is warned of $found', ({ gapMs, isTyped, found }) => {
+  const watch = new SelfSaveWatch();
+  const paths = Array.from({ length: 100 }, (_, tick) => {
+    if (isTyped) watch.touched();
+    return watch.edited([`laps.${tick}`, 'timer.left'], tick * gapMs) ?? [];
+  });
+  expect(paths.flat()).toEqual(found);
 });

@@ -14,12 +14,16 @@ import { withGossip, type GossipStore } from '../../../wrapper/with-gossip.ts';
 import type { PageApp } from './page-handle.ts';
 import { PageMemory, type Remembered } from './page-memory.ts';
 import type { PageStart } from './page-start.ts';
+import { SelfSaveWatch } from './self-save-watch.ts';
 import { WipeGuard } from './wipe-guard.ts';
 
 /** How long a newcomer waits for the rest of the history before the page shows (our choice). */
 const CATCH_UP_MS = 10_000;
 const WARNINGS = ['json-in-string', 'unsafe-undo', 'unknown-path', 'duplicate-id', 'call-rejected', 'call-failed'];
+const USER_INPUTS = ['pointerdown', 'pointermove', 'touchmove', 'drag', 'wheel', 'keydown', 'input', 'click'];
 const WIPE = 'The app removed items before anybody touched it. Load defaults only once `app.status.isCaughtUp`.';
+const SELF_SAVE =
+  "Each change uses up the group's quota. List the field in `local`, or share a value that stays, such as the time at which a timer began.";
 const OWN_OPTIONS = ['name', 'relay', 'keys', 'store', 'refresh', 'user', 'invites', 'bar', 'texts', 'node'];
 
 export class Sharing {
@@ -51,6 +55,7 @@ export class Sharing {
   /** Set when the page's copy of the data is of no use any more. */
   #mustShow = false;
   readonly #reloaded: PageMemory<true>;
+  readonly #selfSaves = new SelfSaveWatch();
 
   /** @throws HearsayError `HEARSAY_BAD_CONFIG` */
   constructor(start: PageStart) {
@@ -72,6 +77,8 @@ export class Sharing {
     });
     addEventListener('storage', ({ key }) => key === this.memory.key && this.#followOtherTab(), { signal });
     addEventListener('DOMContentLoaded', () => this.update(), { signal });
+    for (const type of USER_INPUTS)
+      addEventListener(type, () => this.#selfSaves.touched(), { signal, capture: true, passive: true });
     // The app may have cleared the storage.
     addEventListener('pagehide', () => this.memory.write(this.memory.read()), { signal });
   }
@@ -221,6 +228,12 @@ export class Sharing {
     this.#updateSoon();
   }
 
+  #edited(paths: readonly string[]): void {
+    const path = this.#selfSaves.edited(paths, performance.now());
+    if (path !== undefined)
+      warn('saves-by-itself', `The page keeps changing \`${path}\` without its user. ${SELF_SAVE}`);
+  }
+
   /** The store may be inside an action. */
   #updateSoon(): void {
     queueMicrotask(() => this.update());
@@ -256,6 +269,7 @@ export class Sharing {
   #wrap(existing: StateRules<object>['existing'], baseline?: unknown): GossipStore {
     const { access, store, options } = this.start;
     const rules = Object.fromEntries(Object.entries(options).filter(([field]) => !OWN_OPTIONS.includes(field)));
+    const { intervalMs = 'auto' } = options;
     const isAccess = [access?.get, access?.set, access?.subscribe].every((member) => typeof member === 'function');
     // A page with `keys` has its data from its first line on.
     const guard = options.keys === undefined ? new WipeGuard(() => this.start.isTouched) : undefined;
@@ -266,11 +280,12 @@ export class Sharing {
       // An edit from the present data to themselves shares nothing, and the store gets the log's again.
       takeBefore: () =>
         guard?.refuses(access.get(), Date.now()) ? (warn('wipe-undone', WIPE), access.get()) : access.takeBefore?.(),
+      onSharedEdit: (paths) => this.#edited(paths),
       initial: this.initial,
     };
     const read = (_: object, member: string): unknown => Reflect.get(member in own ? own : access, member);
     const state = isAccess ? new Proxy(own, { get: read }) : access;
-    const agent = withGossip(store, { ...rules, state, existing } as StateOptions<object>);
+    const agent = withGossip(store, { ...rules, state, existing, intervalMs } as StateOptions<object>);
     baseline = undefined;
     return agent;
   }
