@@ -31,6 +31,7 @@ export type AgentEventName =
   | 'operator-dropped'
   | 'operator-ended'
   | 'origin-unknown'
+  | 'outdated'
   | 'overlay-refused'
   | 'pals-refused'
   | 'pass-hides-nothing'

@@ -6,6 +6,7 @@ import { UNCONFIRMED_PATH } from '../../marks/reserved-paths.ts';
 import type { Host } from '../../runtime/host/host.ts';
 import type { ExchangeProgress } from '../../runtime/host/rumors/exchange-progress.ts';
 import { HOLDING_PEEK } from '../../wrapper/saved/peek-paths.ts';
+import type { AppEvents } from '../app-events.ts';
 import { CatchUpTracker, type CatchUpPort } from './catch-up-tracker.ts';
 import { ConfirmationTracker } from './confirmation-tracker.ts';
 import { StatusStream, type AppStatus, type OnlineStatus } from './status-stream.ts';
@@ -29,12 +30,21 @@ export class FriendsStatus {
   readonly #wrapped: WrappedObject | undefined;
   readonly #exchange: ExchangeProgress;
   readonly #port: FriendsStatusPort;
+  readonly #events: AppEvents;
   /** Replaced when the object restarts after a failed write. */
   #trackers: Trackers | undefined;
   #isEnded = false;
 
-  constructor(app: string, wrapped: WrappedObject | undefined, exchange: ExchangeProgress, port: FriendsStatusPort) {
+  constructor(
+    app: string,
+    wrapped: WrappedObject | undefined,
+    exchange: ExchangeProgress,
+    port: FriendsStatusPort,
+    events: AppEvents,
+  ) {
     [this.#app, this.#wrapped, this.#exchange, this.#port] = [app, wrapped, exchange, port];
+    this.#events = events;
+    events.stream.subscribe(() => this.stream.review());
     exchange.onTurn = () => this.#review();
     this.#review();
   }
@@ -61,7 +71,13 @@ export class FriendsStatus {
     const online = [...names].map(([id, name = id.slice(0, 8)]) => ({ id, name }));
     if (this.#trackers === undefined) return { online };
     const [{ unconfirmed, pages }, { isCaughtUp }] = [this.#trackers.object, this.#trackers.catchUp];
-    return { online, unconfirmed, isCaughtUp, ...(pages !== undefined && !isCaughtUp && { progress: pages }) };
+    return {
+      online,
+      unconfirmed,
+      isCaughtUp,
+      ...(pages !== undefined && !isCaughtUp && { progress: pages }),
+      ...this.#events.status,
+    };
   }
 
   #review(): void {

@@ -27,6 +27,8 @@ export interface AppStatus extends OnlineStatus {
   readonly isKeeperNearlyFull?: true;
   /** Present while this device knows of entries that it lacks, and that no connected keeper has. */
   readonly isIncomplete?: true;
+  /** Present once the app has emitted `outdated`: this device has changes that only a newer version can read. */
+  readonly isOutdated?: true;
 }
 
 export interface StatusSource<S extends OnlineStatus = AppStatus> {
