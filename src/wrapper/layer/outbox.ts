@@ -13,6 +13,12 @@ interface Batch {
   readonly done: (error?: Error) => void;
 }
 
+interface Failure {
+  readonly error: Error;
+  /** The outbox's `progress` when the change was refused. */
+  readonly at: number;
+}
+
 type Entry = readonly [LogCall, Batch];
 
 interface OutboxPort {
@@ -35,8 +41,8 @@ export class Outbox {
   readonly #skipped = new WeakSet<LogCall>();
   #isStalled = false;
   #onStall: (() => void) | undefined;
-  /** Resolves when all changes so far are done, with the first error since the outbox was last empty. */
-  #drained: Promise<Error | undefined> = Promise.resolve(undefined);
+  /** Resolves when all changes so far are done, with the latest failure among them. */
+  #drained: Promise<Failure | undefined> = Promise.resolve(undefined);
 
   constructor(port: OutboxPort) {
     this.#port = port;
@@ -51,8 +57,11 @@ export class Outbox {
     return [...this.#inFlight, ...this.#waiting, ...(this.#held ?? [])].map(([call]) => call);
   }
 
+  /** Resolves when all calls so far are done, with the error of a change among those that are not done yet. */
   get drained(): Promise<Error | undefined> {
-    return this.size === 0 ? Promise.resolve(undefined) : this.#drained;
+    if (this.size === 0) return Promise.resolve(undefined);
+    const since = this.progress;
+    return this.#drained.then((failure) => (failure !== undefined && failure.at > since ? failure.error : undefined));
   }
 
   open(write: (...call: LogCall) => Promise<unknown>): void {
@@ -95,14 +104,19 @@ export class Outbox {
       });
   }
 
-  add(calls: readonly LogCall[], done?: (error?: Error) => void): void {
-    const earlier = this.drained;
-    const own = new Promise<Error | undefined>((resolve) => {
-      const batch: Batch = { left: calls.length, done: (error) => (done?.(error), resolve(error)) };
+  /** @param kind only the failure of a `change` counts for {@link drained}, since no other undoes a user's work */
+  add(kind: 'change' | 'upkeep', calls: readonly LogCall[], done?: (error?: Error) => void): void {
+    const earlier = this.#drained;
+    const own = new Promise<Failure | undefined>((resolve) => {
+      const end = (error?: Error): void => {
+        done?.(error);
+        resolve(error === undefined || kind === 'upkeep' ? undefined : { error, at: this.progress });
+      };
+      const batch: Batch = { left: calls.length, done: end };
       if (calls.length > 1) batch.parts = calls;
       for (const call of calls) (this.#held ?? this.#waiting).push([call, batch]);
     });
-    this.#drained = Promise.all([earlier, own]).then(([first, second]) => first ?? second);
+    this.#drained = Promise.all([earlier, own]).then(([a, b]) => ((a?.at ?? 0) > (b?.at ?? 0) ? a : b));
     // Not at once: the agent may be in the middle of an event.
     queueMicrotask(() => this.#pump());
   }
