@@ -91,8 +91,8 @@ export function hostEffect(effect: GossipEffect<Body>, bowl: Bowl): Effect {
     case 'ForgetHeld':
       return forget(HELD_KEYS.of(effect.id));
     case 'SaveQuarantined': {
-      const { order, from, body } = effect;
-      return save(QUARANTINE_KEYS.of(effect.id), { order, from, rumor: bytesOf(body) });
+      const { id, order, from, body } = effect;
+      return save(QUARANTINE_KEYS.of(id), { order, from, hops: bowl.seen(id)?.hops ?? 0, rumor: bytesOf(body) });
     }
     case 'ForgetQuarantined':
       return forget(QUARANTINE_KEYS.of(effect.id));

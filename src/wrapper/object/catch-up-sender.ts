@@ -4,12 +4,14 @@ import type { PeerId } from '../../base/ids.ts';
 import { CATCH_UP_WIRE } from '../../marks/reserved-paths.ts';
 import { encodeRumor } from '../../marks/rumor-format.ts';
 import type { GossipCore } from '../core/gossip-core.ts';
+import type { StaticSettings } from '../effects/route-effects.ts';
 import type { Body } from '../rumor/decode-body.ts';
 import type { CallLog } from './call-log.ts';
 import { BUSY, CURSOR, PAGE, type Page, type Position } from './catch-up-pokes.ts';
 import { LogPager } from './log-pager.ts';
 import { OfferPolicy } from './offer-policy.ts';
 import { PageSender } from './page-sender.ts';
+import { quarantinedOffers } from './quarantined-calls.ts';
 import type { Segment } from './segments.ts';
 import { digestOf } from './stored-calls.ts';
 
@@ -41,16 +43,16 @@ export class CatchUpSender {
   readonly #log: CallLog;
   readonly #core: GossipCore<Body>;
   readonly #exchange: ObjectExchange;
-  readonly #maxHops: number;
+  readonly #code: StaticSettings;
   readonly #sessions = new Map<PeerId, Session>();
   #opened = 0;
   #secret: string | undefined;
 
-  constructor(log: CallLog, core: GossipCore<Body>, exchange: ObjectExchange, maxHops: number) {
+  constructor(log: CallLog, core: GossipCore<Body>, exchange: ObjectExchange, code: StaticSettings) {
     this.#log = log;
     this.#core = core;
     this.#exchange = exchange;
-    this.#maxHops = maxHops;
+    this.#code = code;
   }
 
   /** Whether a subscriber has acknowledged every page. */
@@ -59,7 +61,7 @@ export class CatchUpSender {
   }
 
   policyFor(peer: PeerId, bowl: Bowl): OfferPolicy {
-    return new OfferPolicy(peer, this.#core.config.hops, this.#maxHops, bowl);
+    return new OfferPolicy(peer, this.#core.config.hops, this.#code.maxHops, bowl);
   }
 
   open(peer: PeerId, bowl: Bowl): readonly Effect[] {
@@ -156,7 +158,8 @@ export class CatchUpSender {
     if (this.#sessions.get(peer) !== session) return [];
     if (session.state === 'draining' || this.#core.config.hops === 0) return this.#finish(session, bowl);
     const bytes = Math.min(WINDOW_BYTES, bowl.limits.maxQueuedBytes / 4);
-    const page = pager.page(this.policyFor(peer, bowl), bytes);
+    const policy = this.policyFor(peer, bowl);
+    const page = pager.page(policy, bytes, () => quarantinedOffers(this.#core, this.#code, policy, bowl));
     const isFirst = session.state === 'asking';
     session.state = page === undefined ? 'draining' : 'paging';
     this.#wait(session, page === undefined ? 0 : bytes);

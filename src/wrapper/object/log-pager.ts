@@ -86,10 +86,15 @@ export class LogPager {
 
   /**
    * The next offers, from one segment at most. A page ends with the call that takes it to `bytes`.
+   * @param quarantined the offers from outside the log, which count as loose calls
    * @returns `undefined` at the end
    */
-  page(policy: OfferPolicy, bytes: number): readonly LoggedCall[] | undefined {
-    const batch = (this.#batch ??= this.#nextBatch(policy));
+  page(
+    policy: OfferPolicy,
+    bytes: number,
+    quarantined: () => readonly LoggedCall[],
+  ): readonly LoggedCall[] | undefined {
+    const batch = (this.#batch ??= this.#nextBatch(policy, quarantined));
     if (batch === undefined) return undefined;
     let left = bytes;
     const last = batch.offers.findIndex(({ call }) => (left -= bytesOf(call)) <= 0);
@@ -114,7 +119,7 @@ export class LogPager {
     return taken;
   }
 
-  #nextBatch(policy: OfferPolicy): Batch | undefined {
+  #nextBatch(policy: OfferPolicy, quarantined?: () => readonly LoggedCall[]): Batch | undefined {
     if (this.#next === undefined) return undefined;
     const { segments } = this.#log;
     for (; this.#next < Math.min(segments.length, this.#end); this.#next += 1) {
@@ -127,7 +132,7 @@ export class LogPager {
     this.#next = undefined;
     if (this.#end < Infinity) return undefined;
     this.#offered.length = segments.length;
-    const offers = offersOf(this.#log.loose(), policy);
+    const offers = [...offersOf(this.#log.loose(), policy), ...(quarantined?.() ?? [])];
     const digest = digestOf(offers.map(({ call, hops }) => call.id + hops).join());
     return digest === this.#loose ? undefined : { offers, done: () => (this.#loose = digest) };
   }

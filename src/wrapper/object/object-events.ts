@@ -10,6 +10,11 @@ export function failure(name: string, thrown: unknown, details?: Partial<AgentEv
   return eventEffect({ name, reason: error.message, error, count: 1, ...details });
 }
 
+export function outdated(method: string): Effect {
+  const reason = 'this version of the app cannot read a call that another version has made, so update the app';
+  return eventEffect({ name: 'outdated', reason, method });
+}
+
 /** Queues an event of the object's own agent. */
 export function laterOn(wire: Wire, { our }: Bowl, data: unknown = null): Effect {
   return { type: 'deliver', wire, sign: { type: 'fact', mark: 'later', data }, src: our, bytes: 0 };

@@ -44,6 +44,8 @@ export interface Checkpoint {
   readonly state: Uint8Array;
   /** How many of the calls threw. */
   readonly failures: number;
+  /** The method of a covered call that the app lacks. */
+  readonly unknownMethod?: string;
   /** How many of those threw again at a later start, and so not for a passing reason. */
   readonly confirmed: number;
 }

@@ -13,6 +13,8 @@ export interface SavedRumor {
   /** The rumor's sequence number in the quarantine. The lowest is evicted first, and delivered first. */
   readonly order: number;
   readonly from: PeerId;
+  /** The hops that it had left on arrival. 0 if a release up to 0.5 saved it. */
+  readonly hops: number;
   readonly rumor: WireRumor;
 }
 
@@ -39,8 +41,8 @@ export function readQuarantine({ saved, limits }: Bowl): {
 /** Parses the saved value of one quarantined rumor; `undefined` if it is unreadable. */
 export function readEntry(id: RumorId, value: unknown, maxPayloadBytes: number): SavedRumor | undefined {
   if (typeof value !== 'object' || value === null) return undefined;
-  const { order, from, rumor } = value as Readonly<Record<string, unknown>>;
+  const { order, from, hops, rumor } = value as Readonly<Record<string, unknown>>;
   const parsed = isBytes(rumor) ? parseRumor(rumor, maxPayloadBytes) : 'not-bytes';
   if (typeof parsed === 'string' || !Number.isSafeInteger(order) || !isPeerId(from)) return undefined;
-  return { id, order: order as number, from, rumor: parsed };
+  return { id, order: order as number, from, hops: Number.isSafeInteger(hops) ? (hops as number) : 0, rumor: parsed };
 }
