@@ -101,6 +101,7 @@ export type { Incoming, Interceptors, Outgoing, Sender } from './wrapper/interce
 export type { InPlaceRules } from './wrapper/in-place/in-place-replica.ts';
 export type { HistoryOptions, PastChange, StateHistory } from './wrapper/layer/state-history.ts';
 export type { StatePart } from './wrapper/state/changes.ts';
+export type { Migration, Migrations } from './wrapper/state/migrations.ts';
 export type { StateAccess, StateRules } from './wrapper/state/shared-store.ts';
 export type {
   EventsOptions,

@@ -24,6 +24,7 @@ export type AgentEventName =
   | 'json-in-string'
   | 'kicked'
   | 'lagged'
+  | 'migration-failed'
   | 'missed'
   | 'nearly-full'
   | 'not-accepted'

@@ -19,6 +19,7 @@ const FORMS: Readonly<Record<FormName, readonly string[]>> = {
     'text',
     'intervalMs',
     'version',
+    'migrations',
   ],
   methods: ['methods', 'reset', 'snapshot', 'adopt', 'replay', 'by'],
   inPlace: ['methods', 'reset', 'snapshot', 'adopt', 'digest', 'by'],

@@ -25,11 +25,18 @@ export class ChangeLog<C extends Change> {
   /** The end of the log, which may be out of order, or in the middle of a replay. */
   staged: Entry<C> = ORIGIN;
   /** The end of the log when it was last in order. */
+  ordered: Entry<C> = ORIGIN;
+  /** The entry that the app may see. It is {@link ordered}, unless the log {@link isBehind}. */
   settled: Entry<C> = ORIGIN;
   #pending = new Map<string, C>();
   readonly #echoes = new Set<string>();
   /** The chain of pending changes. `undefined` if it has to be linked again. */
   #ahead: { tip: Entry<C>; readonly histories: Map<string, string> } | undefined;
+
+  /** Whether the replica is still working towards the end of the log. */
+  get isBehind(): boolean {
+    return false;
+  }
 
   get pendingCount(): number {
     return this.#pending.size;
@@ -61,8 +68,16 @@ export class ChangeLog<C extends Change> {
     if ((this.#ahead?.histories.get(last) ?? this.settled.history) !== this.staged.history) this.#ahead = undefined;
     for (const id of this.#echoes) this.#pending.delete(id);
     this.#echoes.clear();
+    this.ordered = this.staged;
     this.settled = this.staged;
     if (this.#pending.size === 0) this.#ahead = undefined;
+  }
+
+  /** Settles at an entry beside the staged chain, which has the `logged` changes. */
+  settleAt(entry: Entry<C>, logged: readonly Change[] = []): void {
+    for (const { id } of logged) this.#pending.delete(id);
+    this.settled = entry;
+    this.#ahead = undefined;
   }
 
   propose(change: C): void {

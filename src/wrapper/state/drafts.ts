@@ -4,7 +4,7 @@
  */
 import type { ChangeLog } from '../layer/change-log.ts';
 import type { LogCall, ReplicaPort } from '../layer/replica.ts';
-import { applyChange, changeText } from './changes.ts';
+import { applyChange, changeText, stamped } from './changes.ts';
 import { coalesce } from './coalesce.ts';
 import { applyInverting, type Inverse } from './inverse.ts';
 import type { DefaultsLine, LocalTree } from './local-tree.ts';
@@ -21,6 +21,7 @@ interface Draft {
   readonly change: StateChange;
   readonly calls: readonly LogCall[];
   readonly steps: readonly Step[];
+  readonly starts: readonly Step[];
   readonly defaults: DefaultsLine | undefined;
   readonly inverses: Inverse[];
 }
@@ -29,6 +30,7 @@ interface Parts {
   readonly log: ChangeLog<StateChange>;
   readonly local: LocalTree;
   readonly schemas: StateSchemas;
+  readonly version: number;
   readonly port: ReplicaPort;
   /** Reports a change that the log has refused. */
   readonly refuse: (error: Error) => void;
@@ -54,13 +56,14 @@ export class Drafts {
   }
 
   /**
+   * @param starts create counters. They are logged as defaults, so two devices that fill in one count it once
    * @returns the inverses of the steps
    * @throws Invalid, or HearsayError `HEARSAY_OVERLOADED`
    */
-  add(steps: readonly Step[]): Inverse[] {
+  add(steps: readonly Step[], starts: readonly Step[] = []): Inverse[] {
     const { log, port } = this.#parts;
     port.expectRoom();
-    const draft = this.#draft(steps);
+    const draft = this.#draft(steps, starts);
     log.propose(draft.change);
     this.#held.push(draft);
     this.#length += draft.change.text.length;
@@ -79,15 +82,16 @@ export class Drafts {
     [this.#held, this.#length, this.#mayJoin] = [[], 0, true];
   }
 
-  #draft(steps: readonly Step[]): Draft {
-    const { log, local, schemas, port } = this.#parts;
+  #draft(steps: readonly Step[], starts: readonly Step[]): Draft {
+    const { log, local, schemas, version, port } = this.#parts;
     const [{ tree, defaults }, inverses] = [local.forChange(log.tip), [] as Inverse[]];
     const edit = changeText(Rank.edit, steps);
+    if (starts.length > 0) applyChange(tree, schemas, changeText(Rank.default, starts));
     applyChange(tree, schemas, edit, (step) => applyInverting(tree, step, inverses));
-    const change = { id: port.newId(), text: defaults ? `${defaults.text}\n${edit}` : edit };
+    const change = { id: port.newId(), text: stamped(firstLine(defaults, starts) + edit, version) };
     const calls = callsOf(change, port.maxTextBytes, tree);
     local.loggedDefaults = defaults?.key ?? local.loggedDefaults;
-    return { change, calls, steps, defaults, inverses };
+    return { change, calls, steps, starts, defaults, inverses };
   }
 
   /** Replaces the drafts in the log by one, unless that would be invalid. */
@@ -102,7 +106,10 @@ export class Drafts {
     if (held.some(({ defaults }) => defaults)) local.loggedDefaults = '';
     try {
       local.at(log.tip);
-      const draft = this.#draft(steps);
+      const draft = this.#draft(
+        steps,
+        held.flatMap(({ starts }) => starts),
+      );
       log.propose(draft.change);
       return { ...draft, inverses: held.flatMap(({ inverses }) => inverses) };
     } catch {
@@ -122,4 +129,10 @@ export class Drafts {
       refuse(error);
     });
   }
+}
+
+function firstLine(defaults: DefaultsLine | undefined, starts: readonly Step[]): string {
+  if (defaults === undefined && starts.length === 0) return '';
+  const steps = defaults === undefined ? [] : (JSON.parse(defaults.text) as [1, Rank, Step[]])[2];
+  return `${changeText(Rank.default, [...steps, ...starts])}\n`;
 }

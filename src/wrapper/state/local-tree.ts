@@ -45,7 +45,7 @@ export class LocalTree {
   forChange(end: Entry<StateChange>): { readonly tree: Tree; readonly defaults: DefaultsLine | undefined } {
     const [tree, { text, shape }] = [this.#follower.follow(end), this.#defaults!];
     // Each device logs its own defaults, since a friend may hear nobody else.
-    const key = hash(shape + this.#port.audience());
+    const key = hash(shape + this.#port.audience() + (this.#store.versions.current || ''));
     if (key === this.loggedDefaults && this.#holdsDefaults) return { tree, defaults: undefined };
     this.#applyDefaults(tree);
     return { tree, defaults: { text, key } };

@@ -1,21 +1,23 @@
 /** Reads a store's past, by applying the stored calls to a tree of its own. */
 import { expectObject, expectText } from '../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
+import type { ReplicaPort } from '../layer/replica.ts';
+import { inSlices, SLICE_BYTES } from '../layer/slices.ts';
 import type { HistoryOptions, PastChange } from '../layer/state-history.ts';
 import { Invalid } from '../layer/values.ts';
-import type { StoredCall } from '../object/layer.ts';
-import { applyChange, defaultsFor, joinPart, type StatePart } from './changes.ts';
+import { applyChange, defaultsFor, linesOf } from './changes.ts';
 import { applyInverting, type Inverse } from './inverse.ts';
 import type { SharedStore } from './shared-store.ts';
 import { idOfNode, valueOf, type TreeNode } from './tree-node.ts';
 import { Tree, type Step } from './tree.ts';
+import { changeReader, costOf, VersionReplay, type LoggedChange } from './version-replay.ts';
 
 /** The most changes that `history` returns at once (our choice). */
 export const MAX_HISTORY_PAGE = 10_000;
 
-type Calls = AsyncIterable<StoredCall>;
+type Log = Pick<ReplicaPort, 'storedCalls' | 'pause'>;
 
-export async function historyOf(calls: Calls, store: SharedStore, options: HistoryOptions = {}): Promise<PastChange[]> {
+export async function historyOf(log: Log, store: SharedStore, options: HistoryOptions = {}): Promise<PastChange[]> {
   expectObject('options', options);
   const { before, limit = MAX_HISTORY_PAGE, ...unknown } = options;
   for (const [field, value] of Object.entries(unknown)) expect(false, field, 'to be `before` or `limit`', value);
@@ -23,7 +25,7 @@ export async function historyOf(calls: Calls, store: SharedStore, options: Histo
   const isLimit = Number.isInteger(limit) && limit >= 1 && limit <= MAX_HISTORY_PAGE;
   expect(isLimit, 'limit', `to be an integer from 1 to ${MAX_HISTORY_PAGE}`, limit);
   const page: PastChange[] = [];
-  for await (const { change } of changesIn(calls, store)) {
+  for await (const change of inLogOrder(log, store)) {
     if (change.id === before) return page.slice(-limit);
     if (page.push(change) === 2 * limit) page.splice(0, limit);
   }
@@ -31,53 +33,104 @@ export async function historyOf(calls: Calls, store: SharedStore, options: Histo
   return page.slice(-limit);
 }
 
-export async function stateBefore(calls: Calls, store: SharedStore, id: string): Promise<unknown> {
-  const { tree } = await find(calls, store, id);
-  tree.undo();
+export async function stateBefore(log: Log, store: SharedStore, id: string): Promise<unknown> {
+  const found = await find(log, store, id);
+  found.tree.undo();
+  const earlier = found.replay?.keeping(found.logged.position, () => false);
+  const tree = earlier ? await inSlices(earlier.endOf(store.versions.current), log) : found.tree;
   attempt(() => applyChange(tree, store.schemas, defaultsFor(tree, store.initial).text));
   return valueOf(tree.root!);
 }
 
-export async function inversesOf(calls: Calls, store: SharedStore, id: string): Promise<Inverse[]> {
-  const [{ tree, line }, inverses] = [await find(calls, store, id), [] as Inverse[]];
+interface Inverted {
+  readonly inverses: Inverse[];
+  /** For a change of an earlier version: that version, and its tree at the end of the log. */
+  readonly earlier?: { readonly version: number; readonly tree: Tree };
+}
+
+export async function inversesOf(log: Log, store: SharedStore, id: string): Promise<Inverted> {
+  const { tree, line, logged, replay } = await find(log, store, id);
+  const { version } = logged;
+  const inverses: Inverse[] = [];
   tree.undo();
   applyChange(tree, undefined, line, (step) => applyInverting(tree, step, inverses));
-  return inverses;
+  if (replay === undefined || version === store.versions.current) return { inverses };
+  return { inverses, earlier: { version, tree: await inSlices(replay.endOf(version), log) } };
+}
+
+/** A change, and the tree to which it applies. */
+interface Due {
+  readonly logged: LoggedChange;
+  readonly tree: Tree;
+  /** With migrations: the whole log. */
+  readonly replay?: VersionReplay;
 }
 
 /** A change that has just been applied. The tree's journal holds its last line. */
-interface Applied {
+interface Applied extends Due {
   readonly change: PastChange;
   readonly line: string;
-  readonly tree: Tree;
 }
 
-async function find(calls: Calls, store: SharedStore, id: string): Promise<Applied> {
+async function find(log: Log, store: SharedStore, id: string): Promise<Applied> {
   expectText('id', id);
-  for await (const applied of changesIn(calls, store)) if (applied.change.id === id) return applied;
+  for await (const applied of changesIn(log, store)) if (applied.change.id === id) return applied;
   throw noSuchChange('id');
 }
 
-async function* changesIn(calls: Calls, { schemas }: SharedStore): AsyncGenerator<Applied> {
-  const [tree, waiting] = [new Tree(), new Map<string, string[]>()];
-  for await (const [data, { by, count }] of calls) {
-    const lines = joinPart(waiting, data as StatePart, by)?.split('\n', 3) ?? [];
-    if (lines.length === 0 || lines.length > 2) continue;
-    if (lines.length === 2) attempt(() => applyChange(tree, schemas, lines[0]!));
-    tree.journal.length = 0;
-    const [line, change] = [
-      lines.at(-1)!,
-      { id: (data as StatePart).id, by, at: count, added: 0, removed: 0, changed: 0 },
-    ];
-    const apply = (step: Step): void => {
-      const written = tree.writes.length;
-      if (step[0] === 'remove') change.removed += countOf([tree.nodes.get(step[1])]);
-      tree.step(step);
-      if (step[0] === 'put') change.added += countOf(tree.writes.slice(written).map(({ node }) => node));
-      else if (step[0] !== 'remove') change.changed += 1;
-    };
-    if (attempt(() => applyChange(tree, schemas, line, apply))) yield { change, line, tree };
+async function* inLogOrder(log: Log, store: SharedStore): AsyncGenerator<PastChange> {
+  const held: (readonly [position: number, change: PastChange])[] = [];
+  for await (const { change, logged, replay } of changesIn(log, store))
+    if (replay === undefined) yield change;
+    else held.push([logged.position, change]);
+  for (const [, change] of held.sort(([a], [b]) => a - b)) yield change;
+}
+
+/** In the order in which they apply. Only an app with migrations holds the log in memory for that. */
+async function* changesIn(log: Log, store: SharedStore): AsyncGenerator<Applied> {
+  const read = changeReader();
+  const tree = new Tree();
+  const all: LoggedChange[] = [];
+  for await (const call of log.storedCalls()) {
+    const logged = read(call);
+    if (logged === undefined || logged.version > store.versions.current) continue;
+    if (store.versions.current > 0) all.push(logged);
+    else for (const applied of applyCounting({ logged, tree }, store)) yield applied;
   }
+  if (all.length > 0) yield* byVersion(new VersionReplay(store.versions, all), log, store);
+}
+
+async function* byVersion(replay: VersionReplay, log: Log, store: SharedStore): AsyncGenerator<Applied> {
+  let spent = 0;
+  for (let version = 0; version <= store.versions.current; version += 1) {
+    const { tree } = await inSlices(replay.lastGood(version), log);
+    for (const logged of replay.changes.filter((change) => change.version === version)) {
+      yield* applyCounting({ logged, tree, replay }, store);
+      spent += costOf(logged);
+      if (spent < SLICE_BYTES) continue;
+      spent = 0;
+      await log.pause();
+    }
+  }
+}
+
+/** @returns nothing for an invalid change */
+function applyCounting(due: Due, { versions }: SharedStore): Applied[] {
+  const { tree, logged } = due;
+  const schemas = versions.schemasOf(logged.version);
+  const [line, defaults] = attempt(() => linesOf(logged.text))?.reverse() ?? [];
+  if (line === undefined) return [];
+  if (defaults !== undefined) attempt(() => applyChange(tree, schemas, defaults));
+  tree.journal.length = 0;
+  const change = { id: logged.id, by: logged.context.by, at: logged.context.count, added: 0, removed: 0, changed: 0 };
+  const apply = (step: Step): void => {
+    const written = tree.writes.length;
+    if (step[0] === 'remove') change.removed += countOf([tree.nodes.get(step[1])]);
+    tree.step(step);
+    if (step[0] === 'put') change.added += countOf(tree.writes.slice(written).map(({ node }) => node));
+    else if (step[0] !== 'remove') change.changed += 1;
+  };
+  return attempt(() => applyChange(tree, schemas, line, apply)) ? [{ ...due, change, line }] : [];
 }
 
 /** An item counts once, and a field as the items in it, so that a whole list does not look like one thing. */
@@ -88,11 +141,11 @@ function countOf(nodes: readonly (TreeNode | undefined)[]): number {
   return Math.max(1, sum(nodes));
 }
 
-function attempt(apply: () => unknown): boolean {
+function attempt<T>(apply: () => T): T | undefined {
   try {
-    return (apply(), true);
+    return apply();
   } catch (error) {
-    if (error instanceof Invalid) return false;
+    if (error instanceof Invalid) return undefined;
     throw error;
   }
 }

@@ -48,6 +48,10 @@ export function present(node: TreeNode, old: unknown, notices: Notices): unknown
   return items;
 }
 
+export function shallowCopy(branch: unknown): unknown {
+  return kindOf(branch) === 'object' ? { ...(branch as object) } : build(kindOf(branch), membersOf(branch));
+}
+
 function presentWhole(node: TreeNode, old: unknown, notices: Notices): unknown {
   if (isSame(node, old)) return old;
   if (node.ids !== undefined && typeof old === 'string') notices.replacing(node, old);

@@ -1,5 +1,6 @@
 /** The option `schemas`: validates each value with a schema at, above or below something that a change wrote. */
-import { validate, type Schema } from '../../marks/schema-validation.ts';
+import { expect } from '../../base/errors.ts';
+import { isSchema, validate, type Schema } from '../../marks/schema-validation.ts';
 import { hash, Invalid, kindOf, type Kind } from '../layer/values.ts';
 import {
   addressOf,
@@ -36,6 +37,7 @@ export class StateSchemas {
   /** The types that `initial` gives the root and the branches on the way to a schema, by address. */
   readonly #kinds = new Map<string, Kind>();
 
+  /** @param initial `undefined` for an earlier version, whose defaults are not known */
   constructor(schemas: Readonly<Record<string, Schema>>, initial: unknown, version?: string | number) {
     this.#schemas = new Map(Object.entries(schemas));
     const types = new Set<string>();
@@ -45,10 +47,15 @@ export class StateSchemas {
       for (const [key, member] of rest.length > 0 ? keyedMembers(value) : [])
         if (next === '*' || next === String(key)) learn(member, addressOf(address, key), rest);
     };
-    for (const path of ['', ...this.#schemas.keys()]) learn(initial, addressOf('', 'state'), patternOf(path));
+    for (const path of initial === undefined ? [] : ['', ...this.#schemas.keys()])
+      learn(initial, addressOf('', 'state'), patternOf(path));
     this.fingerprint = hash(
       [...types, ...describe([...this.#schemas]), ...(version === undefined ? [] : [version])].join('\n'),
     );
+  }
+
+  get isEmpty(): boolean {
+    return this.#schemas.size === 0;
   }
 
   accepts(path: string, value: unknown): boolean {
@@ -101,6 +108,19 @@ export class StateSchemas {
 
   #hasItsKind({ address, kind }: TreeNode): boolean {
     return kind === (this.#kinds.get(address) ?? kind);
+  }
+}
+
+export function isPath(path: unknown): boolean {
+  return typeof path === 'string' && patternOf(path).every((key) => /^(\*|[^*[\]]+)$/.test(key));
+}
+
+export function checkSchemas(field: string, schemas: unknown): void {
+  const rule = "to give schemas by path, as in { 'todos.*': todo }";
+  expect(kindOf(schemas) === 'object' && !isSchema(schemas), field, rule, typeof schemas);
+  for (const [path, schema] of Object.entries(schemas as object)) {
+    expect(isPath(path), field, rule, path);
+    expect(isSchema(schema), `${field}.${path}`, 'to be a Standard Schema or a function', typeof schema);
   }
 }
 

@@ -81,6 +81,11 @@ export class TextIds {
     return [this.origin, [...names.keys()], numbers];
   }
 
+  has([name, number]: Exclude<Anchor, 'start'>): boolean {
+    const named = this.#byName.get(name) ?? [];
+    return (named[indexIn(named, number)]?.from ?? Infinity) <= number;
+  }
+
   /** The number of known units in a span. */
   count(span: Span): number {
     return this.#isolate(span).reduce((sum, { length }) => sum + length, 0);

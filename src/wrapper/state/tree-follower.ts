@@ -1,8 +1,9 @@
 /** Keeps a tree at an entry of the change log. A recent change is undone; further back, a checkpoint is loaded. */
 import { pathTo, type Change, type Entry } from '../layer/change-log.ts';
-import { decode, Invalid, need, textOf } from '../layer/values.ts';
+import { decode, Invalid, textOf } from '../layer/values.ts';
 import type { CallContext } from '../object/layer.ts';
-import { applyChange } from './changes.ts';
+import { applyChange, linesOf, versionOf } from './changes.ts';
+import type { Versions } from './migrations.ts';
 import { Mismatch, type StateSchemas } from './state-schemas.ts';
 import { decodeTree, encodeTree } from './tree-codec.ts';
 import { Tree, type Note, type Undo } from './tree.ts';
@@ -16,6 +17,8 @@ export interface StateChange extends Change {
   /** Absent while the change is pending. */
   readonly context?: CallContext;
 }
+
+export type Problem = Note | Invalid;
 
 /** A change that the schemas refused. */
 export interface Refusal {
@@ -45,13 +48,15 @@ export class TreeFollower {
   /** Its journal holds only what the caller has put on top, which the next `follow` undoes. */
   tree: Tree = new Tree();
   readonly #schemas: StateSchemas;
-  readonly #report: (change: StateChange, problem: Note | Invalid) => void;
+  readonly #version: number;
+  readonly #report: (change: StateChange, problem: Problem) => void;
   readonly #applied: Applied[] = [];
   readonly #byHistory = new Map<string, Applied>();
   #records = 0;
 
-  constructor(schemas: StateSchemas, report: (change: StateChange, problem: Note | Invalid) => void) {
-    this.#schemas = schemas;
+  constructor(versions: Versions, report: (change: StateChange, problem: Problem) => void) {
+    this.#version = versions.current;
+    this.#schemas = versions.schemasOf(versions.current);
     this.#report = report;
   }
 
@@ -103,18 +108,11 @@ export class TreeFollower {
   }
 
   #apply(change: StateChange): readonly Refusal[] {
-    let { refusals } = this.#applied.at(-1)!;
-    const lines = change.text.split('\n', 3);
-    for (const line of lines)
-      try {
-        need(lines.length <= 2, 'The call has more than two changes.', 'unknown-format');
-        for (const note of applyChange(this.tree, this.#schemas, line)) this.#report(change, note);
-      } catch (error) {
-        if (!(error instanceof Invalid)) throw error;
-        if (error instanceof Mismatch) refusals = [...refusals, refusalOf(change, error)].slice(-MAX_REFUSALS);
-        this.#report(change, error);
-      }
-    return refusals;
+    const { refusals } = this.#applied.at(-1)!;
+    if (versionOf(change.text) !== this.#version) return refusals;
+    const problems = applyLines(this.tree, this.#schemas, change.text);
+    for (const problem of problems) this.#report(change, problem);
+    return withRefusals(refusals, change, problems);
   }
 
   #push(history: string, refusals: readonly Refusal[]): void {
@@ -131,6 +129,34 @@ export class TreeFollower {
     this.#records -= journal.length;
     return journal;
   }
+}
+
+/** Applies each valid line of a text. */
+export function applyLines(tree: Tree, schemas: StateSchemas, text: string): Problem[] {
+  const problems: Problem[] = [];
+  const attempt = (run: () => unknown): void => {
+    try {
+      run();
+    } catch (error) {
+      if (!(error instanceof Invalid)) throw error;
+      problems.push(error);
+    }
+  };
+  attempt(() => {
+    for (const line of linesOf(text)) attempt(() => problems.push(...applyChange(tree, schemas, line)));
+  });
+  return problems;
+}
+
+export function withRefusals(
+  before: readonly Refusal[],
+  change: StateChange,
+  problems: readonly Problem[],
+): readonly Refusal[] {
+  let refusals = before;
+  for (const problem of problems)
+    if (problem instanceof Mismatch) refusals = [...refusals, refusalOf(change, problem)].slice(-MAX_REFUSALS);
+  return refusals;
 }
 
 function refusalOf(change: StateChange, { path, message, refused }: Mismatch): Refusal {

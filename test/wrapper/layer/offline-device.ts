@@ -28,6 +28,8 @@ export class OfflineDevice {
   /** The calls that the last replay read. */
   replayed = 0;
   nowMs = 0;
+  /** Ends a slice of long work. */
+  pause = (): Promise<void> => Promise.resolve();
   readonly #unlogged: (readonly [readonly LogCall[], (error?: Error) => void])[] = [];
   readonly #form: Form;
   readonly #clock: number;
@@ -49,6 +51,11 @@ export class OfflineDevice {
       },
       saved: async () => undefined,
       storedCalls: () => this.#stored(),
+      hasLog: true,
+      calls: () => disk.log.map((logged) => [logged.call[1], this.#contextOf(logged)]),
+      pause: () => this.pause(),
+      tellTabs: () => undefined,
+      cache: (key, value) => void disk.values.set(key, value),
       isOwn: () => false,
       expectRoom: () => undefined,
       send: (calls, done) => void this.#unlogged.push([calls, done]),
@@ -86,6 +93,15 @@ export class OfflineDevice {
     );
     this.#replay();
     this.replica.update(mayHold);
+    return this;
+  }
+
+  /** Waits for the rebuild after a change of an earlier version. */
+  async rebuilt(): Promise<this> {
+    do {
+      await new Promise(setImmediate);
+      this.replica.update();
+    } while (this.replica.log.isBehind);
     return this;
   }
 

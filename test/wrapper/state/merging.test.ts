@@ -242,7 +242,10 @@ test('a field of version 2 survives an edit by version 1, which drops it', () =>
 test('at a later start the log beats a stale copy, which is handed over, and early edits go on top', () => {
   const { disk } = new StoreDevice('a', []).edit((s) => s.push('1', '2')).edit((s) => s.shift() && s.push('3'));
   const again = new StoreDevice('a', [], { disk, held: ['1', '2'], early: (s) => s.push('4') });
-  expect([again.value, again.events]).toEqual([['2', '3', '4'], [{ name: 'state-replaced', previous: ['1', '2'] }]]);
+  expect([again.value, again.events]).toEqual([
+    ['2', '3', '4'],
+    [{ name: 'state-replaced', previous: ['1', '2'], detail: expect.any(String) }],
+  ]);
 });
 
 test('the data of a field that an update shares are subject to `existing`, once', () => {
@@ -275,6 +278,7 @@ test('a store may sort and fill in fields in `set`, and an edit inside such a fi
 test('a rollback sets the store once, with its own objects and functions for whatever is unchanged', () => {
   const bob = new StoreDevice('b', BOARD).edit((s) => s.b.push(card('z')) && (s.act = like));
   const before = bob.value;
+  bob.store.sets = 0;
   bob.take(new StoreDevice('a', BOARD).edit(rename).disk.log);
   expect([bob.store.sets, before.a[0], bob.value.a[0], bob.value.act]).toEqual([1, card('x'), renamed, like]);
   expect(bob.value.b).toBe(before.b);

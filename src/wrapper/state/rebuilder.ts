@@ -1,0 +1,193 @@
+/**
+ * Rebuilds a store's tree from the stored log, after changes of an earlier version. One rebuild runs at a time, so
+ * those that arrive meanwhile share the next. Checkpoints thus hold the current version's tree, and nothing else.
+ */
+import { HearsayError } from '../../base/errors.ts';
+import { link, pathTo } from '../layer/change-log.ts';
+import type { ReplicaPort } from '../layer/replica.ts';
+import { atOnce, inSlices, type Work } from '../layer/slices.ts';
+import { textOf } from '../layer/values.ts';
+import { errorOf } from '../object/object-events.ts';
+import { decodeState, encodeState } from '../object/snapshot-codec.ts';
+import { versionOf } from './changes.ts';
+import { overriddenWrites } from './overridden-writes.ts';
+import type { SharedStore } from './shared-store.ts';
+import { encodeTree } from './tree-codec.ts';
+import { withRefusals, type Problem, type StateChange } from './tree-follower.ts';
+import {
+  changeReader,
+  costOf,
+  MAX_LEFT_OUT,
+  VersionReplay,
+  type Fault,
+  type LoggedChange,
+  type Visitor,
+} from './version-replay.ts';
+import type { Rebuilt, VersionedLog } from './versioned-log.ts';
+
+/** The cost of the changes in {@link Rebuilt.tail} (our choice: about a hundred). */
+const MAX_TAIL_BYTES = 65_536;
+/** Each rebuild meets all problems of the log again, and the session remembers only so many as reported. */
+const MAX_PROBLEMS = 256;
+
+interface Parts {
+  readonly log: VersionedLog;
+  readonly store: SharedStore;
+  readonly port: ReplicaPort;
+  readonly report: (change: StateChange, problem: Problem) => void;
+}
+
+interface Reading {
+  readonly changes: readonly LoggedChange[];
+  /** The history after each change. */
+  readonly histories: readonly string[];
+}
+
+interface Outcome {
+  readonly rebuilt: Rebuilt;
+  readonly faults: readonly Fault[];
+  readonly changes: readonly LoggedChange[];
+}
+
+export class Rebuilder {
+  /** Set while no good state exists in this version's form. The store then keeps its own copy, and takes no edits. */
+  failure: Error | undefined;
+  readonly #parts: Parts;
+  #running: Promise<void> | undefined;
+  #unsaved: Rebuilt | undefined;
+  /** The changes whose faults the last rebuild had, and so has reported. */
+  #faulty = new Set<string>();
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+  }
+
+  /**
+   * Settles the log before the app starts.
+   * @param hasOwnCopy whether the store's data are better than those of a migration that fails on most of the log
+   */
+  start(hasOwnCopy: boolean): void {
+    const { log } = this.#parts;
+    if (log.needsRebuild) this.#take(atOnce(this.#rebuild()), hasOwnCopy);
+  }
+
+  /** The last rebuild of an earlier run. It serves until the call log has a checkpoint after it. */
+  saved(): Rebuilt | undefined {
+    const { port, store } = this.#parts;
+    const [format, bytes] = (port.read('rebuilt') ?? []) as [string?, Uint8Array?];
+    return format === store.format && bytes !== undefined ? (decodeState(bytes) as Rebuilt) : undefined;
+  }
+
+  /** Begins a rebuild that is due. In a tab without the node, the tab that has it does so. */
+  update(): void {
+    const { log, port, store } = this.#parts;
+    if (!port.hasLog) return;
+    if (this.#unsaved !== undefined) port.cache('rebuilt', [store.format, encodeState(this.#unsaved)]);
+    this.#unsaved = undefined;
+    if (log.needsRebuild && !log.isRebuilding) this.#running = this.#run();
+  }
+
+  /** Resolves when a rebuild has had the changes so far. */
+  async done(): Promise<void> {
+    await this.#running;
+    this.update();
+    await this.#running;
+  }
+
+  /** The whole log, read at once. */
+  replay(): VersionReplay {
+    return new VersionReplay(this.#parts.store.versions, atOnce(this.#read()).changes);
+  }
+
+  async #run(): Promise<void> {
+    const { log, port } = this.#parts;
+    log.isRebuilding = true;
+    try {
+      this.#take(await inSlices(this.#rebuild(), port), this.failure !== undefined);
+    } catch (thrown) {
+      // If the agent has stopped, the replay of the next one asks again.
+      const hasStopped = thrown instanceof HearsayError && thrown.code === 'HEARSAY_CLOSED';
+      if (!hasStopped) port.report({ name: 'failed', error: errorOf(thrown) });
+    }
+    log.isRebuilding = false;
+    port.schedule();
+  }
+
+  #take({ rebuilt, faults, changes }: Outcome, hasOwnCopy: boolean): void {
+    const { log, port } = this.#parts;
+    for (const { error, change } of faults.filter((fault) => !this.#faulty.has(fault.change.id))) {
+      const peer = change.context.by && { peer: change.context.by };
+      port.report({ name: 'migration-failed', ...peer, error, value: change.id });
+    }
+    this.#faulty = new Set(faults.map(({ change }) => change.id));
+    const lacksMost = faults.length > MAX_LEFT_OUT || faults.some(({ change }) => change.position === 0);
+    this.failure = hasOwnCopy && lacksMost ? faults[0]?.error : undefined;
+    if (this.failure !== undefined) return;
+    const end = log.resumeFrom(rebuilt);
+    // Late changes may arrive faster than rebuilds end, and the store must move all the same.
+    if (log.settled.history !== log.ordered.history) log.settleAt(end, changes);
+    this.#unsaved = rebuilt.isPartial ? undefined : rebuilt;
+    port.tellTabs(rebuilt);
+  }
+
+  *#rebuild(): Work<Outcome> {
+    const { log, store, report } = this.#parts;
+    const { current } = store.versions;
+    log.needsRebuild = false;
+    const { changes, histories } = yield* this.#read();
+    const length = snapshotLength(changes, current);
+    const met: (readonly [LoggedChange, readonly Problem[]])[] = [];
+    const visit: Visitor = (change, problems) => void (problems.length > 0 && met.push([change, problems]));
+    const whole = new VersionReplay(store.versions, changes.slice(0, length));
+    const { replay, tree, faults } = yield* whole.lastGood(current, visit);
+    const isPartial = faults.length > 0;
+    // A change that builds on one that is left out is not lost.
+    yield* replay.apply(tree, current, isPartial ? undefined : visit);
+    met.sort(([a], [b]) => a.position - b.position);
+    for (const [change, problems] of met.slice(-MAX_PROBLEMS)) for (const problem of problems) report(change, problem);
+    if (!isPartial) yield* this.#reportOverridden(replay);
+    const refusals = met.reduce<Rebuilt['snapshot']['refusals']>((all, one) => withRefusals(all, ...one), []);
+    const snapshot = { tree: encodeTree(tree), refusals, count: changes[length - 1]?.context.count ?? 0 };
+    const rebuilt = { history: histories[length - 1] ?? '', snapshot, tail: changes.slice(length), isPartial };
+    return { rebuilt, faults, changes };
+  }
+
+  *#read(): Work<Reading> {
+    const { log, port } = this.#parts;
+    const read = changeReader();
+    const changes: LoggedChange[] = [];
+    const histories: string[] = [];
+    const add = (change: LoggedChange): void => {
+      changes.push(change);
+      histories.push(link({ history: histories.at(-1) ?? '' }, change).history);
+    };
+    for (const call of port.calls()) {
+      const change = call && read(call);
+      if (change !== undefined) add(change);
+      yield costOf(change);
+    }
+    // The rest of a burst has arrived during the reading.
+    const { from, rest } = pathTo(log.ordered, (history) => history === histories.at(-1));
+    for (const { change } of from.history === histories.at(-1) ? rest : [])
+      if (change?.context !== undefined)
+        add({ ...change, context: change.context, position: changes.length, version: versionOf(change.text) });
+    return { changes, histories };
+  }
+
+  *#reportOverridden(replay: VersionReplay): Work<void> {
+    const { port, store } = this.#parts;
+    for (let version = 1; version <= store.versions.current; version += 1)
+      for (const { address, path, value } of yield* overriddenWrites(replay, version))
+        port.report({ name: 'call-rejected', reason: 'overridden', path, value }, `${address} ${textOf(value)}`);
+  }
+}
+
+/** The number of changes before the tail, which has none of an earlier version. */
+function snapshotLength(changes: readonly LoggedChange[], version: number): number {
+  let cost = 0;
+  const last = changes.findLastIndex((change) => {
+    cost += costOf(change);
+    return change.version < version || cost > MAX_TAIL_BYTES;
+  });
+  return last + 1;
+}
