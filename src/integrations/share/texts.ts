@@ -19,6 +19,8 @@ const TEXTS = {
   evicted: 'This browser has lost its place in the group. Open your link again to come back.',
   notSaving: 'Your changes are not being saved',
   lostChange: 'A change of yours was not kept. Somebody may have removed what you changed: see Changes.',
+  overridden: 'Somebody with a newer version of this app changed the same thing, and theirs counts. Yours was: {value}',
+  notMigrated: 'This version of the app cannot show some earlier changes. Nothing is lost: tell the maker of the app.',
   lostItem: 'Something was removed while somebody was changing it. You can take that back under Changes.',
   noRoomForFiles: 'The shared storage has no room for some of your files. Others get them only while you are online.',
   relayFull: 'The shared storage is full. New changes reach only people who are online at the same time.',

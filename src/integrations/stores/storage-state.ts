@@ -20,17 +20,31 @@ export interface StorageState extends StateAccess<StoredData> {
   close(): void;
 }
 
+/** The part that `share` takes in the keys of a page. */
+export interface KeyHooks {
+  /** Runs before the keys are read. */
+  prepare(owns: (key: string) => boolean): void;
+  /** The real storage has got this text. */
+  stored(key: string, text: string | undefined): void;
+  /** Whether the page's write is shared. Otherwise only the page sees it. */
+  isEdit(): boolean;
+}
+
 /**
  * Shares keys of `localStorage`. Call it before the app reads them.
  * @param keys their names, or a pattern
  * @throws HearsayError `HEARSAY_BAD_CONFIG`
  */
 export function storageState(keys: readonly string[] | RegExp): StorageState {
+  return hookedStorageState(keys);
+}
+
+export function hookedStorageState(keys: readonly string[] | RegExp, hooks?: KeyHooks): StorageState {
   const isPattern = Object.prototype.toString.call(keys) === '[object RegExp]';
   const isList = Array.isArray(keys) && keys.length > 0 && keys.every((key) => typeof key === 'string');
   expect(isPattern || isList, 'keys', "to name keys of `localStorage`, as in ['todos'], or to be a RegExp", keys);
   const names = new Set(isList ? (keys as string[]) : []);
-  const view = new View((key) => (isList ? names.has(key) : key.search(keys as RegExp) >= 0));
+  const view = new View((key) => (isList ? names.has(key) : key.search(keys as RegExp) >= 0), hooks);
   own(view);
   return {
     initial: {},
@@ -50,6 +64,7 @@ class View implements KeyOwner {
   readonly owns: (key: string) => boolean;
   readonly warnings: AgentEvent[] = [];
   data: StoredData = {};
+  readonly #hooks: KeyHooks | undefined;
   /** By key: the text that the page reads, and that of {@link data}. */
   readonly #seen = new Map<string, string>();
   readonly #texts = new Map<string, string>();
@@ -57,8 +72,10 @@ class View implements KeyOwner {
   /** Since hearsay last took the edits: the data before them, the keys written, and the view of the stale ones. */
   #edits: { readonly data: StoredData; readonly stale: Map<string, unknown>; readonly keys: Set<string> } | undefined;
 
-  constructor(owns: (key: string) => boolean) {
+  constructor(owns: (key: string) => boolean, hooks: KeyHooks | undefined) {
     this.owns = owns;
+    this.#hooks = hooks;
+    hooks?.prepare(owns);
     const keys = storedKeys().filter(owns);
     for (const key of keys) {
       put(this.#seen, key, shownText(key));
@@ -78,13 +95,14 @@ class View implements KeyOwner {
 
   write(key: string, text: string | undefined): void {
     if (text === this.#seen.get(key)) return;
+    if (this.#hooks?.isEdit() === false) return put(this.#seen, key, text);
     const edits = this.#edits ?? { data: this.data, stale: new Map<string, unknown>(), keys: new Set<string>() };
     const isFirst = !edits.keys.has(key);
     const [seen, shared] = [isFirst ? valueOf(this.#seen.get(key)) : edits.stale.get(key), fieldOf(edits.data, key)];
     const isStale = isFirst ? this.#isBehind(key) : edits.stale.has(key);
     const value = isStale ? staleEdit(seen, valueOf(text), shared) : valueOf(text);
     const stored = isStale ? textOf(value) : text;
-    store(key, stored); // A full storage throws here, as the page expects, and nothing is shared.
+    this.#store(key, stored); // A full storage throws here, as the page expects, and nothing is shared.
     this.#edits = edits;
     edits.keys.add(key);
     if (isStale) edits.stale.set(key, seen);
@@ -109,7 +127,7 @@ class View implements KeyOwner {
     const changed = keys.filter((key) => fieldOf(data, key) !== fieldOf(old, key));
     this.data = data;
     for (const key of changed) put(this.#texts, key, textOf(fieldOf(data, key)));
-    for (const key of changed) store(key, this.#texts.get(key));
+    for (const key of changed) this.#store(key, this.#texts.get(key));
   }
 
   subscribe(listener: () => void): () => void {
@@ -131,6 +149,11 @@ class View implements KeyOwner {
     }));
     for (const { key } of news) put(this.#seen, key, this.#texts.get(key));
     news.forEach(announce);
+  }
+
+  #store(key: string, text: string | undefined): void {
+    store(key, text);
+    this.#hooks?.stored(key, text);
   }
 
   /** The page may format its JSON in another way. */
@@ -185,11 +208,11 @@ function parse(text: string): unknown {
   }
 }
 
-function valueOf(text: string | undefined): unknown {
+export function valueOf(text: string | undefined): unknown {
   return text !== undefined && /^[[{]/.test(text) ? parse(text) : text;
 }
 
-function textOf(value: unknown): string | undefined {
+export function textOf(value: unknown): string | undefined {
   return typeof value === 'string' ? value : JSON.stringify(value);
 }
 

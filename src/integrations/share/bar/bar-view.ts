@@ -103,6 +103,7 @@ export class BarView {
       evicted: sharing.wasEvicted && !sharing.isShared,
       relayFull: app.status.isKeeperFull === true,
       noRoomForFiles: app.status.notKept !== undefined,
+      notMigrated: sharing.migrationNotes.hasFailed,
       lostChange: sharing.hasLostChange && !isRemoved,
       lostItem: sharing.hasLostItem && !sharing.hasLostChange && !isRemoved,
       askName: sharing.isShared && !sharing.isNamed && !isRemoved,
@@ -115,7 +116,12 @@ export class BarView {
     };
     const note = (text: string, close: () => void, action: Child, after?: Child): HTMLElement =>
       element('div', { class: 'note' }, element('p', {}, text), action, closeButton(say, close), after);
-    this.#put(this.#notes, [offer, keys, isBehind, needsReload], () => {
+    const { overridden } = sharing.migrationNotes;
+    const dismissOverridden = (): void => {
+      sharing.migrationNotes.dismiss();
+      sharing.update();
+    };
+    this.#put(this.#notes, [offer, overridden, keys, isBehind, needsReload], () => {
       const outcome = new Outcome(say);
       const bringBack = (): Promise<void> =>
         outcome.run(async () => ((await sharing.revert(offer!.id)) ? removals.dismiss() : say('notReverted')));
@@ -124,6 +130,7 @@ export class BarView {
       return [
         removal &&
           note(removal, () => removals.dismiss(), button(say('bringBack'), bringBack, 'main'), outcome.element),
+        overridden !== undefined && note(say('overridden', { value: overridden }), dismissOverridden, false),
         ...keys.map((key) => note(say(key), () => dismiss(key), key === 'askName' && askName)),
         (needsReload || isBehind) &&
           button(say(needsReload ? 'reload' : 'showChanges'), () => sharing.reload(), 'main lone'),

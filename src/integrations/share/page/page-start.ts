@@ -1,6 +1,7 @@
 /** The part of `share` that runs before the page's own scripts. It imports no node, so that it stays a few KB. */
 import type { StateAccess } from '../../../wrapper/state/shared-store.ts';
-import { storageState, type StorageState } from '../../stores/storage-state.ts';
+import { hookedStorageState, type StorageState } from '../../stores/storage-state.ts';
+import { KeyVersions } from './key-versions.ts';
 import { PageHandle } from './page-handle.ts';
 import { PageMemory } from './page-memory.ts';
 import type { ShareOptions } from '../share-types.ts';
@@ -13,6 +14,7 @@ export class PageStart {
   readonly store: object;
   readonly access: StateAccess;
   readonly storage: StorageState | undefined;
+  readonly keyVersions: KeyVersions;
   readonly handle: PageHandle;
   /** The link that this tab has yet to follow. */
   readonly link: PageMemory<string>;
@@ -31,13 +33,16 @@ export class PageStart {
   constructor(options: ShareOptions) {
     const { name, keys, state, store } = options;
     const earlier = latest.get(name);
-    const hasSameKeys = String(earlier?.options.keys) === String(keys);
+    const hasSameKeys = earlier !== undefined && formOf(earlier.options) === formOf(options);
     if (earlier !== undefined) earlier.#end.abort();
     if (!hasSameKeys) earlier?.storage?.close();
     this.options = options;
     this.signal = this.#end.signal;
+    this.keyVersions =
+      (hasSameKeys && earlier.keyVersions) || new KeyVersions(options, () => latest.get(name)?.isTouched === true);
     // The page has not read the storage again, so its view must stay.
-    this.storage = keys === undefined ? undefined : (hasSameKeys && earlier?.storage) || storageState(keys);
+    this.storage =
+      keys === undefined ? undefined : (hasSameKeys && earlier.storage) || hookedStorageState(keys, this.keyVersions);
     this.access = this.storage ?? (typeof state === 'function' ? state(store!) : state!);
     this.store = store ?? this.access;
     this.isTouched = earlier?.isTouched ?? false;
@@ -52,9 +57,14 @@ export class PageStart {
   keepEarlyEdits(): void {
     const { access, storage } = this;
     if (storage === undefined) return void (this.baseline = access.ready ?? copyOf(access.get()));
-    const early = (this.#early = new PageMemory('localStorage', 'early', this.options.name));
+    const early = (this.#early = this.earlyEditOf(this.options.migrations?.length ?? 0));
     const [before, after] = early.value ?? [];
     this.baseline = after !== undefined && textOf(after) === textOf(storage.get() as object) ? before : storage.get();
+  }
+
+  /** The keys before and after the edits that a page of this version made before its app ran. */
+  earlyEditOf(version: number): PageMemory<readonly [before: object, after: object]> {
+    return new PageMemory('localStorage', version === 0 ? 'early' : `early-${version}`, this.options.name);
   }
 
   /** @returns the baseline, once. The app's stash protects the edits from now on. */
@@ -96,6 +106,10 @@ export class PageStart {
       if (latest.get(this.options.name) === this && latest.delete(this.options.name)) this.storage?.close();
     }
   }
+}
+
+function formOf({ keys, migrations = [] }: ShareOptions): string {
+  return `${migrations.length} ${String(keys)}`;
 }
 
 function textOf(data: object): string {

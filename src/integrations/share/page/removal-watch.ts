@@ -1,5 +1,4 @@
 /** Notices a large removal by a friend. It reads the log only after the store has shrunk. */
-import type { PastChange } from '../../../wrapper/layer/state-history.ts';
 import { lostItems } from './lost-items.ts';
 import { PageMemory } from './page-memory.ts';
 import type { Sharing } from './sharing.ts';
@@ -62,8 +61,10 @@ export class RemovalWatch {
     this.#searched = recent.at(-1)?.id;
     const removals = changes.filter(({ removed }) => removed > 0);
     // The items may be inside one removed item, so the latest removal may be the large one, too.
-    const candidates = new Set([removals.at(-1), removals.toSorted((a, b) => a.removed - b.removed).at(-1)]);
-    for (const change of removals.length > 0 ? (candidates as Set<PastChange>) : []) {
+    const largest = removals.toSorted((a, b) => a.removed - b.removed).at(-1);
+    // A write that replaces a whole list counts no removal.
+    for (const change of new Set([removals.at(-1), largest, changes.findLast(({ changed }) => changed > 0)])) {
+      if (change === undefined) continue;
       const next = changes[changes.indexOf(change) + 1];
       const before = await app.stateBefore(change.id);
       const count = lostItems(before, next === undefined ? start.access.get() : await app.stateBefore(next.id));

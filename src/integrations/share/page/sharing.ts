@@ -5,12 +5,15 @@ import { expectFunction, expectText } from '../../../base/argument-checks.ts';
 import { shownGroupOf } from '../../../groups/api/group-internals.ts';
 import type { Group, Person } from '../../../groups/group-types.ts';
 import type { HearsayNode } from '../../../node/hearsay-node.ts';
+import { LocalStash } from '../../../node/tabs/stash.ts';
 import { tabNode } from '../../../node/tabs/tab-node.ts';
 import type { TabNode } from '../../../node/tabs/tab-types.ts';
+import { membersOf, textOf } from '../../../wrapper/layer/values.ts';
 import type { StateOptions } from '../../../wrapper/option-types.ts';
 import type { StateAccess, StateRules } from '../../../wrapper/state/shared-store.ts';
 import { withoutItems } from '../../../wrapper/state/without-items.ts';
 import { withGossip, type GossipStore } from '../../../wrapper/with-gossip.ts';
+import { MigrationNotes } from './migration-notes.ts';
 import type { PageApp } from './page-handle.ts';
 import { PageMemory, type Remembered } from './page-memory.ts';
 import type { PageStart } from './page-start.ts';
@@ -19,7 +22,15 @@ import { WipeGuard } from './wipe-guard.ts';
 
 /** How long a newcomer waits for the rest of the history before the page shows (our choice). */
 const CATCH_UP_MS = 10_000;
-const WARNINGS = ['json-in-string', 'unsafe-undo', 'unknown-path', 'duplicate-id', 'call-rejected', 'call-failed'];
+const WARNINGS = [
+  'json-in-string',
+  'unsafe-undo',
+  'unknown-path',
+  'duplicate-id',
+  'call-rejected',
+  'call-failed',
+  'migration-failed',
+];
 const USER_INPUTS = ['pointerdown', 'pointermove', 'touchmove', 'drag', 'wheel', 'keydown', 'input', 'click'];
 const WIPE = 'The app removed items before anybody touched it. Load defaults only once `app.status.isCaughtUp`.';
 const SELF_SAVE =
@@ -34,6 +45,7 @@ export class Sharing {
   readonly changes: Subject<void> = new Subject();
   /** Emits just before others' changes replace the store's data. */
   readonly replacing: Subject<readonly [before: unknown, after: unknown]> = new Subject();
+  readonly migrationNotes: MigrationNotes;
   readonly initial: unknown;
   /** `undefined` while a new installation follows its link. */
   app: PageApp | undefined;
@@ -62,6 +74,7 @@ export class Sharing {
     const { options, signal, handle } = start;
     const { name, relay, user, node } = options;
     this.start = start;
+    this.migrationNotes = new MigrationNotes(name);
     this.memory = new PageMemory('localStorage', 'share', name);
     this.#reloaded = new PageMemory('sessionStorage', 'reloaded', name);
     this.mayReload = this.#reloaded.value === undefined;
@@ -108,6 +121,7 @@ export class Sharing {
     const { options, handle } = this.start;
     const [discards, baseline] = [this.memory.value?.discards === true, this.start.takeBaseline()];
     const agent = discards ? this.#wrap('discard') : this.#wrap(options.existing ?? 'share', baseline);
+    this.#stashEarlierEdits();
     const app = (this.app = this.tab.run(options.name, agent, { in: this.#group }));
     [this.isReady, this.failure] = [false, undefined];
     this.remember({});
@@ -115,6 +129,7 @@ export class Sharing {
     const started = (): void => {
       if (app !== this.app || this.isReady) return;
       [this.isReady, this.failure] = [true, undefined];
+      this.start.keyVersions.loaded();
       if (discards) this.remember({ discards: false });
       this.inGroup(() => undefined).catch(() => undefined); // The app reports a node that fails.
     };
@@ -201,6 +216,19 @@ export class Sharing {
     location.reload();
   }
 
+  /** A page of an earlier version was closed before its app ran. */
+  #stashEarlierEdits(): void {
+    const { name, migrations = [] } = this.start.options;
+    for (const version of migrations.keys()) {
+      const early = this.start.earlyEditOf(version);
+      if (early.value === undefined) continue;
+      const [before, after] = early.value;
+      const stash = new LocalStash(name, JSON.stringify([name, this.#group]));
+      stash.put({ edits: [[textOf(before), textOf(after), version]], calls: [] });
+      if (!stash.isEmpty) early.write(undefined);
+    }
+  }
+
   #refresh(refresh: () => unknown): void {
     // The page's own scripts may not have run yet.
     if (document.readyState === 'loading') return;
@@ -222,9 +250,10 @@ export class Sharing {
   /** A page of two lines subscribes to no events. */
   #notice(event: AgentEvent): void {
     const { name, reason } = event;
-    if (name === 'call-rejected' && reason !== 'superseded') this.hasLostChange = true;
+    if (name === 'call-rejected' && reason !== 'superseded' && reason !== 'overridden') this.hasLostChange = true;
     if (name === 'state-replaced' && reason === 'removed') this.hasLostItem = true;
-    if (WARNINGS.includes(name)) warn(name, event);
+    this.migrationNotes.notice(event);
+    if (WARNINGS.includes(name) || (name === 'state-replaced' && reason === undefined)) warn(name, event);
     this.#updateSoon();
   }
 
@@ -275,13 +304,20 @@ export class Sharing {
     const guard = options.keys === undefined ? new WipeGuard(() => this.start.isTouched) : undefined;
     const own: StateAccess = {
       get: () => baseline ?? access.get(),
-      set: (next) => (this.replacing.next([access.get(), next]), guard?.shown(next, Date.now()), access.set(next)),
+      set: (next) => {
+        const old = access.get();
+        this.replacing.next([old, next]);
+        // A store whose own copy equals the log has not looked empty to its app.
+        if (!hasSameMembers(old, next)) guard?.shown(next, Date.now());
+        return access.set(next);
+      },
       subscribe: (listener) => access.subscribe(listener),
       // An edit from the present data to themselves shares nothing, and the store gets the log's again.
       takeBefore: () =>
         guard?.refuses(access.get(), Date.now()) ? (warn('wipe-undone', WIPE), access.get()) : access.takeBefore?.(),
       onSharedEdit: (paths) => this.#edited(paths),
       initial: this.initial,
+      converted: this.start.keyVersions.converted.value,
     };
     const read = (_: object, member: string): unknown => Reflect.get(member in own ? own : access, member);
     const state = isAccess ? new Proxy(own, { get: read }) : access;
@@ -289,6 +325,12 @@ export class Sharing {
     baseline = undefined;
     return agent;
   }
+}
+
+function hasSameMembers(one: unknown, other: unknown): boolean {
+  const known = new Map(membersOf(one));
+  const members = membersOf(other);
+  return known.size === members.length && members.every(([key, member]) => known.get(key) === member);
 }
 
 function hadOthers(group: Group): boolean {

@@ -1,0 +1,113 @@
+/**
+ * `migrations` for the keys of `localStorage`, which a page reads before the log is open. Tabs of two releases write
+ * them, so each key has a note of its version. The note has a checksum of the text, since 0.5 writes no notes.
+ */
+import { provisionalId, type Converted } from '../../../wrapper/state/provisional-ids.ts';
+import { store, storedKeys, storedText } from '../../stores/storage-patch.ts';
+import { textOf, valueOf, type KeyHooks, type StoredData } from '../../stores/storage-state.ts';
+import type { ShareOptions } from '../share-types.ts';
+import { PageMemory } from './page-memory.ts';
+
+export class KeyVersions implements KeyHooks {
+  /** Set while the keys may have provisional ids. */
+  readonly converted: PageMemory<Converted>;
+  readonly #steps: NonNullable<ShareOptions['migrations']>;
+  /** The newest version that has converted the keys. It may have renamed them to ones that this page does not know. */
+  readonly #newest: PageMemory<number>;
+  readonly #isTouched: () => boolean;
+  /** Whether the page cannot read its data until the log has loaded. */
+  #isBlind = false;
+
+  constructor({ name, migrations = [] }: ShareOptions, isTouched: () => boolean) {
+    this.converted = new PageMemory('localStorage', `converted-${migrations.length}`, name);
+    this.#newest = new PageMemory('localStorage', 'newest', name);
+    this.#steps = migrations;
+    this.#isTouched = isTouched;
+  }
+
+  prepare(owns: (key: string) => boolean): void {
+    const current = this.#steps.length;
+    const keys = new Map(
+      storedKeys()
+        .filter(owns)
+        .map((key) => [key, versionOf(key)]),
+    );
+    this.#isBlind = (this.#newest.value ?? 0) > current;
+    if (!this.#isBlind) this.#newest.write(current || undefined);
+    // After a rollback, the page might take the newer form for damage. The log has those data.
+    for (const [key, version] of keys) {
+      if (version <= current) continue;
+      this.#store(key, undefined);
+      this.#isBlind = true;
+    }
+    try {
+      if (Math.min(...keys.values()) < current) this.#convert(keys, owns);
+    } catch {
+      this.#isBlind = true; // The app's start reports a step that fails.
+    }
+  }
+
+  stored(key: string, text: string | undefined): void {
+    const version = this.#steps.length;
+    if (version > 0) noteOf(key).write(text === undefined ? undefined : [version, checksumOf(text)]);
+  }
+
+  /** A page that misses its data writes its defaults, which must not replace everybody's. */
+  isEdit(): boolean {
+    return !this.#isBlind || this.#isTouched();
+  }
+
+  /** The keys now have the log's data. */
+  loaded(): void {
+    this.#isBlind = false;
+    if (this.#newest.value !== undefined) this.#newest.write(this.#steps.length || undefined);
+    this.converted.write(undefined);
+  }
+
+  #convert(keys: ReadonlyMap<string, number>, owns: (key: string) => boolean): void {
+    const dataOf = (wanted: number): StoredData =>
+      Object.fromEntries(
+        [...keys].filter(([, version]) => version === wanted).map(([key]) => [key, valueOf(storedText(key))]),
+      );
+    const oldest = Math.min(...keys.values());
+    const ids = new Map<object, string>();
+    let count = 0;
+    const idOf = (part: object): string => {
+      const id = ids.get(part) ?? provisionalId(count);
+      ids.set(part, id);
+      count += 1;
+      return id;
+    };
+    let data = dataOf(oldest);
+    for (const [from, step] of this.#steps.entries()) {
+      if (from < oldest) continue;
+      // A result that is no JSON throws here, and each step gets objects of its own.
+      const next = JSON.parse(JSON.stringify(step.up(data, idOf))) as StoredData;
+      data = { ...next, ...dataOf(from + 1) };
+    }
+    if (count > 0) this.converted.write([oldest, dataOf(oldest)]);
+    for (const key of new Set([...Object.keys(data).filter(owns), ...keys.keys()])) this.#store(key, textOf(data[key]));
+  }
+
+  #store(key: string, text: string | undefined): void {
+    store(key, text);
+    noteOf(key).write(undefined);
+    this.stored(key, text);
+  }
+}
+
+function noteOf(key: string): PageMemory<readonly [version: number, checksum: number]> {
+  return new PageMemory('localStorage', 'version', key);
+}
+
+function versionOf(key: string): number {
+  const note = noteOf(key).value;
+  return note !== undefined && note[1] === checksumOf(storedText(key) ?? '') ? note[0] : 0;
+}
+
+/** 32-bit FNV-1a, over UTF-16 code units. */
+function checksumOf(text: string): number {
+  let sum = 0x811c9dc5;
+  for (let at = 0; at < text.length; at += 1) sum = Math.imul(sum ^ text.charCodeAt(at), 0x01000193);
+  return sum;
+}
