@@ -149,6 +149,7 @@ const ELSEWHERE = {
     'Work of one change, roughly in values': 'wrapper/state/tree.ts MAX_CHANGE_WORK',
     'Levels of a state or of arguments': 'wrapper/layer/values.ts MAX_VALUE_DEPTH',
     'Own calls that are not saved yet': 'wrapper/layer/outbox.ts MAX_UNSAVED_CALLS',
+    'Changes that are left out one by one when a migration fails': 'wrapper/state/version-replay.ts MAX_LEFT_OUT',
     'Steps of undo': 'wrapper/state/undo-stack.ts MAX_UNDO_STEPS',
     'Changes in a page of `history`': 'wrapper/state/log-reader.ts MAX_HISTORY_PAGE',
     'Refused changes that a start compares with its schemas': 'wrapper/state/tree-follower.ts MAX_REFUSALS',
