@@ -26,11 +26,8 @@ export function present(node: TreeNode, old: unknown, notices: Notices): unknown
   const successors = olds.filter((kid) => kid.rank === Rank.default && !held.has(kid)).slice(0, vacated.length);
   for (const [at, kid] of successors.entries()) held.set(kid, vacated[at]![1]);
   const changed = olds.map((kid): Member => [kid.key, present(kid, held.get(kid), notices)]);
-  const around = <T>(all: readonly T[], inner: readonly T[]): T[] => [
-    ...all.slice(0, head),
-    ...inner,
-    ...all.slice(all.length - tail),
-  ];
+  const around = <T>(all: readonly T[], inner: readonly T[]): T[] =>
+    ([] as T[]).concat(all.slice(0, head), inner, all.slice(all.length - tail));
   if (!Array.isArray(old)) {
     const fields = node.kind === 'object' ? Object.entries(old as object) : [];
     return build(node.kind, [
