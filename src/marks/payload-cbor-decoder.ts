@@ -40,6 +40,11 @@ export function decodePayload(bytes: Uint8Array): DecodedPayload {
   return value === undefined ? { ok: false, reason: reader.reason } : { ok: true, value };
 }
 
+/** As {@link dataIn}, but byte strings are views, which spares an allocation for each. Each retains all of `bytes`. */
+export function viewsIn(bytes: Uint8Array): unknown {
+  return new PayloadReader(bytes, true).whole();
+}
+
 /** If a payload is a single byte string, returns a view of its content. @param from the offset of the payload */
 export function viewBytes(bytes: Uint8Array, from: number = 0): Uint8Array | undefined {
   const first = bytes[from] ?? 0;
@@ -80,10 +85,12 @@ class PayloadReader {
   readonly #bytes: Uint8Array;
   /** A view for floats and large integers. It is created on first use, since most payloads have neither. */
   #dataView: DataView | undefined;
+  readonly #makesViews: boolean;
   #at = 0;
 
-  constructor(bytes: Uint8Array) {
+  constructor(bytes: Uint8Array, makesViews = false) {
     this.#bytes = bytes;
+    this.#makesViews = makesViews;
   }
 
   get #view(): DataView {
@@ -137,20 +144,21 @@ class PayloadReader {
   }
 
   #byteString(length: number): Uint8Array {
-    // Copy, or the value would retain the whole frame. Faster than `slice`, which on a Buffer also returns a Buffer.
-    const copy = new Uint8Array(length);
     const bytes = this.#bytes;
     const at = this.#at;
+    this.#at += length;
+    if (this.#makesViews) return new Uint8Array(bytes.buffer, bytes.byteOffset + at, length);
+    // Copy, or the value would retain the whole frame. Faster than `slice`, which on a Buffer also returns a Buffer.
+    const copy = new Uint8Array(length);
     if (length <= SHORT_BYTES) for (let i = 0; i < length; i += 1) copy[i] = bytes[at + i]!;
     else copy.set(new Uint8Array(bytes.buffer, bytes.byteOffset + at, length));
-    this.#at += length;
     return copy;
   }
 
   #text(length: number): string | undefined {
-    const utf8 = this.#bytes.subarray(this.#at, this.#at + length);
+    const at = this.#at;
     this.#at += length;
-    return decodeText(utf8) ?? this.#fail('bad-utf8');
+    return decodeText(this.#bytes, at, length) ?? this.#fail('bad-utf8');
   }
 
   #array(count: number, depth: number): unknown[] | undefined {
@@ -276,24 +284,26 @@ function negative(argument: number | bigint): number | bigint {
   return typeof argument === 'number' && argument < Number.MAX_SAFE_INTEGER ? -1 - argument : -1n - BigInt(argument);
 }
 
-function decodeText(utf8: Uint8Array): string | undefined {
-  const short = utf8.length <= SHORT_TEXT_BYTES ? ascii(utf8) : undefined;
+function decodeText(bytes: Uint8Array, at = 0, length: number = bytes.length): string | undefined {
+  const short = length <= SHORT_TEXT_BYTES ? ascii(bytes, at, length) : undefined;
   if (short !== undefined) return short;
   try {
-    return decoder.decode(utf8);
+    return decoder.decode(bytes.subarray(at, at + length));
   } catch {
     return undefined;
   }
 }
 
 /** Decodes bytes as ASCII text. Returns `undefined` if a byte is not ASCII. */
-function ascii(utf8: Uint8Array): string | undefined {
-  let text = '';
-  for (const byte of utf8) {
+function ascii(bytes: Uint8Array, at: number, length: number): string | undefined {
+  // Concatenation would allocate a string for each character.
+  const codes = new Array<number>(length);
+  for (let i = 0; i < length; i += 1) {
+    const byte = bytes[at + i] ?? 0;
     if (byte > 0x7f) return undefined;
-    text += String.fromCharCode(byte);
+    codes[i] = byte;
   }
-  return text;
+  return String.fromCharCode.apply(undefined, codes);
 }
 
 /**

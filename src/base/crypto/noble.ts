@@ -33,12 +33,14 @@ const x25519 = /* @__PURE__ */ montgomery({
 
 /** Creates the primitives. Also installs SHA-512 in @noble/ed25519, which that package requires of its user. */
 export function makePrimitives(): Primitives {
+  const encoder = new TextEncoder();
   ed25519.hashes.sha512 = sha512;
   const preverifier = new SignaturePreverifier();
   return {
     isSame: (a, b) => a.length === b.length && a.every((byte, i) => byte === b[i]),
     sha256: (data) => sha256(data),
     sha256Hex: (data) => bytesToHex(sha256(data)),
+    sha256OfText: (text) => btoa(String.fromCharCode(...sha256(encoder.encode(text)).subarray(0, 12))),
     sha256HexOf: (head, rest) => bytesToHex(sha256.create().update(head).update(rest).digest()),
     hmacSha256: (key, data) => hmac(sha256, key, data),
     randomBytes: (length) => randomBytes(length),

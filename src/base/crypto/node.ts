@@ -56,11 +56,15 @@ function isSame(a: Uint8Array, b: Uint8Array): boolean {
   return a.length === b.length && Buffer.compare(a, b) === 0;
 }
 
-function digests(): Pick<Primitives, 'sha256' | 'sha256Hex' | 'sha256HexOf' | 'hmacSha256' | 'randomBytes' | 'scrypt'> {
+function digests(): Pick<
+  Primitives,
+  'sha256' | 'sha256Hex' | 'sha256HexOf' | 'sha256OfText' | 'hmacSha256' | 'randomBytes' | 'scrypt'
+> {
   return {
     sha256: (data) => hash('sha256', data, 'buffer'),
     sha256Hex: (data) => hash('sha256', data, 'hex'),
     sha256HexOf: joinedHashes(),
+    sha256OfText: textHashes(),
     hmacSha256: (key, data) => createHmac('sha256', key).update(data).digest(),
     randomBytes: batchedRandomBytes(),
     scrypt: (password, salt, log2Cost) => {
@@ -70,6 +74,16 @@ function digests(): Pick<Primitives, 'sha256' | 'sha256Hex' | 'sha256HexOf' | 'h
         scrypt(password, salt, 32, options, (error, key) => (error === null ? resolve(key) : reject(error))),
       );
     },
+  };
+}
+
+/** Allocating a Buffer for a digest takes longer than hashing a short text. A slice of a string would retain it. */
+function textHashes(): Primitives['sha256OfText'] {
+  const start = Buffer.alloc(12);
+  return (text) => {
+    const digest = hash('sha256', text, 'binary');
+    for (let at = 0; at < start.length; at += 1) start[at] = digest.charCodeAt(at);
+    return start.toString('base64');
   };
 }
 

@@ -17,6 +17,8 @@ export interface Primitives {
   sha256Hex(data: Uint8Array): string;
   /** SHA-256 of `head` followed by `rest`, in hex. Saves the caller a concatenation. */
   sha256HexOf(head: Uint8Array, rest: Uint8Array): string;
+  /** The first 96 bits of the SHA-256 of a text in UTF-8, in base64. */
+  sha256OfText(text: string): string;
   /** HMAC-SHA-256. @returns 32 bytes */
   hmacSha256(key: Uint8Array, data: Uint8Array): Uint8Array;
   /** Draws bytes from the system's CSPRNG. */

@@ -86,6 +86,33 @@ function countedEntryOf(signed: Uint8Array): Entry | undefined {
   return Array.isArray(body) ? entryIn(body, body[2], signed, LINK_BYTES) : undefined;
 }
 
+type Writable<T> = { -readonly [Field in keyof T]: T[Field] };
+
+/**
+ * A class, because V8 pretenures an object literal whose objects have mostly survived, as those of a download do. The
+ * short-lived entries of the replay that follows would then fill the old generation, with all their data.
+ */
+class DecodedEntry implements Entry {
+  readonly author: PeerId;
+  readonly number: number;
+  readonly at: number;
+  readonly order: number;
+  readonly data: unknown;
+  readonly link: string;
+  readonly signed: Uint8Array;
+  follows: Entry['follows'] = undefined;
+
+  constructor(fields: Omit<Entry, 'link'>, link: Uint8Array) {
+    this.author = fields.author;
+    this.number = fields.number;
+    this.at = fields.at;
+    this.order = fields.order;
+    this.data = fields.data;
+    this.link = readHex(link, 0, link.length);
+    this.signed = fields.signed;
+  }
+}
+
 /**
  * Parses the signed fields of a message. It uses no schema, which would double the time that a newcomer needs for
  * 10,000 messages.
@@ -103,17 +130,14 @@ export function entryIn(
     return { author, number, at: 0, order: 0, data: undefined, link: '', signed, isExtended: true, isUnreadable: true };
   // A body of four fields was signed under v1, before the group's upgrade, and sorts by its time.
   const order = body.length === 4 ? at : orderOf(count, at);
-  const entry: Entry = {
-    author,
-    number,
-    at,
-    order,
-    data,
-    link: readHex(link, 0, link.length),
-    signed,
-    follows: undefined,
-  };
-  return body.length > 5 ? Object.assign(entry, messageFieldsIn(body, data)) : entry;
+  const entry: Writable<Entry> = new DecodedEntry({ author, number, at, order, data, signed }, link);
+  if (body.length <= 5) return entry;
+  // `Object.assign` would take V8's slow path for each entry of a history.
+  const { changes, previousApp, origin } = messageFieldsIn(body, data);
+  if (changes !== undefined) entry.changes = changes;
+  if (previousApp !== undefined) entry.previousApp = previousApp;
+  if (origin !== undefined) entry.origin = origin;
+  return entry;
 }
 
 /**
@@ -217,7 +241,7 @@ export function syncMessagesOf(bytes: Uint8Array): readonly SyncMessage[] {
 }
 
 /** Decodes a list of byte strings. Any other input yields an empty list. */
-export function listOf(bytes: Uint8Array): readonly Uint8Array[] {
-  const list = dataIn(bytes);
+export function listOf(bytes: Uint8Array, decode: (bytes: Uint8Array) => unknown = dataIn): readonly Uint8Array[] {
+  const list = decode(bytes);
   return Array.isArray(list) && list.every(isBytes) ? list : [];
 }

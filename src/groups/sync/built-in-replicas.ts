@@ -3,7 +3,7 @@
  * docs/protocol/anti-entropy.md has their summaries and deltas.
  */
 import { concat } from '../../base/util/concat.ts';
-import { encodePayload } from '../../marks/payload-cbor-codec.ts';
+import { encodePayload, viewsIn } from '../../marks/payload-cbor-codec.ts';
 import type { Entry, MessageLog } from '../messages/message-log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import { AUTHOR_BYTES, hasValidSignature, type Keyring } from '../keys/keyring.ts';
@@ -91,7 +91,7 @@ export function logReplica(
             missing: (theirs, maxBytes) => packed(withoutAuthors(log.missing(theirs, maxBytes, true))),
           }
         : undefined,
-    merge: (bytes) => read(withAuthors(listOf(bytes))).filter(take).length > 0,
+    merge: (bytes) => read(withAuthors(listOf(bytes, viewsIn))).filter(take).length > 0,
   };
 }
 

@@ -22,7 +22,7 @@ interface DeferredCall extends CallPosition {
 
 type ListedCall = GroupCall | DeferredCall;
 
-/** The bytes of entries from disk that a replay holds decoded (our choice). It defers further calls. */
+/** The bytes of entries from disk that a replay holds decoded (our choice). With more, it defers them all. */
 const MAX_HELD_BYTES: number = 4 * 2 ** 20;
 
 /** A device's oldest app entries: how many, the last one's sequence number, whose they are, and which are void. */
@@ -156,19 +156,20 @@ export class LoggedCalls implements ReplicaLog<GroupCall> {
 
   #read(prefixes: Mark['prefixes']): readonly ListedCall[] {
     const view = this.#view;
-    let room = this.#decoded === undefined ? MAX_HELD_BYTES : Infinity;
+    const lines = [...view.log.lines.keys()].map((device) => {
+      const [from, before] = prefixes[device] ?? [0, 0];
+      return { device, person: view.personOf(device), from, before, entries: view.log.by(device, before) };
+    });
+    let bytes = 0;
+    for (const { entries } of lines)
+      for (const { isUnloaded, size = 0 } of entries) if (isUnloaded === true) bytes += size;
+    const defers = this.#decoded === undefined && bytes > MAX_HELD_BYTES;
     const list = (entry: Entry): ListedCall | undefined => {
       const call = this.#callIn(entry);
-      if (call === undefined || entry.isUnloaded !== true) return call;
-      room -= entry.size!;
-      return room >= 0 ? call : { count: call.count, id: call.id, entry };
+      if (call === undefined || entry.isUnloaded !== true || !defers) return call;
+      return { count: call.count, id: call.id, entry };
     };
-    const tails = [...view.log.lines.keys()].map((device): Tail => {
-      const [from, before] = prefixes[device] ?? [0, 0];
-      const entries = view.log.by(device, before);
-      const calls = entries.map(list);
-      return { device, person: view.personOf(device), from, before, entries, calls };
-    });
+    const tails = lines.map((line): Tail => ({ ...line, calls: line.entries.map(list) }));
     const waiting = view.waiting().map((message) => this.callOf(message));
     const known = (this.known = new Map<string, ListedCall>());
     for (const { calls } of [...tails, { calls: waiting }])

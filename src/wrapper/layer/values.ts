@@ -27,7 +27,7 @@ export function need(holds: boolean, message: string, reason?: Invalid['reason']
 
 /** 96 bits of SHA-256, in base64. */
 export function hash(text: string): string {
-  return Buffer.from(primitives().sha256(Buffer.from(text)).subarray(0, 12)).toString('base64');
+  return primitives().sha256OfText(text);
 }
 
 const TAGS: Readonly<Record<string, Kind>> = { '[object Date]': 'date', '[object Map]': 'map', '[object Set]': 'set' };

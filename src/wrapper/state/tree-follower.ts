@@ -70,7 +70,8 @@ export class TreeFollower {
     return this.#byHistory.get(history)?.refusals;
   }
 
-  follow(end: Entry<StateChange>): Tree {
+  /** @param isSaving a checkpoint follows, so a long way to it need not be undoable */
+  follow(end: Entry<StateChange>, isSaving = false): Tree {
     const { from, rest } = pathTo(end, (history) => this.#byHistory.has(history));
     this.tree.undo();
     if (!this.#byHistory.has(from.history)) this.#load(from);
@@ -78,12 +79,13 @@ export class TreeFollower {
       this.tree.journal = this.#drop(this.#applied.pop()!);
       this.tree.undo();
     }
+    if (isSaving && rest.length > MAX_UNDOABLE_CHANGES) this.#fastForward(rest.splice(0, rest.length - 1));
     for (const { history, change } of rest) this.#push(history, this.#apply(change!));
     return this.tree;
   }
 
   save(end: Entry<StateChange>): TreeSnapshot {
-    return { tree: encodeTree(this.follow(end)), refusals: this.refusalsAt(end.history)! };
+    return { tree: encodeTree(this.follow(end, true)), refusals: this.refusalsAt(end.history)! };
   }
 
   /** Whether the schemas still accept a checkpoint's state, and still refuse what they refused before it. */
@@ -97,6 +99,17 @@ export class TreeFollower {
     } catch (error) {
       if (error instanceof Mismatch) return false;
       throw error;
+    }
+  }
+
+  /** Applies changes for good. Their undo records would live just long enough to fill the heap's old generation. */
+  #fastForward(entries: readonly Entry<StateChange>[]): void {
+    this.#byHistory.clear();
+    this.#records = 0;
+    for (const { history, change } of entries) {
+      if (change === undefined) continue;
+      this.#applied.splice(0, Infinity, { history, refusals: this.#apply(change), journal: [] });
+      this.tree.journal = [];
     }
   }
 

@@ -199,6 +199,10 @@ describe.each([
     expect(toHex(first)).toBe(before);
   });
 
+  test.each(['', 'abc', 'é😀', 'a\ud83d', '\ude00a'])('the short hash of the text %j is that of its UTF-8', (text) => {
+    expect(crypto.sha256OfText(text)).toBe(Buffer.from(crypto.sha256(Buffer.from(text))).toString('base64', 0, 12));
+  });
+
   test.each([16_385, 16_384, 100, 7])('the hash of two parts with %i bytes is that of the whole', (length) => {
     const whole = Uint8Array.from({ length }, (_, i) => i % 251);
     expect(crypto.sha256HexOf(whole.subarray(0, 7), whole.subarray(7))).toBe(crypto.sha256Hex(whole));
