@@ -1,0 +1,39 @@
+/**
+ * Measures `state` among five friends at ten changes a second on 3,000 items, beside hypercore:
+ *
+ *     node bench/steady-state.js [--baseline <a built checkout>] [--rounds 3] [--seconds 10] [--profile <dir>]
+ *
+ * This is the column "steady" of the scenario `app`, whose own `--baseline` measures only `app.call`.
+ */
+import { resolve } from 'node:path';
+import process from 'node:process';
+import { parseArgs } from 'node:util';
+import { BASELINE_VARIABLE } from './lib/baseline.js';
+import { parseOptions } from './lib/options.js';
+import { median, spread } from './lib/statistics.js';
+import { scenario } from './scenarios/app.js';
+
+const { values: flags } = parseArgs({
+  options: {
+    baseline: { type: 'string' },
+    rounds: { type: 'string', default: '3' },
+    seconds: { type: 'string', default: '10' },
+    profile: { type: 'string' },
+  },
+});
+if (flags.baseline !== undefined) process.env[BASELINE_VARIABLE] = resolve(flags.baseline);
+const systems = ['hearsay-state', 'hypercore', ...(flags.baseline === undefined ? [] : ['baseline-state'])];
+// The scenario's steady phase lasts twice its `seconds`, and its warm-up adds half as many lines again.
+const options = { ...parseOptions([]), seconds: Number(flags.seconds) / 2, profile: flags.profile };
+const setting = { members: 5, messages: 2_000 };
+
+/** @type {Map<string, number[]>} */
+const results = new Map(systems.map((system) => [system, []]));
+for (let round = 0; round < Number(flags.rounds); round += 1)
+  for (const [system, runs] of results)
+    runs.push(Number((await scenario.measure(system, setting, options, undefined))['steadyMs']));
+console.log('| system | CPU ms per change | beside hypercore |\n|---|--:|--:|');
+for (const [system, runs] of results)
+  console.log(
+    `| ${system} | ${spread(runs, 1)} | ${(median(runs) / median(results.get('hypercore') ?? [])).toFixed(2)} |`,
+  );
