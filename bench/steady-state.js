@@ -9,9 +9,8 @@ import { resolve } from 'node:path';
 import process from 'node:process';
 import { parseArgs } from 'node:util';
 import { BASELINE_VARIABLE } from './lib/baseline.js';
-import { parseOptions } from './lib/options.js';
+import { inChatProcess } from './lib/chat-process.js';
 import { median, spread } from './lib/statistics.js';
-import { scenario } from './scenarios/app.js';
 
 const { values: flags } = parseArgs({
   options: {
@@ -23,15 +22,21 @@ const { values: flags } = parseArgs({
 });
 if (flags.baseline !== undefined) process.env[BASELINE_VARIABLE] = resolve(flags.baseline);
 const systems = ['hearsay-state', 'hypercore', ...(flags.baseline === undefined ? [] : ['baseline-state'])];
-// The scenario's steady phase lasts twice its `seconds`, and its warm-up adds half as many lines again.
-const options = { ...parseOptions([]), seconds: Number(flags.seconds) / 2, profile: flags.profile };
-const setting = { members: 5, messages: 2_000 };
+const count = 10 * Number(flags.seconds);
+
+/** @param {string} system */
+function msPerChange(system) {
+  return inChatProcess(async (group) => {
+    await group.ask('start', { system: `apps/${system}`, members: 5 });
+    await group.ask('busy', { count: 3_000, window: 256 });
+    return (await group.ask('pace', { count, everyMs: 100, isSteady: true })).cpuMs / count;
+  }, flags.profile);
+}
 
 /** @type {Map<string, number[]>} */
 const results = new Map(systems.map((system) => [system, []]));
 for (let round = 0; round < Number(flags.rounds); round += 1)
-  for (const [system, runs] of results)
-    runs.push(Number((await scenario.measure(system, setting, options, undefined))['steadyMs']));
+  for (const [system, runs] of results) runs.push(await msPerChange(system));
 console.log('| system | CPU ms per change | beside hypercore |\n|---|--:|--:|');
 for (const [system, runs] of results)
   console.log(
