@@ -124,7 +124,7 @@ describe('unknown marks and kinds', () => {
   test('a rumor of an unknown kind is quarantined, but neither delivered nor relayed', async () => {
     const { host, echo, isRelayed } = await hears(strangeKind, marks);
     expect([echo.heard, isRelayed]).toEqual([[], false]);
-    expect([...host.saved.values()].at(-1)).toEqual({ order: 0, from: BOB, rumor: strangeKind.slice(1) });
+    expect([...host.saved.values()].at(-1)).toEqual({ order: 0, from: BOB, hops: 0, rumor: strangeKind.slice(1) });
   });
 
   test('past the limit the oldest quarantined rumor is dropped and reported', async () => {
