@@ -5,7 +5,7 @@ import { notes } from './notes.ts';
 test.each(PLACES)('%s, a late burst beneath checkpoints costs one rebuild, and the next start none', async (place) => {
   const { world, ann, bob, run } = await pairIn(place);
   const wasCaughtUp: boolean[] = [];
-  const migrations = [{ up: (data: object) => (wasCaughtUp.push(app.status.isCaughtUp), data) }];
+  const migrations = [{ up: (data: object): object => (wasCaughtUp.push(app.status.isCaughtUp), data) }];
   const [hers, his, again] = [notes({ migrations }), notes({}), notes({ migrations })];
   await ann.stop();
   await run(bob, his.agent);
