@@ -44,7 +44,7 @@ describe('a newcomer', () => {
     const [offers, checks] = [spyOnOffers(), jest.spyOn(primitives(), 'ed25519Verify').mock];
     await ann.befriend(bob);
     expect(sorted(bob)).toEqual(sorted(ann));
-    expect(bob.shown).toEqual([700]);
+    expect(bob.shown).toEqual([0, 700]);
     expect(checks.calls.length).toBeLessThan(14);
     expect(offers.calls.length).toBeLessThan(64);
     expect([ann.app.status.unconfirmed, bob.app.status.isCaughtUp]).toEqual([0, true]);
