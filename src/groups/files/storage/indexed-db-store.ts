@@ -191,7 +191,11 @@ class PageFiles implements FileStore {
   }
 
   async remove(file?: string): Promise<void> {
-    if (file === undefined) return this.#use((db) => db.clear()).finally(() => this.close());
+    if (file === undefined) {
+      // A group closes its files before it deletes them all.
+      this.#isClosed = false;
+      return this.#use((db) => db.clear()).finally(() => this.close());
+    }
     this.files.delete(file);
     await this.#locks.run(file, () => this.#remove(file));
   }
