@@ -360,6 +360,7 @@ export const OBJECTS: Readonly<Record<string, Subject>> = {
       handOver: [required(bob), openOptions({ now: flag })],
       leave: [openOptions({ everywhere: flag, now: flag, successor: optional('null') })],
       markRead: [],
+      moveTo: [required(undefined)],
       mute: [required(bob), truthy, openOptions({ everywhere: flag })],
       placesLeft: [name],
       remove: [required(bob), openOptions({ now: flag, unfriend: flag })],

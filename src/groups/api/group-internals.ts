@@ -53,9 +53,11 @@ export interface DocumentGroup
 }
 
 /** A group, for the page and the command, which ask what it allows before they offer it. */
-export interface ShownGroup extends Pick<Group, 'people'>, Commands<'membership'> {
+export interface ShownGroup extends Pick<Group, 'people'>, Commands<'membership' | 'save' | 'purge'> {
   readonly protocol: GroupProtocol;
-  readonly shell: Pick<GroupShell, 'members'>;
+  readonly shell: Pick<GroupShell, 'members' | 'saved' | 'savedValue'>;
+  /** The people who have said that they go on in another group. */
+  readonly movers: Group['people'];
 }
 
 /** A group, for `node.me`, which keeps all devices of one person in it. */

@@ -59,6 +59,12 @@ export class FileIndex {
     return this.#byFile.size > 0;
   }
 
+  /** The content addresses that any stored entry names. */
+  get files(): readonly string[] {
+    this.#read();
+    return [...this.#byFile.keys()];
+  }
+
   setPeople(people: readonly Pick<KnownPerson, 'id' | 'devices'>[]): void {
     this.#people = new Map(people.flatMap(({ id, devices }) => devices.map((device) => [device, id])));
   }

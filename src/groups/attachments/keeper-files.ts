@@ -79,6 +79,8 @@ export interface KeeperFilesPort {
   content(file: string): Promise<Uint8Array | undefined>;
   /** Taken-back files that the keeper may still have. Call `done` once they are deleted there. */
   takenBack(keeper: PeerId): { readonly attachments: readonly Attachment[]; done(): void } | undefined;
+  /** Reports how full the quota for this device's files is at the fullest keeper. `null` is below 80 %. */
+  quotaUsed?(use: 'nearly' | 'full' | null): void;
   /** Reports the keepers after a change of the list, or of the files that they have. */
   list(keepers: readonly Keeper[]): void;
 }
@@ -106,6 +108,10 @@ export class KeeperFiles {
   #wanted: readonly Wanted[] | undefined;
   /** The names of the user's files that are too old to be wanted, and so get no verdict. */
   #passedOver: ReadonlySet<string> = new Set();
+  /** The keepers whose quota for files was nearly full at the upload of the newest one, which is checked last. */
+  readonly #nearlyFull = new Set<PeerId>();
+  /** The keepers that have refused a file for lack of room, since the node's start. */
+  readonly #full = new Set<PeerId>();
   #listed = '[]';
   #isRunning = false;
   #retries = 0;
@@ -274,12 +280,23 @@ export class KeeperFiles {
     }
     this.#isRunning = false;
     this.#cancelAgain?.();
+    if (failed.size === 0 && this.#keepers.length > 0) this.#reportQuota();
     if (!this.#keepers.some(({ id }) => failed.has(id))) return void (this.#retries = 0);
     this.#cancelAgain = this.#port.clock.after(
       backoff(RETRY_MS, this.#retries, MAX_RETRY_MS),
       () => void this.#runJobs(),
     );
     this.#retries += 1;
+  }
+
+  #readQuota(keeper: PeerId, state: KeeperStoreState): void {
+    if ('nearLimit' in state) this.#nearlyFull.add(keeper);
+    else if (FILE_CHAIN in state.chains) this.#nearlyFull.delete(keeper);
+  }
+
+  #reportQuota(): void {
+    if (this.#full.size > 0) this.#port.quotaUsed?.('full');
+    else this.#port.quotaUsed?.(this.#nearlyFull.size > 0 ? 'nearly' : null);
   }
 
   /** Checks a file at a keeper, and uploads it if it should be there. @returns whether there is a verdict now */
@@ -292,6 +309,7 @@ export class KeeperFiles {
     const { storeId } = fileCipherFor(keeper, attachment);
     const state = await this.#stateOf(keeper, storeId);
     if (state === undefined) return false;
+    this.#readQuota(keeper, state);
     const [parts = 0, , , , isCut = false] = state.chains[FILE_CHAIN] ?? [];
     const isWhole = parts * PART_BYTES >= attachment.size && !isCut;
     if (isWhole && !state.isClosed) this.#port.connections.close(keeper, storeId);
@@ -317,6 +335,7 @@ export class KeeperFiles {
       const item = seal(part, content.subarray(part * PART_BYTES, (part + 1) * PART_BYTES));
       const put = { shelf: storeId, chain: FILE_CHAIN, after, item, summary: NONE, mark: '', whole: 0, beside };
       const refused = await this.#poke((done) => this.#port.connections.put(keeper, put, done));
+      if (refused === 'full') this.#full.add(keeper);
       if (refused === 'full' || refused === 'forbidden') return 'lacking';
       // After `closed` or `behind`, the retry reads the store's state to find out more.
       if (refused !== undefined) return undefined;

@@ -16,6 +16,7 @@ import type { LogProgress } from './log-progress.ts';
 import { OutboxItems } from './outbox-items.ts';
 import { SHARED } from './replica-names.ts';
 import { SharedFiles } from './shared-files.ts';
+import { MAP, type SharedMapWiring } from './shared-map-wiring.ts';
 import { isSame } from './summaries.ts';
 
 /** The key of `[device, confirmed]`. It names the device, since a backup brings the value to another one. */
@@ -34,6 +35,7 @@ export interface OutboxPort {
   readonly replicas: Pick<AppReplicas, 'summaryOf'>;
   readonly sync: Pick<AntiEntropy, 'neighbours' | 'summaryAt'>;
   readonly keepers: Pick<KeeperSelection, 'connected'>;
+  readonly map: Pick<SharedMapWiring, 'replica'>;
 }
 
 export class Outbox {
@@ -42,6 +44,8 @@ export class Outbox {
   /** The unconfirmed files, each with the time at which it entered. */
   readonly files: OutboxItems<number>;
   readonly sharedFiles: SharedFiles;
+  /** The keys of the group's map that must get out even if the app never opens the group again. */
+  readonly notices: OutboxItems<true>;
   readonly #port: OutboxPort;
   #confirmed: number;
   #saved: number;
@@ -58,6 +62,7 @@ export class Outbox {
     this.#confirmed = this.#saved = device === port.our ? number : 0;
     this.documents = new OutboxItems('documents', port.event);
     this.files = new OutboxItems('files', port.event);
+    this.notices = new OutboxItems('notices', port.event);
     this.sharedFiles = new SharedFiles(port.our, port.event, this.files);
     const read = (key: string): unknown => port.saved.get(key);
     for (const key of port.saved.keys()) this.#restore(key, read);
@@ -71,6 +76,7 @@ export class Outbox {
   #restore(key: string, read: (key: string) => unknown): void {
     this.documents.restore(key, read);
     this.files.restore(key, read);
+    this.notices.restore(key, read);
     this.sharedFiles.restore(key, read);
   }
 
@@ -96,6 +102,11 @@ export class Outbox {
     return members.hasLeft && this.hasRecipients && confirmed < this.#last;
   }
 
+  get owesNotice(): boolean {
+    if (this.notices.all.size === 0 || !this.hasRecipients) return false;
+    return this.#summariesOf(MAP).every((summary) => this.#port.map.replica.missing(summary, 0) !== undefined);
+  }
+
   /** Whether retention must spare this entry. */
   holds(author: PeerId, number: number): boolean {
     return author === this.#port.our && number > this.#confirmed && this.hasRecipients;
@@ -104,7 +115,7 @@ export class Outbox {
   /** Reads the confirmations that the current event has brought. */
   review(): void {
     const { our, members, event, logProgress } = this.#port;
-    if (this.hasUnsent !== true && !this.isEmpty) this.hasUnsent = true;
+    if (this.hasUnsent !== true && (!this.isEmpty || this.owesNotice)) this.hasUnsent = true;
     if (this.#last <= this.#confirmed) return;
     for (const update of event.outcome.updates) {
       if (update.type === 'keepers') this.#confirm(logProgress.confirmed);
@@ -135,18 +146,23 @@ export class Outbox {
     this.sharedFiles.trim();
     for (const name of this.documents.all.keys()) if (this.#hasCopy(name)) this.documents.delete(name);
     if (this.#saved !== this.#confirmed) event.save(CONFIRMED, [our, (this.#saved = this.#confirmed)]);
-    this.hasUnsent = !this.isEmpty;
+    if (!this.owesNotice) for (const key of this.notices.all.keys()) this.notices.delete(key);
+    this.hasUnsent = !this.isEmpty || this.owesNotice;
   }
 
   /** Whether a member, or a store on another device, has the same state of a document. */
   #hasCopy(document: string): boolean {
-    const { our, members, replicas, sync, keepers } = this.#port;
-    const name = SHARED + document;
-    const copies = [
+    const { replicas } = this.#port;
+    const copies = this.#summariesOf(SHARED + document);
+    return copies.some((summary) => Array.isArray(summary) && isSame(summary, replicas.summaryOf(document)));
+  }
+
+  #summariesOf(name: string): readonly unknown[] {
+    const { our, members, sync, keepers } = this.#port;
+    return [
       ...sync.neighbours.map((peer) => members.isIn(peer) && sync.summaryAt(peer, name)),
       ...keepers.connected.map((store) => store.keeper !== our && intactChainIn(store, name)?.summary),
     ];
-    return copies.some((summary) => Array.isArray(summary) && isSame(summary, replicas.summaryOf(document)));
   }
 
   #confirm(claimed: number): void {

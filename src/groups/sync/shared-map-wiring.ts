@@ -24,6 +24,12 @@ export interface GroupMapPort extends Pick<MapPort, 'our' | 'sign' | 'isGenuine'
 export const MAP = 'map';
 /** The key that records that an invite link was made. Such a group no longer counts as private. */
 export const INVITED = 'invited';
+/** The key of the notice that the writer goes on in another group. It says nothing about that group. */
+export const MOVED = 'moved';
+/** The key of the size that the apps' log would have needed for a write that the writer's quota refused. */
+export const LOG_FULL = 'full/log';
+/** The key that says whether the writer's files have filled their quota at a keeper: `'nearly'` or `'full'`. */
+export const FILES_FULL = 'full/files';
 /** The bytes that one device may write (our choice: 16 MiB with 256 devices). */
 const MAX_BYTES: number = 64 * 1_024;
 /** The bytes that one device may write in the group of a person's devices, which may list thousands of friends. */

@@ -23,6 +23,16 @@ export interface AppStatus extends OnlineStatus {
   readonly isRemoved?: true;
   /** Present while a keeper of the app's group has no room for its history. */
   readonly isKeeperFull?: true;
+  /** Present from 80 % of the log's quota on: the group's for its apps, or among friends `limits.maxLogBytes`. */
+  readonly isLogNearlyFull?: true;
+  /** In a group: present once that quota has refused a member's change, while this device's would refuse it, too. */
+  readonly isLogFull?: true;
+  /** In a group: present while a member's files take 80 % of their quota at a keeper. */
+  readonly isFileQuotaNearlyFull?: true;
+  /** In a group: present while a keeper has no room for a member's file. */
+  readonly isFileQuotaFull?: true;
+  /** In a group: the member who has called `group.moveTo`, and can give a link to the new group. */
+  readonly movedBy?: { readonly id: PeerId; readonly name: string; readonly me: boolean };
   /** Present while the group has used 80 % of its room at a keeper, and that keeper is not full yet. */
   readonly isKeeperNearlyFull?: true;
   /** Present while this device knows of entries that it lacks, and that no connected keeper has. */
