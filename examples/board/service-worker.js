@@ -8,7 +8,10 @@ self.addEventListener('install', (event) => {
   event.waitUntil(caches.open(CACHE).then((cache) => cache.addAll(requests)));
 });
 
-// A new version takes over once all tabs of the old one have closed, so no page mixes the chunks of two.
+// A new version takes over once all tabs of the old one have closed, so no page mixes the chunks of two. Or
+// src/update.ts asks it to, and reloads them.
+self.addEventListener('message', ({ data }) => data === 'take-over' && self.skipWaiting());
+
 self.addEventListener('activate', (event) => {
   const isOld = (name) => name.startsWith(PREFIX) && name !== CACHE;
   event.waitUntil(caches.keys().then((names) => Promise.all(names.filter(isOld).map((name) => caches.delete(name)))));

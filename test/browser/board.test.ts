@@ -182,6 +182,34 @@ async function draw(laptop: Tab, phone: Tab): Promise<void> {
     await Promise.all([ann.close(), eve.close()]);
   });
 
+  test('an outdated board offers an update, which loads past its service worker in all tabs', async () => {
+    // Another origin, since the default profile keeps its service worker.
+    const url = site.url.replace('127.0.0.1', 'localhost');
+    const ann = await site.browser.open(url);
+    await add(ann, 'To do', 'Old card');
+    const link = await invite(ann, 'Bob', 'Ann');
+    await ann.run(async () => void (await navigator.serviceWorker.ready));
+    await ann.reload();
+    const first = new Map(site.files);
+    const change = (path: string, from: string, to: string): unknown =>
+      site.files.set(path, String(site.files.get(path)).replace(from, to));
+    change('/page.js', 'name: "board",', '$& migrations: [{ up: (data) => data, schemas: {} }],');
+    change('/service-worker.js', "VERSION = '1'", "VERSION = '2'");
+    const bob = await join(link, 'Bob', 'Old card');
+    await add(bob, 'To do', 'New card');
+    await find(ann, '.bar .note p', 'Somebody uses a newer version');
+    await expectUsable(ann, 'board-outdated', 320);
+
+    const second = await site.browser.open(url);
+    await find(second, '.bar .note p', 'Somebody uses a newer version');
+    expect(await titles(second)).toEqual(['Old card']);
+    await press(second, 'Update');
+    for (const tab of [second, ann]) await card(tab, 'To do', 'New card');
+    await find(second, '.bar:has(.notes:empty)');
+    for (const file of first) site.files.set(...file);
+    await Promise.all([ann, second, bob].map((tab) => tab.close()));
+  });
+
   test('it starts without its host, and says what only this device has', async () => {
     // The default profile outlives its tabs.
     const ann = await site.browser.open(site.url);

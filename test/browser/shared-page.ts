@@ -48,9 +48,13 @@ function withFonts(chromium: Chromium): Chromium {
 }
 
 /** Starts a storing relay, a static host and a browser. @param policy makes the pages' Content-Security-Policy */
-export async function openSite(chromium: Chromium, policy?: (relay: string) => string): Promise<Site> {
+export async function openSite(
+  chromium: Chromium,
+  policy?: (relay: string) => string,
+  relayFlags: readonly string[] = [],
+): Promise<Site> {
   const [relay, browser] = await Promise.all([
-    startRelay(['--store', '256MB', '-d', newDir()]),
+    startRelay(['--store', '256MB', '-d', newDir(), ...relayFlags]),
     openBrowser(withFonts(chromium)),
   ]);
   const files = new Map<string, string | Uint8Array>([
@@ -165,10 +169,10 @@ export function focused(tab: Tab): Promise<string> {
 }
 
 /** Checks the page with axe on a phone, light and dark. `SCREENSHOTS=<folder>` saves what it looks like. */
-export async function expectUsable(tab: Tab, name: string): Promise<void> {
+export async function expectUsable(tab: Tab, name: string, width: number = PHONE.width): Promise<void> {
   const folder = process.env['SCREENSHOTS'];
   for (const isDark of [true, false]) {
-    await tab.emulate({ ...PHONE, isDark });
+    await tab.emulate({ ...PHONE, width, isDark });
     if (folder) writeFileSync(`${folder}/${name}-${isDark ? 'dark' : 'light'}.png`, await tab.picture('png'));
     await expectAccessible(tab);
   }

@@ -4,6 +4,7 @@ import type { PeerId } from '../../src/base/ids.ts';
 import { barStatus, type Situation } from '../../src/integrations/share/bar/bar-status.ts';
 import { changeRows } from '../../src/integrations/share/bar/change-rows.ts';
 import { changedTitle } from '../../src/integrations/share/bar/changed-title.ts';
+import { offersFreshStart, statusNotes } from '../../src/integrations/share/bar/status-notes.ts';
 import { share, type ShareOptions } from '../../src/integrations/share/index.ts';
 import { lostItems } from '../../src/integrations/share/page/lost-items.ts';
 import { SelfSaveWatch } from '../../src/integrations/share/page/self-save-watch.ts';
@@ -26,6 +27,7 @@ test.each<[field: string, change: object]>([
   ['store', { keys: undefined, state: () => undefined }],
   ['refresh', { refresh: true }],
   ['refresh', { keys: undefined, state: {}, refresh: () => undefined }],
+  ['update', { update: true }],
   ['user', { user: 7 }],
   ['invites', { invites: 'twice' }],
   ['bar', { bar: 'no' }],
@@ -147,4 +149,18 @@ test.each([
     return watch.edited([`laps.${tick}`, 'timer.left'], tick * gapMs) ?? [];
   });
   expect(paths.flat()).toEqual(found);
+});
+
+test.each<[fields: Partial<Situation['status']>, notes: string[], offers: boolean]>([
+  [{}, [], false],
+  [{ isKeeperNearlyFull: true }, ['relayNearlyFull'], true],
+  [{ isLogNearlyFull: true, isKeeperFull: true }, ['relayFull'], true],
+  [{ isFileQuotaNearlyFull: true }, ['filesNearlyFull'], false],
+  [{ isIncomplete: true }, ['incompleteBody'], false],
+  [{ isLogFull: true, isOutdated: true }, ['outdated', 'logFull'], false],
+  [{ isLogFull: true, isRemoved: true }, ['removedBody'], false],
+  [{ isLogFull: true, movedBy: { id: 'ann' as PeerId, name: 'Ann', me: false } }, ['moved'], false],
+])('at the status %j, the bar has the notes %j, and offers a fresh start: %j', (fields, notes, offers) => {
+  const status = { online: [], unconfirmed: 0, isCaughtUp: true, ...fields };
+  expect([statusNotes(status, false), offersFreshStart(status)]).toEqual([notes, offers]);
 });

@@ -2,6 +2,7 @@ import { share } from 'hearsay/share';
 import { zustandState } from 'hearsay/stores';
 import * as z from 'zod/mini';
 import { COLUMNS, useBoard } from './store.ts';
+import { update } from './update.ts';
 
 const card = z.object({ id: z.string(), title: z.string(), note: z.optional(z.string()), column: z.enum(COLUMNS) });
 
@@ -13,4 +14,5 @@ export const { app } = share({
   state: zustandState(['cards']),
   schemas: { 'cards.*': card },
   text: ['cards.*.title', 'cards.*.note'],
+  update,
 });

@@ -22,6 +22,7 @@ export function checkOptions(options: ShareOptions): void {
   expect(refresh === undefined || keys !== undefined, 'refresh', 'to be left out without `keys`', refresh);
   const { migrations = [] } = options;
   expect(Array.isArray(migrations), 'migrations', 'to be a list of steps', typeof migrations);
+  if (options.update !== undefined) expectFunction('update', options.update);
   if (user !== undefined) expectText('user', user);
   expect(['personal', 'once'].includes(invites), 'invites', "to be 'personal' or 'once'", invites);
   expect(typeof bar === 'boolean', 'bar', 'to be true or false', bar);

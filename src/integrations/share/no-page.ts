@@ -11,5 +11,6 @@ export function sharePage({ name }: ShareOptions): SharedPage {
     tab,
     inGroup: (work) => tab.use(async (node) => work(await node.group(name))),
     invite: () => tab.use(() => ''),
+    startAfresh: () => tab.use(() => []),
   };
 }

@@ -18,6 +18,8 @@ export interface ShareOptions<Store = object, State = unknown> extends Partial<S
   readonly store?: Store | undefined;
   /** With `keys`: reads the storage again, and draws. Without it, a reload shows friends' changes. */
   readonly refresh?: (() => unknown) | undefined;
+  /** Fetches the app's newest version, as past a service worker. The bar's Update awaits it, and then reloads. */
+  readonly update?: (() => unknown) | undefined;
   /** The name that friends see. @defaultValue the name in the user's link, or one that the bar asks for */
   readonly user?: string | undefined;
   /** With `'once'`, each link admits one device, while its maker is online. @defaultValue 'personal' */
@@ -42,4 +44,11 @@ export interface SharedPage {
    * @throws HearsayError as `group.invite` and `tab.use` do
    */
   readonly invite: (name?: string) => Promise<string>;
+  /**
+   * Founds a new group with the present data and their attachments, and shows it in all tabs. The old group stays, and
+   * tells its members that it has moved. Resolves with the names of the other people, who need new links.
+   * @throws HearsayError `HEARSAY_TOO_LARGE` if the data alone exceed the quota, `HEARSAY_NOT_A_MEMBER`,
+   *   `HEARSAY_REFUSED` for a reader or an outdated app, and as `tab.use` does
+   */
+  readonly startAfresh: () => Promise<readonly string[]>;
 }

@@ -24,6 +24,16 @@ const TEXTS = {
   lostItem: 'Something was removed while somebody was changing it. You can take that back under Changes.',
   noRoomForFiles: 'The shared storage has no room for some of your files. Others get them only while you are online.',
   relayFull: 'The shared storage is full. New changes reach only people who are online at the same time.',
+  relayNearlyFull: 'The shared storage is nearly full. Soon, changes will reach only people who are online together.',
+  logNearlyFull: 'This group is nearly full, because it keeps every change. Soon, no more can be saved.',
+  logFull: 'This group is full, because it keeps every change. There is no room for more.',
+  noRoomForChange: 'A change of yours was not kept, because this group is too full for it.',
+  filesNearlyFull: 'The shared storage for photos and files is nearly full. Tell the person who runs this app.',
+  filesFull: 'The shared storage is too full for some photos or files. Tell the person who runs this app.',
+  incomplete: 'Changes are missing',
+  incompleteBody: 'Some changes are missing here. They can arrive when somebody who has them is online.',
+  outdated: 'Somebody uses a newer version of this app. Update it to see their changes.',
+  update: 'Update',
   reload: 'Reload',
   showChanges: 'Show changes',
   close: 'Close',
@@ -85,6 +95,26 @@ const TEXTS = {
   notReverted: 'Nothing is left of that change.',
   largeRemoval: '{name} removed {count} things.',
   bringBack: 'Bring back',
+
+  startAfresh: 'Start afresh',
+  afreshTitle: 'Start afresh in a new group?',
+  afreshBody:
+    'It gets everything that you see now, with photos and files, but no earlier changes. You then send everybody a new link. Nothing is deleted: the old group stays under People.',
+  afreshMayLack:
+    'Others may have changes that have not reached you. Those would stay in the old group. To get them, first open the app at the same time.',
+  startingAfresh: 'Starting afresh…',
+  cannotStartAfresh: 'Could not start afresh',
+  newLinks: 'Send new links',
+  newLinksBody: 'You have started afresh. Everybody needs a new link, since the old ones lead to the old group.',
+  isInvited: 'Has a link',
+  showLink: 'Show link',
+  backToList: 'Back to the list',
+  linksSent: 'I have sent them all',
+  moved: 'This group has moved. Ask {name} for your new link. Changes that you make here stay here.',
+  movedByYou: 'This group has moved: you have started afresh. Switch under People, or open your new link.',
+  movedGroupBody:
+    'Your group has moved, and this link may be for the new one. Changes that came too late for the move stay in the old group. You can switch back to it under People.',
+  groupMoved: 'Old group',
 
   joining: 'Joining…',
   waitingToJoin:

@@ -42,6 +42,7 @@ export function barStatus(say: Say, situation: Situation): BarStatus {
   if (!situation.isReady) return { tone: 'quiet', text: say('loading') };
   if (isOffline) return { tone: 'warn', text: say('offline'), detail: isShared ? detail : undefined };
   if (!isShared && names === '') return { tone: 'quiet', text: say('alone') };
+  if (status.isIncomplete) return { tone: 'warn', text: say('incomplete'), detail };
   const percent = progress && Math.floor((100 * progress.done) / Math.max(progress.total, 1));
   const isAtRisk = (status.unconfirmed > 0 && isLate) || Boolean(status.notKept?.length);
   return {

@@ -1,12 +1,16 @@
 /** The bar itself: the status, notes that need a tap, and the dialogs. */
+import type { Prompt } from '../page/link-follower.ts';
+import type { TextKey } from '../texts.ts';
 import { barStatus } from './bar-status.ts';
 import { avatar, button, closeButton, element, fill, nameOf, Outcome, type BarContext, type Child } from './dom.ts';
 import { PanelDialog } from './panel-dialog.ts';
 import { PromptDialog } from './prompt-dialog.ts';
+import { offersFreshStart, statusNotes } from './status-notes.ts';
 
 /** A confirmation takes about a second, and the bar should not warn at each key (our choice). */
 const LATE_MS = 3_000;
 const MAX_AVATARS = 3;
+const FULL_NOTES: readonly TextKey[] = ['logNearlyFull', 'logFull', 'relayNearlyFull', 'relayFull', 'noRoomForChange'];
 
 export class BarView {
   readonly element: HTMLElement;
@@ -31,7 +35,7 @@ export class BarView {
   #lateTimer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(context: BarContext) {
-    const { sharing, say } = context;
+    const { sharing, afresh, say } = context;
     this.#context = context;
     [this.#panel, this.#prompt] = [new PanelDialog(context), new PromptDialog(context)];
     const opener = { type: 'button', 'aria-haspopup': 'dialog' };
@@ -51,6 +55,11 @@ export class BarView {
     this.#bar = element('section', { class: 'bar', 'aria-label': say('sharing') }, this.#notes, pill, this.#spoken);
     this.element = element('div', {}, this.#bar, this.#panel.element, this.#prompt.element);
     sharing.changes.subscribe(() => this.#draw());
+    sharing.opened.subscribe(() => this.#dismissed.clear());
+    afresh.ended.subscribe(() => {
+      this.#draw();
+      if (afresh.hasLinksToSend && !this.#bar.hidden && this.element.isConnected) this.#panel.open('newLinks');
+    });
     const { signal } = sharing.start;
     addEventListener('online', () => this.#draw(), { signal });
     addEventListener('offline', () => ((this.#hasGoneOffline = true), this.#draw()), { signal });
@@ -90,30 +99,64 @@ export class BarView {
     for (const line of [this.#text, this.#spoken]) this.#put(line, text, () => [text]);
     this.#put(this.#detail, detail, () => [detail]);
     this.#drawNotes(tone === 'bad' && !status.isRemoved);
-    if (links.prompt !== undefined) this.#panel.element.close();
-    this.#prompt.show(links.prompt);
+    const prompt = links.prompt ?? this.#afreshPrompt;
+    if (prompt !== undefined) this.#panel.element.close();
+    this.#prompt.show(prompt);
+  }
+
+  get #afreshPrompt(): Prompt | undefined {
+    const { sharing, afresh } = this.#context;
+    const choose = (): void => {
+      afresh.failure = undefined;
+      sharing.update();
+    };
+    if (afresh.isRunning) return { title: 'startingAfresh', choices: [], choose };
+    if (afresh.failure === undefined) return undefined;
+    return { title: 'cannotStartAfresh', error: afresh.failure, choices: ['close'], choose };
+  }
+
+  get #dueNotes(): readonly TextKey[] {
+    const { sharing, afresh } = this.#context;
+    const { status } = sharing.start.handle.page.app;
+    const isIn = status.isRemoved !== true;
+    const due = {
+      evicted: sharing.wasEvicted && !sharing.isShared,
+      newLinksBody: afresh.hasLinksToSend,
+      notMigrated: sharing.migrationNotes.hasFailed,
+      lostChange: sharing.hasLostChange && isIn,
+      lostItem: sharing.hasLostItem && !sharing.hasLostChange && isIn,
+      askName: sharing.isShared && !sharing.isNamed && isIn,
+    };
+    const own = (Object.keys(due) as (keyof typeof due)[]).filter((key) => due[key]);
+    return [...statusNotes(status, sharing.hasRefusedChange), ...own].filter((key) => !this.#dismissed.has(key));
+  }
+
+  #dismiss(key: TextKey): void {
+    const { sharing } = this.#context;
+    if (key === 'lostChange' || key === 'lostItem') sharing.hasLostChange = sharing.hasLostItem = false;
+    else if (key === 'noRoomForChange') sharing.hasRefusedChange = false;
+    else this.#dismissed.add(key);
+    sharing.update();
+  }
+
+  /** The way out of a note's trouble, in a row of its own. */
+  #remedyFor(key: TextKey, mayStartAfresh: boolean): Child {
+    const { sharing, say } = this.#context;
+    const row = (label: TextKey, click: () => unknown, after?: Child): HTMLElement =>
+      element('div', { class: 'action' }, button(say(label), click, 'main'), after);
+    if (key === 'newLinksBody') return row('newLinks', () => this.#panel.open('newLinks'));
+    if (FULL_NOTES.includes(key)) return mayStartAfresh && row('startAfresh', () => this.#panel.open('afresh'));
+    if (key !== 'outdated') return undefined;
+    const outcome = new Outcome(say);
+    return row('update', () => outcome.run(() => sharing.loadUpdate()), outcome.element);
   }
 
   #drawNotes(needsReload: boolean): void {
     const { sharing, removals, say } = this.#context;
     const [{ app }, { offer }, { isBehind }] = [sharing.start.handle.page, removals, sharing];
-    const isRemoved = app.status.isRemoved === true;
-    const due = {
-      removedBody: isRemoved,
-      evicted: sharing.wasEvicted && !sharing.isShared,
-      relayFull: app.status.isKeeperFull === true,
-      noRoomForFiles: app.status.notKept !== undefined,
-      notMigrated: sharing.migrationNotes.hasFailed,
-      lostChange: sharing.hasLostChange && !isRemoved,
-      lostItem: sharing.hasLostItem && !sharing.hasLostChange && !isRemoved,
-      askName: sharing.isShared && !sharing.isNamed && !isRemoved,
-    };
-    const keys = (Object.keys(due) as (keyof typeof due)[]).filter((key) => due[key] && !this.#dismissed.has(key));
-    const dismiss = (key: keyof typeof due): void => {
-      if (key === 'lostChange' || key === 'lostItem') sharing.hasLostChange = sharing.hasLostItem = false;
-      else this.#dismissed.add(key);
-      sharing.update();
-    };
+    const keys = this.#dueNotes;
+    const name = nameOf(say, app.status.movedBy?.name);
+    const mayStartAfresh = offersFreshStart(app.status);
     const note = (text: string, close: () => void, action: Child, after?: Child): HTMLElement =>
       element('div', { class: 'note' }, element('p', {}, text), action, closeButton(say, close), after);
     const { overridden } = sharing.migrationNotes;
@@ -121,7 +164,7 @@ export class BarView {
       sharing.migrationNotes.dismiss();
       sharing.update();
     };
-    this.#put(this.#notes, [offer, overridden, keys, isBehind, needsReload], () => {
+    this.#put(this.#notes, [offer, overridden, keys, name, mayStartAfresh, isBehind, needsReload], () => {
       const outcome = new Outcome(say);
       const bringBack = (): Promise<void> =>
         outcome.run(async () => ((await sharing.revert(offer!.id)) ? removals.dismiss() : say('notReverted')));
@@ -131,7 +174,14 @@ export class BarView {
         removal &&
           note(removal, () => removals.dismiss(), button(say('bringBack'), bringBack, 'main'), outcome.element),
         overridden !== undefined && note(say('overridden', { value: overridden }), dismissOverridden, false),
-        ...keys.map((key) => note(say(key), () => dismiss(key), key === 'askName' && askName)),
+        ...keys.map((key) =>
+          note(
+            say(key, { name }),
+            () => this.#dismiss(key),
+            key === 'askName' && askName,
+            this.#remedyFor(key, mayStartAfresh),
+          ),
+        ),
         (needsReload || isBehind) &&
           button(say(needsReload ? 'reload' : 'showChanges'), () => sharing.reload(), 'main lone'),
       ];

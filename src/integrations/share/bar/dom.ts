@@ -1,4 +1,5 @@
 /** Builds the bar's elements. No text is ever parsed as HTML. */
+import type { FreshStart } from '../page/fresh-start.ts';
 import type { LinkFollower } from '../page/link-follower.ts';
 import type { RemovalWatch } from '../page/removal-watch.ts';
 import type { Sharing } from '../page/sharing.ts';
@@ -8,6 +9,7 @@ export interface BarContext {
   readonly sharing: Sharing;
   readonly links: LinkFollower;
   readonly removals: RemovalWatch;
+  readonly afresh: FreshStart;
   readonly say: Say;
 }
 
@@ -101,9 +103,13 @@ export class Outcome {
   }
 }
 
+export type PanelName = 'people' | 'invite' | 'changes' | 'afresh' | 'newLinks';
+
 export interface PanelContext extends BarContext {
   readonly panel: HTMLElement;
   readonly outcome: Outcome;
   /** Aborts when the panel closes. */
   readonly signal: AbortSignal;
+  readonly open: (name: PanelName) => void;
+  readonly close: () => void;
 }

@@ -1,11 +1,18 @@
-/** The dialog behind the bar, with its three panels. */
+/** The dialog behind the bar, with its panels. */
+import { afreshPanel, newLinksPanel } from './afresh-panels.ts';
 import { changesPanel } from './changes-panel.ts';
-import { button, closeButton, element, fill, Outcome, type BarContext } from './dom.ts';
+import { button, closeButton, element, fill, Outcome, type BarContext, type PanelName } from './dom.ts';
 import { invitePanel } from './invite-panel.ts';
 import { peoplePanel } from './people-panel.ts';
 
-const PANELS = { people: peoplePanel, invite: invitePanel, changes: changesPanel };
-type PanelName = 'people' | 'invite' | 'changes';
+const PANELS = {
+  people: peoplePanel,
+  invite: invitePanel,
+  changes: changesPanel,
+  afresh: afreshPanel,
+  newLinks: newLinksPanel,
+};
+const TABS = ['people', 'invite', 'changes'] as const;
 
 export class PanelDialog {
   readonly element: HTMLDialogElement;
@@ -18,8 +25,7 @@ export class PanelDialog {
   constructor(context: BarContext) {
     const { say } = context;
     this.#context = context;
-    const names = Object.keys(PANELS) as PanelName[];
-    this.#tabs = new Map(names.map((name) => [name, button(say(name), () => this.open(name), 'tab')]));
+    this.#tabs = new Map(TABS.map((name) => [name, button(say(name), () => this.open(name), 'tab')]));
     const close = closeButton(say, () => this.element.close());
     this.element = element(
       'dialog',
@@ -43,8 +49,9 @@ export class PanelDialog {
     const [panel, outcome] = [element('div', { class: 'panel' }), new Outcome(this.#context.say)];
     fill(this.#body, panel, outcome.element);
     if (!this.element.open) this.element.showModal();
-    this.#tabs.get(name)!.focus();
-    void outcome.run(() => PANELS[name]({ ...this.#context, panel, outcome, signal: this.#end!.signal }));
+    this.#tabs.get(name)?.focus();
+    const ways = { open: (next: PanelName) => this.open(next), close: () => this.element.close() };
+    void outcome.run(() => PANELS[name]({ ...this.#context, ...ways, panel, outcome, signal: this.#end!.signal }));
   }
 
   #closed(): void {

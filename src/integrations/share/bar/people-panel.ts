@@ -4,9 +4,10 @@ import type { Person } from '../../../groups/group-types.ts';
 import type { HearsayNode } from '../../../node/hearsay-node.ts';
 import { avatar, button, element, field, fill, form, nameOf, type PanelContext } from './dom.ts';
 import { showLink } from './invite-panel.ts';
+import { offersFreshStart } from './status-notes.ts';
 
 export async function peoplePanel(context: PanelContext): Promise<void> {
-  const { sharing, panel, signal } = context;
+  const { sharing, panel, signal, say, open } = context;
   const { app } = sharing.start.handle.page;
   let removable = new Set<Person>();
   const read = (): Promise<readonly Person[]> =>
@@ -35,7 +36,17 @@ export async function peoplePanel(context: PanelContext): Promise<void> {
   if (signal.aborted) following.unsubscribe();
   signal.addEventListener('abort', () => following.unsubscribe());
   const me = people.find((person) => person.me);
-  fill(panel, list, ...(me ? [nameForm(context, me, redraw), myLink(context, me)] : []), ...others, pasteForm(context));
+  const afresh = offersFreshStart(app.status) && button(say('startAfresh'), () => open('afresh'));
+  const newLinks = context.afresh.hasLinksToSend && button(say('newLinks'), () => open('newLinks'));
+  fill(
+    panel,
+    list,
+    newLinks,
+    afresh,
+    ...(me ? [nameForm(context, me, redraw), myLink(context, me)] : []),
+    ...others,
+    pasteForm(context),
+  );
 }
 
 function personRow(
@@ -123,11 +134,13 @@ async function otherGroups({ sharing, links, say }: PanelContext, node: HearsayN
   const { name } = sharing.start.options;
   const names = node.groups.filter((one) => one !== sharing.group && [one, one.replace(/-\d+$/, '')].includes(name));
   const rows = names.map(async (one) => {
-    const others = (await node.group(one)).people.filter(({ me }) => !me).map((person) => nameOf(say, person.name));
+    const group = await node.group(one);
+    const moved = shownGroupOf(group).movers.length > 0 && element('small', {}, say('groupMoved'));
+    const others = group.people.filter(({ me }) => !me).map((person) => nameOf(say, person.name));
     const title = others.length === 0 ? say('groupAlone') : say('groupWith', { names: others.join(', ') });
     const action = button(say('switchGroup'), () => links.switchTo(one));
     action.setAttribute('aria-label', `${say('switchGroup')}: ${title}`);
-    return element('li', {}, element('span', { class: 'lines' }, title), action);
+    return element('li', {}, element('span', { class: 'lines' }, title, moved), action);
   });
   if (rows.length === 0) return [];
   return [element('h2', {}, say('otherGroups')), element('ul', { class: 'list' }, ...(await Promise.all(rows)))];

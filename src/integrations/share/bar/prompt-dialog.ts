@@ -37,7 +37,8 @@ export class PromptDialog {
     fill(
       dialog,
       heading,
-      (title === 'joining' || title === 'loading') && element('progress', { 'aria-labelledby': 'prompt-title' }),
+      ['joining', 'loading', 'startingAfresh'].includes(title) &&
+        element('progress', { 'aria-labelledby': 'prompt-title' }),
       body && element('p', {}, say(body)),
       error !== undefined && problem(say, error),
       buttons.length > 0 && element('div', { class: 'choices' }, ...buttons),

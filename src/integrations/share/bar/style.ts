@@ -37,6 +37,8 @@ label { display: grid; gap: 4px; font-weight: 600; }
 .pill button, .lone { border-radius: 22px; }
 .note { flex-wrap: wrap; gap: 4px; max-width: min(100%, 366px); padding: 8px 4px 8px 14px; border-radius: 16px; }
 .note p { flex: 1 1 100px; }
+.note .action { width: 100%; padding: 4px 10px 4px 0; }
+.note .action button { width: 100%; }
 .summary { display: flex; flex: 0 1 auto; align-items: center; gap: 8px; min-width: 0; padding: 0 12px; text-align: start;
   font-size: 14px; font-weight: 500; line-height: 1.2; background: none; --tone: var(--soft); }
 .summary[data-tone=good] { --tone: var(--good); }

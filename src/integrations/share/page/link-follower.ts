@@ -3,6 +3,7 @@ import type { HearsayError } from '../../../base/errors.ts';
 import type { Group } from '../../../groups/group-types.ts';
 import type { HearsayNode } from '../../../node/hearsay-node.ts';
 import { textOf } from '../../../wrapper/layer/values.ts';
+import { freeNameIn } from './page-groups.ts';
 import type { Sharing } from './sharing.ts';
 import type { TextKey } from '../texts.ts';
 
@@ -133,10 +134,12 @@ export class LinkFollower {
       if (error.code !== 'HEARSAY_GROUP_EXISTS' || isApart) throw error;
     });
     if (joined === sharing.group) return sharing.inGroup(() => undefined).then(() => sharing.caughtUp());
+    // Only a member who has caught up knows whether the present group has moved.
+    if (!isApart) await sharing.caughtUp();
     if (!isApart)
       visit.choice = await this.#ask({
         title: 'otherGroup',
-        body: 'otherGroupBody',
+        body: app.status.movedBy === undefined ? 'otherGroupBody' : 'movedGroupBody',
         choices: ['switchGroup', 'notNow'],
       });
     if (visit.choice !== 'notNow') await this.#enter(joined ?? (await this.#accept(visit, undefined)));
@@ -175,9 +178,7 @@ export class LinkFollower {
     const { tab, start } = this.#sharing;
     return tab.use(async (node) => {
       if (start.signal.aborted || visit.isCancelled) throw new Error('The user no longer wants to join.');
-      let number = 2;
-      while (node.groups.includes(`${start.options.name}-${number}`)) number += 1;
-      return (await node.accept(visit.link, { as: as ?? `${start.options.name}-${number}` })).name;
+      return (await node.accept(visit.link, { as: as ?? freeNameIn(node, start.options.name) })).name;
     });
   }
 

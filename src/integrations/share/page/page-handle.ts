@@ -50,6 +50,10 @@ export class PageHandle {
       tab: { use: async (work) => (await this.#actions.promise).tab.use(work) },
       inGroup: async (work) => (await opened(), (await this.#actions.promise).inGroup(work)),
       invite: async (name) => (await this.#actions.promise).invite(name),
+      startAfresh: async () => {
+        await opened();
+        return (await this.#actions.promise).startAfresh();
+      },
     } satisfies SharedPage);
   }
 

@@ -8,6 +8,12 @@ export interface Remembered {
   readonly discards?: boolean;
   /** Whether anybody else is in `group`, or was invited. */
   readonly isShared?: boolean;
+  /** Set from the call of `startAfresh` until the page is in the new group, whose name is `to`. */
+  readonly founding?: { readonly to?: string } | undefined;
+  /** Set from then until the user has sent the new links. */
+  readonly inviting?: { readonly from: string; readonly to: string } | undefined;
+  /** The group that the page showed before, until `group` has got the files that it may have from there. */
+  readonly filesFrom?: string | undefined;
 }
 
 export class PageMemory<T> {

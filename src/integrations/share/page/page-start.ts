@@ -117,7 +117,7 @@ function textOf(data: object): string {
 }
 
 /** Unlike `structuredClone`, it takes proxies and function fields. */
-function copyOf(value: unknown): unknown {
+export function copyOf(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(copyOf);
   if (value instanceof Map) return new Map(Array.from(value, ([key, one]) => [key, copyOf(one)]));
   if (value instanceof Set) return new Set(value);

@@ -1,5 +1,6 @@
 /** All of `share` that need not run before the page's own scripts. The classic script loads it as its second file. */
 import { showBar } from '../bar/bar-element.ts';
+import { FreshStart } from './fresh-start.ts';
 import { LinkFollower } from './link-follower.ts';
 import type { PageStart } from './page-start.ts';
 import { RemovalWatch } from './removal-watch.ts';
@@ -11,7 +12,10 @@ export function sharingOf(start: PageStart): void {
   const say = textsOf(start.options.texts);
   const sharing = new Sharing(start);
   const [links, removals] = [new LinkFollower(sharing), new RemovalWatch(sharing)];
+  const afresh = new FreshStart(sharing);
+  start.handle.loaded({ ...sharing.actions, startAfresh: () => afresh.start() });
+  afresh.resume();
   links.begin();
   // The page draws first.
-  setTimeout(() => start.signal.aborted || showBar({ sharing, links, removals, say }));
+  setTimeout(() => start.signal.aborted || showBar({ sharing, links, removals, afresh, say }));
 }

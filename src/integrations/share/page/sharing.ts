@@ -2,22 +2,25 @@
 import { filter, firstValueFrom, of, Subject, timeout } from 'rxjs';
 import type { AgentEvent } from '../../../base/agent.ts';
 import { expectFunction, expectText } from '../../../base/argument-checks.ts';
-import { shownGroupOf } from '../../../groups/api/group-internals.ts';
+import type { HearsayError } from '../../../base/errors.ts';
 import type { Group, Person } from '../../../groups/group-types.ts';
 import type { HearsayNode } from '../../../node/hearsay-node.ts';
 import { LocalStash } from '../../../node/tabs/stash.ts';
 import { tabNode } from '../../../node/tabs/tab-node.ts';
-import type { TabNode } from '../../../node/tabs/tab-types.ts';
+import type { TabNode, TabStatus } from '../../../node/tabs/tab-types.ts';
 import { membersOf, textOf } from '../../../wrapper/layer/values.ts';
 import type { StateOptions } from '../../../wrapper/option-types.ts';
 import type { StateAccess, StateRules } from '../../../wrapper/state/shared-store.ts';
 import { withoutItems } from '../../../wrapper/state/without-items.ts';
 import { withGossip, type GossipStore } from '../../../wrapper/with-gossip.ts';
 import { MigrationNotes } from './migration-notes.ts';
+import type { SharedPage } from '../share-types.ts';
+import { hadOthers } from './page-groups.ts';
 import type { PageApp } from './page-handle.ts';
 import { PageMemory, type Remembered } from './page-memory.ts';
 import type { PageStart } from './page-start.ts';
 import { SelfSaveWatch } from './self-save-watch.ts';
+import { newWarnings } from './status-warnings.ts';
 import { WipeGuard } from './wipe-guard.ts';
 
 /** How long a newcomer waits for the rest of the history before the page shows (our choice). */
@@ -35,7 +38,7 @@ const USER_INPUTS = ['pointerdown', 'pointermove', 'touchmove', 'drag', 'wheel',
 const WIPE = 'The app removed items before anybody touched it. Load defaults only once `app.status.isCaughtUp`.';
 const SELF_SAVE =
   "Each change uses up the group's quota. List the field in `local`, or share a value that stays, such as the time at which a timer began.";
-const OWN_OPTIONS = ['name', 'relay', 'keys', 'store', 'refresh', 'user', 'invites', 'bar', 'texts', 'node'];
+const OWN_OPTIONS = ['name', 'relay', 'keys', 'store', 'refresh', 'update', 'user', 'invites', 'bar', 'texts', 'node'];
 
 export class Sharing {
   readonly start: PageStart;
@@ -46,6 +49,8 @@ export class Sharing {
   /** Emits just before others' changes replace the store's data. */
   readonly replacing: Subject<readonly [before: unknown, after: unknown]> = new Subject();
   readonly migrationNotes: MigrationNotes;
+  /** Emits when `app` is a new one. */
+  readonly opened: Subject<void> = new Subject();
   readonly initial: unknown;
   /** `undefined` while a new installation follows its link. */
   app: PageApp | undefined;
@@ -55,6 +60,8 @@ export class Sharing {
   isNamed = true;
   /** Whether an edit of the user's was refused, or a friend had removed its item. The bar resets it. */
   hasLostChange = false;
+  /** Whether the log had no room for an edit of the user's. The bar resets it. */
+  hasRefusedChange = false;
   /** Whether an item was removed while somebody changed it. The bar resets it. */
   hasLostItem = false;
   wasEvicted = false;
@@ -66,12 +73,13 @@ export class Sharing {
   #group: string;
   /** Set when the page's copy of the data is of no use any more. */
   #mustShow = false;
+  #following: Promise<void> | undefined;
   readonly #reloaded: PageMemory<true>;
   readonly #selfSaves = new SelfSaveWatch();
 
   /** @throws HearsayError `HEARSAY_BAD_CONFIG` */
   constructor(start: PageStart) {
-    const { options, signal, handle } = start;
+    const { options, signal } = start;
     const { name, relay, user, node } = options;
     this.start = start;
     this.migrationNotes = new MigrationNotes(name);
@@ -83,17 +91,26 @@ export class Sharing {
     this.initial = this.#mayHoldUsersData ? withoutItems(start.access.initial) : start.access?.initial;
     this.tab = tabNode({ ...node, dir: name, ...(user !== undefined && { name: user }), keepers: [relay] });
     if (start.link.value !== undefined) this.#wrap('share'); // The app may start late, and bad options throw now.
-    handle.loaded({
-      tab: this.tab,
-      inGroup: async (work) => (expectFunction('work', work), this.inGroup((group) => work(group))),
-      invite: (person) => this.#inviteByName(person),
-    });
-    addEventListener('storage', ({ key }) => key === this.memory.key && this.#followOtherTab(), { signal });
+    const follow = (): void => void this.follow().catch(() => undefined); // `open` notes a failure.
+    addEventListener('storage', ({ key }) => key === this.memory.key && follow(), { signal });
     addEventListener('DOMContentLoaded', () => this.update(), { signal });
     for (const type of USER_INPUTS)
       addEventListener(type, () => this.#selfSaves.touched(), { signal, capture: true, passive: true });
     // The app may have cleared the storage.
     addEventListener('pagehide', () => this.memory.write(this.memory.read()), { signal });
+  }
+
+  get actions(): Pick<SharedPage, 'tab' | 'inGroup' | 'invite'> {
+    return {
+      tab: this.tab,
+      inGroup: async (work) => (expectFunction('work', work), this.inGroup((group) => work(group))),
+      invite: (person) => this.#inviteByName(person),
+    };
+  }
+
+  /** The options that are for `withGossip`. */
+  get rules(): object {
+    return Object.fromEntries(Object.entries(this.start.options).filter(([field]) => !OWN_OPTIONS.includes(field)));
   }
 
   get group(): string {
@@ -115,12 +132,14 @@ export class Sharing {
       this.memory.write({ ...known, group: this.#group, ...fields });
   }
 
-  /** Starts the app, unless it runs. */
-  open(): PageApp {
+  /** Starts the app, unless it runs. @param copied the data that the group has got from this store */
+  open(copied?: unknown): PageApp {
     if (this.app !== undefined) return this.app;
     const { options, handle } = this.start;
     const [discards, baseline] = [this.memory.value?.discards === true, this.start.takeBaseline()];
-    const agent = discards ? this.#wrap('discard') : this.#wrap(options.existing ?? 'share', baseline);
+    const agent = discards
+      ? this.#wrap('discard', copied)
+      : this.#wrap(options.existing ?? 'share', copied ?? baseline);
     this.#stashEarlierEdits();
     const app = (this.app = this.tab.run(options.name, agent, { in: this.#group }));
     [this.isReady, this.failure] = [false, undefined];
@@ -140,18 +159,39 @@ export class Sharing {
     app.events$.subscribe((event) => this.#notice(event));
     // After a failure, an app may still start.
     app.changed$.subscribe(() => (this.failure !== undefined && started(), this.#updateSoon()));
-    app.status$.subscribe(({ online }) => {
-      if (online.length > 0 && !this.isShared) this.remember({ isShared: true });
+    let before: TabStatus | undefined;
+    app.status$.subscribe((status) => {
+      for (const warning of newWarnings(before, status)) warn(...warning);
+      before = status;
+      if (status.online.length > 0 && !this.isShared) this.remember({ isShared: true });
       this.#updateSoon();
     });
+    this.opened.next();
     return app;
   }
 
   /** Shows another group in all tabs. The data of the present one stay in its log. */
   async switchTo(group: string): Promise<void> {
     await this.app?.close();
-    this.memory.write({ group, discards: true });
+    const filesFrom = group === this.#group ? undefined : this.#group;
+    this.memory.write({ group, discards: true, filesFrom, inviting: this.memory.read()?.inviting });
     await this.#reopen();
+  }
+
+  /**
+   * Shows the group that the memory names, which another tab or a fresh start may have changed.
+   * @param copied the data that the group has got from this store. Later changes of the store become edits there
+   */
+  async follow(copied?: unknown): Promise<void> {
+    const known = this.memory.read();
+    if (this.app !== undefined && known !== undefined && known.group !== this.#group) {
+      this.#group = known.group;
+      // An app that cannot save keeps its changes in the stash.
+      const closed = this.app.close().catch(() => undefined);
+      this.#following = closed.then(() => this.#reopen(copied));
+    }
+    this.update();
+    await this.#following;
   }
 
   /** Moves the node here, and notes what the bar needs in the other tabs, too. */
@@ -216,6 +256,11 @@ export class Sharing {
     location.reload();
   }
 
+  async loadUpdate(): Promise<void> {
+    await this.start.options.update?.();
+    this.reload();
+  }
+
   /** A page of an earlier version was closed before its app ran. */
   #stashEarlierEdits(): void {
     const { name, migrations = [] } = this.start.options;
@@ -250,7 +295,9 @@ export class Sharing {
   /** A page of two lines subscribes to no events. */
   #notice(event: AgentEvent): void {
     const { name, reason } = event;
-    if (name === 'call-rejected' && reason !== 'superseded' && reason !== 'overridden') this.hasLostChange = true;
+    const hasNoRoom = reason === 'not-saved' && (event.error as HearsayError | undefined)?.code === 'HEARSAY_TOO_LARGE';
+    if (name === 'call-rejected' && hasNoRoom) this.hasRefusedChange = true;
+    else if (name === 'call-rejected' && reason !== 'superseded' && reason !== 'overridden') this.hasLostChange = true;
     if (name === 'state-replaced' && reason === 'removed') this.hasLostItem = true;
     this.migrationNotes.notice(event);
     if (WARNINGS.includes(name) || (name === 'state-replaced' && reason === undefined)) warn(name, event);
@@ -268,19 +315,11 @@ export class Sharing {
     queueMicrotask(() => this.update());
   }
 
-  async #reopen(): Promise<void> {
+  async #reopen(baseline?: unknown): Promise<void> {
     if (this.start.signal.aborted) return;
     [this.#group, this.app, this.#mustShow] = [this.memory.value!.group, undefined, true];
-    await this.open().ready;
-  }
-
-  #followOtherTab(): void {
-    const known = this.memory.read();
-    if (this.app === undefined || known === undefined || known.group === this.#group) return this.update();
-    this.#group = known.group;
-    // An app that cannot save keeps its changes in the stash.
-    const closed = this.app.close().catch(() => undefined);
-    closed.then(() => this.#reopen()).catch(() => undefined); // `open` notes a failure.
+    this.hasRefusedChange = false;
+    await this.open(baseline).ready;
   }
 
   /** An adapter takes the store's first value for `initial`, which an app may have read from its own storage. */
@@ -297,7 +336,6 @@ export class Sharing {
   /** @param baseline stands for the store's value while it is wrapped, so that the changes since are edits */
   #wrap(existing: StateRules<object>['existing'], baseline?: unknown): GossipStore {
     const { access, store, options } = this.start;
-    const rules = Object.fromEntries(Object.entries(options).filter(([field]) => !OWN_OPTIONS.includes(field)));
     const { intervalMs = 'auto' } = options;
     const isAccess = [access?.get, access?.set, access?.subscribe].every((member) => typeof member === 'function');
     // A page with `keys` has its data from its first line on.
@@ -318,10 +356,12 @@ export class Sharing {
       onSharedEdit: (paths) => this.#edited(paths),
       initial: this.initial,
       converted: this.start.keyVersions.converted.value,
+      // A store that has a baseline has loaded.
+      ...(baseline !== undefined && { ready: undefined }),
     };
     const read = (_: object, member: string): unknown => Reflect.get(member in own ? own : access, member);
     const state = isAccess ? new Proxy(own, { get: read }) : access;
-    const agent = withGossip(store, { ...rules, state, existing, intervalMs } as StateOptions<object>);
+    const agent = withGossip(store, { ...this.rules, state, existing, intervalMs } as StateOptions<object>);
     baseline = undefined;
     return agent;
   }
@@ -331,10 +371,6 @@ function hasSameMembers(one: unknown, other: unknown): boolean {
   const known = new Map(membersOf(one));
   const members = membersOf(other);
   return known.size === members.length && members.every(([key, member]) => known.get(key) === member);
-}
-
-function hadOthers(group: Group): boolean {
-  return shownGroupOf(group).shell.members.members.size > 1;
 }
 
 function warn(name: string, details: unknown): void {

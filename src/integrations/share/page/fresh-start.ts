@@ -1,0 +1,255 @@
+/**
+ * `startAfresh`: founds a group with the page's present data, and keeps track of the links that its user has to send.
+ * The page stays in the old group until the new one has all data on disk, and each step before that can be repeated.
+ */
+import { filter, firstValueFrom, Subject } from 'rxjs';
+import { HearsayError } from '../../../base/errors.ts';
+import { shownGroupOf } from '../../../groups/api/group-internals.ts';
+import type { Group, Person } from '../../../groups/group-types.ts';
+import type { HearsayNode } from '../../../node/hearsay-node.ts';
+import type { StateOptions } from '../../../wrapper/option-types.ts';
+import type { StateAccess } from '../../../wrapper/state/shared-store.ts';
+import { withGossip } from '../../../wrapper/with-gossip.ts';
+import { freeNameIn, hadOthers } from './page-groups.ts';
+import { copyOf } from './page-start.ts';
+import type { Sharing } from './sharing.ts';
+
+/** The key prefix of the links that the user has yet to send. The old group's id of the person follows. */
+const LINKS = 'share-links/';
+
+/** Somebody from the old group who needs a new link. The user is one if they had other devices or a link. */
+export interface Invitee extends Pick<Person, 'id' | 'name' | 'me'> {
+  readonly hasNewLink: boolean;
+  /** Whether the new group has somebody else of this name, perhaps from an ordinary invite. */
+  readonly isListed: boolean;
+}
+
+export class FreshStart {
+  /** Emits when a start of this tab is over, however it went. */
+  readonly ended: Subject<void> = new Subject();
+  /** Why {@link startInBar} has failed. The bar resets it. */
+  failure: unknown;
+  readonly #sharing: Sharing;
+  #running: Promise<readonly string[]> | undefined;
+
+  constructor(sharing: Sharing) {
+    this.#sharing = sharing;
+  }
+
+  get isRunning(): boolean {
+    return this.#running !== undefined;
+  }
+
+  get hasLinksToSend(): boolean {
+    return this.#sharing.memory.value?.inviting?.to === this.#sharing.group;
+  }
+
+  /** Finishes what a closed page has left undone. */
+  resume(): void {
+    const sharing = this.#sharing;
+    sharing.opened.subscribe(() => void this.#bringFiles().catch(() => undefined)); // The next load tries again.
+    if (sharing.memory.value?.founding !== undefined) this.startInBar();
+  }
+
+  /** As {@link start}, but the bar shows a failure. */
+  startInBar(): void {
+    this.start().catch((error: unknown) => {
+      this.failure = error;
+      this.#sharing.update();
+    });
+  }
+
+  /** Calls in one tab or in several, while one runs, found one group. @returns the names of the people to invite */
+  start(): Promise<readonly string[]> {
+    const sharing = this.#sharing;
+    if (this.#running !== undefined) return this.#running;
+    const from = sharing.group;
+    sharing.busyCount += 1;
+    sharing.remember({ founding: sharing.memory.read()?.founding ?? {} });
+    this.#running = this.#run(from).finally(() => {
+      this.#running = undefined;
+      this.ended.next();
+      sharing.busyCount -= 1;
+      sharing.update();
+    });
+    sharing.update();
+    return this.#running;
+  }
+
+  /** Read from the old group each time, so that nobody who has been removed there since is offered a link. */
+  async invitees(): Promise<readonly Invitee[]> {
+    const inviting = this.#sharing.memory.read()?.inviting;
+    if (inviting?.to !== this.#sharing.group) return [];
+    return this.#sharing.inGroup(async (group, node) => {
+      const people = node.groups.includes(inviting.from) ? (await node.group(inviting.from)).people : [];
+      const names = group.people.filter(({ me }) => !me).map(({ name }) => name);
+      return people
+        .filter(needsLink)
+        .map(({ id, name, me }) => ({
+          id,
+          name,
+          me,
+          hasNewLink: savedLink(group, id) !== undefined,
+          isListed: names.includes(name),
+        }))
+        .sort((a, b) => Number(a.me) - Number(b.me) || a.name.localeCompare(b.name));
+    });
+  }
+
+  /** A second personal link would make a second person, so the first stays in the node until {@link finish}. */
+  async linkFor({ id, name, me }: Invitee): Promise<string> {
+    const sharing = this.#sharing;
+    const known = await sharing.inGroup((group) => savedLink(group, id));
+    if (known !== undefined && sharing.start.options.invites !== 'once') return known;
+    const link = await sharing.invite(me ? await sharing.inGroup(({ people }) => people.find((one) => one.me)) : name);
+    await sharing.inGroup((group) => shownGroupOf(group).command((core) => core.save({ [LINKS + id]: link })));
+    return link;
+  }
+
+  /** The user has sent the links. */
+  async finish(): Promise<void> {
+    await this.#sharing.inGroup((group) => {
+      const handle = shownGroupOf(group);
+      const keys = Object.keys(handle.shell.saved(LINKS));
+      return handle.command((core) => {
+        core.save(Object.fromEntries(keys.map((key) => [key, undefined])));
+        core.purge();
+      });
+    });
+    this.#sharing.remember({ inviting: undefined });
+    this.#sharing.update();
+  }
+
+  async #run(from: string): Promise<readonly string[]> {
+    const { memory, start } = this.#sharing;
+    try {
+      // Plain HTTP has no Web Locks. The node's own lock then keeps tabs apart, for as long as its grace lasts.
+      await (navigator.locks?.request(memory.key, () => this.#move(from)) ?? this.#move(from));
+    } catch (error) {
+      if (!start.signal.aborted) this.#sharing.remember({ founding: undefined });
+      throw error;
+    }
+    return (await this.invitees()).filter(({ me }) => !me).map(({ name }) => name);
+  }
+
+  async #move(from: string): Promise<void> {
+    const sharing = this.#sharing;
+    const hasLeft = (): boolean => sharing.memory.read()?.group !== from;
+    if (sharing.start.signal.aborted) throw refusal('HEARSAY_CLOSED', 'The app is closed. Call `share` again.');
+    if (!hasLeft()) await sharing.caughtUp();
+    const made = await sharing.tab.use(async (node) => (hasLeft() ? expectMoved(node, from) : this.#found(node, from)));
+    await sharing.follow(made?.data);
+  }
+
+  async #found(node: HearsayNode, from: string): Promise<{ readonly data: unknown }> {
+    const sharing = this.#sharing;
+    const old = await node.group(from);
+    // A change that the full log refuses is undone, and has been reported.
+    await sharing.app?.saved().catch(() => undefined);
+    this.#expectAllowed(old);
+    const data = copyOf(sharing.start.access.get());
+    const next = await this.#nextGroup(node);
+    try {
+      await this.#fill(node, next, data);
+      await old.moveTo(next);
+    } catch (error) {
+      // Nobody else knows this group, and it holds only a copy.
+      await next.leave().catch(reportError);
+      throw error;
+    }
+    const inviting = old.people.some(needsLink) ? { from, to: next.name } : undefined;
+    sharing.memory.write({ group: next.name, discards: true, inviting });
+    return { data };
+  }
+
+  #expectAllowed({ people }: Group): void {
+    const me = people.find((person) => person.me);
+    if (me === undefined) throw refusal('HEARSAY_NOT_A_MEMBER', 'This device is not in the group any more.');
+    if (me.role === 'reader') throw refusal('HEARSAY_REFUSED', 'A reader cannot move the group.');
+    const { isOutdated, progress, isIncomplete, isKeeperFull } = this.#sharing.start.handle.page.app.status;
+    if (progress !== undefined && !isIncomplete && !isKeeperFull)
+      throw refusal('HEARSAY_TIMEOUT', 'This device is still catching up. Try again once it has all changes.');
+    if (isOutdated || this.#sharing.migrationNotes.hasFailed)
+      throw refusal('HEARSAY_REFUSED', 'This version of the app cannot read all changes. Update it first.');
+  }
+
+  /** The group of an interrupted try, unless a link has taken its name since. */
+  async #nextGroup(node: HearsayNode): Promise<Group> {
+    const sharing = this.#sharing;
+    const begun = sharing.memory.read()?.founding?.to;
+    const isOurs = begun !== undefined && isPrivate(await node.group(begun));
+    const to = isOurs ? begun : freeNameIn(node, sharing.start.options.name);
+    sharing.remember({ founding: { to } });
+    return node.group(to);
+  }
+
+  /** Writes the data as one edit of a store of its own. A repetition writes only what has changed since. */
+  async #fill(node: HearsayNode, group: Group, data: unknown): Promise<void> {
+    const { initial, rules, start } = this.#sharing;
+    let value = initial;
+    let notify = (): void => undefined;
+    const state: StateAccess = {
+      initial,
+      // Such an `initial` may have items that the user has deleted since, and 'discard' leaves them out.
+      isInitialInferred: start.access.isInitialInferred === true,
+      get: () => value,
+      set: (next) => (value = next),
+      subscribe: (listener) => {
+        notify = listener;
+        return () => undefined;
+      },
+    };
+    const agent = withGossip({}, { ...rules, state, existing: 'discard' } as StateOptions<object>);
+    const app = await node.run(start.options.name, agent, { in: group });
+    try {
+      value = data;
+      notify();
+      await app.saved();
+    } finally {
+      await app.close();
+    }
+  }
+
+  /** A member who has followed a new link may have files that the founder and the relay lack. */
+  async #bringFiles(): Promise<void> {
+    const sharing = this.#sharing;
+    const { app } = sharing;
+    const from = sharing.memory.value?.filesFrom;
+    if (app === undefined || from === undefined) return;
+    await firstValueFrom(app.status$.pipe(filter(({ isCaughtUp }) => isCaughtUp)));
+    await sharing.inGroup(async (group, node) => {
+      if (app !== sharing.app) return;
+      const old = node.groups.includes(from) ? await node.group(from) : undefined;
+      if (old !== undefined && isSuccessor(group, old)) await old.moveTo(group);
+      sharing.remember({ filesFrom: undefined });
+    });
+  }
+}
+
+/** Another tab has left the group first, perhaps only to show another one. */
+async function expectMoved(node: HearsayNode, from: string): Promise<undefined> {
+  if (!shownGroupOf(await node.group(from)).movers.some(({ me }) => me))
+    throw refusal('HEARSAY_CLOSED', 'The page has switched to another group meanwhile.');
+}
+
+function isPrivate(group: Group): boolean {
+  return !hadOthers(group) && group.people.some(({ me, role }) => me && role === 'owner');
+}
+
+function needsLink({ me, devices }: Person): boolean {
+  return !me || devices.length > 1;
+}
+
+function savedLink(group: Group, person: string): string | undefined {
+  return shownGroupOf(group).shell.savedValue(LINKS + person) as string | undefined;
+}
+
+/** The owner of such a group may read the old one's files anyway. */
+function isSuccessor({ people }: Group, old: Group): boolean {
+  const devices = shownGroupOf(old).movers.flatMap((mover) => mover.devices);
+  return people.some((one) => one.role === 'owner' && one.devices.some((device) => devices.includes(device)));
+}
+
+function refusal(code: HearsayError['code'], message: string): HearsayError {
+  return new HearsayError(code, { field: 'startAfresh', message });
+}
