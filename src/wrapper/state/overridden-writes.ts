@@ -37,12 +37,12 @@ export function* overriddenWrites(replay: VersionReplay, version: number): Work<
     if (node === undefined || !isAlive(node)) continue;
     const value = valueOf(node);
     yield CALL_OVERHEAD_BYTES;
-    if ((written && isSame(written, value)) || holds(without?.tree, address, value)) continue;
+    if ((written && isSame(written, value)) || owesNothing(without?.tree, node, value)) continue;
     const from = own.find((change) => change.position > position)?.position ?? Infinity;
     const count = (without?.count ?? 0) + 1;
     if (from !== without?.from && count <= MAX_COMPARISONS)
       without = { from, count, tree: yield* replay.keeping(from, ({ context }) => !context.isMine).attempt(version) };
-    if (!holds(without?.tree, address, value)) found.push({ address, path: pathOf(node).join('.'), value });
+    if (!owesNothing(without?.tree, node, value)) found.push({ address, path: pathOf(node).join('.'), value });
   }
   return found;
 }
@@ -58,7 +58,10 @@ function* overridesIn(replay: VersionReplay, tree: Tree, version: number): Work<
   return overrides;
 }
 
-function holds(tree: unknown, address: string, value: unknown): boolean {
-  const node = tree instanceof Tree ? tree.nodes.get(address) : undefined;
+/** Whether a node has its value without the own changes, too, or these have only restored the item around it. */
+function owesNothing(without: unknown, { address, parent }: TreeNode, value: unknown): boolean {
+  if (!(without instanceof Tree)) return false;
+  if (!isAlive(without.nodes.get(parent?.address ?? ''))) return true;
+  const node = without.nodes.get(address);
   return node !== undefined && isAlive(node) && isSame(node, value);
 }

@@ -104,6 +104,7 @@ describe('two versions', () => {
     const wipe = (await ann.past.history()).at(-1)!;
     expect([wipe.removed, ann.value, await ann.past.stateBefore(wipe.id)]).toEqual([2, EMPTY, before]);
     expect([await ann.past.revert(wipe.id), ann.save().value]).toEqual([true, before]);
+    expect(ann.events.map(({ reason }) => reason)).toEqual(['gone']);
     await meet(ann, cat);
     expect(cat.value.cards[1]).toEqual(card('b', { in: [{ n: 1 }] }));
   });
