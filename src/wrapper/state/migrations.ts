@@ -23,7 +23,7 @@ export interface Migration<New = unknown, Old = any> {
 
 /** All steps, oldest first. The last one returns the store's data, unless the list's type has no last element. */
 export type Migrations<State = unknown> =
-  readonly [...Migration[], Migration<State>] | (readonly Migration[] & { readonly 0?: never });
+  readonly [...Migration[], Migration<State>] | (readonly Migration[] & Partial<Record<0, never>>);
 
 /** An adapter's data have no type of their own, and are some of the store's fields. */
 export type DataOf<Store, State> = string extends keyof State

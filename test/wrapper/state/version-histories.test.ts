@@ -147,6 +147,7 @@ describe.each(PLACES)('%s', (place) => {
     expect(Object.fromEntries(found)).toEqual(Object.fromEntries(model.cards));
     const events = phones.flatMap((phone) => phone.events);
     expect(events.filter(({ name, reason }) => name.endsWith('failed') && reason !== 'unknown-format')).toEqual([]);
+    expect(events.filter(({ reason }) => reason === 'misplaced')).toEqual([]);
     expect(events.map(({ name }) => name)).toContain('outdated');
   });
 });
