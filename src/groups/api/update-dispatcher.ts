@@ -125,6 +125,7 @@ export class UpdateDispatcher<T> {
       case 'apps':
         return mergeDocuments(group, update.added);
       case 'keepers':
+      case 'progress':
       case 'map':
       case 'voids':
         return undefined;

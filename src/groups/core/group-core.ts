@@ -177,7 +177,8 @@ export class GroupCore extends CoreComponents {
     messageStore.retention = retention;
     if (retention.isFull === true) for (const each of [sync, keepers]) each.remove('log');
     else if (wasFull) {
-      for (const each of [sync, keepers]) each.add('log', messageReplica);
+      sync.add('log', messageReplica);
+      keepers.add('log', this.keptLog);
       sync.missed(['log'], this.nowMs);
     }
     neighbours.report();

@@ -57,4 +57,6 @@ export type GroupUpdate =
   | { readonly type: 'lost'; readonly device: PeerId }
   | ({ readonly type: 'sync' } & SyncState)
   | { readonly type: 'keepers'; readonly keepers: readonly Keeper[] }
+  /** A keeper has confirmed entries of this device, and has yet to get others. */
+  | { readonly type: 'progress' }
   | { readonly type: 'event'; readonly event: GroupEvent };

@@ -221,6 +221,11 @@ export class Keyring {
     return this.#current && storeKeysAt(keeper, this.#current.secret);
   }
 
+  /** The same for a member who knew only these epoch secrets. */
+  storeUnder(secrets: readonly Uint8Array[], keeper: PeerId): KeeperStoreKeys {
+    return storeKeysAt(keeper, this.#keyFor('group key', secrets).secret);
+  }
+
   /** The keys of the group's encrypted store at a member. They never rotate, since a member serves only members. */
   storeAtMember(member: PeerId): KeeperStoreKeys {
     return storeKeysAt(member, this.#syncKey.secret);

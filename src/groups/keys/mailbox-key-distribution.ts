@@ -71,6 +71,8 @@ export class MailboxKeyDistribution {
   /** The devices that got this set of secrets unasked. Two devices that disagree would otherwise answer for ever. */
   #answered = { secrets: '', devices: new Set<PeerId>() };
   #served: readonly string[];
+  /** The hashes of the secrets that this run has last written to all. */
+  #written: string | undefined;
 
   constructor(port: KeyDistributionPort, saved: ReadonlyMap<string, unknown>) {
     this.#port = port;
@@ -107,12 +109,22 @@ export class MailboxKeyDistribution {
     if (secrets.length === 0) return;
     const statements = [...newestOf(members.removalProofs), ...members.keyProof, ...members.profileProof];
     this.#write([...new Set(statements)], secrets, to);
+    if (to === undefined) this.#written = members.secrets.join();
     const links = this.receivers(to).flatMap(([device]) => (isLink(members, device) ? device : []));
     if (links.length > 0 && secrets.length === members.secrets.length)
       this.#port.save(
         SERVED_KEY,
         (this.#served = [...new Set([members.secrets.join(), ...this.#servedNow, ...links])]),
       );
+  }
+
+  /**
+   * Writes the secrets to all, for a keeper that lacks the current store's data, and so may lack its boxes, too.
+   * @param isLoss false if the store may merely be new. The device that has just rotated then repeats nothing
+   */
+  refill(isLoss: boolean): void {
+    const { our, members } = this.#port;
+    if (members.mayRead(our) && (isLoss || this.#written !== members.secrets.join())) this.writeSecrets();
   }
 
   get #servedNow(): readonly string[] {

@@ -66,10 +66,16 @@ export interface VersionedReplica extends Replica {
 
 /** A replica whose deltas and summaries may be partial. */
 export interface PartialReplica extends Replica {
-  /** The summary of a member that has merged `missing(theirs, maxBytes)`. `undefined` if that delta is complete. */
+  /** The summary of a member that has merged `missing(theirs, maxBytes)`. `undefined` if that is this replica's. */
   summaryAfter(theirs: unknown, maxBytes: number): unknown;
   /** Whether a member with this summary has, or had before it pruned, anything that this replica lacks. */
   everLacks(theirs: unknown): boolean;
+  /** Whether this replica lacks data that it knows of, or that this summary knows of. */
+  isShortOf(theirs: unknown): boolean;
+  /** A summary without any data, which still knows of those for which {@link isShortOf} holds. */
+  gapsFor(theirs: unknown): unknown;
+  /** Whether this replica has the beginning of a delta already. */
+  overlaps(delta: Uint8Array): boolean;
 }
 
 /**

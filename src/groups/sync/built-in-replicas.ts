@@ -4,6 +4,7 @@
  */
 import { concat } from '../../base/util/concat.ts';
 import { encodePayload, viewsIn } from '../../marks/payload-cbor-codec.ts';
+import { entriesFor, gapsFor, summaryWith, type LogUploadPort } from '../messages/log-upload.ts';
 import type { Entry, MessageLog } from '../messages/message-log.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import { AUTHOR_BYTES, hasValidSignature, type Keyring } from '../keys/keyring.ts';
@@ -77,10 +78,8 @@ export function logReplica(
   log: MessageLog,
   read: (list: readonly Uint8Array[]) => readonly Entry[],
   take: (entry: Entry) => boolean,
-): VersionedReplica & PartialReplica {
+): VersionedReplica {
   return {
-    everLacks: (theirs) => log.lacks(theirs, true),
-    summaryAfter: (theirs, maxBytes) => log.summaryAfter(theirs, maxBytes),
     summary: () => log.summary(),
     lacks: (theirs) => log.lacks(theirs),
     missing: (theirs, maxBytes) => packed(withoutAuthors(log.missing(theirs, maxBytes))),
@@ -92,6 +91,27 @@ export function logReplica(
           }
         : undefined,
     merge: (bytes) => read(withAuthors(listOf(bytes, viewsIn))).filter(take).length > 0,
+  };
+}
+
+/** The same for keepers, which get a long log in another order. */
+export function keptLogReplica(
+  port: LogUploadPort & { readonly apps: { readonly isComplete: boolean } },
+  replica: Replica,
+  read: (list: readonly Uint8Array[]) => readonly Entry[],
+): PartialReplica {
+  const { our, log, apps } = port;
+  return {
+    ...replica,
+    missing: (theirs, maxBytes) => packed(withoutAuthors(entriesFor(port, theirs, maxBytes))),
+    summaryAfter: (theirs, maxBytes) => summaryWith(port, theirs, entriesFor(port, theirs, maxBytes)),
+    everLacks: (theirs) => log.lacks(theirs, true),
+    isShortOf: (theirs) => !apps.isComplete || log.authorsAhead(theirs).some((author) => author !== our),
+    gapsFor: (theirs) => gapsFor(port, theirs),
+    overlaps: (delta) => {
+      const firsts = listOf(delta).filter((one, i, all) => [one.length, all[i - 1]?.length].includes(AUTHOR_BYTES));
+      return read(withAuthors(firsts)).some(({ author, number }) => number <= log.high(author));
+    },
   };
 }
 

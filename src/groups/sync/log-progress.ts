@@ -2,16 +2,18 @@
 import type { PeerId } from '../../base/ids.ts';
 import type { KeeperSelection } from '../keepers/client/keeper-selection.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
+import { copiedUpTo } from '../messages/log-upload.ts';
 import type { MessageLog } from '../messages/message-log.ts';
 import { receiptIn } from '../messages/direct-receipts.ts';
-import type { AntiEntropy } from './anti-entropy.ts';
+import type { AntiEntropy, PartialReplica } from './anti-entropy.ts';
 
 interface LogProgressPort {
   readonly our: PeerId;
   readonly members: MembershipLog;
   readonly log: MessageLog;
   readonly sync: AntiEntropy;
-  readonly keepers: Pick<KeeperSelection, 'logCopies' | 'hasBoxes'>;
+  readonly keepers: Pick<KeeperSelection, 'logCopies' | 'isReadable'>;
+  readonly keptLog: Pick<PartialReplica, 'isShortOf'>;
   readonly membership: { readonly mayLackKey: boolean };
 }
 
@@ -22,12 +24,12 @@ export class LogProgress {
     this.#port = port;
   }
 
-  /** The sequence number up to which a connected member or keeper has this device's entries. */
-  get confirmed(): number {
-    const { our, members, log, keepers } = this.#port;
-    const copies = keepers.logCopies.filter(({ keeper }) => keepers.hasBoxes(keeper));
+  /** The sequence number up to which a connected member or keeper has this device's entries that follow `after`. */
+  confirmedAfter(after: number): number {
+    const { keepers } = this.#port;
+    const copies = keepers.logCopies.filter(({ keeper }) => keepers.isReadable(keeper));
     const vectors = [...this.#vectors, ...copies.map(({ summary }) => summary)];
-    return Math.max(0, ...vectors.map((vector) => receiptIn(vector, our, members, log)?.[our] ?? 0));
+    return Math.max(0, ...vectors.map((vector) => copiedUpTo(this.#port, vector, after)));
   }
 
   /** The same for each connected member that has shown its version vector. */
@@ -42,6 +44,14 @@ export class LogProgress {
     // A neighbour shows its log only once it takes this device for a member, which a restored one is not at first.
     if (this.#members.length > 0) return sync.isCaughtUp && sync.hasSummary('log');
     return !membership.mayLackKey && keepers.logCopies.some(({ isRead }) => isRead);
+  }
+
+  /** Whether this device has read all that a keeper or member has, and still lacks entries that it knows of. */
+  get isIncomplete(): boolean {
+    const { keepers, keptLog } = this.#port;
+    if (this.isFetching) return false;
+    if (keptLog.isShortOf(null) && this.hasFetched) return true;
+    return keepers.logCopies.some(({ lastRead }) => lastRead !== undefined && keptLog.isShortOf(lastRead));
   }
 
   /** Whether this device is fetching entries that it knows it lacks. */

@@ -30,11 +30,11 @@ export interface OutboxPort {
   readonly event: Pick<EffectCollector, 'save' | 'outcome' | 'nowMs'>;
   readonly members: MembershipLog;
   readonly log: Pick<MessageLog, 'high' | 'floor'>;
-  readonly logProgress: Pick<LogProgress, 'confirmed' | 'receipts' | 'askNeighbours' | 'askAgain'>;
+  readonly logProgress: Pick<LogProgress, 'confirmedAfter' | 'receipts' | 'askNeighbours' | 'askAgain'>;
   readonly messageStore: { prune(): void; readonly isOverfull: boolean; readonly apps: Pick<AppEntryManager, 'log'> };
   readonly replicas: Pick<AppReplicas, 'summaryOf'>;
   readonly sync: Pick<AntiEntropy, 'neighbours' | 'summaryAt'>;
-  readonly keepers: Pick<KeeperSelection, 'connected'>;
+  readonly keepers: Pick<KeeperSelection, 'connected' | 'isReadable'>;
   readonly map: Pick<SharedMapWiring, 'replica'>;
 }
 
@@ -117,8 +117,13 @@ export class Outbox {
     const { our, members, event, logProgress } = this.#port;
     if (this.hasUnsent !== true && (!this.isEmpty || this.owesNotice)) this.hasUnsent = true;
     if (this.#last <= this.#confirmed) return;
-    for (const update of event.outcome.updates) {
-      if (update.type === 'keepers') this.#confirm(logProgress.confirmed);
+    const { updates, keeperRequests } = event.outcome;
+    const before = this.#confirmed;
+    // During the upload of a history, only the next `put` shows that the keeper has accepted a delta.
+    if (keeperRequests.some(({ type }) => type === 'put')) this.#confirm(logProgress.confirmedAfter(before));
+    if (this.#confirmed > before) updates.push({ type: 'progress' });
+    for (const update of updates) {
+      if (update.type === 'keepers') this.#confirm(logProgress.confirmedAfter(before));
       if (update.type !== 'now' || update.message.kind !== 'got') continue;
       const { author, data } = update.message;
       if (author !== our && members.isIn(author)) this.#confirm(numbersOf(data)[our] ?? 0);
@@ -127,7 +132,7 @@ export class Outbox {
 
   tick(): void {
     const { logProgress } = this.#port;
-    if (this.#last > this.#confirmed) this.#confirm(logProgress.confirmed);
+    if (this.#last > this.#confirmed) this.#confirm(logProgress.confirmedAfter(this.#confirmed));
     // Members send no receipts in a large group, under protocol v1, or before 0.4 for the entries of apps.
     if (this.#awaited > this.#confirmed && this.#askedFor !== this.#last && this.#isUrgent) {
       [this.#askedFor, this.#ticksSinceAsking] = [this.#last, 0];
@@ -159,9 +164,12 @@ export class Outbox {
 
   #summariesOf(name: string): readonly unknown[] {
     const { our, members, sync, keepers } = this.#port;
+    const stores = keepers.connected.filter(({ keeper, isMemberHosted }) =>
+      isMemberHosted ? keeper !== our : keepers.isReadable(keeper),
+    );
     return [
       ...sync.neighbours.map((peer) => members.isIn(peer) && sync.summaryAt(peer, name)),
-      ...keepers.connected.map((store) => store.keeper !== our && intactChainIn(store, name)?.summary),
+      ...stores.map((store) => intactChainIn(store, name)?.summary),
     ];
   }
 

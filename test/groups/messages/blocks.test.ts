@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { Blocks, savedMessage } from '../../../src/groups/messages/blocks.ts';
+import { summaryWith } from '../../../src/groups/messages/log-upload.ts';
 import { MessageLog } from '../../../src/groups/messages/message-log.ts';
 import { LaterCircle } from '../support/circle.ts';
 import { idOf } from '../support/members.ts';
@@ -67,7 +68,9 @@ test('a difference that does not fit ends with a block, unless that would halve 
   const lastOf = (after: number, maxBytes: number): number =>
     log.missing({ [ann]: [0, after] }, maxBytes).at(-1)!.number;
   expect([lastOf(0, 700), lastOf(250, 100), lastOf(0, 100), lastOf(0, 1_000)]).toEqual([512, 350, 100, 1_000]);
-  expect(log.summaryAfter({}, 700)).toEqual({ [ann]: [0, 512] });
+  expect(summaryWith({ our: ann, log, outbox: { confirmed: 0 } }, {}, log.missing({}, 700))).toEqual({
+    [ann]: [0, 1_000, 513, 1_000],
+  });
 });
 
 test('large messages stay alone, and are not read to find that out', () => {

@@ -1,14 +1,23 @@
 /** Uploads a delta to a chain at a keeper, one encrypted item at a time, for `keeper-sync.ts`. Sans-I/O. */
 import { concat } from '../../../base/util/concat.ts';
+import type { Replica } from '../../sync/anti-entropy.ts';
 import { MAX_SUMMARY_BYTES, PART_BYTES } from '../server/wire.ts';
 import { writeItem } from './chain-format.ts';
 import type { KeeperSyncPort } from './keeper-sync-port.ts';
 import {
+  backOff,
+  hasBegun,
+  isLog,
+  isPuttable,
+  markDone,
   markIncomplete,
   markOf,
+  MAX_DELTA_BYTES,
   partsIn,
+  snapshotFor,
   START,
   stateOf,
+  summaryAfter,
   type ChainCursor,
   type ChainJob,
   type RemoteChain,
@@ -19,9 +28,54 @@ import {
 /** The timeout for one upload, in ms. It is only a backstop: the poke is answered, or fails, within 30 s. */
 export const PUT_TIMEOUT_MS = 60_000;
 const NOTHING = new Uint8Array(0);
+/** A new change waits for at most one delta of a whole history, and a break wastes at most one (our choice). */
+const HISTORY_DELTA_BYTES: number = 0.125 * 2 ** 20;
+
+interface Source {
+  readonly replica: Replica;
+  /** The replica's summary. */
+  readonly ours: unknown;
+  readonly mayPut: boolean;
+}
+
+/** Uploads what the chain lacks, with its new summary. */
+export function putMissing(
+  port: KeeperSyncPort,
+  store: RemoteStore,
+  chain: RemoteChain,
+  { replica, ours, mayPut }: Source,
+  nowMs: number,
+): void {
+  const { summary, claimed, isOpen } = chain;
+  const maxBytes = isLog(replica) && port.needsWhole?.() === true ? HISTORY_DELTA_BYTES : MAX_DELTA_BYTES;
+  const delta = replica.missing(summary, maxBytes);
+  // After a corrupt read this device may lack data, so it replaces no summary, unless the chain keeps failing.
+  const isSure = chain.againMs === Infinity || chain.faults > 1;
+  // Upload the summary carried over from the old store even without data, or members would take the chain for empty.
+  const isFirst = summary !== null && !hasBegun(stateOf(store, chain));
+  const hasChanges = delta !== undefined || isFirst || (isSure && (isOpen || replica.lacks(summary)));
+  if (!hasChanges) return markDone(chain);
+  if (!mayPut) return markIncomplete(chain);
+  const bytes = delta ?? NOTHING;
+  // The chain has lost data if it lacks more now (`bytes`) than after this device's last upload (`unclaimed`).
+  // Usually the summary is unchanged, and the second delta is not needed.
+  const isKnown = claimed === undefined || claimed === summary;
+  const unclaimed = isKnown ? bytes : (replica.missing(claimed, maxBytes) ?? NOTHING);
+  if (!isSure && unclaimed.length === 0) return;
+  if (unclaimed.length < bytes.length) {
+    // The summary omits an earlier upload: the keeper lost it, or a member overwrote the summary. Retry later.
+    chain.claimed = undefined;
+    markIncomplete(chain);
+    return backOff(chain, nowMs);
+  }
+  const after = summaryAfter(replica, summary, bytes, ours, maxBytes);
+  const job = putJobOf(bytes, snapshotFor(store, chain, replica), after, isSure);
+  if (!isPuttable(job)) return markIncomplete(chain);
+  putNextPart(port, store, chain, job, nowMs);
+}
 
 /** An upload that has yet to begin. @param whole a snapshot that takes the place of the delta */
-export function putJobOf(
+function putJobOf(
   delta: Uint8Array,
   whole: Uint8Array | undefined,
   summary: unknown,

@@ -8,8 +8,9 @@ import type { MailboxKeyDistribution } from '../../keys/mailbox-key-distribution
 import type { MailboxPoster } from '../../keys/mailbox-poster.ts';
 import { hadLinks, openLinksIn } from '../../membership/personal-links.ts';
 import type { Uploads } from '../redaction/uploads.ts';
+import type { HeldStores } from './earlier-stores/held-stores.ts';
 import type { GroupKeepersPort } from './keeper-ports.ts';
-import { isFull } from './remote-store-state.ts';
+import { roomIn } from './store-room.ts';
 import type { KeeperSync } from './keeper-sync.ts';
 
 interface ClientParts {
@@ -17,6 +18,7 @@ interface ClientParts {
   readonly keyDistribution: MailboxKeyDistribution;
   readonly poster: MailboxPoster;
   readonly uploads: Uploads | undefined;
+  readonly held: HeldStores;
   readonly isFriend: (keeper: PeerId) => boolean;
 }
 
@@ -35,16 +37,14 @@ export class KeeperFollowUp {
 
   /** Posts queued boxes, starts due redactions, and reports changes of the keepers. */
   run(): void {
-    const { sync, keyDistribution, poster, uploads, isFriend } = this.#parts;
+    const { sync, keyDistribution, uploads, isFriend } = this.#parts;
     const ids = [...sync.keepers.keys()];
     const stores = `${ids.join()} ${this.#port.members.secrets.join()}`;
     if (stores !== this.#notedStores) for (const id of ids) keyDistribution.noteStore(id, true);
     this.#notedStores = stores;
     keyDistribution.serveLinks();
-    // A link whose store is closed needs the new key, so its box goes with the closing, not a round trip later.
-    const requests = hadLinks(this.#port.members) ? this.#port.outcome().keeperRequests : [];
-    const closing = requests.flatMap(({ type, keeper }) => (type === 'close' ? keeper : []));
-    poster.flush({ keeping: ids, answering: [...new Set([...sync.answering, ...closing])], isClosed: sync.isClosed });
+    this.#postBoxes(ids);
+    this.#supersede();
     uploads?.startDue(sync.reachable, (keeper) => sync.isPutting(keeper, 'log'));
     const keepers = this.keepers.map((keeper) => this.#withUsers(keeper));
     if (JSON.stringify(keepers) !== JSON.stringify(this.reported))
@@ -54,6 +54,29 @@ export class KeeperFollowUp {
     const { our, members } = this.#port;
     // After an upgrade, only the v3 core may write to the map.
     if (members.isIn(our) && members.isUpgraded !== true) for (const id of ids) this.#port.announced.noteUse(our, id);
+  }
+
+  /** Boxes go ahead of the closing of the old store and the start of the new one: this device may vanish in between. */
+  #postBoxes(keeping: readonly PeerId[]): void {
+    const { sync, poster } = this.#parts;
+    const requests = this.#port.outcome().keeperRequests;
+    const closings = requests.filter(
+      ({ type }) => type === 'hold' || (type === 'close' && hadLinks(this.#port.members)),
+    );
+    const answering = [...new Set([...sync.answering, ...closings.map(({ keeper }) => keeper)])];
+    const count = requests.length;
+    poster.flush({ keeping, answering, isClosed: sync.isClosed });
+    if (requests.length > count) requests.sort((a, b) => Number(b.type === 'post') - Number(a.type === 'post'));
+  }
+
+  #supersede(): void {
+    const { sync, held } = this.#parts;
+    if (held.isEmpty) return;
+    const hasHistory = openLinksIn(this.#port.members).length > 0 && !this.#port.isIncomplete();
+    for (const { id, hasAll } of this.keepers) {
+      const isRead = sync.logCopies.some((copy) => copy.keeper === id && copy.isRead);
+      if (hasAll && isRead) held.supersedeAt(id, hasHistory, this.#port.now());
+    }
   }
 
   #withUsers(keeper: Keeper): Keeper {
@@ -83,7 +106,7 @@ export class KeeperFollowUp {
     return [...sync.keepers].map(([id, hasAll]) => ({
       id,
       hasAll: hasAll && poster.hasDelivered(id) && uploads?.isBusy(id) !== true,
-      ...(sync.connected.some((store) => store.keeper === id && isFull(store)) && { isFull: true as const }),
+      ...roomIn(sync.connected.find(({ keeper }) => keeper === id)),
     }));
   }
 }

@@ -11,7 +11,7 @@ import type { MembershipLog } from '../../membership/membership-log.ts';
 import type { AntiEntropy } from '../../sync/anti-entropy.ts';
 import type { Redacted, Redaction } from '../redaction/uploads.ts';
 import type { MemberHostedStores } from '../server/member-hosted-stores.ts';
-import type { Post, Put } from '../server/wire.ts';
+import type { Post, Put, Supersession } from '../server/wire.ts';
 import type { AnnouncedKeepers } from './announced-keepers.ts';
 import type { KeeperRegistry } from './keeper-registry.ts';
 import type { KeeperSync } from './keeper-sync.ts';
@@ -26,7 +26,7 @@ export type StoreRequest =
       /** Set only for the current store that this device hosts: the ids of those that it hosted before an upgrade. */
       readonly predecessors?: readonly string[] | undefined;
     }
-  | { readonly type: 'unfollow' | 'close'; readonly keeper: PeerId; readonly storeId: string }
+  | { readonly type: 'unfollow' | 'hold' | 'close'; readonly keeper: PeerId; readonly storeId: string }
   | { readonly type: 'ask'; readonly keeper: PeerId; readonly storeId: string; readonly chain: string }
   | {
       readonly type: 'read';
@@ -42,6 +42,7 @@ export type KeeperRequest =
   /** Gives connection management the addresses that members have announced for a keeper, so that it can dial it. */
   | { readonly type: 'find'; readonly keeper: PeerId; readonly addresses: readonly string[] }
   | StoreRequest
+  | { readonly type: 'supersede'; readonly keeper: PeerId; readonly supersession: Supersession }
   | { readonly type: 'drop'; readonly keeper: PeerId; readonly storeId: string }
   | { readonly type: 'redact'; readonly keeper: PeerId; readonly job: Redaction }
   | { readonly type: 'post'; readonly keeper: PeerId; readonly post: Post };
@@ -54,6 +55,8 @@ export interface GroupKeepersPort {
   readonly saved: ReadonlyMap<string, unknown>;
   /** Whether a take-back erases the content of a message. */
   readonly isErasing: boolean;
+  /** Whether this device lacks entries that it knows of. */
+  isIncomplete(): boolean;
   readonly sync: Pick<AntiEntropy, 'neighbours' | 'lacks'>;
   /** The replica names of the shared data that the app has open. */
   readonly shared: ReadonlySet<string>;
@@ -84,5 +87,6 @@ export interface KeeperAdapterPort {
   introduced(keeper: PeerId, addresses: unknown): void;
   /** Called when a keeper has answered a sealed box, or became unreachable before that, which counts as a refusal. */
   posted(keeper: PeerId, refused: string | undefined): void;
+  superseded(storeId: string, refused: string | undefined): void;
   redacted(job: Redaction, how: Redacted): void;
 }

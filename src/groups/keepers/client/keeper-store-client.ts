@@ -6,7 +6,16 @@ import type { PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';
 import type { RemoteAgents } from '../../../runtime/broadcast/remote-agent-interfaces.ts';
-import { CLOSE, isKeeperStoreState, PUT, type Put, type KeeperStoreState } from '../server/wire.ts';
+import {
+  CLOSE,
+  HOLD,
+  isKeeperStoreState,
+  PUT,
+  SUPERSEDE,
+  type Put,
+  type KeeperStoreState,
+  type Supersession,
+} from '../server/wire.ts';
 
 /** The events of a subscription to an encrypted store. */
 export interface KeeperStoreEvents {
@@ -81,6 +90,16 @@ export class KeeperStoreClient {
 
   put(keeper: PeerId, put: Put, done: (refused: string | undefined) => void): void {
     this.peers.poke(keeper, this.topic, PUT, encodePayload(put), done);
+  }
+
+  /** Closes a store, and has the keeper hold it. A keeper that holds no stores only closes it. */
+  hold(keeper: PeerId, storeId: string): void {
+    this.peers.poke(keeper, this.topic, HOLD, encodePayload(storeId), () => undefined);
+    this.close(keeper, storeId);
+  }
+
+  supersede(keeper: PeerId, supersession: Supersession, done: (refused: string | undefined) => void): void {
+    this.peers.poke(keeper, this.topic, SUPERSEDE, encodePayload(supersession), done);
   }
 
   close(keeper: PeerId, storeId: string): void {

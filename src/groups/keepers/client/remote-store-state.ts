@@ -2,14 +2,12 @@
 import { backoff } from '../../../base/util/backoff.ts';
 import { concat } from '../../../base/util/concat.ts';
 import type { PeerId } from '../../../base/ids.ts';
-import { PART_BYTES, type ChainState } from '../server/wire.ts';
+import { PART_BYTES, type ChainState, type StoreReport } from '../server/wire.ts';
 import type { ChainItem } from './chain-format.ts';
 import type { PartialReplica, Replica } from '../../sync/anti-entropy.ts';
 
 /** The largest delta that is uploaded to a keeper: 4 MiB, the same limit as in anti-entropy between members. */
 export const MAX_DELTA_BYTES: number = 4 * 2 ** 20;
-/** The same for a whole history of messages. A break in its upload wastes at most one delta (our choice). */
-const HISTORY_DELTA_BYTES: number = 512 * 1024;
 const MAX_PARTS: number = MAX_DELTA_BYTES / PART_BYTES;
 /** The first backoff of a chain after a fault, in ms. It doubles each time, and resets after an hour without one. */
 const REST_MS = 1_000;
@@ -102,6 +100,7 @@ export interface RemoteStore {
   readonly pins?: Map<string, string> | undefined;
   /** True if a member has made the store at the keeper read-only, as after a key rotation. */
   isClosed: boolean;
+  report: StoreReport;
   /** True from a new link until the keeper has reported all chains. */
   isFresh: boolean;
   /** The reported state of each chain, by its id. `undefined` without a link. */
@@ -123,6 +122,10 @@ export interface RemoteChain {
   changedMs: number;
   /** The summary of the chain's data. `null` if it is empty, and `undefined` if it has to be fetched. */
   summary: unknown;
+  /** The summary when this device had last read the chain to its end. */
+  lastRead?: unknown;
+  /** Set while a first read skips all but the last `items`: see `read-window.ts`. */
+  window?: { readonly items: number; readonly summary: unknown; overlaps?: boolean } | undefined;
   /** True if items came after the summary: a member is uploading a delta in parts, or stopped midway. */
   isOpen: boolean;
   read: ChainCursor;
@@ -163,6 +166,7 @@ export function remoteStoreOf(keeper: PeerId, sealed: KeeperStoreKeys, isMemberH
     isMemberHosted,
     isOld: false,
     isClosed: false,
+    report: {},
     isFresh: false,
     states: undefined,
     chains: new Map(),
@@ -254,8 +258,8 @@ export function hasSomething({ states }: RemoteStore): boolean {
   return [...(states?.values() ?? [])].some(hasBegun);
 }
 
-export function maxDeltaOf(replica: Replica | PartialReplica, needsWhole: boolean): number {
-  return needsWhole && 'summaryAfter' in replica ? HISTORY_DELTA_BYTES : MAX_DELTA_BYTES;
+export function isLog(replica: Replica | undefined): replica is PartialReplica {
+  return replica !== undefined && 'summaryAfter' in replica;
 }
 
 /** The requests that a delta takes. An empty one takes one, for the new summary. */
@@ -265,26 +269,26 @@ export function partsIn(bytes: Uint8Array): number {
 
 /** The chain's summary after this delta: `ours`, unless it was truncated. `undefined` if the replica cannot say. */
 export function summaryAfter(
-  replica: Replica | PartialReplica,
+  replica: Replica,
   before: unknown,
   delta: Uint8Array,
   ours: unknown,
   maxBytes: number = MAX_DELTA_BYTES,
 ): unknown {
-  if ('summaryAfter' in replica) return replica.summaryAfter(before, maxBytes) ?? ours;
+  if (isLog(replica)) return replica.summaryAfter(before, maxBytes) ?? ours;
   if (delta.length < MAX_DELTA_BYTES / 2) return ours;
   return replica.missing(before, 2 * MAX_DELTA_BYTES)?.length === delta.length ? ours : undefined;
 }
 
 /**
- * Whether an item continues the hash chain. Exempt are the first one read, since the keeper may have evicted earlier
- * ones, and the start of a snapshot.
+ * Whether an item continues the hash chain. Exempt are the first one read, since earlier ones may be evicted or
+ * skipped, and the start of a snapshot.
  */
 export function comesNext(
   { before = '', isWhole, content }: ChainItem,
-  { after, tip }: Extract<ChainJob, { type: 'read' }>,
+  { tip }: Extract<ChainJob, { type: 'read' }>,
 ): boolean {
-  return before === tip || (tip === '' && after === 0) || (isWhole && content[0] === 0);
+  return before === tip || tip === '' || (isWhole && content[0] === 0);
 }
 
 /** Whether a delta is within the size limit, and the resulting summary is known. */
@@ -293,8 +297,8 @@ export function isPuttable({ bytes, summary }: Extract<ChainJob, { type: 'put' }
 }
 
 /** Whether a chain may hold data that the replica lacks. That includes what the summary's author has pruned since. */
-export function mayLack(replica: Replica | PartialReplica, summary: unknown): boolean {
-  return 'everLacks' in replica ? replica.everLacks(summary) : replica.lacks(summary);
+export function mayLack(replica: Replica, summary: unknown): boolean {
+  return isLog(replica) ? replica.everLacks(summary) : replica.lacks(summary);
 }
 
 /** Collects the part of a delta that an item carries. @returns the delta, if that was its last part */
@@ -309,7 +313,7 @@ export function deltaEndingWith(chain: RemoteChain, { content }: ChainItem): Uin
 
 /** Records that this device has nothing left to upload to this chain at the keeper. */
 export function markDone(chain: RemoteChain, summary: unknown = chain.summary): void {
-  Object.assign(chain, { summary, isOpen: false, isUrgent: false, isDone: true, isRefused: false });
+  Object.assign(chain, { summary, lastRead: summary, isOpen: false, isUrgent: false, isDone: true, isRefused: false });
 }
 
 /** Notes that the keeper may lack data that this device has, and does not get them now. */
@@ -332,26 +336,23 @@ export function nextBackoffMs(chain: RemoteChain, nowMs: number): number {
 /**
  * An empty chain takes over its summary from the old store, so that only newer data are uploaded. Once it has begun,
  * that summary is discarded: if it is ever empty again, the keeper has lost everything.
- * @param needsWhole true if the store must hold the whole history, and so takes over nothing
+ * @param needsWhole true if the store must hold the whole history, and so takes over only what is known to be missing
  */
-export function beginChain(store: RemoteStore, chain: RemoteChain, needsWhole: boolean): void {
-  if (needsWhole) store.before.clear();
+export function beginChain(store: RemoteStore, chain: RemoteChain, replica: Replica, needsWhole: boolean): void {
+  const before = store.before.get(chain.name) ?? null;
   if (hasBegun(stateOf(store, chain))) store.before.delete(chain.name);
-  else chain.summary = store.before.get(chain.name) ?? null;
+  else if (needsWhole) chain.summary = isLog(replica) ? replica.gapsFor(before) : null;
+  else chain.summary = before;
 }
 
 /**
  * A snapshot to upload in place of a delta. Tried every {@link COMPACT_EVERY} items, if much smaller than the chain.
  */
-export function snapshotFor(
-  store: RemoteStore,
-  chain: RemoteChain,
-  replica: Replica | PartialReplica,
-): Uint8Array | undefined {
+export function snapshotFor(store: RemoteStore, chain: RemoteChain, replica: Replica): Uint8Array | undefined {
   const [last, , , bytes] = stateOf(store, chain);
   if (last % COMPACT_EVERY !== 0 || bytes < MIN_CHAIN_BYTES || chain.againMs !== Infinity) return undefined;
   // A log's delta can be cut well below the limit, at the end of a block or before a large entry.
-  if ('summaryAfter' in replica && replica.summaryAfter(null, MAX_DELTA_BYTES) !== undefined) return undefined;
+  if (isLog(replica) && replica.summaryAfter(null, MAX_DELTA_BYTES) !== undefined) return undefined;
   const whole = replica.missing(null, MAX_DELTA_BYTES);
   // A snapshot near `MAX_DELTA_BYTES` may be truncated, and must not replace the items.
   const isSmall = whole !== undefined && whole.length < MAX_DELTA_BYTES / 2 && whole.length * MUCH_SMALLER < bytes;

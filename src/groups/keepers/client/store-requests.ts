@@ -34,8 +34,9 @@ export class StoreRequests {
       case 'unfollow':
         this.#followed.get(storeId)?.();
         return void this.#followed.delete(storeId);
+      case 'hold':
       case 'close':
-        return client.close(keeper, storeId);
+        return client[request.type](keeper, storeId);
       case 'ask':
         return this.#ask(storeId, request.chain, (done) =>
           client.ask(keeper, storeId, request.chain, (summary) => {

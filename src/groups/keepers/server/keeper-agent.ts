@@ -20,10 +20,12 @@ import { DAY_MS, MAX_CHAINS, REPLACED_MS } from './store-rules.ts';
 import {
   CLOSE,
   DROP,
+  HOLD,
   POST,
   PUT,
   RELEASE,
   REPLACE,
+  SUPERSEDE,
   TOOK,
   UNUSED_STORE_MS,
   type KeeperUsage,
@@ -138,6 +140,9 @@ class Keeper {
         return this.#put(request.data, bowl);
       case CLOSE:
         return this.#done(this.#stores.close(request.data));
+      case HOLD:
+      case SUPERSEDE:
+        return refuse('forbidden');
       case RELEASE: {
         const changes = this.#stores.release(bowl.src, request.data);
         if (typeof changes === 'string') return refuse(changes);

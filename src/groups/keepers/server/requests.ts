@@ -6,6 +6,7 @@ import { stubbedLength } from '../../../store/cold-values.ts';
 import { MAILBOX_LIMITS } from './mailboxes.ts';
 import {
   CLOSE,
+  HOLD,
   MAX_ITEM_BYTES,
   MAX_MAILBOX_ITEM_BYTES,
   MAX_SUMMARY_BYTES,
@@ -13,15 +14,18 @@ import {
   PUT,
   RELEASE,
   REPLACE,
+  SUPERSEDE,
   TOOK,
   type Post,
   type Put,
   type Replacement,
+  type Supersession,
 } from './wire.ts';
 
 export type KeeperRequest =
   | { readonly mark: typeof PUT; readonly data: Put }
-  | { readonly mark: typeof CLOSE | typeof RELEASE; readonly data: string }
+  | { readonly mark: typeof CLOSE | typeof HOLD | typeof RELEASE; readonly data: string }
+  | { readonly mark: typeof SUPERSEDE; readonly data: Supersession }
   | { readonly mark: typeof REPLACE; readonly data: Replacement }
   | { readonly mark: typeof POST; readonly data: Post }
   | { readonly mark: typeof TOOK; readonly data: readonly number[] };
@@ -68,6 +72,8 @@ const numbers = z.array(z.int()).check(z.maxLength(MAILBOX_LIMITS.maxWaiting));
 const FORMS = new Map<string, z.ZodMiniType>([
   [PUT, put],
   [CLOSE, id],
+  [HOLD, id],
+  [SUPERSEDE, z.object({ shelf: id, isWhole: z.boolean() })],
   [RELEASE, id],
   [REPLACE, replacement],
   [POST, post],

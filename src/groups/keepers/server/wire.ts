@@ -24,6 +24,10 @@ export const PUT = 'put';
 export const CLOSE = 'close';
 export const POST = 'post';
 export const TOOK = 'took';
+/** Closes a store, by its id, and keeps it until {@link SUPERSEDE}. Only a keeper for anybody takes these two. */
+export const HOLD = 'hold';
+/** A {@link Supersession}. */
+export const SUPERSEDE = 'supersede';
 /** Deletes a file's store, by its id. Only the uploader's person may send it. */
 export const RELEASE = 'release';
 /** A {@link Replacement}. Keepers of release 0.2 refuse it as `forbidden`. */
@@ -57,7 +61,17 @@ export type ChainState = readonly [
   isCut: boolean,
 ];
 
-export interface KeeperStoreState {
+/** A keeper for anybody adds these to each state of a store. */
+export interface StoreReport {
+  /** Set for a closed store that no whole successor has superseded. */
+  readonly isHeld?: true | undefined;
+  /** The size of the limit of which the store's last upload has used 80 % or more, in bytes. */
+  readonly nearLimit?: number | undefined;
+  /** Set from the refusal of an upload for lack of room until that chain takes an item again. */
+  readonly isFull?: true | undefined;
+}
+
+export interface KeeperStoreState extends StoreReport {
   /** True if a member has made the keeper's store read-only, as after a key rotation. */
   readonly isClosed: boolean;
   /** The state of each chain, by its id. */
@@ -81,6 +95,13 @@ export interface Put {
   readonly whole: number;
   /** The id of an existing store. A new store counts against the quota of the same friend. */
   readonly beside?: string | undefined;
+}
+
+/** Says that a held store has a successor, and that all members can find it. */
+export interface Supersession {
+  readonly shelf: string;
+  /** False if the successor only continues the store, which then has the keeper's only copy of some data. */
+  readonly isWhole: boolean;
 }
 
 /** Overwrites an item, even in a closed store. Only its uploader may send it. */
@@ -129,9 +150,10 @@ const isText = (value: unknown, max: number): value is string => typeof value ==
 const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0;
 
 export function isKeeperStoreState(data: unknown): data is KeeperStoreState {
-  const { isClosed, chains } = (data ?? {}) as Partial<Record<keyof KeeperStoreState, unknown>>;
+  const { isClosed, chains, nearLimit = 0 } = (data ?? {}) as Partial<Record<keyof KeeperStoreState, unknown>>;
   return (
     typeof isClosed === 'boolean' &&
+    isCount(nearLimit) &&
     typeof chains === 'object' &&
     chains !== null &&
     Object.values(chains).every(isChain)

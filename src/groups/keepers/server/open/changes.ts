@@ -6,6 +6,7 @@ import { FILE_CHAIN, UNUSED_STORE_MS, type Put } from '../wire.ts';
 import {
   boxKey,
   contentOf,
+  ITEM_BYTES,
   itemKey,
   kindOf,
   storePath,
@@ -20,8 +21,8 @@ import {
 
 /** A device that returns later asks the members for the key. Many browser profiles never return. */
 const OPEN_BOX_MS: number = 90 * DAY_MS;
-/** The boxes of a mailbox that outlast the others (our choice: a secret takes up to five, and requests may follow). */
-const LASTING_ITEMS = 8;
+/** The boxes of a mailbox that outlast the others (our choice: the keys of several held stores, and requests). */
+const LASTING_ITEMS = 32;
 
 export interface Upload {
   readonly src: PeerId;
@@ -29,6 +30,10 @@ export interface Upload {
   /** The hash of the item. */
   readonly tip: string;
   readonly nowMs: number;
+}
+
+export interface StoreChange extends Change {
+  readonly head: StoreHead;
 }
 
 /** The stored items that belong to the snapshot which this upload ends, if there are any. */
@@ -40,7 +45,11 @@ export function earlierParts(chain: Chain | undefined, { put, tip, nowMs }: Uplo
 }
 
 /** @param partBytes the size of {@link earlierParts} */
-export function uploaded(store: StoreHead | undefined, { src, put, tip, nowMs }: Upload, partBytes: number): Change {
+export function uploaded(
+  store: StoreHead | undefined,
+  { src, put, tip, nowMs }: Upload,
+  partBytes: number,
+): StoreChange {
   const { item, summary } = put;
   const path = storePath(put.shelf);
   const before = store?.chains[put.chain];
@@ -49,14 +58,16 @@ export function uploaded(store: StoreHead | undefined, { src, put, tip, nowMs }:
     itemBytes: (before?.itemBytes ?? 0) + item.length,
     neededBytes: (put.whole > 0 ? partBytes : (before?.neededBytes ?? 0)) + item.length,
     summaryBytes: summary.length > 0 ? summary.length : (before?.summaryBytes ?? 0),
+    charge: before === undefined ? ITEM_BYTES : before.charge,
   });
   const puts: Entry[] = [];
   if (item.length > 0) puts.push([itemKey(path, put.chain, chain.last), item]);
   if (summary.length > 0) puts.push([summaryKey(path, put.chain), summary]);
   const usedMs = store === undefined || isNewUse(store.usedMs, nowMs) ? nowMs : store.usedMs;
   const chains = { ...store?.chains, [put.chain]: chain };
+  const refused = store?.refused === put.chain && item.length > 0 ? undefined : store?.refused;
   // `beside` is ignored: where anybody may begin a store, nobody pays for the store of another.
-  return { head: { by: store?.by ?? src, usedMs, isClosed: false, chains }, puts };
+  return { head: { by: store?.by ?? src, usedMs, isClosed: false, chains, refused }, puts };
 }
 
 export function used(store: StoreHead | undefined, nowMs: number): Change | undefined {
@@ -65,6 +76,22 @@ export function used(store: StoreHead | undefined, nowMs: number): Change | unde
 
 export function closed(store: StoreHead | undefined): Change | undefined {
   return store?.isClosed === false ? { head: { ...store, isClosed: true } } : undefined;
+}
+
+/** A store that is closed already stays as it is, so a late member cannot hold one that was superseded. */
+export function held(store: StoreHead | undefined): Change | undefined {
+  return store?.isClosed === false ? { head: { ...store, isClosed: true, hold: 'held' } } : undefined;
+}
+
+export function superseded(store: StoreHead | undefined, isWhole: boolean): Change | undefined {
+  const hold = isWhole ? undefined : 'continued';
+  return store?.hold === undefined || store.hold === hold ? undefined : { head: { ...store, hold } };
+}
+
+/** Notes a refusal for lack of room, so that the members who only read learn of it. */
+export function overflowed(store: StoreHead | undefined, chain: string, nearLimit?: number): Change | undefined {
+  if (store === undefined || store.refused !== undefined || chain === FILE_CHAIN) return undefined;
+  return { head: { ...store, refused: chain, nearLimit } };
 }
 
 export function deleted(path: string): Change {
@@ -79,8 +106,10 @@ export function released(path: string, store: StoreHead | undefined, src: PeerId
 
 /** Deletes a stale file, or empties a closed store, which stays closed until it expires. */
 export function evicted(path: string, store: StoreHead, nowMs: number): Change | undefined {
-  if (kindOf(store) === 'closed') return { ...deleted(path), head: { ...store, chains: {} } };
-  return kindOf(store) === 'file' && store.usedMs + UNUSED_STORE_MS < nowMs ? deleted(path) : undefined;
+  const kind = kindOf(store);
+  if (kind === 'closed' || kind === 'continued')
+    return { ...deleted(path), head: { ...store, chains: {}, hold: undefined } };
+  return kind === 'file' && store.usedMs + UNUSED_STORE_MS < nowMs ? deleted(path) : undefined;
 }
 
 export function posted(path: string, mailbox: MailboxHead, by: PeerId, bytes: Uint8Array, nowMs: number): Change {
@@ -95,7 +124,7 @@ export function withoutBoxes(path: string, mailbox: MailboxHead, goes: (box: Box
   return { head: { ...mailbox, boxes: mailbox.boxes.filter((box) => !goes(box)) }, clears };
 }
 
-/** @param retainedMs how long an open store, a file and the newest boxes of a mailbox stay without a use */
+/** @param retainedMs how long an open or held store, a file and the newest boxes of a mailbox stay without a use */
 export function expired(path: string, head: Head | undefined, retainedMs: number, nowMs: number): Change | undefined {
   if (head === undefined) return undefined;
   return 'boxes' in head ? expiredBoxes(path, head, retainedMs, nowMs) : expiredItems(path, head, retainedMs, nowMs);
@@ -113,7 +142,7 @@ function expiredBoxes(path: string, mailbox: MailboxHead, retainedMs: number, no
 /** Expired items are purged, since no member can redact an item that is no longer served. */
 function expiredItems(path: string, store: StoreHead, retainedMs: number, nowMs: number): Change | undefined {
   // The store of an earlier key may hold content that was taken back.
-  const keptMs = store.isClosed && kindOf(store) !== 'file' ? UNUSED_STORE_MS : retainedMs;
+  const keptMs = ['closed', 'empty'].includes(kindOf(store)) ? UNUSED_STORE_MS : retainedMs;
   if (store.usedMs + keptMs < nowMs) return deleted(path);
   const chains = { ...store.chains };
   const clears: KeyRange[] = [];

@@ -9,7 +9,7 @@ import type { Store } from '../../../../store/store.ts';
 import { KEPT, positionIn, type SavedChain, type SavedKeeperStore } from '../keeper-stores.ts';
 import type { StoredMailboxItem } from '../mailboxes.ts';
 import { Importer, type ImportOptions } from './importer.ts';
-import { itemKey, lastPartOf, storePath, summaryKey, type Chain } from './records.ts';
+import { ITEM_BYTES, itemKey, lastPartOf, storePath, summaryKey, type Chain } from './records.ts';
 
 /** Disk space is freed each time that this much has moved (our choice). */
 const RECLAIM_BYTES: number = 64 * 2 ** 20;
@@ -103,7 +103,14 @@ async function addStore(
     const chain = chains[name];
     if (kind === 'chain') {
       const position = positionIn(dataIn(value) as SavedChain);
-      chains[name] = { ...position, first: position.last + 1, itemBytes: 0, neededBytes: 0, summaryBytes: 0 };
+      chains[name] = {
+        ...position,
+        first: position.last + 1,
+        itemBytes: 0,
+        neededBytes: 0,
+        summaryBytes: 0,
+        charge: ITEM_BYTES,
+      };
     }
     if (chain === undefined) return [];
     if (kind === 'summary') {

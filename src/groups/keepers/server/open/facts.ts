@@ -35,7 +35,17 @@ export function stateSince(told: StoreHead | undefined, store: StoreHead | undef
     const state = stateOf(store?.chains[name]);
     if (known === undefined || stateOf(known).some((field, i) => field !== state[i])) chains[name] = state;
   }
-  return { isClosed: store?.isClosed ?? false, chains };
+  return { ...flagsOf(store), chains };
+}
+
+function flagsOf(store: StoreHead | undefined): Omit<KeeperStoreState, 'chains'> {
+  const { isClosed = false, hold, nearLimit, refused } = store ?? {};
+  return {
+    isClosed,
+    ...(hold !== undefined && { isHeld: true }),
+    ...(nearLimit !== undefined && { nearLimit }),
+    ...(refused !== undefined && { isFull: true }),
+  };
 }
 
 export async function newsIn(
@@ -46,7 +56,9 @@ export async function newsIn(
 ): Promise<readonly OutgoingFact[]> {
   if (isStorePath(path)) {
     const state = stateSince(asStore(told), asStore(head));
-    const isNew = Object.keys(state.chains).length > 0 || state.isClosed !== (asStore(told)?.isClosed ?? false);
+    const isNew =
+      Object.keys(state.chains).length > 0 ||
+      JSON.stringify(flagsOf(asStore(told))) !== JSON.stringify(flagsOf(asStore(head)));
     return isNew ? [factOf('shelf', state)] : [];
   }
   const known = new Set(asMailbox(told).boxes.map(({ number }) => number));

@@ -3,8 +3,9 @@ export interface OpenKeeperOptions {
   /** The size of all stores and sealed boxes together, from 1,000,000 bytes. */
   readonly maxBytes: number;
   /**
-   * The size of the stores that one device has begun, from 64 KiB to `maxBytes`.
-   * @defaultValue a sixteenth of `maxBytes`, within 64 KiB and 64 MiB
+   * The size of one large group, and of one device's small groups and files together, from 64 KiB to `maxBytes`.
+   * A device has four such quotas in all.
+   * @defaultValue a sixteenth of `maxBytes`, within 64 KiB and 256 MiB
    */
   readonly quotaBytes?: number;
   /**

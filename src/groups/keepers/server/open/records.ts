@@ -33,6 +33,8 @@ export interface Chain extends Readonly<ChainPosition> {
   /** The bytes of the items from the latest snapshot on. */
   readonly neededBytes: number;
   readonly summaryBytes: number;
+  /** The charge for each item. It is {@link OVERHEAD_BYTES} if absent, and never changes, so the counters stay exact. */
+  readonly charge?: number | undefined;
 }
 
 export interface StoreHead {
@@ -40,6 +42,11 @@ export interface StoreHead {
   readonly by: string;
   readonly usedMs: number;
   readonly isClosed: boolean;
+  /** A closed store is `held` until it has a successor, and `continued` while that lacks some of its data. */
+  readonly hold?: 'held' | 'continued' | undefined;
+  readonly nearLimit?: number | undefined;
+  /** The chain whose upload was refused for lack of room, until it takes an item again. */
+  readonly refused?: string | undefined;
   readonly chains: Readonly<Record<string, Chain>>;
 }
 
@@ -65,8 +72,10 @@ export interface Change extends Pick<Commit, 'clears' | 'puts'> {
   readonly isErasure?: boolean;
 }
 
-/** Charged for each head, chain, item and box beside its content, so that empty ones fill a quota, too. */
+/** Charged for each head, chain and box beside its content, so that empty ones fill a quota, too. */
 export const OVERHEAD_BYTES = 512;
+/** The same for an item: its key of 74 bytes, and about as much for the database's own bookkeeping. */
+export const ITEM_BYTES = 128;
 export const TOTALS = ['bytes', 'stores', 'boxes'] as const;
 export type Total = (typeof TOTALS)[number];
 export const HEADS: KeyRange = under('/');
@@ -95,19 +104,23 @@ export const asMailbox = (head: Head | undefined): MailboxHead =>
   head && 'boxes' in head ? head : { last: 0, boxes: [] };
 
 /** `closed` is the store of an earlier key, and `empty` one that has made way. */
-export function kindOf({ chains, isClosed }: StoreHead): 'file' | 'open' | 'closed' | 'empty' {
+export function kindOf({
+  chains,
+  isClosed,
+  hold,
+}: StoreHead): 'file' | 'open' | 'held' | 'continued' | 'closed' | 'empty' {
   const names = Object.keys(chains);
   if (names.length === 1 && names[0] === FILE_CHAIN) return 'file';
   if (!isClosed) return 'open';
-  return names.length > 0 ? 'closed' : 'empty';
+  return names.length > 0 ? (hold ?? 'closed') : 'empty';
 }
 
 /** The bytes that a store or mailbox is charged. */
 export function sizeOf(head: Head | undefined): number {
   if (head === undefined) return 0;
   if ('boxes' in head) return OVERHEAD_BYTES + sum(head.boxes.map(({ length }) => OVERHEAD_BYTES + length));
-  const sizeOfChain = ({ first, last, itemBytes, summaryBytes }: Chain): number =>
-    OVERHEAD_BYTES + summaryBytes + itemBytes + OVERHEAD_BYTES * (last + 1 - first);
+  const sizeOfChain = ({ first, last, itemBytes, summaryBytes, charge = OVERHEAD_BYTES }: Chain): number =>
+    OVERHEAD_BYTES + summaryBytes + itemBytes + charge * (last + 1 - first);
   return OVERHEAD_BYTES + sum(Object.values(head.chains).map(sizeOfChain));
 }
 

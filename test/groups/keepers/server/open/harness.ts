@@ -40,7 +40,7 @@ export async function expectExactBooks(database: KeeperDatabase): Promise<void> 
   const sizeOf = async (kind: string): Promise<number> => {
     let bytes = 0;
     for (const [key, { length }] of await entriesUnder(database, `d/${kind}/`))
-      bytes += length + (key.endsWith('/s') ? 0 : 512);
+      bytes += length + (key.endsWith('/s') ? 0 : kind === 'shelf' ? 128 : 512);
     for (const [, head] of await entriesUnder(database, `/${kind}/`)) {
       const { chains = {} } = JSON.parse(Buffer.from(head).toString()) as { chains?: object };
       bytes += 512 * (1 + Object.keys(chains).length);

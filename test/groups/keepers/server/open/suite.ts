@@ -42,10 +42,10 @@ export function openKeeperSuite(create: CreateDatabase): void {
 }
 
 function limits(): void {
-  test('a quota covers all stores that a device began, refuses the rest, and holds after a restart', async () => {
+  test('a quota covers a store whoever writes to it, refuses the rest, and holds after a restart', async () => {
     expect(await keeper.fill(ANN)).toBe(10);
     await keeper.start();
-    expect(await keeper.put(ANN, { shelf: 'a'.repeat(32) })).toBe('full');
+    expect(await keeper.put(ANN)).toBe('full');
     expect(await keeper.put(BOB, { shelf: storeOf(ANN) })).toBe('full');
     expect(await keeper.put(ANN, { after: '' })).toBe('behind');
     expect(await keeper.items(ANN)).toBe(10);
@@ -53,10 +53,45 @@ function limits(): void {
     expect([...keeper.reported]).toEqual(['quota-full']);
   });
 
+  test('a full store blocks no other store of its device, up to four quotas', async () => {
+    const counts = [];
+    for (const digit of 'abcdef') counts.push(await keeper.fill(ANN, { shelf: digit.repeat(32) }));
+    expect(counts).toEqual([10, 10, 10, 10, 3, 0]);
+  });
+
+  test('a held store neither expires early nor makes way, until its successor is whole', async () => {
+    const shelf = storeOf(ANN);
+    await keeper.fill(ANN);
+    await keeper.poke(ANN, 'hold', shelf);
+    expect(await keeper.fill(ANN, { shelf: 'a'.repeat(32) })).toBe(10);
+    await keeper.passDays(100);
+    await keeper.poke(BOB, 'supersede', { shelf, isWhole: false });
+    await keeper.passDays(100);
+    expect([await keeper.items(ANN), await keeper.put(ANN)]).toEqual([10, 'closed']);
+    await keeper.poke(BOB, 'supersede', { shelf, isWhole: true });
+    await keeper.poke(ANN, 'hold', shelf);
+    await keeper.passDays(1);
+    expect(await keeper.items(ANN)).toBe(0);
+  });
+
+  test('a store reports 80 % of its quota and a refusal, and its smaller chains still fit', async () => {
+    const state = async () => (await keeper.watch(`/shelf/${storeOf(ANN)}`, BOB))[0]!.data;
+    for (let i = 0; i < 8; i += 1) await keeper.put(ANN);
+    expect(await state()).not.toHaveProperty('nearLimit');
+    await keeper.put(ANN);
+    expect(await state()).toMatchObject({ nearLimit: SIZES.quotaBytes });
+    await keeper.fill(ANN);
+    expect(await keeper.fill(ANN, { chain: '7'.repeat(16) })).toBe(1);
+    expect(await state()).toMatchObject({ isFull: true });
+    await keeper.start({ ...SIZES, quotaBytes: 200_000 });
+    await keeper.put(ANN);
+    expect(await state()).not.toHaveProperty('isFull');
+  });
+
   test('files take half of a quota at most, and count against their uploader', async () => {
     await keeper.put(ANN);
     expect(await keeper.fill(BOB, { shelf: 'f'.repeat(32), chain: FILE_CHAIN, beside: storeOf(ANN) })).toBe(5);
-    expect([await keeper.fill(BOB), await keeper.fill(ANN)]).toEqual([5, 9]);
+    expect([await keeper.fill(BOB), await keeper.fill(ANN)]).toEqual([10, 9]);
   });
 
   test('an open store and a file stay for `days` after their last visit, also across restarts', async () => {
@@ -138,14 +173,14 @@ function limits(): void {
     expect(await keeper.boxes(BOB)).toBe(924);
   });
 
-  test('the newest eight boxes of a mailbox stay for `days` after the last one', async () => {
-    for (let i = 0; i < 12; i += 1) await keeper.post(ANN, BOB);
+  test('the newest 32 boxes of a mailbox stay for `days` after the last one', async () => {
+    for (let i = 0; i < 36; i += 1) await keeper.post(ANN, BOB);
     await keeper.passDays(400);
     await keeper.start();
-    expect(await keeper.boxes(BOB)).toBe(8);
+    expect(await keeper.boxes(BOB)).toBe(32);
     await keeper.post(ANN, BOB);
     await keeper.passDays(400);
-    expect(await keeper.boxes(BOB)).toBe(8);
+    expect(await keeper.boxes(BOB)).toBe(32);
     await keeper.passDays(1);
     expect(await keeper.boxes(BOB)).toBe(0);
   });
@@ -163,7 +198,7 @@ function limits(): void {
     expect([await keeper.fill(BOB), await itemsIn(first)]).toEqual([10, 4]);
     expect([await keeper.putFile(ANN, 2), await keeper.put(ANN)]).toEqual([undefined, undefined]);
     expect([await itemsIn(first), await itemsIn(second)]).toEqual([0, 4]);
-    expect([await keeper.fill(ANN), await keeper.files()]).toEqual([7, [1, 2]]);
+    expect([await keeper.fill(ANN), await keeper.files()]).toEqual([9, [1, 2]]);
     expect(await keeper.put(ANN, { shelf: first, after: '' })).toBe('closed');
   });
 
