@@ -10,6 +10,7 @@ import { ERASED } from './erasure.ts';
 import { appsConverge } from './group-apps.ts';
 import { statusHolds } from './status-checker.ts';
 import type { Act, Bar, Violation } from './model.ts';
+import { confirmedStays } from './confirmed-changes.ts';
 import { LINK_CHECKERS } from './personal-links.ts';
 import { ROLE_CHECKERS } from './role-checkers.ts';
 import { about, at, differences, labelsOf, mayStall, membersByGroup, messagesIn, showsAll, untoldIn } from './views.ts';
@@ -357,6 +358,7 @@ export const CHECKERS = {
     promise: 'An invite link admits no more people than its use limit, and nobody after `uninvite`',
   },
   ...LINK_CHECKERS,
+  'confirmed-stays': confirmedStays,
   'waits-end': {
     promise:
       'A link that is used with `wait` takes effect once its inviter is back, also across restarts, unless `uninvite` ends the wait',

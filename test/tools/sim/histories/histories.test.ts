@@ -58,6 +58,7 @@ test('each public member of a node, its user, its pals, a group, a file and an a
 });
 
 test('each kind of step and each fault is drawn', async () => {
+  further.push(await run({ seed: 300_000_025 }));
   expect(await neverDrawn(results[0]!.kinds)).toEqual([]);
 });
 

@@ -7,6 +7,7 @@ import { check } from './checkers.ts';
 import type { ExemptionName } from './exemptions.ts';
 import { FIRST_FORM_SEED, formOf } from './forms.ts';
 import type { Violation } from './model.ts';
+import { hasVanishings } from './confirmed-changes.ts';
 import { hasPersonalLinks } from './personal-links.ts';
 import { hasEarlierRelease, hasUnseenRemovals } from './removal-seeds.ts';
 import { DEVICES } from './steps/devices.ts';
@@ -21,11 +22,12 @@ import { hasRoles, ROLES } from './steps/roles.ts';
 import { SETTLING } from './steps/settling.ts';
 import { Picker, type Kind } from './steps/step.ts';
 import { unseenRemoval } from './steps/unseen-removal.ts';
+import { drawVanishings, VANISHINGS } from './steps/vanishings.ts';
 import { WAITING } from './steps/waiting.ts';
 import { World } from './world.ts';
 
 const WEIGHTED = { ...MESSAGES, ...MEMBERS, ...DEVICES, ...FRIENDS, ...FAULTS, ...SETTLING };
-const KINDS = { ...WEIGHTED, ...GROUP_APPS, ...DOCUMENTS, ...ROLES, ...WAITING, ...PERSONAL_LINKS };
+const KINDS = { ...WEIGHTED, ...GROUP_APPS, ...DOCUMENTS, ...ROLES, ...WAITING, ...PERSONAL_LINKS, ...VANISHINGS };
 type Kinds = typeof KINDS;
 type Name = keyof Kinds;
 
@@ -177,7 +179,7 @@ export async function runHistory(seed: number, given: readonly Step[] | undefine
     model.reads.length = 0;
   };
   const steps: Step[] = [];
-  for (const step of given ?? (hasPersonalLinks(seed) ? drawFamily : draw)(world, steps)) {
+  for (const step of given ?? stepsOf(world, steps)) {
     const [name, args, pauseMs = 0] = step;
     const kind = KINDS[name] as Kind<unknown>;
     model.step += 1;
@@ -200,6 +202,11 @@ export async function runHistory(seed: number, given: readonly Step[] | undefine
     members,
     lines: model.lines ?? [],
   };
+}
+
+function stepsOf(world: World, done: readonly Step[]): Iterable<Step> {
+  if (hasVanishings(world.seed)) return drawVanishings(world, firstGroup);
+  return (hasPersonalLinks(world.seed) ? drawFamily : draw)(world, done);
 }
 
 /** Each step is drawn when the one before it has run. @param done the steps that have */

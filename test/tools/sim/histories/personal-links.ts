@@ -8,7 +8,7 @@ import type { Act, Bar } from './model.ts';
 import { about, at } from './views.ts';
 import type { World } from './world.ts';
 
-export const hasPersonalLinks = (seed: number): boolean => seed >= 400_000_000 && seed < 500_000_000;
+export const hasPersonalLinks = (seed: number): boolean => seed >= 300_000_000 && seed < 500_000_000;
 
 export interface PersonalLink {
   readonly text: string;

@@ -25,8 +25,12 @@ const MACHINE: Readonly<Record<string, string>> = {
   '#requests': 'database',
 };
 const UNUSED = ['ws', 'level', 'multicast-dns', 'node-datachannel', 'node-datachannel/*', '@multiformats/multiaddr'];
-/** In these files, a MiB has 16 KiB. So a keeper is full after a dozen small photos. */
-const KEEPER_LIMITS = ['src/groups/keepers/server/keeper-agent.ts', 'src/groups/attachments/keeper-files.ts'];
+/** In these files, a MiB has 16 KiB. So a keeper is full after a dozen small photos, and a history has parts. */
+const KEEPER_LIMITS = [
+  'src/groups/keepers/server/keeper-agent.ts',
+  'src/groups/attachments/keeper-files.ts',
+  'src/groups/keepers/client/chain-upload.ts',
+];
 
 /** The commit of release 0.4. */
 export const EARLIER_RELEASE = 'f4a55050';

@@ -11,7 +11,7 @@ const PEOPLE = ['Pat', 'Quin', 'Rae'];
 /** The devices of users that can still start. Most storages are lost sooner or later. */
 const MAX_USERS = 6;
 
-const labelFor = ({ devices }: World, person: string): string =>
+export const labelFor = ({ devices }: World, person: string): string =>
   `${person}${devices.filter((one) => one.person === person).length + 1}`;
 
 /** Whether nothing that the model knows of can keep the link from working. */

@@ -1,0 +1,8 @@
+/** Histories in which phones vanish for good, and months pass. */
+import { expect, test } from '@jest/globals';
+import { run } from './expect-to-hold.ts';
+
+test.each([5, 7, 14, 24, 32, 35].map((n) => 300_000_000 + n))('confirmed calls stay in history %i', async (seed) => {
+  const { violation, counts } = await run({ seed });
+  expect([violation, counts['audit.devices']! > 0]).toEqual([undefined, true]);
+});
