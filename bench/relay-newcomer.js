@@ -3,6 +3,8 @@
  *
  *     node bench/relay-newcomer.js [--baseline <a built checkout>] [--changes 100000] [--rounds 3] [--profile <dir>]
  *
+ * With `--rotation`, it counts bytes: a second device rotates the key and makes one change, and the first returns.
+ *
  * The first run writes the history, with the baseline if there is one, and leaves it in `--cache <dir>`. Delete that
  * once its invite has expired. Each newcomer gets a fresh copy, from the relay of its own build.
  */
@@ -25,6 +27,7 @@ const { values: flags } = parseArgs({
     changes: { type: 'string', default: '100000' },
     rounds: { type: 'string', default: '3' },
     cache: { type: 'string', default: join(tmpdir(), 'hearsay-relay-newcomer') },
+    rotation: { type: 'boolean' },
     profile: { type: 'string' },
   },
 });
@@ -67,6 +70,19 @@ if (!existsSync(inviteFile)) {
   writeFileSync(inviteFile, JSON.stringify(written));
 }
 const invite = JSON.parse(readFileSync(inviteFile, 'utf8'));
+if (flags.rotation) {
+  await visit(here, async (child, setup) => {
+    await child.ask('join', { ...setup, ...invite });
+    /** @type {Child<typeof member>} */
+    const other = new Child(new URL('lib/relay-member.js', import.meta.url));
+    const rotated = await other
+      .ask('rotate', { ...setup, ...invite, dir: `${setup.dir}-2` })
+      .finally(() => other.end());
+    console.log(`Uploaded until the change was confirmed: ${rotated.sentBytes} bytes`);
+    console.log(`Downloaded by the first device: ${await child.ask('comeBack', { ...setup, ...rotated })} bytes`);
+  });
+  process.exit();
+}
 /** @type {Map<string, Awaited<ReturnType<typeof member.join>>[]>} */
 const results = new Map([baseline ?? here, here].map((checkout) => [checkout, []]));
 for (let round = 0; round < Number(flags.rounds); round += 1)

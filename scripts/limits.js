@@ -170,9 +170,11 @@ const ELSEWHERE = {
     'Sealed boxes that wait for one device': 'groups/keepers/server/mailboxes.ts MAILBOX_LIMITS.maxWaiting',
     'Sealed boxes of one writer': 'groups/keepers/server/mailboxes.ts MAILBOX_LIMITS.maxWritten',
     'One sealed box. Larger content is split.': 'groups/keepers/server/wire.ts MAX_MAILBOX_ITEM_BYTES',
-    'Default quota of one device at a keeper for anybody, at most': 'node/options.ts DEFAULT_QUOTA_BYTES',
+    'Default quota at a keeper for anybody, at most': 'node/options.ts DEFAULT_QUOTA_BYTES',
     'Share of that quota up to which it takes files': 'groups/keepers/server/open/evictions.ts FILE_SHARE',
-    'Size that it adds for each store, chain, item, mailbox and sealed box':
+    'Quotas of one device in all': 'groups/keepers/server/open/evictions.ts MAX_QUOTAS',
+    'Size that it adds for each item': 'groups/keepers/server/open/records.ts ITEM_BYTES',
+    'Size that it adds for each store, chain, mailbox and sealed box':
       'groups/keepers/server/open/records.ts OVERHEAD_BYTES',
     'Share of its capacity past which one IP address may add only one quota a day':
       'groups/keepers/server/open/headroom.ts UNRATIONED_SHARE',
@@ -183,7 +185,7 @@ const ELSEWHERE = {
     'Time after which it deletes a sealed box': 'groups/keepers/server/open/changes.ts OPEN_BOX_MS',
     'Newest boxes of a mailbox, which stay for its `days`': 'groups/keepers/server/open/changes.ts LASTING_ITEMS',
     'Messages in one upload, in a group with a personal link':
-      'groups/keepers/client/remote-store-state.ts HISTORY_DELTA_BYTES',
+      'groups/keepers/client/chain-upload.ts HISTORY_DELTA_BYTES',
     'Members whom a device dials in such a group': 'groups/presence/meet-members.ts MAX_DIALLED',
     'Wait for a keeper when a personal link is made or opened': 'groups/invites/personal/named-keepers.ts MAX_WAIT_MS',
     'Boxes that its opener reads at one keeper': 'groups/invites/personal/read-mailbox.ts MAX_BOXES',

@@ -1,6 +1,7 @@
 /** A member of a group with a shared board, who reaches the others only through a relay. A process of its own. */
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { filter, firstValueFrom } from 'rxjs';
 import { createStore } from 'zustand/vanilla';
 import { importBuild } from './baseline.js';
 import { applied, cardsOf, digestOf } from './board.js';
@@ -54,6 +55,32 @@ export const member = {
     await node.close();
     const { user, system } = process.cpuUsage(before);
     return { cpuMs: (user + system) / 1_000, peakMb: process.resourceUsage().maxRSS / 1_024 };
+  },
+
+  /** Rotates the key, and makes one change. @param {Setup & { link: string }} setup */
+  async rotate(setup) {
+    const { node, group, app } = await open(setup);
+    await node.accept(setup.link, { as: 'board' });
+    await until(() => app.status.isCaughtUp);
+    const guest = await group.invite({ for: 'guest' });
+    const before = node.metrics().sentBytes;
+    await group.uninvite(guest);
+    store.setState({ cards: store.getState().cards.slice(1) });
+    await app.saved();
+    await firstValueFrom(app.status$.pipe(filter(() => app.status.unconfirmed === 0)));
+    const sentBytes = node.metrics().sentBytes - before;
+    await until(() => group.keepers[0]?.hasAll);
+    await node.close();
+    return { sentBytes, digest: digestOf(store.getState().cards) };
+  },
+
+  /** @param {Setup & { digest: string }} setup */
+  async comeBack(setup) {
+    const { node, app } = await open(setup);
+    await until(() => app.status.isCaughtUp && digestOf(store.getState().cards) === setup.digest);
+    const { receivedBytes } = node.metrics();
+    await node.close();
+    return receivedBytes;
   },
 
   stop: () => Promise.resolve(),

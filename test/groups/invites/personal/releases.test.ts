@@ -1,6 +1,6 @@
 /** Personal links beside members, and at a relay, of release 0.4. */
 import { expect, test } from '@jest/globals';
-import { FOURTH, versionOf } from '../../../support/version.ts';
+import { FIFTH, FOURTH, versionOf } from '../../../support/version.ts';
 import { Family } from './family.ts';
 
 test('members of 0.4 see one Bob, converge, and hand his link their keys', async () => {
@@ -31,4 +31,28 @@ test('members of 0.4 see one Bob, converge, and hand his link their keys', async
   await dad.visit();
   await family.passDays(20);
   expect((await family.opener(link)).texts).toEqual(ann.texts);
+});
+
+test.each([
+  ['this release', 40],
+  ['0.5', 20],
+])('at a relay of %s, a member of 0.5 finishes an upload that broke off %i days ago', async (release, days) => {
+  const { startNode } = await versionOf(FIFTH, 'node/node');
+  const family = await Family.start({}, release === '0.5' ? startNode : undefined);
+  const ann = await family.ann();
+  const link = await ann.invite('Bob');
+  await ann.invite('Eve');
+  const bob = await (await family.opener(link, {}, startNode)).leave();
+  for (let i = 0; i < 40; i += 1) await ann.say(String(i).repeat(25_000));
+  await family.pass();
+  await ann.remove('Eve');
+  await ann.say('last');
+  await family.pass(600);
+  expect(ann.board.keepers).toMatchObject([{ hasAll: false }]);
+  await family.relay.stop();
+  await ann.stop();
+  await family.passDays(days);
+  expect(await bob.visit(async () => bob.texts.length)).toBe(42);
+  await family.passDays(40);
+  expect((await family.opener(link)).texts).toHaveLength(42);
 });

@@ -44,7 +44,8 @@ export const NO_HOLDINGS: Holdings = { staleFiles: [], closed: [], continued: []
 /** The share of a quota by which minor chains may exceed it, so that a full group can still admit and remove. */
 const RESERVE_SHARE = 1 / 16;
 /** Files leave half of a quota to messages. */
-const SHARES = { file: 0.5, main: 1, minor: 1 + RESERVE_SHARE };
+const FILE_SHARE = 0.5;
+const SHARES = { file: FILE_SHARE, main: 1, minor: 1 + RESERVE_SHARE };
 /** An open store of this share has a quota of its own, so that a full group does not block its successor. */
 const LARGE_SHARE = 0.25;
 /** The quotas of one device in all: a full group, its successor, a second copy during a rotation, and the rest. */
