@@ -23,14 +23,16 @@ export function noteConfirmed(world: World): void {
 
 /** Whether a removal or a revocation may have ended the device, or one that let it in. */
 export function mayBeOut({ model }: World, device: Device, groupModel: GroupModel): boolean {
-  return [...model.lineOf(device, groupModel)].some((one) =>
-    groupModel.bars.some((bar) => (bar.device === undefined ? bar.person === one.person : bar.device === one)),
-  );
+  return [...model.lineOf(device, groupModel)].some((one) => wasRemoved(one, groupModel));
+}
+
+function wasRemoved(device: Device, { bars }: GroupModel): boolean {
+  return bars.some((bar) => (bar.device === undefined ? bar.person === device.person : bar.device === device));
 }
 
 /** Call it once a device has had time to read the keeper. */
 export function expectConfirmed(world: World, open: Open): void {
-  if (!open.isMember || open.running === undefined) return;
+  if (!open.isMember || open.running === undefined || wasRemoved(open.device, open.groupModel)) return;
   const [has, { listed }, { status }] = [new Set(open.running.list()), open, open.running.app];
   // A removal may revoke what its author had not seen.
   const lacking = [...confirmedIn(world)].filter(({ token, by }) => listed.includes(by) && !has.has(token));

@@ -45,21 +45,11 @@ export function earlierParts(chain: Chain | undefined, { put, tip, nowMs }: Uplo
 }
 
 /** @param partBytes the size of {@link earlierParts} */
-export function uploaded(
-  store: StoreHead | undefined,
-  { src, put, tip, nowMs }: Upload,
-  partBytes: number,
-): StoreChange {
+export function uploaded(store: StoreHead | undefined, upload: Upload, partBytes: number): StoreChange {
+  const { src, put, nowMs } = upload;
   const { item, summary } = put;
   const path = storePath(put.shelf);
-  const before = store?.chains[put.chain];
-  const chain: Chain = Object.assign(advanced(before ?? newChain(src, nowMs), put, tip, nowMs), {
-    first: before?.first ?? 1,
-    itemBytes: (before?.itemBytes ?? 0) + item.length,
-    neededBytes: (put.whole > 0 ? partBytes : (before?.neededBytes ?? 0)) + item.length,
-    summaryBytes: summary.length > 0 ? summary.length : (before?.summaryBytes ?? 0),
-    charge: before === undefined ? ITEM_BYTES : before.charge,
-  });
+  const chain = chainAfter(store?.chains[put.chain], upload, partBytes);
   const puts: Entry[] = [];
   if (item.length > 0) puts.push([itemKey(path, put.chain, chain.last), item]);
   if (summary.length > 0) puts.push([summaryKey(path, put.chain), summary]);
@@ -68,6 +58,17 @@ export function uploaded(
   const refused = store?.refused === put.chain && item.length > 0 ? undefined : store?.refused;
   // `beside` is ignored: where anybody may begin a store, nobody pays for the store of another.
   return { head: { by: store?.by ?? src, usedMs, isClosed: false, chains, refused }, puts };
+}
+
+function chainAfter(before: Chain | undefined, { src, put, tip, nowMs }: Upload, partBytes: number): Chain {
+  const { item, summary } = put;
+  return Object.assign(advanced(before ?? newChain(src, nowMs), put, tip, nowMs), {
+    first: before?.first ?? 1,
+    itemBytes: (before?.itemBytes ?? 0) + item.length,
+    neededBytes: (put.whole > 0 ? partBytes : (before?.neededBytes ?? 0)) + item.length,
+    summaryBytes: summary.length > 0 ? summary.length : (before?.summaryBytes ?? 0),
+    charge: before === undefined ? ITEM_BYTES : before.charge,
+  });
 }
 
 export function used(store: StoreHead | undefined, nowMs: number): Change | undefined {

@@ -33,7 +33,7 @@ export interface Chain extends Readonly<ChainPosition> {
   /** The bytes of the items from the latest snapshot on. */
   readonly neededBytes: number;
   readonly summaryBytes: number;
-  /** The charge for each item. It is {@link OVERHEAD_BYTES} if absent, and never changes, so the counters stay exact. */
+  /** The charge for each item. {@link OVERHEAD_BYTES} if absent. It never changes, so the counters stay exact. */
   readonly charge?: number | undefined;
 }
 
