@@ -110,7 +110,8 @@ const TEXTS = {
   showLink: 'Show link',
   backToList: 'Back to the list',
   linksSent: 'I have sent them all',
-  moved: 'This group has moved. Ask {name} for your new link. Changes that you make here stay here.',
+  moved:
+    'This group has moved. Ask {name} for your new link, or switch under People if you have opened it. Changes that you make here stay here.',
   movedByYou: 'This group has moved: you have started afresh. Switch under People, or open your new link.',
   movedGroupBody:
     'Your group has moved, and this link may be for the new one. Changes that came too late for the move stay in the old group. You can switch back to it under People.',

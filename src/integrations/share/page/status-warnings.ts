@@ -23,7 +23,13 @@ const WARNINGS: readonly (readonly [field: keyof TabStatus, name: string, text: 
   ['movedBy', 'moved', 'A member has started afresh. Changes here do not reach the new group.'],
 ];
 
+const ENDED_BY_MOVE = ['isLogNearlyFull', 'isLogFull', 'isKeeperNearlyFull', 'isKeeperFull'];
+
 /** The warnings that have begun between two values of the status. */
 export function newWarnings(before: TabStatus | undefined, now: TabStatus): (readonly [name: string, text: string])[] {
-  return WARNINGS.filter(([field]) => now[field] && !before?.[field]).map(([, name, text]) => [name, text]);
+  const begun = WARNINGS.filter(([field]) => now[field] && !before?.[field]);
+  // After a move, the advice to start afresh would split the family.
+  return begun
+    .filter(([field]) => !now.movedBy || !ENDED_BY_MOVE.includes(field))
+    .map(([, name, text]) => [name, text]);
 }
