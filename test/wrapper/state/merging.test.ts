@@ -332,3 +332,9 @@ test('a checkpoint does not keep the text of a removed item', () => {
   const holds = () => Buffer.from(ann.checkpoint().disk.checkpoint!.state).includes('a long story');
   expect([holds(), ann.edit((s) => s.pop()) && holds()]).toEqual([true, false]);
 });
+
+test('wrappers that the app renumbers are known by the id that they wrap', () => {
+  const listOf = (ids: string) => [...ids].map((id, position) => ({ track: { id }, position }));
+  const devices = race({ a: listOf('ABCDE') }, [(s) => (s.a = listOf('ABCE')), (s) => (s.a = listOf('BCDE'))]);
+  expect(merged(...devices)).toMatchObject({ a: [...'BCE'].map((id) => ({ track: { id } })) });
+});
