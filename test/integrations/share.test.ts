@@ -2,6 +2,7 @@
 import { describe, expect, test } from '@jest/globals';
 import type { PeerId } from '../../src/base/ids.ts';
 import { barStatus, type Situation } from '../../src/integrations/share/bar/bar-status.ts';
+import { newWarnings } from '../../src/integrations/share/page/status-warnings.ts';
 import { changeRows } from '../../src/integrations/share/bar/change-rows.ts';
 import { changedTitle } from '../../src/integrations/share/bar/changed-title.ts';
 import { offersFreshStart, statusNotes } from '../../src/integrations/share/bar/status-notes.ts';
@@ -163,4 +164,9 @@ test.each<[fields: Partial<Situation['status']>, notes: string[], offers: boolea
 ])('at the status %j, the bar has the notes %j, and offers a fresh start: %j', (fields, notes, offers) => {
   const status = { online: [], unconfirmed: 0, isCaughtUp: true, ...fields };
   expect([statusNotes(status, false), offersFreshStart(status)]).toEqual([notes, offers]);
+});
+
+test('a group that has moved gets no advice to start afresh', () => {
+  const status = { isLogFull: true, isKeeperFull: true, movedBy: { name: 'Ann' } };
+  expect(newWarnings(undefined, status as never).map(([name]) => name)).toEqual(['moved']);
 });
