@@ -21,11 +21,13 @@ const EXCUSED: Readonly<Record<string, string>> = {
 };
 
 const results: Result[] = [];
+const further: Result[] = [];
 beforeAll(async () => {
   for (const seed of SEEDS) results.push(await run({ seed }));
+  // A history with vanishing devices, which may have fewer than 50 steps.
+  further.push(await run({ seed: 300_000_025 }));
 });
 
-const further: Result[] = [];
 const drawn = (name: string): boolean => [...results, ...further].some(({ counts }) => name in counts);
 
 /** The names that no history draws. A rare one may need more seeds, and any change of the sources changes which. */
@@ -58,7 +60,6 @@ test('each public member of a node, its user, its pals, a group, a file and an a
 });
 
 test('each kind of step and each fault is drawn', async () => {
-  further.push(await run({ seed: 300_000_025 }));
   expect(await neverDrawn(results[0]!.kinds)).toEqual([]);
 });
 

@@ -2,7 +2,10 @@
 import { expect, test } from '@jest/globals';
 import { run } from './expect-to-hold.ts';
 
-test.each([5, 7, 14, 24, 32, 35].map((n) => 300_000_000 + n))('confirmed calls stay in history %i', async (seed) => {
-  const { violation, counts } = await run({ seed });
-  expect([violation, counts['audit.devices']! > 0]).toEqual([undefined, true]);
-});
+test.each([5, 7, 14, 25, 2_235, 2_249, 2_266].map((n) => 300_000_000 + n))(
+  'confirmed calls stay in history %i',
+  async (seed) => {
+    const { violation, counts } = await run({ seed });
+    expect([violation, counts['audit.devices']! > 0]).toEqual([undefined, true]);
+  },
+);

@@ -86,7 +86,9 @@ export function held(store: StoreHead | undefined): Change | undefined {
 
 export function superseded(store: StoreHead | undefined, isWhole: boolean): Change | undefined {
   const hold = isWhole ? undefined : 'continued';
-  return store?.hold === undefined || store.hold === hold ? undefined : { head: { ...store, hold } };
+  return store?.hold === undefined || store.hold === hold
+    ? undefined
+    : { head: { ...store, hold, hasSuccessor: true } };
 }
 
 /** Notes a refusal for lack of room, so that the members who only read learn of it. */
@@ -144,7 +146,8 @@ function expiredBoxes(path: string, mailbox: MailboxHead, retainedMs: number, no
 function expiredItems(path: string, store: StoreHead, retainedMs: number, nowMs: number): Change | undefined {
   // The store of an earlier key may hold content that was taken back.
   const keptMs = ['closed', 'empty'].includes(kindOf(store)) ? UNUSED_STORE_MS : retainedMs;
-  if (store.usedMs + keptMs < nowMs) return deleted(path);
+  if (store.usedMs + keptMs < nowMs)
+    return store.hasSuccessor && nowMs <= store.usedMs + retainedMs ? evicted(path, store, nowMs) : deleted(path);
   const chains = { ...store.chains };
   const clears: KeyRange[] = [];
   for (const [name, chain] of Object.entries(chains)) {

@@ -44,6 +44,8 @@ export interface StoreHead {
   readonly isClosed: boolean;
   /** A closed store is `held` until it has a successor, and `continued` while that lacks some of its data. */
   readonly hold?: 'held' | 'continued' | undefined;
+  /** The head of such a store outlasts its items, so that a device with its key learns that there is a newer one. */
+  readonly hasSuccessor?: true;
   readonly nearLimit?: number | undefined;
   /** The chain whose upload was refused for lack of room, until it takes an item again. */
   readonly refused?: string | undefined;

@@ -71,7 +71,9 @@ function limits(): void {
     await keeper.poke(BOB, 'supersede', { shelf, isWhole: true });
     await keeper.poke(ANN, 'hold', shelf);
     await keeper.passDays(1);
-    expect(await keeper.items(ANN)).toBe(0);
+    expect([await keeper.items(ANN), await keeper.put(ANN, { after: '' })]).toEqual([0, 'closed']);
+    await keeper.passDays(200);
+    expect(keeper.bytes).toBe(0);
   });
 
   test('a store reports 80 % of its quota and a refusal, and its smaller chains still fit', async () => {

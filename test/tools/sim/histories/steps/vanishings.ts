@@ -10,7 +10,7 @@ import { DAY, SECOND, type World } from '../world.ts';
 import { GROUP_APPS } from './group-apps.ts';
 import { MEMBERS } from './members.ts';
 import { labelFor, PERSONAL_LINKS } from './personal-links.ts';
-import { kind, Picker, type DeviceInGroup } from './step.ts';
+import { expectEffect, kind, Picker, type DeviceInGroup } from './step.ts';
 
 const AUDIT_MS = 30 * SECOND;
 const never = (): undefined => undefined;
@@ -31,7 +31,9 @@ async function auditLink(world: World, { key, text, made, openers }: PersonalLin
     await world.pass(0);
     await auditMember(world, device);
   } else {
-    const mayHaveEnded = [made.by, key].some((one) => mayBeOut(world, one, made.groupModel));
+    // `uninvite({ for })` ends all links of a person.
+    const keys = [...linksOf(world).values()].map((link) => link.key).filter(({ person }) => person === key.person);
+    const mayHaveEnded = [made.by, ...keys].some((one) => mayBeOut(world, one, made.groupModel));
     if (!mayHaveEnded && !world.namedKeepers[0]!.wasFull)
       world.model.broke('confirmed-stays', `${device.label} cannot open a link that is good: ${outcome.code}`);
     await world.stop(device);
@@ -81,6 +83,22 @@ export const VANISHINGS = {
         if ((await GROUP_APPS.callInGroup.run(world, { ...place, n: 100_000 + 100 * n + i })) === false) break;
         await machine.time.pass(pauseMs);
       }
+    },
+  }),
+
+  moveTo: kind<DeviceInGroup>({
+    weight: 0,
+    draw: never,
+    async run(world, { by, group }) {
+      const device = world.find(by);
+      const open = device !== undefined && (await world.wake(device)) ? device.open.get(group) : undefined;
+      if (open?.isMember !== true) return false;
+      const outcome = await world.try(open.device, async () =>
+        open.group.moveTo(await open.device.node!.group('next')),
+      );
+      if (outcome.is === 'done')
+        expectEffect(world, open.device, 'moveTo', () => open.running?.app.status.movedBy?.me === true);
+      return undefined;
     },
   }),
 
@@ -158,4 +176,5 @@ export function* drawVanishings(
   }
   yield ['passMonths', { days: picker.pick([0, 32, 100]) }];
   yield ['audit', { first: picker.below(12) }];
+  yield ['moveTo', { by: 'Ann', group: 'trip' }];
 }
