@@ -21,12 +21,15 @@ export interface LogUploadPort {
   readonly outbox: { readonly confirmed: number };
 }
 
+/** The most entries that go up twice (our choice: a minute of typing). */
+const MAX_REPEATED = 256;
+
 type Lines = ReadonlyMap<PeerId, Line>;
 
 /** The next delta for a keeper with this summary. */
 export function entriesFor({ our, log, outbox }: LogUploadPort, theirs: unknown, maxBytes: number): readonly Entry[] {
   const lines = linesOf(theirs);
-  const oldest = log.missing(withoutRunsAhead(log, lines), maxBytes);
+  const oldest = log.missing(withoutRunsAhead(our, log, theirs), maxBytes);
   const own = lines.get(our) ?? NOTHING;
   // A summary that has no room for a further gap could not list the entries, and they would go up again and again.
   const hasRoom = own.gaps.length + (log.lineOf(our)?.length ?? 0) / 2 < MAX_GAPS;
@@ -81,12 +84,16 @@ export function copiedUpTo({ our, log }: Omit<LogUploadPort, 'outbox'>, theirs: 
 }
 
 /** Entries that went ahead of the history go up again in their place, since members read a history from its end. */
-function withoutRunsAhead(log: MessageLog, lines: Lines): VersionVector {
-  const cut = [...lines].map(([author, line]) => {
-    const first = line.gaps.findIndex((gap) => storedPart(log, author, gap).length > 0);
-    return [author, summaryOf(line, line.gaps, first < 0 ? MAX_GAPS : first)] as const;
-  });
-  return Object.fromEntries(cut);
+function withoutRunsAhead(our: PeerId, log: MessageLog, theirs: unknown): unknown {
+  const lines = linesOf(theirs);
+  const own = lines.get(our);
+  const isUnfinished = [...lines].some(([author, { gaps }]) => gaps.some((gap) => log.hasAny(author, ...gap)));
+  const [oldest] = isUnfinished ? log.missing(theirs, 0) : [];
+  if (own === undefined || oldest === undefined) return theirs;
+  const lowest = Math.max(own.floor, own.high - MAX_REPEATED, own.gaps.at(-1)?.[1] ?? 0);
+  let { high } = own;
+  while (high > lowest && (log.get(our, high)?.order ?? 0) > oldest.order) high -= 1;
+  return { ...(theirs as VersionVector), [our]: summaryOf({ ...own, high }, own.gaps, MAX_GAPS) };
 }
 
 /** The ranges that a keeper lacks after these entries, by author. Each begins with an entry of the log. */

@@ -90,3 +90,15 @@ test('the member who refills a relay that lost its disk serves the links of othe
   await bob.visit();
   expect((await family.opener(evesLink)).texts).toEqual(['milk']);
 });
+
+test("the end of the new store also has a change that went ahead of another author's history", async () => {
+  const { family, ann, link, add, look } = await board();
+  await add(100, 20_000);
+  await ann.leave();
+  const other = await family.opener(link);
+  await family.until(other.board.uninvite(link));
+  await other.say('tea');
+  await other.leave();
+  const { received } = await ann.visit(look);
+  expect([ann.texts, received < 500_000]).toEqual([['milk', 'tea'], true]);
+});
