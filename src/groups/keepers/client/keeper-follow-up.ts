@@ -58,12 +58,16 @@ export class KeeperFollowUp {
 
   /** Boxes go ahead of the closing of the old store and the start of the new one: this device may vanish in between. */
   #postBoxes(keeping: readonly PeerId[]): void {
-    const { sync, poster } = this.#parts;
+    const { sync, poster, keyDistribution } = this.#parts;
     const requests = this.#port.outcome().keeperRequests;
     const closings = requests.filter(
       ({ type }) => type === 'hold' || (type === 'close' && hadLinks(this.#port.members)),
     );
     const answering = [...new Set([...sync.answering, ...closings.map(({ keeper }) => keeper)])];
+    // A box names a store, and a device that has rotated offline has noted none.
+    for (const { type, keeper } of closings)
+      if (type === 'hold' && keyDistribution.confirmedStoreAt(keeper) === undefined)
+        keyDistribution.noteStore(keeper, true);
     const count = requests.length;
     poster.flush({ keeping, answering, isClosed: sync.isClosed });
     if (requests.length > count) requests.sort((a, b) => Number(b.type === 'post') - Number(a.type === 'post'));
