@@ -92,6 +92,11 @@ export interface RemoteStore {
   /** True if an upgrade overtook this old store. Only shared data are read from it, and none counts as uploaded. */
   readonly isBeforeUpgrade?: boolean;
   /**
+   * True for an old store whose key never counted here, as when this device has removed the key's maker. Only signed
+   * data are read from it. It is not closed, since a statement that is still to come may make its key the current one.
+   */
+  readonly isUntrusted?: boolean;
+  /**
    * True if the store is followed only for shared data. It belongs to an earlier key, and then has `pins`, or to an
    * earlier protocol version, and then stays open for members who have not upgraded.
    */

@@ -22,10 +22,10 @@ export function joinedKeepers(port: KeeperSyncPort, chosen: readonly PeerId[]): 
 /** The earlier stores that this device has yet to finish, at the `chosen` keepers or at those that have joined. */
 export function unfinishedAt(port: KeeperSyncPort, chosen: readonly PeerId[]): readonly RemoteStore[] {
   return [...new Set([...chosen, ...joinedKeepers(port, chosen)])].flatMap((keeper) =>
-    (port.retired?.at(keeper) ?? []).map(([sealed, isBeforeUpgrade]) => ({
+    (port.retired?.at(keeper) ?? []).map(([sealed, origin]) => ({
       ...remoteStoreOf(keeper, sealed, false),
       isOld: true,
-      isBeforeUpgrade,
+      ...origin,
     })),
   );
 }

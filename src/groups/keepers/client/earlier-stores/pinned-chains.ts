@@ -80,7 +80,7 @@ export function archivesAt(
 export function mayHold(port: KeeperSyncPort, store: RemoteStore, name: string): boolean {
   const { isOld, isArchive, isBeforeUpgrade, pins, sealed } = store;
   // The opener of a personal link has no pins, and a removed member can begin an expired store again.
-  if (isOld && name.startsWith(SHARED) && port.isOpening?.()) return false;
+  if (isOld && name.startsWith(SHARED) && (store.isUntrusted || port.isOpening?.())) return false;
   return !(isArchive ?? isBeforeUpgrade) || (name.startsWith(SHARED) && (pins?.has(sealed.chain(name).id) ?? true));
 }
 

@@ -7,12 +7,19 @@
 import type { PeerId } from '../../../../base/ids.ts';
 import { RETIRED_STORES } from '../../../core/group-storage.ts';
 import { storeWith } from '../../../keys/keeper-store-keys.ts';
-import type { KeeperStoreKeys } from '../remote-store-state.ts';
+import type { KeeperStoreKeys, RemoteStore } from '../remote-store-state.ts';
 
 /** The id of a chain whose replica was not open when this device read the store, and the hash of its last item. */
 export type Pin = readonly [chain: string, tip: string];
 /** A store has no pins until this device has read it to its end. Until then, it has its protocol version instead. */
-type Retired = readonly [keeper: PeerId, id: string, key: Uint8Array, pins?: readonly Pin[] | null, version?: number];
+type Retired = readonly [
+  keeper: PeerId,
+  id: string,
+  key: Uint8Array,
+  pins?: readonly Pin[] | null,
+  version?: number,
+  isUntrusted?: true,
+];
 
 export interface RetiredStoresPort {
   /** The group's current protocol version. */
@@ -25,6 +32,8 @@ export interface RetiredStoresPort {
 const MAX_RETIRED = 128;
 /** The most stores with pinned chains at one keeper (our choice). The oldest is forgotten first. */
 const MAX_PINNED = 4;
+/** The most untrusted stores at one keeper (our choice). A removed member must not push the others off the list. */
+const MAX_UNTRUSTED = 4;
 
 export class RetiredStores {
   readonly #port: RetiredStoresPort;
@@ -41,9 +50,9 @@ export class RetiredStores {
   }
 
   /** The earlier stores at `keeper` that this device has not finished reading, oldest first. */
-  at(keeper: PeerId): readonly (readonly [KeeperStoreKeys, isBeforeUpgrade: boolean])[] {
-    return this.#all.flatMap(([at, , key, pins, version = Infinity]) =>
-      at === keeper && !pins ? [[storeWith(key), version < this.#port.version]] : [],
+  at(keeper: PeerId): readonly (readonly [KeeperStoreKeys, Pick<RemoteStore, 'isBeforeUpgrade' | 'isUntrusted'>])[] {
+    return this.#all.flatMap(([at, , key, pins, version = Infinity, isUntrusted = false]) =>
+      at === keeper && !pins ? [[storeWith(key), { isBeforeUpgrade: version < this.#port.version, isUntrusted }]] : [],
     );
   }
 
@@ -72,6 +81,12 @@ export class RetiredStores {
   add(keeper: PeerId, { id, key }: KeeperStoreKeys): void {
     const store: Retired = [keeper, id, key, null, this.#port.version];
     if (!this.#has(id)) this.#set([...this.#all, store].slice(-MAX_RETIRED));
+  }
+
+  addUntrusted(keeper: PeerId, { id, key }: KeeperStoreKeys): void {
+    const count = this.at(keeper).filter(([, { isUntrusted }]) => isUntrusted).length;
+    if (this.#has(id) || count >= MAX_UNTRUSTED || this.#all.length >= MAX_RETIRED) return;
+    this.#set([...this.#all, [keeper, id, key, null, this.#port.version, true]]);
   }
 
   delete(id: string): void {
