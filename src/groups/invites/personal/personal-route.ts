@@ -124,30 +124,33 @@ export class PersonalRoute implements JoinRoute {
       if (!shell.members.isIn(our)) await this.#claim(shell, boxes.at(-1)!);
       this.#welcome = { ...this.#welcome, person: shell.members.members.get(our)!.person };
     } finally {
-      await shell.command(({ keepers }) => keepers.setOpening(false)).catch(() => undefined);
+      await shell.command((core) => setOpening(core, undefined)).catch(() => undefined);
     }
   }
 
   async #read(shell: GroupShell, boxes: readonly MailboxItem[]): Promise<Failure | 'read'> {
-    await shell.command(({ keepers, membership }) => {
-      keepers.setOpening(true);
-      for (const { bytes } of boxes) membership.receiveSealedBox(bytes, this.#key.boxSecret);
+    await shell.command((core) => {
+      setOpening(core, this.#key.identity.id);
+      for (const { bytes } of boxes) core.membership.receiveSealedBox(bytes, this.#key.boxSecret);
     });
     return (await syncUntil(shell, (core) => this.#verdictOn(core))) ?? 'stalled';
   }
 
-  #verdictOn({ keepers, members, ring }: GroupCore): Failure | 'read' | undefined {
+  #verdictOn(core: GroupCore): Failure | 'read' | undefined {
+    const { keepers, members, ring } = core;
     const { id } = this.#key.identity;
     // A failed write rebuilds the core.
-    keepers.setOpening(true);
+    setOpening(core, id);
     if (members.members.has(id) ? !members.isIn(id) : members.uncounted.includes(id)) return 'revoked';
     const answering = keepers.connected.flatMap(({ keeper }) => (keepers.named.includes(keeper) ? keeper : []));
     const stores = keepers.outside.filter(({ keeper }) => answering.includes(keeper));
     // Members close the store of the link's last key when they rotate without it.
     if (ring.current === undefined || stores.some(({ isOld, isClosed }) => isClosed && !isOld)) return 'closed';
     if (stores.length === 0 || stores.some((store) => store.isOld || !isReadOut(store))) return undefined;
+    // A new owner's key excludes the former owner, and so seems to exclude everybody until the user follows.
+    const isUndecided = (members.roles?.proposals.length ?? 0) > 0 && !members.suspended.includes(id);
     // No box has the link's profile, so it came from a store.
-    if (members.hasProfile(id) && members.mayRead(id)) return 'read';
+    if (members.hasProfile(id) && (members.mayRead(id) || isUndecided)) return 'read';
     return answering.length < this.#port.keeperAddresses.length ? undefined : 'absent';
   }
 
@@ -171,6 +174,11 @@ export class PersonalRoute implements JoinRoute {
       keepers.connected.some((one) => one.isClosed || isFull(one) || one.chains.get('roll')?.isDone) ? true : undefined,
     );
   }
+}
+
+function setOpening({ keepers, members }: GroupCore, link: PeerId | undefined): void {
+  keepers.setOpening(link !== undefined);
+  members.roles?.followLink(link);
 }
 
 function errorOf(failure: Failure): HearsayError {

@@ -117,6 +117,10 @@ export class V3RoleView implements Roles {
     this.roster.admittersReign = reign;
   }
 
+  followLink(key: PeerId | undefined): void {
+    this.roster.openedLink = key;
+  }
+
   /** Maps each device that belongs to one of `people` to the sequence number of that device's last message. */
   positionsOf(people: readonly GrantNode[], lastOf: LastOf): Positions {
     const { tree } = this.#state;
