@@ -8,7 +8,7 @@ import type { ExemptionName } from './exemptions.ts';
 import { FIRST_FORM_SEED, formOf } from './forms.ts';
 import type { Violation } from './model.ts';
 import { hasVanishings } from './confirmed-changes.ts';
-import { hasPersonalLinks } from './personal-links.ts';
+import { hasNewOwners, hasPersonalLinks } from './personal-links.ts';
 import { hasEarlierRelease, hasUnseenRemovals } from './removal-seeds.ts';
 import { DEVICES } from './steps/devices.ts';
 import { DOCUMENTS } from './steps/documents.ts';
@@ -17,6 +17,7 @@ import { FRIENDS } from './steps/friends.ts';
 import { GROUP_APPS } from './steps/group-apps.ts';
 import { MEMBERS } from './steps/members.ts';
 import { MESSAGES } from './steps/messages.ts';
+import { drawNewOwners } from './steps/new-owners.ts';
 import { PERSONAL_LINKS } from './steps/personal-links.ts';
 import { hasRoles, ROLES } from './steps/roles.ts';
 import { SETTLING } from './steps/settling.ts';
@@ -206,6 +207,7 @@ export async function runHistory(seed: number, given: readonly Step[] | undefine
 
 function stepsOf(world: World, done: readonly Step[]): Iterable<Step> {
   if (hasVanishings(world.seed)) return drawVanishings(world, firstGroup);
+  if (hasNewOwners(world.seed)) return drawNewOwners(world, firstGroup);
   return (hasPersonalLinks(world.seed) ? drawFamily : draw)(world, done);
 }
 

@@ -9,6 +9,9 @@ import { about, at } from './views.ts';
 import type { World } from './world.ts';
 
 export const hasPersonalLinks = (seed: number): boolean => seed >= 300_000_000 && seed < 500_000_000;
+/** In the last of them, the owner changes. */
+export const FIRST_NEW_OWNER_SEED = 490_000_000;
+export const hasNewOwners = (seed: number): boolean => hasPersonalLinks(seed) && seed >= FIRST_NEW_OWNER_SEED;
 
 export interface PersonalLink {
   readonly text: string;

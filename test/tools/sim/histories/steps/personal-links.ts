@@ -2,7 +2,7 @@
 import { parseInvite } from '../../../../../src/pals/invite-link.ts';
 import type { Open } from '../device.ts';
 import type { Data } from '../model.ts';
-import { endOf, linksOf, type PersonalLink } from '../personal-links.ts';
+import { endOf, hasNewOwners, linksOf, type PersonalLink } from '../personal-links.ts';
 import { about, at, messagesIn, showsAll } from '../views.ts';
 import type { World } from '../world.ts';
 import { expectEffect, inGroup, kind } from './step.ts';
@@ -15,13 +15,18 @@ export const labelFor = ({ devices }: World, person: string): string =>
   `${person}${devices.filter((one) => one.person === person).length + 1}`;
 
 /** Whether nothing that the model knows of can keep the link from working. */
-function mustOpen({ model, namedKeepers: [keeper] }: World, { key, made }: PersonalLink): boolean {
+function mustOpen({ seed, model, opens, namedKeepers: [keeper] }: World, { key, made }: PersonalLink): boolean {
   const { groupModel } = made;
   const isReachable = keeper!.node !== undefined && keeper!.island >= 0 && !keeper!.isAiling && !keeper!.wasFull;
   // A rotation whose author stops before its boxes are posted leaves the link behind until a member visits.
   const isQuiet = model.removalsIn(groupModel).every(({ epoch }) => epoch < model.epoch);
   const isWhole = ![...model.lineOf(key, groupModel)].some((one) => model.wasCut(one, groupModel));
-  return isReachable && isQuiet && isWhole && !model.wasCut(keeper!) && groupModel.contestedEpochs.size === 0;
+  // The model does not say who is in after a takeover, so the members do.
+  const members = opens.filter((open) => open.groupModel === groupModel && open.isMember);
+  const isGood = hasNewOwners(seed)
+    ? members.length > 0 && members.every(({ listed }) => listed.includes(key))
+    : isWhole && groupModel.contestedEpochs.size === 0;
+  return isReachable && isQuiet && isGood && !model.wasCut(keeper!);
 }
 
 function expectHistory({ model, opens }: World, open: Open): void {
