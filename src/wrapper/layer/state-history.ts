@@ -14,6 +14,20 @@ export interface PastChange {
   readonly removed: number;
   /** The number of its other steps: writes, moves and edits of text. */
   readonly changed: number;
+  /** The one item that it touched. Absent if it touched several, or none. */
+  readonly item?: ChangedItem;
+}
+
+/** The item of a {@link PastChange}. */
+export interface ChangedItem {
+  /** Its field `id` as a string, or else its `address`. */
+  readonly id: string;
+  /** Tells items apart that have the same `id`. It survives moves. */
+  readonly address: string;
+  /** A move is an edit, and so is a new or a removed field. */
+  readonly action: 'added' | 'removed' | 'edited';
+  /** The start of a field such as `title` or `text`, after the change or before the removal. */
+  readonly title?: string;
 }
 
 /** Selects a page of {@link StateHistory.history}. */
@@ -47,10 +61,10 @@ export interface StateHistory {
    */
   stateBefore(id: string): Promise<unknown>;
   /**
-   * Takes back anybody's change, and keeps later work. It can be undone.
+   * Takes back anybody's change, or up to 10,000 in any order, and keeps later work. That is one step of undo.
    * @returns whether the store has changed, once that is on disk
    * @throws HearsayError as {@link stateBefore} and `saved` do
    * @example await app.revert((await app.history()).findLast(({ removed }) => removed > 10).id);
    */
-  revert(id: string): Promise<boolean>;
+  revert(id: string | readonly string[]): Promise<boolean>;
 }

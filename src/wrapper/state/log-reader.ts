@@ -5,8 +5,9 @@ import type { ReplicaPort } from '../layer/replica.ts';
 import { inSlices, SLICE_BYTES } from '../layer/slices.ts';
 import type { HistoryOptions, PastChange } from '../layer/state-history.ts';
 import { Invalid } from '../layer/values.ts';
+import { ItemTracker } from './changed-item.ts';
 import { applyChange, defaultsFor, linesOf } from './changes.ts';
-import { applyInverting, type Inverse } from './inverse.ts';
+import { addInverse, applyInverting, type Inverse } from './inverse.ts';
 import type { SharedStore } from './shared-store.ts';
 import { idOfNode, valueOf, type TreeNode } from './tree-node.ts';
 import { Tree, type Step } from './tree.ts';
@@ -42,20 +43,41 @@ export async function stateBefore(log: Log, store: SharedStore, id: string): Pro
   return valueOf(tree.root!);
 }
 
-interface Inverted {
+/** The inverses of changes of one version. */
+export interface Inverted {
   readonly inverses: Inverse[];
-  /** For a change of an earlier version: that version, and its tree at the end of the log. */
+  /** For an earlier version: that version, and its tree at the end of the log. */
   readonly earlier?: { readonly version: number; readonly tree: Tree };
 }
 
-export async function inversesOf(log: Log, store: SharedStore, id: string): Promise<Inverted> {
-  const { tree, line, logged, replay } = await find(log, store, id);
-  const { version } = logged;
-  const inverses: Inverse[] = [];
-  tree.undo();
-  applyChange(tree, undefined, line, (step) => applyInverting(tree, step, inverses));
-  if (replay === undefined || version === store.versions.current) return { inverses };
-  return { inverses, earlier: { version, tree: await inSlices(replay.endOf(version), log) } };
+/** Reads the log once. @returns the newest version first */
+export async function inversesOf(log: Log, store: SharedStore, ids: string | readonly string[]): Promise<Inverted[]> {
+  const wanted = checkedIds(ids);
+  const versions = new Map<number, { readonly inverses: Inverse[]; readonly replay: VersionReplay | undefined }>();
+  for await (const { tree, line, logged, replay } of changesIn(log, store)) {
+    if (wanted.delete(logged.id)) {
+      const inverses = versions.get(logged.version)?.inverses ?? [];
+      const own: Inverse[] = [];
+      tree.undo();
+      applyChange(tree, undefined, line, (step) => applyInverting(tree, step, own));
+      for (const one of own) addInverse(inverses, one);
+      versions.set(logged.version, { inverses, replay });
+    }
+    if (wanted.size === 0) break;
+  }
+  if (wanted.size > 0) throw noSuchChange('id');
+  const all: Inverted[] = [];
+  for (const [version, { inverses, replay }] of versions)
+    if (replay === undefined || version === store.versions.current) all.unshift({ inverses });
+    else all.unshift({ inverses, earlier: { version, tree: await inSlices(replay.endOf(version), log) } });
+  return all;
+}
+
+function checkedIds(given: string | readonly string[]): Set<string> {
+  const ids = [given].flat();
+  expect(ids.length <= MAX_HISTORY_PAGE, 'id', `to list at most ${MAX_HISTORY_PAGE} changes`, ids.length);
+  for (const id of ids) expectText('id', id);
+  return new Set(ids);
 }
 
 /** A change, and the tree to which it applies. */
@@ -63,7 +85,7 @@ interface Due {
   readonly logged: LoggedChange;
   readonly tree: Tree;
   /** With migrations: the whole log. */
-  readonly replay?: VersionReplay;
+  readonly replay?: VersionReplay | undefined;
 }
 
 /** A change that has just been applied. The tree's journal holds its last line. */
@@ -115,22 +137,24 @@ async function* byVersion(replay: VersionReplay, log: Log, store: SharedStore): 
 }
 
 /** @returns nothing for an invalid change */
-function applyCounting(due: Due, { versions }: SharedStore): Applied[] {
-  const { tree, logged } = due;
+function applyCounting({ tree, logged, replay }: Due, { versions }: SharedStore): Applied[] {
   const schemas = versions.schemasOf(logged.version);
   const [line, defaults] = attempt(() => linesOf(logged.text))?.reverse() ?? [];
   if (line === undefined) return [];
   if (defaults !== undefined) attempt(() => applyChange(tree, schemas, defaults));
   tree.journal.length = 0;
   const change = { id: logged.id, by: logged.context.by, at: logged.context.count, added: 0, removed: 0, changed: 0 };
+  const tracker = new ItemTracker();
   const apply = (step: Step): void => {
     const written = tree.writes.length;
     if (step[0] === 'remove') change.removed += countOf([tree.nodes.get(step[1])]);
-    tree.step(step);
+    tracker.step(tree, step);
     if (step[0] === 'put') change.added += countOf(tree.writes.slice(written).map(({ node }) => node));
     else if (step[0] !== 'remove') change.changed += 1;
   };
-  return attempt(() => applyChange(tree, schemas, line, apply)) ? [{ ...due, change, line }] : [];
+  if (attempt(() => applyChange(tree, schemas, line, apply)) === undefined) return [];
+  const { item } = tracker;
+  return [{ logged, tree, replay, line, change: item === undefined ? change : Object.assign(change, { item }) }];
 }
 
 /** An item counts once, and a field as the items in it, so that a whole list does not look like one thing. */

@@ -109,6 +109,19 @@ describe('two versions', () => {
     expect(cat.value.cards[1]).toEqual(card('b', { in: [{ n: 1 }] }));
   });
 
+  test('one revert takes back changes of two versions', async () => {
+    const { ann, cat } = pair();
+    await meet(
+      ann,
+      cat.edit((s) => s.cards.push(card('c'))),
+    );
+    ann.edit((s) => (s.cards[2].name = 'new'));
+    const changes = await ann.past.history({ limit: 2 });
+    expect(await ann.past.revert(changes.map(({ id }) => id))).toBe(true);
+    await meet(ann.save(), cat);
+    expect([names(ann), cat.value.cards.length]).toEqual(['A,B', 2]);
+  });
+
   test('an edit that a page of another version has stashed counts in that version', async () => {
     const { ann, cat } = pair();
     const newer = { cards: [...ann.value.cards, { id: 'n', name: 'new' }] };

@@ -126,6 +126,54 @@ describe('undo', () => {
 });
 
 describe('history', () => {
+  test.each<[string, Edit, string | undefined]>([
+    ['a new card beside a counter', (s) => (s.b.push({ id: 7, name: 'Tea' }), (s.n += 1)), 'added Tea'],
+    ['a removal', (s) => s.a.shift(), 'removed x'],
+    ['typing', (s) => (s.a[1].title += '!'), 'edited y!'],
+    ['a move', (s) => s.b.push(s.a.pop()), 'edited z'],
+    ['a new field', (s) => (s.a[0].marks = ['red', 'big']), 'edited x'],
+    ['a removed field', (s) => delete s.a[0].likes, 'edited x'],
+    ['a new list of one', (s) => (s.c = [{ text: 'Tea' }]), 'added Tea'],
+    ['a record', (s) => (s.c = { k: { label: 'Tea' } }), 'added Tea'],
+    ['a string', (s) => s.b.push('eggs'), 'added eggs'],
+    ['a long title', (s) => s.b.push(`a${'🙂'.repeat(50)}`), `added a${'🙂'.repeat(39)}`],
+    ['two cards', (s) => (s.a[0].likes = s.a[1].likes = 5), undefined],
+    ['a plain field', (s) => (s.body = ''), undefined],
+  ])('names the item of %s', async (_, edit, expected) => {
+    const { item } = (await pair()[0].edit(edit).past.history()).at(-1)!;
+    expect(item && `${item.action} ${item.title}`).toBe(expected);
+  });
+
+  test('tells items with one id apart by their addresses', async () => {
+    const [ann] = pair();
+    ann.edit((s) => (s.a[0].likes = 1)).edit((s) => s.b.push(card('x')));
+    const [one, other] = (await ann.past.history({ limit: 2 })).map(({ item }) => item!);
+    expect([one!.id, other!.id, one!.address === other!.address]).toEqual(['x', 'x', false]);
+  });
+
+  test('takes several changes back as one change and one step of undo, and keeps the work between them', async () => {
+    const [ann, bob] = pair();
+    for (const key of 'abc') {
+      merged(
+        ann,
+        bob.edit((s) => (s.body += key)).edit((s) => (s.a[0].likes += 1)),
+      );
+      merged(
+        ann.edit((s) => (s.body += '!')),
+        bob,
+      );
+    }
+    const before = textOf(ann.value);
+    const all = await ann.past.history();
+    const ids = all.flatMap(({ id, by }) => (by === 'bob' ? id : []));
+    await expect(ann.past.revert([...ids, 'unknown'])).rejects.toMatchObject({ field: 'id' });
+    expect([await ann.past.revert([]), textOf(ann.value)]).toEqual([false, before]);
+    expect(await ann.past.revert([...ids.toReversed(), ...ids])).toBe(true);
+    expect(merged(ann.save(), bob)).toEqual({ ...START, body: 'one two!!!' });
+    expect(await ann.past.history()).toHaveLength(all.length + 1);
+    expect([ann.past.undo(), textOf(ann.value)]).toEqual([true, before]);
+  });
+
   test('counts a whole list as its items', async () => {
     const ann = new StoreDevice('ann', {}, { held: { app: { todos: [card('x', { tags: [1, 2] }), 'y', 'z'] } } });
     ann.edit((s) => delete s.app);
@@ -148,6 +196,8 @@ describe('history', () => {
 
   test.each<[string, (past: StoreDevice['past']) => Promise<unknown>]>([
     ['id', (past) => past.revert('unknown')],
+    ['id', (past) => past.revert([7] as never)],
+    ['id', async (past) => past.revert(Array<string>(10_001).fill((await past.history())[0]!.id))],
     ['id', (past) => past.stateBefore(undefined as never)],
     ['before', (past) => past.history({ before: 'unknown' })],
     ['limit', (past) => past.history({ limit: 0 })],
