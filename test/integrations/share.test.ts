@@ -4,7 +4,6 @@ import type { PeerId } from '../../src/base/ids.ts';
 import { barStatus, type Situation } from '../../src/integrations/share/bar/bar-status.ts';
 import { newWarnings } from '../../src/integrations/share/page/status-warnings.ts';
 import { changeRows } from '../../src/integrations/share/bar/change-rows.ts';
-import { changedTitle } from '../../src/integrations/share/bar/changed-title.ts';
 import { offersFreshStart, statusNotes } from '../../src/integrations/share/bar/status-notes.ts';
 import { share, type ShareOptions } from '../../src/integrations/share/index.ts';
 import { lostItems } from '../../src/integrations/share/page/lost-items.ts';
@@ -108,22 +107,26 @@ describe('the bar', () => {
     expect(rows.map((row) => row.map(({ id }) => id).join())).toEqual(['4', '3', '2,1', '0']);
   });
 
-  const [tea, map] = [
-    { id: 1, title: 'Tea', isDone: false },
-    { id: 2, title: 'Map', isDone: false },
-  ];
-  test.each<[title: string | undefined, before: unknown, after: unknown]>([
-    ['Map', { cards: [tea] }, { cards: [tea, map] }],
-    ['Tea', { cards: [tea, map] }, { cards: [map] }],
-    ['Map', { cards: [tea, map] }, { cards: [tea, { ...map, isDone: true }] }],
-    ['Map', { cards: [tea, map] }, { cards: [tea, { ...map, note: 'Big' }] }],
-    ['Map', [{ id: 0, name: 'List', cards: [tea] }], [{ id: 0, name: 'List', cards: [tea, map] }]],
-    ['Tea', {}, { cards: [tea] }],
-    ['eggs', { todos: ['milk'] }, { todos: ['milk', 'eggs'] }],
-    [undefined, { count: 1 }, { count: 2 }],
-    [undefined, { cards: [tea, map] }, { cards: [map, tea] }],
-  ])('names a change %s: %j to %j', (title, before, after) => {
-    expect(changedTitle(before, after)).toBe(title);
+  // Each change is an author, a sign for what it did, and an item. They are 20 s apart.
+  test.each<[what: string, changes: string, rows: string, breaks: string[]]>([
+    ['two people who type in turns', 'a-z a~x b~y a~x b~y', '4,2 3,1 0', []],
+    ['two people in one item', 'a~x b~x a~x', '2,0 1', []],
+    ['two items with one id', 'a~x a~y', '1 0', []],
+    ['an item that is added, edited and removed', 'a+x a~x a~x a-x', '3 2,1 0', []],
+    ['edits around a restoration', 'a~x a+x a~x', '2 1 0', []],
+    ['a long pause', 'a~x b~y b~y a~x', '3 2,1 0', []],
+    ['a row and its revert', 'a~x a~x a~x', '2 1,0', ['1']],
+  ])('makes rows of %s', (_, text, rows, breaks) => {
+    const changes = text.split(' ').map(([by, sign, address], id) => {
+      const action = sign === '+' ? 'added' : sign === '-' ? 'removed' : 'edited';
+      const item = { id: '1', address: address!, action } as const;
+      return { id: `${id}`, by: by as PeerId, at: id * 20_000, added: 0, removed: 0, changed: 1, item };
+    });
+    expect(changeRows(changes, breaks).map((row) => row.map(({ id }) => id).join())).toEqual(rows.split(' '));
+  });
+
+  test('keeps the language of a translation that has no texts with a title', () => {
+    expect(textsOf({ edited: 'änderte' })('editedItem', { title: 'Tee' })).toBe('änderte · Tee');
   });
 
   const cards = Array.from({ length: 6 }, (_, id) => ({ id, tags: [...'abcdefgh'] }));

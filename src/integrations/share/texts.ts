@@ -90,9 +90,15 @@ const TEXTS = {
   deletedOne: 'removed something',
   deleted: 'removed {count} things',
   edited: 'edited',
+  addedItem: 'added {title}',
+  deletedItem: 'removed {title}',
+  editedItem: 'edited {title}',
   revert: 'Take back',
   reverted: 'Taken back',
-  notReverted: 'Nothing is left of that change.',
+  partlyReverted: 'Taken back, except for what was changed since.',
+  notReverted: 'That was changed since, so nothing was taken back.',
+  lostWords: 'This text was not kept. Copy what you still need.',
+  copyTextByHand: 'Copying is not allowed here. Select the text, and copy it yourself.',
   largeRemoval: '{name} removed {count} things.',
   bringBack: 'Bring back',
 
@@ -146,6 +152,18 @@ export type TextKey = keyof typeof TEXTS;
 export type Texts = Readonly<Record<TextKey, string>>;
 export type Say = (key: TextKey, values?: Readonly<Record<string, string | number>>) => string;
 
+const UNTITLED: Partial<Record<TextKey, TextKey>> = {
+  addedItem: 'addedOne',
+  deletedItem: 'deletedOne',
+  editedItem: 'edited',
+};
+
+/** A translation for 0.5 has no texts with a title, and its list of changes stays in its language. */
+function fallbackOf(key: TextKey, own: Partial<Texts>): string {
+  const untitled = own[UNTITLED[key] ?? key];
+  return untitled === undefined ? TEXTS[key] : `${untitled} · {title}`;
+}
+
 /** @throws HearsayError `HEARSAY_BAD_CONFIG` */
 export function textsOf(own: Partial<Texts> = {}): Say {
   for (const [key, text] of Object.entries(own)) {
@@ -153,7 +171,7 @@ export function textsOf(own: Partial<Texts> = {}): Say {
     expect(typeof text === 'string', `texts.${key}`, 'to be a string', text);
   }
   return (key, values = {}) =>
-    (own[key] ?? TEXTS[key]).replace(/\{(\w+)\}/g, (whole, name: string) =>
+    (own[key] ?? fallbackOf(key, own)).replace(/\{(\w+)\}/g, (whole, name: string) =>
       Object.hasOwn(values, name) ? String(values[name]) : whole,
     );
 }

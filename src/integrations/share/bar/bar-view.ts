@@ -3,6 +3,7 @@ import type { Prompt } from '../page/link-follower.ts';
 import type { TextKey } from '../texts.ts';
 import { barStatus } from './bar-status.ts';
 import { avatar, button, closeButton, element, fill, nameOf, Outcome, type BarContext, type Child } from './dom.ts';
+import { copyAction, lostWordsNote } from './lost-words-note.ts';
 import { PanelDialog } from './panel-dialog.ts';
 import { PromptDialog } from './prompt-dialog.ts';
 import { offersFreshStart, statusNotes } from './status-notes.ts';
@@ -164,7 +165,8 @@ export class BarView {
       sharing.migrationNotes.dismiss();
       sharing.update();
     };
-    this.#put(this.#notes, [offer, overridden, keys, name, mayStartAfresh, isBehind, needsReload], () => {
+    const { texts } = sharing.lostWords;
+    this.#put(this.#notes, [offer, overridden, texts, keys, name, mayStartAfresh, isBehind, needsReload], () => {
       const outcome = new Outcome(say);
       const bringBack = (): Promise<void> =>
         outcome.run(async () => ((await sharing.revert(offer!.id)) ? removals.dismiss() : say('notReverted')));
@@ -173,7 +175,8 @@ export class BarView {
       return [
         removal &&
           note(removal, () => removals.dismiss(), button(say('bringBack'), bringBack, 'main'), outcome.element),
-        overridden !== undefined && note(say('overridden', { value: overridden }), dismissOverridden, false),
+        overridden !== undefined &&
+          note(say('overridden', { value: overridden }), dismissOverridden, false, copyAction(say, overridden)),
         ...keys.map((key) =>
           note(
             say(key, { name }),
@@ -182,6 +185,7 @@ export class BarView {
             this.#remedyFor(key, mayStartAfresh),
           ),
         ),
+        lostWordsNote(this.#context),
         (needsReload || isBehind) &&
           button(say(needsReload ? 'reload' : 'showChanges'), () => sharing.reload(), 'main lone'),
       ];

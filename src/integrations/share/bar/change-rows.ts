@@ -1,21 +1,35 @@
 /** Joins the log's changes into the rows of the bar. Sans-I/O. */
 import type { PastChange } from '../../../wrapper/layer/state-history.ts';
 
-/** Edits by one person that are less far apart are one row, as typing is (our choice). */
-const PAUSE_MS = 5_000;
-/** Each change of a row is taken back by itself, which reads the log (our choice). */
-const MAX_JOINED = 50;
+/** One person's edits of one item are one row while they are less far apart than this (our choice). */
+const PAUSE_MS = 60_000;
+/** The same for edits that name no item, and so may have nothing to do with each other (our choice). */
+const UNNAMED_PAUSE_MS = 5_000;
 
-/** @returns the newest row first, and in a row the newest change */
-export function changeRows(changes: readonly PastChange[]): PastChange[][] {
-  const isEdit = ({ added, removed }: PastChange): boolean => added + removed === 0;
-  const rows: PastChange[][] = [];
+/** The newest change comes first. */
+export type Row = [PastChange, ...PastChange[]];
+
+/**
+ * @param breaks ids of changes after which all rows end, so that a revert does not join the row that it took back
+ * @returns the newest row first
+ */
+export function changeRows(changes: readonly PastChange[], breaks: readonly string[] = []): Row[] {
+  const rows: Row[] = [];
+  const open = new Map<string, Row>();
   for (const change of changes.toReversed()) {
-    const row = rows.at(-1) ?? [];
-    const later = row.at(-1);
-    const continues = later !== undefined && later.by === change.by && later.at - change.at < PAUSE_MS;
-    if (continues && isEdit(later) && isEdit(change) && row.length < MAX_JOINED) row.push(change);
-    else rows.push([change]);
+    const { id, by, at, item, added, removed } = change;
+    const subject = `${by} ${item?.address}`;
+    const isEdit = item === undefined ? added + removed === 0 : item.action === 'edited';
+    if (breaks.includes(id)) open.clear();
+    if (!isEdit) open.delete(subject);
+    const row = open.get(subject);
+    const pauseMs = (row?.at(-1)?.at ?? Infinity) - at;
+    if (row !== undefined && pauseMs < (item === undefined ? UNNAMED_PAUSE_MS : PAUSE_MS)) row.push(change);
+    else {
+      const next: Row = [change];
+      rows.push(next);
+      if (isEdit) open.set(subject, next);
+    }
   }
   return rows;
 }

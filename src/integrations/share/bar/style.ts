@@ -85,5 +85,11 @@ small, .hint, details { font-size: 14px; color: var(--soft); }
 .problem p { font-weight: 600; color: var(--bad); }
 details { overflow-wrap: anywhere; }
 summary { padding: 6px 0; cursor: pointer; }
+.changes .lines > span { white-space: normal; overflow-wrap: anywhere; }
+.words .list { max-height: 25dvh; overflow-y: auto; }
+.words .list li { align-items: flex-start; gap: 8px; }
+.words blockquote { flex: 1; min-width: 0; margin: 0; padding: 11px 12px; border: 1px solid var(--line); border-radius: 12px;
+  white-space: pre-wrap; overflow-wrap: anywhere; -webkit-user-select: all; user-select: all; }
+.note .words button { width: auto; }
 progress { width: 100%; accent-color: var(--accent); }
 `;

@@ -13,6 +13,7 @@ import type { StateOptions } from '../../../wrapper/option-types.ts';
 import type { StateAccess, StateRules } from '../../../wrapper/state/shared-store.ts';
 import { withoutItems } from '../../../wrapper/state/without-items.ts';
 import { withGossip, type GossipStore } from '../../../wrapper/with-gossip.ts';
+import { LostWords } from './lost-words.ts';
 import { MigrationNotes } from './migration-notes.ts';
 import type { SharedPage } from '../share-types.ts';
 import { hadOthers } from './page-groups.ts';
@@ -49,6 +50,7 @@ export class Sharing {
   /** Emits just before others' changes replace the store's data. */
   readonly replacing: Subject<readonly [before: unknown, after: unknown]> = new Subject();
   readonly migrationNotes: MigrationNotes;
+  readonly lostWords: LostWords;
   /** Emits when `app` is a new one. */
   readonly opened: Subject<void> = new Subject();
   readonly initial: unknown;
@@ -83,6 +85,7 @@ export class Sharing {
     const { name, relay, user, node } = options;
     this.start = start;
     this.migrationNotes = new MigrationNotes(name);
+    this.lostWords = new LostWords(name, () => start.access.get());
     this.memory = new PageMemory('localStorage', 'share', name);
     this.#reloaded = new PageMemory('sessionStorage', 'reloaded', name);
     this.mayReload = this.#reloaded.value === undefined;
@@ -93,6 +96,7 @@ export class Sharing {
     if (start.link.value !== undefined) this.#wrap('share'); // The app may start late, and bad options throw now.
     const follow = (): void => void this.follow().catch(() => undefined); // `open` notes a failure.
     addEventListener('storage', ({ key }) => key === this.memory.key && follow(), { signal });
+    addEventListener('storage', ({ key }) => this.lostWords.reread(key) && this.update(), { signal });
     addEventListener('DOMContentLoaded', () => this.update(), { signal });
     for (const type of USER_INPUTS)
       addEventListener(type, () => this.#selfSaves.touched(), { signal, capture: true, passive: true });
@@ -231,7 +235,7 @@ export class Sharing {
   }
 
   /** Takes a change back for the user, who expects to see that without another tap. */
-  async revert(id: string): Promise<boolean> {
+  async revert(id: string | readonly string[]): Promise<boolean> {
     const hasChanged = await this.start.handle.page.app.revert(id);
     this.#mustShow ||= hasChanged;
     return hasChanged;
@@ -300,6 +304,7 @@ export class Sharing {
     else if (name === 'call-rejected' && reason !== 'superseded' && reason !== 'overridden') this.hasLostChange = true;
     if (name === 'state-replaced' && reason === 'removed') this.hasLostItem = true;
     this.migrationNotes.notice(event);
+    this.lostWords.notice(event);
     if (WARNINGS.includes(name) || (name === 'state-replaced' && reason === undefined)) warn(name, event);
     this.#updateSoon();
   }
