@@ -53,7 +53,7 @@ async function draw(laptop: Tab, phone: Tab): Promise<void> {
   let html = '<body style="margin: 0; padding: 16px; display: flex; gap: 16px; background: #cfd2e0">';
   await press(phone, '', '.pill');
   await press(phone, 'Changes');
-  await find(phone, '.list li:nth-child(7) small bdi');
+  await find(phone, '.list li:nth-child(7)');
   for (const [tab, width] of [
     [laptop, 900],
     [phone, 390],
@@ -139,7 +139,7 @@ async function draw(laptop: Tab, phone: Tab): Promise<void> {
     if (process.env['PICTURE']) await draw(ann, bob);
     await press(bob, 'Online: Ann');
     await press(bob, 'Changes');
-    expect((await find(bob, '.list li:has(small bdi)')).text).toMatch(/^Ann removed something.* · Buy a map/);
+    expect((await find(bob, '.changes li')).text).toMatch(/^Ann removed Buy a map/);
     await expectUsable(bob, 'board-changes');
     await press(bob, 'Take back');
     await card(ann, 'To do', 'Buy a map');
@@ -153,6 +153,51 @@ async function draw(laptop: Tab, phone: Tab): Promise<void> {
     await find(bob, '.summary', 'You were removed');
     await expectUsable(bob, 'board-removed');
     expect([...ann.complaints, ...bob.complaints]).toEqual([]);
+    await Promise.all([ann.close(), bob.close()]);
+  });
+
+  test('typing survives a move, a row is taken back whole, and refused text waits until it is dismissed', async () => {
+    const ann = await site.browser.open(site.url, 'Ann');
+    await find(ann, 'header p', 'Were you invited?');
+    await add(ann, 'To do', 'Milk');
+    const link = await invite(ann, 'Bob', 'Ann');
+    await ann.press('Escape');
+    const bob = await join(link, 'Bob', 'Milk');
+    await find(bob, '.grip', '', 'click');
+    await card(ann, 'Doing', 'Milk');
+    await find(bob, '.note textarea', '', 'focus');
+    await bob.write('two');
+    await find(ann, '.note textarea', 'two');
+    await find(ann, '.grip', '', 'click');
+    await card(bob, 'Done', 'Milk');
+    await bob.write(' litres');
+    await find(ann, '.note textarea', 'two litres');
+
+    await press(ann, '', '.pill');
+    await press(ann, 'Changes');
+    await find(ann, '.changes li:first-child', 'Bob edited Milk');
+    await press(ann, 'Take back');
+    await find(ann, '.outcome', 'Taken back, except for what was changed since');
+    await find(bob, '.note[data-text=""]');
+    await press(ann, 'Take back', '.changes li:last-child');
+    await find(ann, '.outcome', 'That was changed since');
+
+    await press(ann, 'People');
+    await find(ann, '[aria-label="Remove Bob"]', '', 'click');
+    await press(ann, 'Remove Bob');
+    await find(bob, '.summary', 'You were removed');
+    await enter(bob, '[aria-label="Add a card to Done"]', 'The door code is <b>9981</b>, and the key is in the shed');
+    await find(bob, '.words blockquote', 'The door code is <b>9981</b>');
+    await bob.reload();
+    await press(bob, 'Copy', '.words');
+    await find(bob, '.words .outcome', 'Cop');
+    await expectUsable(bob, 'board-lost-words', 320);
+    await press(bob, '×', '.note:has(.words)');
+    await bob.reload();
+    await find(bob, '.bar:has(.note):not(:has(.words))');
+    await press(ann, 'Changes');
+    await find(ann, '.changes li', 'Bob edited Milk');
+    await expectUsable(ann, 'board-former-member', 320);
     await Promise.all([ann.close(), bob.close()]);
   });
 

@@ -2,6 +2,7 @@ import { useTextField } from 'hearsay/react';
 import { memo, useRef, useState, type PointerEvent, type ReactNode } from 'react';
 import { flushSync } from 'react-dom';
 import { COLUMNS, useBoard, type Card, type Column } from './store.ts';
+import { useKeptFocus } from './use-kept-focus.ts';
 
 /** A pointer that moves less than this has tapped. */
 const TAP_PX = 8;
@@ -21,8 +22,8 @@ export const CardView = memo(function CardView({ card }: { readonly card: Card }
         <Icon path="M3 5h12M3 9h12M3 13h12" />
       </button>
       <div className="texts">
-        <Text kind="title" label="Title" value={title} setValue={(text) => change(id, { title: text })} />
-        <Text kind="note" label="Note" value={note} setValue={(text) => change(id, { note: text })} />
+        <Text card={id} kind="title" value={title} setValue={(text) => change(id, { title: text })} />
+        <Text card={id} kind="note" value={note} setValue={(text) => change(id, { note: text })} />
       </div>
       <button aria-label={`Remove ${title}`} onClick={() => remove(id)}>
         <Icon path="M4 4l10 10M14 4L4 14" />
@@ -31,18 +32,26 @@ export const CardView = memo(function CardView({ card }: { readonly card: Card }
   );
 });
 
+const LABELS = {
+  title: { 'aria-label': 'Title', placeholder: 'Add a title…' },
+  note: { 'aria-label': 'Note', placeholder: 'Add a note…' },
+};
+
 interface TextProps {
-  readonly kind: string;
-  readonly label: string;
+  readonly card: string;
+  readonly kind: keyof typeof LABELS;
   readonly value: string;
   readonly setValue: (value: string) => void;
 }
 
 /** `useTextField` keeps the caret in its place while a friend types. */
-function Text({ kind, label, value, setValue }: TextProps): ReactNode {
+function Text({ card, kind, value, setValue }: TextProps): ReactNode {
+  const id = `${kind}-${card}`;
+  const field = useTextField(value, setValue);
+  useKeptFocus(id);
   return (
     <div className={`grows ${kind}`} data-text={value}>
-      <textarea rows={1} aria-label={label} placeholder={label} {...useTextField(value, setValue)} />
+      <textarea id={id} rows={1} {...LABELS[kind]} {...field} />
     </div>
   );
 }

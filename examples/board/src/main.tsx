@@ -1,6 +1,7 @@
 import { StrictMode } from 'react';
 import { createRoot } from 'react-dom/client';
 import { Board } from './Board.tsx';
+import { InviteHint } from './InviteHint.tsx';
 import { Undo } from './Undo.tsx';
 import './style.css';
 
@@ -9,6 +10,7 @@ createRoot(document.getElementById('root')!).render(
     <header>
       <h1>Board</h1>
       <Undo />
+      <InviteHint />
     </header>
     <Board />
   </StrictMode>,
