@@ -16,7 +16,7 @@ interface Field {
 export function lostTexts(events: readonly AgentEvent[], data: unknown): string[] {
   const present = fieldsOf(data);
   const keptTexts = new Set(present.map(({ text }) => text));
-  const keptItems = new Set(present.flatMap(({ item }) => item ?? []));
+  const keptItems = new Set<unknown>(present.flatMap(({ item }) => item ?? []));
   // Superseded data are whole in `value`.
   const copies = new Set(events.filter(({ reason }) => reason !== 'superseded').map(({ previous }) => previous));
   const missing = [...copies].flatMap((copy) => fieldsOf(copy)).filter(({ text }) => !keptTexts.has(text));
