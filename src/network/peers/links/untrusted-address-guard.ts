@@ -81,6 +81,11 @@ export class UntrustedAddressGuard {
     return isRelayAddress(address) && this.#options.appRelays.includes(address.slice(0, -pathSuffixIn(address).length));
   }
 
+  /** Call it when the reservations change. The dials that an outage of the app's relay has used up reached nobody. */
+  forgetDialsAtAppRelays(): void {
+    for (const key of this.#dials.keys()) if (this.isAtAppRelay(key)) this.#dials.delete(key);
+  }
+
   /** Whether a stranger's address is on an allowed network, judged without resolving its name. */
   allows(address: string): boolean {
     return this.#allowsNetwork(this.#networkOf(address));
