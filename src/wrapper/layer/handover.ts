@@ -2,6 +2,7 @@
  * Decides at the start of an agent which unconfirmed calls it writes, so that each reaches the log once. A call may be
  * on disk although its write failed, and another tab may have taken it from the stash.
  */
+import type { StoredCall } from '../object/layer.ts';
 import type { Change } from './change-log.ts';
 import type { LogCall, Replica } from './replica.ts';
 
@@ -11,6 +12,7 @@ export class Handover {
   /** During a start: the calls from before it, and whether its replay has shown them. */
   #isLogged = new Map<string, boolean>();
   #inherited: readonly LogCall[] = [];
+  #isSearched = false;
 
   disown(calls: readonly LogCall[]): void {
     for (const call of calls) this.#disowned.add(idOf(call));
@@ -23,10 +25,22 @@ export class Handover {
   begin(own: readonly LogCall[], inherited: readonly LogCall[]): void {
     this.#isLogged = new Map([...own, ...inherited].map(([, data]) => [keyOf(data), false]));
     this.#inherited = inherited;
+    this.#isSearched = false;
   }
 
   replayed(data: unknown): void {
     if (this.#isLogged.size > 0 && this.#isLogged.has(keyOf(data))) this.#isLogged.set(keyOf(data), true);
+  }
+
+  /**
+   * Looks for the calls that the replay has not shown, since it began at a checkpoint that may have them.
+   * @param hasFailedWrite whether own calls may be in the log. Otherwise only inherited ones may
+   */
+  search(log: () => Iterable<StoredCall | undefined>, hasFailedWrite: boolean): void {
+    const keys = hasFailedWrite ? [...this.#isLogged.keys()] : this.#inherited.map(([, data]) => keyOf(data));
+    if (this.#isSearched || keys.every((key) => this.#isLogged.get(key))) return;
+    for (const call of log()) if (call !== undefined) this.replayed(call[0]);
+    this.#isSearched = true;
   }
 
   /** After the start's replay: shows the own changes that the log lacks, and no others. */
