@@ -107,6 +107,7 @@ export class Rebuilder {
     } catch (thrown) {
       // If the agent has stopped, the replay of the next one asks again.
       const hasStopped = thrown instanceof HearsayError && thrown.code === 'HEARSAY_CLOSED';
+      log.hasFailed = !hasStopped;
       if (!hasStopped) port.report({ name: 'failed', error: errorOf(thrown) });
     }
     log.isRebuilding = false;
@@ -134,6 +135,7 @@ export class Rebuilder {
     const { log, store, report } = this.#parts;
     const { current } = store.versions;
     log.needsRebuild = false;
+    log.hasFailed = false;
     const { changes, histories } = yield* this.#read();
     const length = snapshotLength(changes, current);
     const met: (readonly [LoggedChange, readonly Problem[]])[] = [];

@@ -22,6 +22,8 @@ export class VersionedLog extends ChangeLog<StateChange> {
   /** Set when the log could not settle. A rebuild clears it as it begins. */
   needsRebuild = false;
   isRebuilding = false;
+  /** The last rebuild has thrown, as when the disk failed. The next change or start tries again. */
+  hasFailed = false;
   /** As of the last rebuild. */
   isPartial = false;
   readonly #version: number;
@@ -34,7 +36,7 @@ export class VersionedLog extends ChangeLog<StateChange> {
   }
 
   override get isBehind(): boolean {
-    return this.needsRebuild || this.isRebuilding;
+    return this.needsRebuild || this.isRebuilding || this.hasFailed;
   }
 
   override rewind(to: Entry<StateChange>): void {

@@ -261,3 +261,16 @@ describe('an update without a step', () => {
     expect(() => restart(ann, { schemas: { 'cards.*.title': z.number() } })).toThrow('`migrations`');
   });
 });
+
+test('a store whose rebuild has thrown stays behind, until the next change brings another', async () => {
+  const { ann, cat } = pair(V1);
+  const { pause } = ann;
+  ann.pause = () => Promise.reject(new Error('the disk has failed'));
+  for (let n = 1; n <= 300; n += 1) cat.edit((s) => (s.cards[1].likes = n));
+  ann.take(cat.disk.log);
+  await new Promise(setImmediate);
+  expect([ann.told('failed').length, ann.replica.log.isBehind]).toEqual([1, true]);
+  ann.pause = pause;
+  await ann.edit((s) => (s.cards[0].likes = 1)).rebuilt();
+  expect(ann.value.cards).toMatchObject([{ likes: 1 }, { likes: 300 }]);
+});
