@@ -36,8 +36,11 @@ export interface ObjectProgress<Task> {
    * @param since the rumor number after which its subscription began
    * @param isHolding whether a call may still be on its random walk
    */
-  confirmationBy(subscriber: PeerId, since: number, isHolding: boolean): Task | undefined;
+  confirmationBy(subscriber: PeerId, since: number, isHolding: boolean): Confirmation<Task> | undefined;
 }
+
+/** `lostCount` is the number of rumors that the exchange dropped before the subscriber had them. */
+export type Confirmation<Task> = (lostCount: number) => Task;
 
 /** Each task runs as an event of its own. */
 export interface ExchangeFor<Task> {
@@ -53,6 +56,8 @@ export interface ExchangeFor<Task> {
   /** @returns whether delivery had stopped at a call that did not fit the log */
   retryDelivery(): boolean;
   later(task: Task): void;
+  /** Sends no Ack until the pokes of the current event have left. */
+  holdAcks(): void;
   /**
    * Waits for the current event's effects, then until at most `bytes` of a subscriber's answers are unacknowledged.
    * With 0, it also waits for the Acks of all other records so far.

@@ -1,7 +1,7 @@
 /** Turns the Acks of an object's subscribers into confirmations of its own calls, with one fence for each. */
 import type { ObjectTask } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
-import type { ObjectProgress } from '../../base/object-exchange.ts';
+import type { Confirmation, ObjectProgress } from '../../base/object-exchange.ts';
 import type { Peer } from '../../runtime/exchange/peer.ts';
 import type { ExchangeProgress } from '../../runtime/host/rumors/exchange-progress.ts';
 
@@ -14,7 +14,7 @@ export interface ConfirmationPort {
 
 /** `confirm` is due once the subscriber has acknowledged the rumors from `next` to `last`. */
 interface Fence {
-  readonly confirm: ObjectTask;
+  readonly confirm: Confirmation<ObjectTask>;
   readonly last: number;
   next: number;
 }
@@ -32,11 +32,13 @@ export class ConfirmationTracker {
   }
 
   review(): void {
-    if (this.saving !== undefined || !this.#object.awaitsAcks) return;
+    if (this.saving !== undefined) return;
     for (const [subscriber, token] of this.#exchange.subscribers) {
       if (!this.#object.isServed(subscriber.id as PeerId)) continue;
       const fence = this.#fences.get(token) ?? this.#place(subscriber, token);
-      if (fence === undefined) continue;
+      // Without a fence, nothing that the subscriber has lost was an unconfirmed call.
+      if (fence === undefined) this.#exchange.takeLostCount(subscriber);
+      if (fence === undefined || subscriber.lost > 0) continue;
       fence.next = this.#exchange.firstUnacknowledged(subscriber, fence.next);
       if (fence.next <= fence.last) continue;
       this.#fences.delete(token);
@@ -46,17 +48,19 @@ export class ConfirmationTracker {
   }
 
   #place({ id, since }: Peer, token: object): Fence | undefined {
+    if (!this.#object.awaitsAcks) return undefined;
     const confirm = this.#object.confirmationBy(id as PeerId, since, this.#port.isHolding());
     if (confirm !== undefined) this.#fences.set(token, { confirm, last: this.#exchange.last, next: 0 });
     return this.#fences.get(token);
   }
 
-  async #save({ confirm }: Fence, { id }: Peer): Promise<void> {
+  async #save({ confirm }: Fence, subscriber: Peer): Promise<void> {
+    const task = confirm(this.#exchange.takeLostCount(subscriber));
     const outcome = { isDone: false };
     await this.#port.run((bowl) => {
       outcome.isDone = true;
       // An event ahead of this one may have found that the exchange dropped rumors for the subscriber.
-      return this.#object.isServed(id as PeerId) ? confirm(bowl) : [];
+      return this.#object.isServed(subscriber.id as PeerId) ? task(bowl) : [];
     });
     this.saving = undefined;
     if (outcome.isDone) this.review();

@@ -133,6 +133,8 @@ export class Exchange<Rumor extends RelayTerms> {
   readonly backlogs: Backlogs;
   readonly #port: ExchangeIo<Rumor>;
   readonly #offerFromBytes: number;
+  /** No Ack or Want leaves while this is above 0. */
+  ackHolds = 0;
   readonly #acksHandled: boolean;
   readonly #log: RumorLog<Rumor>;
   readonly #rumors: RumorTable<Rumor>;
@@ -571,7 +573,7 @@ export class Exchange<Rumor extends RelayTerms> {
     for (const peer of this.#peers.all()) {
       const { sent } = peer;
       if (peer.isSubscriber && !this.isSilent) this.#sender.sendTo(peer);
-      if (!peer.isSubscribedTo) continue;
+      if (!peer.isSubscribedTo || this.ackHolds > 0) continue;
       // Acks are delayed, so that each covers many records. If rumors are leaving for the peer anyway, the Ack leaves
       // with them, but only once half its delay is over: an Ack with every frame would cost more than it saves.
       peer.noteHanded(handedTo, this.#rumors.last);

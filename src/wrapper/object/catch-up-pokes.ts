@@ -14,6 +14,9 @@ export const BUSY = 'busy';
 
 const MAX_CURSOR_LENGTH = 512;
 
+/** The sender's own calls that a subscriber acknowledges without logging them, since it has no room for strangers. */
+export type LeftOut = 'all' | 'unsigned';
+
 export interface Position {
   /** The subscriber's random name for its subscription. A poke can outlive the link for which it was meant. */
   readonly round: number;
@@ -21,6 +24,7 @@ export interface Position {
   readonly cursor: string;
   /** From a subscriber that takes whole pages. */
   readonly pages?: boolean;
+  readonly leftOut?: LeftOut;
 }
 
 export interface Page {

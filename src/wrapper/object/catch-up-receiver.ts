@@ -18,7 +18,7 @@ import { CATCH_UP_WIRE, RUMORS_PATH } from '../../marks/reserved-paths.ts';
 import { CURSOR_KEYS, HEAR_WIRES, TURNED_DOWN_KEY } from '../saved/reserved-names.ts';
 import type { CallLog } from './call-log.ts';
 import { RESUME, type Position } from './catch-up-pokes.ts';
-import { hasRoomForStrangers } from './stranger-share.ts';
+import { hasRoomForStrangers, isStranger } from './stranger-share.ts';
 
 /** As many as the exchange has peers. */
 const MAX_CURSORS = 1_024;
@@ -91,7 +91,7 @@ export class CatchUpReceiver {
   }
 
   subscribed(bowl: Bowl): readonly Effect[] {
-    const { src, agent, random } = bowl;
+    const { src, random } = bowl;
     const round = random.below(2 ** 32);
     this.#subscriptions.set(src, {
       round,
@@ -99,9 +99,26 @@ export class CatchUpReceiver {
       isLong: false,
       pages: this.takesPages ? 'asked' : undefined,
     });
-    const [cursor = '', , terms] = cursorOf(src, bowl) ?? [];
-    const position: Position = { round, cursor: terms === this.#terms() ? cursor : '' };
-    return [poke(wireOf(round), src, agent, RESUME, this.takesPages ? { ...position, pages: true } : position)];
+    if (this.isCrowded) this.#exchange.holdAcks();
+    return [this.#resume(src, round, bowl)];
+  }
+
+  /** The first call of a stranger is left out. The senders must hear of that before they get its Ack. */
+  crowded(bowl: Bowl): readonly Effect[] {
+    const saves = this.turnedDown('crowded');
+    this.#exchange.holdAcks();
+    return [...saves, ...[...this.#subscriptions].map(([peer, { round }]) => this.#resume(peer, round, bowl))];
+  }
+
+  #resume(peer: PeerId, round: number, bowl: Bowl): Effect {
+    const [cursor = '', , terms] = cursorOf(peer, bowl) ?? [];
+    const position: Position = {
+      round,
+      cursor: terms === this.#terms() ? cursor : '',
+      ...(this.takesPages && { pages: true }),
+      ...(this.isCrowded && { leftOut: isStranger(peer, bowl) ? 'all' : 'unsigned' }),
+    };
+    return poke(wireOf(round), peer, bowl.agent, RESUME, position);
   }
 
   unsubscribed(peer: PeerId): void {

@@ -7,7 +7,7 @@ import type { GossipCore } from '../core/gossip-core.ts';
 import type { StaticSettings } from '../effects/route-effects.ts';
 import type { Body } from '../rumor/decode-body.ts';
 import type { CallLog } from './call-log.ts';
-import { BUSY, CURSOR, PAGE, type Page, type Position } from './catch-up-pokes.ts';
+import { BUSY, CURSOR, PAGE, type LeftOut, type Page, type Position } from './catch-up-pokes.ts';
 import { LogPager } from './log-pager.ts';
 import { OfferPolicy } from './offer-policy.ts';
 import { PageSender } from './page-sender.ts';
@@ -37,6 +37,7 @@ interface Session {
   round?: number;
   /** The cursor that the subscriber was last sent. */
   sent?: string;
+  leftOut?: LeftOut;
 }
 
 export class CatchUpSender {
@@ -60,6 +61,10 @@ export class CatchUpSender {
     return this.#core.config.hops > 0 && this.#sessions.get(peer)?.isServed === true;
   }
 
+  leftOutBy(peer: PeerId): LeftOut | undefined {
+    return this.#sessions.get(peer)?.leftOut;
+  }
+
   policyFor(peer: PeerId, bowl: Bowl): OfferPolicy {
     return new OfferPolicy(peer, this.#core.config.hops, this.#code.maxHops, bowl);
   }
@@ -79,9 +84,11 @@ export class CatchUpSender {
     this.#sessions.delete(peer);
   }
 
-  resume({ round, cursor, pages }: Position, bowl: Bowl): readonly Effect[] {
+  resume({ round, cursor, pages, leftOut }: Position, bowl: Bowl): readonly Effect[] {
     const session = this.#sessions.get(bowl.src);
-    if (session === undefined || session.round === round) return [];
+    if (session === undefined) return [];
+    if (leftOut !== undefined) session.leftOut = leftOut === 'unsigned' ? leftOut : 'all';
+    if (session.round === round) return [];
     session.round = round;
     delete session.sent;
     if (session.state !== 'asking') return session.state === 'done' ? this.#finish(session, bowl) : [];

@@ -1,14 +1,14 @@
 /** A running object's side of `app.status` among friends. */
 import type { Bowl, Effect, ObjectTask } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
-import type { ObjectProgress } from '../../base/object-exchange.ts';
+import type { Confirmation, ObjectProgress } from '../../base/object-exchange.ts';
 import { readConfig } from '../gossip-config-accessors.ts';
 import { inAudience, selected } from './audience.ts';
 import type { Call } from './call-codec.ts';
 import { catchUpOf, type CatchUp } from './catch-up.ts';
-import { UnconfirmedCalls, UNSIGNED } from './unconfirmed-calls.ts';
+import { NOBODY, UnconfirmedCalls, UNSIGNED } from './unconfirmed-calls.ts';
 
-const [ANYBODY, NOBODY] = ['anybody', 'nobody'];
+const ANYBODY = 'anybody';
 /** With `replay: false`, a call reaches only the subscriptions that began by the rumor number after this prefix. */
 const SUBSCRIBED_BY = 'since ';
 
@@ -61,14 +61,21 @@ export class SyncProgress implements ObjectProgress<ObjectTask> {
     return this.#catchUp?.sender.isServed(peer) ?? true;
   }
 
-  confirmationBy(peer: PeerId, since: number, isHolding: boolean): ObjectTask | undefined {
+  confirmationBy(peer: PeerId, since: number, isHolding: boolean): Confirmation<ObjectTask> | undefined {
+    const leftOut = this.#catchUp?.sender.leftOutBy(peer);
+    if (leftOut === 'all') return undefined;
     const totals = this.#calls.totals((audience) => {
       if (audience === ANYBODY || audience === NOBODY) return audience === ANYBODY;
-      if (audience === UNSIGNED) return !isHolding;
+      if (audience === UNSIGNED) return !isHolding && leftOut === undefined;
       if (!audience.startsWith(SUBSCRIBED_BY)) return inAudience(audience, peer, this.#bowl);
       return since <= Number(audience.slice(SUBSCRIBED_BY.length)) && !isHolding;
     });
-    return totals && (({ run }) => (run === this.#bowl.run ? [this.#calls.confirm(totals)] : []));
+    if (totals === undefined) return undefined;
+    return (lostCount) => (bowl) => {
+      if (bowl.run !== this.#bowl.run || this.#catchUp?.sender.leftOutBy(peer) !== leftOut) return [];
+      // A logged object offers the lost calls again.
+      return [this.#calls.confirm(totals, this.#catchUp === undefined ? lostCount : 0)];
+    };
   }
 
   start(): readonly Effect[] {

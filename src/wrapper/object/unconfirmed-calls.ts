@@ -10,6 +10,8 @@ export type Tally = Readonly<Record<string, number>>;
 
 /** Under `pass`, others' unsigned calls are counted here too, so that an own call writes nothing that theirs do not. */
 export const UNSIGNED = 'unsigned';
+/** The audience of the calls that no peer will get. */
+export const NOBODY = 'nobody';
 /** The unsigned calls that may be our own. This entry is never saved. */
 const OWN_UNSIGNED = 'own-unsigned';
 
@@ -29,7 +31,7 @@ export class UnconfirmedCalls {
 
   get count(): number {
     const { [UNSIGNED]: unsigned = 0, ...signed } = this.#pending;
-    return Object.values(signed).reduce((sum, count) => sum + count, Math.min(unsigned, this.#ownUnsigned));
+    return sumOf(signed) + Math.min(unsigned, this.#ownUnsigned);
   }
 
   /** @param logged the audience of each own call in the log, for a log that was adopted, restored or written by 0.3 */
@@ -54,7 +56,8 @@ export class UnconfirmedCalls {
     return Object.fromEntries(due.map(([audience, count]) => [audience, count + (this.#confirmed.get(audience) ?? 0)]));
   }
 
-  confirm(totals: Tally): Effect {
+  /** @param lostCount up to so many of these calls have not reached the peer, and stay unconfirmed for good */
+  confirm(totals: Tally, lostCount: number): Effect {
     const left = (audience: string, count: number): number => {
       const before = this.#confirmed.get(audience) ?? 0;
       const news = Math.max(0, (totals[audience] ?? 0) - before);
@@ -65,10 +68,17 @@ export class UnconfirmedCalls {
     const pending = Object.entries(this.#pending).map(
       ([audience, count]) => [audience, left(audience, count)] as const,
     );
-    return save(UNCONFIRMED_PATH, Object.fromEntries(pending.filter(([, count]) => count > 0)));
+    const tally = Object.fromEntries(pending.filter(([, count]) => count > 0));
+    const lost = Math.min(lostCount, sumOf(this.#pending) - sumOf(tally));
+    if (lost > 0) tally[NOBODY] = (tally[NOBODY] ?? 0) + lost;
+    return save(UNCONFIRMED_PATH, tally);
   }
 
   get #pending(): Tally {
     return (this.#saved.get(UNCONFIRMED_PATH) ?? {}) as Tally;
   }
+}
+
+function sumOf(tally: Tally): number {
+  return Object.values(tally).reduce((sum, count) => sum + count, 0);
 }

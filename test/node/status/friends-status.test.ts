@@ -126,3 +126,46 @@ test('a friend whose log is full confirms no call that its object lacks', async 
   expect(list.items.length).toBeLessThan(40);
   expect(app.status.unconfirmed).toBeGreaterThanOrEqual(40 - list.items.length);
 });
+
+test('a node without room for strangers confirms none of their calls until it has them', async () => {
+  const people = new People();
+  const ann = await people.node('Ann');
+  const bob = await people.node('Bob', undefined, { limits: { maxLogBytes: 100_000 } });
+  await people.until(befriend(ann, bob));
+  await bob.pals.part(ann.id);
+  const open = { hear: 'anybody', tell: 'anybody' } as const;
+  const { app } = await runList(ann, undefined, open);
+  const first = await runList(bob, undefined, open);
+  await app.call.add('x'.repeat(60_000));
+  await people.reaches(app, { unconfirmed: 0 });
+  await app.call.add('x'.repeat(20_000));
+  await people.pass(10_000);
+  expect([first.list.items.length, app.status.unconfirmed]).toEqual([1, 1]);
+  await first.app.close();
+  const { list } = await runList(bob, undefined, open);
+  await people.until(next(app.status$, ({ online }) => online.length > 0));
+  await people.pass(10_000);
+  expect([list.items.length, app.status.unconfirmed]).toEqual([1, 1]);
+  await bob.pals.meet(ann.id);
+  await people.pass(10_000);
+  expect([list.items.length, app.status.unconfirmed]).toEqual([2, 0]);
+});
+
+test('with `replay: false`, the calls that a friend has missed stay unconfirmed', async () => {
+  const people = new People();
+  const ann = await people.node('Ann', undefined, { limits: { maxPayloadWindowBytes: 2 ** 20 } });
+  const bob = await people.node('Bob');
+  await people.until(befriend(ann, bob));
+  const list = new List();
+  const options = { methods: { add: String }, replay: false } as const;
+  const app = await ann.run('own', withGossip(new List(), options));
+  const first = await bob.run('own', withGossip(new List(), options));
+  await people.reaches(first, { isCaughtUp: true });
+  await people.until(bob.close());
+  for (let made = 0; made < 400; made += 1) await app.call.add('x'.repeat(50_000));
+  const back = await people.node('Bob', bob.remains);
+  await people.reaches(await back.run('own', withGossip(list, options)), { isCaughtUp: true });
+  await people.pass(10_000);
+  expect(list.items.length).toBeLessThan(400);
+  expect(app.status.unconfirmed).toBe(400 - list.items.length);
+});

@@ -1,4 +1,4 @@
-/** A read-only view of an agent's exchange, from which the node derives `app.status`. */
+/** A view of an agent's exchange, from which the node derives `app.status`. */
 import type { PeerId } from '../../../base/ids.ts';
 import type { Peer } from '../../exchange/peer.ts';
 import type { ExchangeIoAdapter } from './exchange-io-adapter.ts';
@@ -39,6 +39,13 @@ export class ExchangeProgress {
   /** Whether the agent has handled all that a sender has sent or offered. */
   hasHandled(sender: Peer): boolean {
     return sender.openCount === 0 && this.#io.exchange.isHanded(this.last);
+  }
+
+  /** The rumors that were dropped for a subscriber since the last call. */
+  takeLostCount(subscriber: Peer): number {
+    const count = this.#io.lostCounts.get(subscriber) ?? 0;
+    this.#io.lostCounts.delete(subscriber);
+    return count;
   }
 
   firstUnacknowledged(subscriber: Peer, from: number): number {

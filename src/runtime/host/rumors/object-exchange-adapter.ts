@@ -86,6 +86,15 @@ export class ObjectExchangeAdapter implements ObjectExchange {
     return true;
   }
 
+  holdAcks(): void {
+    this.#exchange.ackHolds += 1;
+    const answer = (): void => {
+      this.#exchange.ackHolds -= 1;
+      this.#port.scheduleTurn();
+    };
+    this.#port.runner.enqueue({ handler: 'barrier', src: this.#port.our, answer });
+  }
+
   afterAcks(peer: PeerId, bytes: number, task: ObjectTask): void {
     const log = this.#log;
     const answer = (): void => {
