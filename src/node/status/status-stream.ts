@@ -21,6 +21,10 @@ export interface AppStatus extends OnlineStatus {
   readonly progress?: { readonly done: number; readonly total: number };
   /** Present while this device is out of the app's group, because it or its user was removed. Changes are refused. */
   readonly isRemoved?: true;
+  /** Present while the user is a reader in the app's group. Changes are refused. */
+  readonly isReadOnly?: true;
+  /** Present while the app's group needs the node's `keepers`, and none of them is connected. */
+  readonly isKeeperAway?: true;
   /** Present while a keeper of the app's group has no room for its history. */
   readonly isKeeperFull?: true;
   /** Present from 80 % of the log's quota on: the group's for its apps, or among friends `limits.maxLogBytes`. */
