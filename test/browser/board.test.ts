@@ -145,7 +145,7 @@ async function draw(laptop: Tab, phone: Tab): Promise<void> {
     await card(ann, 'To do', 'Buy a map');
 
     await press(ann, 'Online: Bob');
-    await find(ann, '[aria-label="Remove Bob"]');
+    await press(ann, 'Bob', '.list');
     await expectUsable(ann, 'board-people');
     await find(ann, '[aria-label="Remove Bob"]', '', 'click');
     await press(ann, 'Remove Bob');
@@ -250,7 +250,7 @@ async function draw(laptop: Tab, phone: Tab): Promise<void> {
     expect(await titles(second)).toEqual(['Old card']);
     await press(second, 'Update');
     for (const tab of [second, ann]) await card(tab, 'To do', 'New card');
-    await find(second, '.bar:has(.notes:empty)');
+    await find(second, '.notes > .note:only-child', 'Save your own link');
     for (const file of first) site.files.set(...file);
     await Promise.all([ann, second, bob].map((tab) => tab.close()));
   });

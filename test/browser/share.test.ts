@@ -115,9 +115,8 @@ const has = (tab: Tab, id: string): Promise<void> =>
     const phone = await site.browser.open(mine, 'Ann');
     await settled(phone, 'Online: Bob');
     await press(phone, 'Online');
-    await find(phone, '.list li', 'Ann (you)');
-    await press(phone, 'Turn off my links');
-    await find(phone, '.outcome', 'Your links no longer work');
+    for (const label of ['Ann (you)', 'Replace my link', 'Replace my link']) await press(phone, label);
+    await find(phone, '.outcome', 'Your earlier links no longer work');
     await find(await site.browser.open(mine, 'Eve'), '[role=alert]', 'This link no longer works');
     // The browser logs each dial of a tab that has closed.
     expect([...bob.complaints, ...phone.complaints].filter((text) => !text.startsWith('WebSocket'))).toEqual([]);
@@ -188,18 +187,24 @@ const has = (tab: Tab, id: string): Promise<void> =>
     await ann.press('Escape');
     await press(ann, 'Invite', '.pill');
     await enter(ann, 'dialog form input', 'Bob');
-    await find(ann, '.outcome', 'Bob is here already');
+    await find(ann, '.outcome', 'Bob has a link, and has not opened it yet');
     await ann.press('Escape');
     const bob = await site.browser.open(link, 'Evicted');
     await settled(bob, 'Online: Ann');
     await press(bob, 'Online');
-    expect((await find(bob, '.list li', 'Ann')).text).not.toContain('Remove');
+    await press(bob, 'Ann', '.list');
+    expect((await find(bob, '.panel', 'Ann')).text).not.toContain('Remove');
 
+    await settled(ann, 'Online: Bob');
+    await press(ann, 'Invite', '.pill');
+    await enter(ann, 'dialog form input', 'Bob');
+    await find(ann, '.outcome', 'Bob is here already');
     await press(ann, 'Online');
-    await find(ann, '[aria-label="Remove Bob"]', '', 'click');
+    await press(ann, 'Bob', '.list');
+    await press(ann, 'Turn off their link');
     await expectUsable(ann, 'share-remove');
     await press(ann, 'Turn off their link');
-    await find(ann, '.outcome', 'The link of Bob no longer works');
+    await find(ann, 'dialog p', 'The link of Bob no longer works');
     await bob.load("location.href = '/font.css'");
     await find(bob, 'pre', '@font-face');
     await bob.run(async () => {

@@ -5,10 +5,12 @@ import { createRequire } from 'node:module';
 import type { AddressInfo } from 'node:net';
 import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { expect } from '@jest/globals';
 import { build, type BuildOptions } from 'esbuild';
 import { end, newDir } from '../tools/cli/processes.ts';
-import { startRelay, type Relay } from '../tools/cli/relay-process.ts';
+import { SEED, startRelay, type Relay } from '../tools/cli/relay-process.ts';
 import { expectAccessible } from '../tools/web/support.ts';
+import { layoutFaults } from './bar-layout.ts';
 import { openBrowser, type Browser, type Chromium, type Tab } from './chromium.ts';
 
 export const ROOT: string = fileURLToPath(new URL('../..', import.meta.url));
@@ -35,6 +37,8 @@ export interface Site {
   readonly browser: Browser;
   /** By path. A request for a missing file loses its connection. */
   readonly files: Map<string, string | Uint8Array>;
+  /** Stops the relay for the time of `work`. */
+  withoutRelay(work: () => Promise<void>): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -53,8 +57,9 @@ export async function openSite(
   policy?: (relay: string) => string,
   relayFlags: readonly string[] = [],
 ): Promise<Site> {
+  const flags = ['--store', '256MB', '-d', newDir(), ...relayFlags];
   const [relay, browser] = await Promise.all([
-    startRelay(['--store', '256MB', '-d', newDir(), ...relayFlags]),
+    startRelay(flags, { HEARSAY_SEED: SEED }),
     openBrowser(withFonts(chromium)),
   ]);
   const files = new Map<string, string | Uint8Array>([
@@ -70,12 +75,28 @@ export async function openSite(
     response.end(files.get(path));
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  let running = relay;
+  const withoutRelay = async (work: () => Promise<void>): Promise<void> => {
+    await end(running);
+    try {
+      await work();
+    } finally {
+      running = await startRelay(flags, { HEARSAY_SEED: SEED, PORT: String(relay.port) });
+    }
+  };
   const close = async (): Promise<void> => {
     await browser.close();
     server.close().closeAllConnections();
-    await end(relay);
+    await end(running);
   };
-  return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/`, relay, browser, files, close };
+  return {
+    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/`,
+    relay,
+    browser,
+    files,
+    withoutRelay,
+    close,
+  };
 }
 
 /** Bundles a page from the sources. @returns `/page.js`, and `/page.css` if it imports a style sheet */
@@ -168,12 +189,28 @@ export function focused(tab: Tab): Promise<string> {
   });
 }
 
-/** Checks the page with axe on a phone, light and dark. `SCREENSHOTS=<folder>` saves what it looks like. */
+/**
+ * Checks the page with axe on a phone, light and dark, and the bar's words at both widths, also half as long again.
+ * `SCREENSHOTS=<folder>` saves what it looks like.
+ */
 export async function expectUsable(tab: Tab, name: string, width: number = PHONE.width): Promise<void> {
   const folder = process.env['SCREENSHOTS'];
+  for (const one of [320, PHONE.width]) {
+    await tab.emulate({ ...PHONE, width: one });
+    for (const stretch of [1, 1.5])
+      expect({ name, width: one, stretch, faults: await layoutFaults(tab, one, stretch) }).toEqual({
+        name,
+        width: one,
+        stretch,
+        faults: [],
+      });
+    for (const isDark of folder ? [true, false] : []) {
+      await tab.emulate({ ...PHONE, width: one, isDark });
+      writeFileSync(`${folder}/${name}-${one}-${isDark ? 'dark' : 'light'}.png`, await tab.picture('png'));
+    }
+  }
   for (const isDark of [true, false]) {
     await tab.emulate({ ...PHONE, width, isDark });
-    if (folder) writeFileSync(`${folder}/${name}-${isDark ? 'dark' : 'light'}.png`, await tab.picture('png'));
     await expectAccessible(tab);
   }
 }

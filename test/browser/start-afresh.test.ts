@@ -206,7 +206,7 @@ async function newLink(tab: Tab, label: string): Promise<string> {
       const forCat = await newLink(ann, 'Make a link: Cat');
       await press(ann, 'Back to the list');
       await press(ann, 'I have sent them all');
-      await find(ann, '.bar:has(.notes:empty)');
+      await find(ann, '.notes > .note:only-child', 'Save your own link');
       expect(await data(ann)).toEqual(present);
 
       await turnOf(bob);

@@ -30,6 +30,7 @@ test.each<[field: string, change: object]>([
   ['update', { update: true }],
   ['user', { user: 7 }],
   ['invites', { invites: 'twice' }],
+  ['confirmJoin', { confirmJoin: 1 }],
   ['bar', { bar: 'no' }],
   ['texts', { texts: 'de' }],
 ])('`share` refuses a bad `%s`: %j', (field, change) => {
@@ -50,6 +51,8 @@ describe('the bar', () => {
     isShared: true,
     isOffline: false,
     isLate: false,
+    isCutOff: false,
+    isEmpty: false,
   };
 
   test.each<[expected: string, change: Partial<Situation>]>([
@@ -57,6 +60,12 @@ describe('the bar', () => {
     ['Joining…', { isReady: false, isJoining: true }],
     ['Only on this device', { isShared: false, status: { ...status, unconfirmed: 3 } }],
     ['Nobody else is online', {}],
+    ['Only on this device / Were you invited? Open your link.', { isShared: false, isEmpty: true }],
+    ['No connection / This may be out of date.', { isCutOff: true }],
+    [
+      'No connection / 1 change only on this device',
+      { isCutOff: true, isLate: true, status: { ...status, unconfirmed: 1 } },
+    ],
     ['Online: Bob / Sending…', { names: 'Bob', status: { ...status, unconfirmed: 2 } }],
     [
       'Online: Bob / 2 changes only on this device',

@@ -55,7 +55,8 @@ export interface DocumentGroup
 /** A group, for the page and the command, which ask what it allows before they offer it. */
 export interface ShownGroup extends Pick<Group, 'people'>, Commands<'membership' | 'save' | 'purge'> {
   readonly protocol: GroupProtocol;
-  readonly shell: Pick<GroupShell, 'members' | 'saved' | 'savedValue'>;
+  readonly shell: GroupShell;
+  readonly companions: DocumentGroup['companions'];
   /** The people who have said that they go on in another group. */
   readonly movers: Group['people'];
 }

@@ -9,7 +9,7 @@ const MAX_NAME_BYTES = 60;
 /** @throws HearsayError `HEARSAY_BAD_CONFIG` */
 export function checkOptions(options: ShareOptions): void {
   expectObject('options', options);
-  const { name, relay, keys, state, store, refresh, user, invites = 'personal', bar = true, texts, node } = options;
+  const { name, relay, keys, state, store, refresh, user, invites = 'personal', bar, texts, node } = options;
   expectText('name', name);
   const { length } = new TextEncoder().encode(name);
   expect(length > 0 && length <= MAX_NAME_BYTES, 'name', `to have 1 to ${MAX_NAME_BYTES} bytes`, name);
@@ -25,7 +25,8 @@ export function checkOptions(options: ShareOptions): void {
   if (options.update !== undefined) expectFunction('update', options.update);
   if (user !== undefined) expectText('user', user);
   expect(['personal', 'once'].includes(invites), 'invites', "to be 'personal' or 'once'", invites);
-  expect(typeof bar === 'boolean', 'bar', 'to be true or false', bar);
+  for (const [field, value = false] of Object.entries({ bar, confirmJoin: options.confirmJoin }))
+    expect(typeof value === 'boolean', field, 'to be true or false', value);
   for (const [field, value] of Object.entries({ texts, node })) if (value !== undefined) expectObject(field, value);
 }
 

@@ -11,6 +11,7 @@ export function sharePage({ name }: ShareOptions): SharedPage {
     tab,
     inGroup: (work) => tab.use(async (node) => work(await node.group(name))),
     invite: () => tab.use(() => ''),
+    signOut: () => tab.use(() => undefined),
     startAfresh: () => tab.use(() => []),
   };
 }

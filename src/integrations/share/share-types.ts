@@ -24,6 +24,8 @@ export interface ShareOptions<Store = object, State = unknown> extends Partial<S
   readonly user?: string | undefined;
   /** With `'once'`, each link admits one device, while its maker is online. @defaultValue 'personal' */
   readonly invites?: 'personal' | 'once' | undefined;
+  /** Asks before a personal link makes this browser its person. @defaultValue false */
+  readonly confirmJoin?: boolean | undefined;
   /** With `false`, the bar shows only where the page has a `<hearsay-bar>`. @defaultValue true */
   readonly bar?: boolean | undefined;
   /** Replaces texts of the bar. */
@@ -41,9 +43,20 @@ export interface SharedPage {
   readonly inGroup: <T>(work: (group: Group) => T | PromiseLike<T>) => Promise<T>;
   /**
    * Resolves with the page's address and a link in its fragment. With a name, that is a personal link: a password.
-   * @throws HearsayError as `group.invite` and `tab.use` do
+   * @param options.role the person's role from the first opening on. It needs a personal link
+   * @throws HearsayError as `group.invite`, `group.setRole` and `tab.use` do
    */
-  readonly invite: (name?: string) => Promise<string>;
+  readonly invite: (
+    name?: string,
+    options?: { readonly role?: 'admin' | 'member' | 'reader' | undefined },
+  ) => Promise<string>;
+  /**
+   * Takes this browser out of its groups, erases their data and its identity, and reloads all tabs. Others lose nothing.
+   * @param options.force signs out even if that loses something. Ask the user first
+   * @throws HearsayError `HEARSAY_UNREACHABLE` while changes may be only on this device, and `HEARSAY_REFUSED` if it has
+   *   private data, or its user has no way back in
+   */
+  readonly signOut: (options?: { readonly force?: boolean }) => Promise<void>;
   /**
    * Founds a new group with the present data and their attachments, and shows it in all tabs. The old group stays, and
    * tells its members that it has moved. Resolves with the names of the other people, who need new links.

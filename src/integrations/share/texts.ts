@@ -14,6 +14,10 @@ const TEXTS = {
   unkeptOne: '1 file only on this device',
   unkept: '{count} files only on this device',
   offline: 'You are offline',
+  noConnection: 'No connection',
+  mayBeStale: 'This may be out of date.',
+  wereYouInvited: 'Were you invited? Open your link.',
+  readOnly: 'You can read this, but not change it.',
   removed: 'You were removed',
   removedBody: 'You can read what is here, but not change it. Ask for a new link to come back.',
   evicted: 'This browser has lost its place in the group. Open your link again to come back.',
@@ -47,6 +51,9 @@ const TEXTS = {
   inviteHistory: 'They can see and change everything, and can read all earlier changes, also what was deleted.',
   nameTaken:
     '{name} is here already, and can get a link for another device under My link. To add a second {name}, tap again.',
+  nameInvited: '{name} has a link, and has not opened it yet. To replace it with a new one, tap again.',
+  readerHistory:
+    'They can read everything, also all earlier changes and what was deleted. They cannot change anything.',
   makeLink: 'Make a link',
   makingLink: 'Making the link…',
   linkFor: 'Link for {name}',
@@ -75,13 +82,71 @@ const TEXTS = {
   myLink: 'My link',
   myLinkHint: 'Opens this on another device of yours.',
   myLinkBody: 'This link is like a password: anybody who has it can act as you. Keep it somewhere safe.',
-  endLinks: 'Turn off my links',
-  linksEnded: 'Your links no longer work. Devices that have used them stay in.',
+  saveLink: 'Save your own link. It is your way back in if you lose this device, or this browser forgets the page.',
+  linkWorn: 'Your link has been opened many times, and will soon stop working. Save a new one.',
+  endLinks: 'Replace my link',
+  endLinksBody: 'Your links stop working, and you get a new one to save. Devices that have used them stay in.',
+  linksEnded: 'Your earlier links no longer work.',
+  endDevices: 'Sign out my other devices',
+  endDevicesBody:
+    'They keep what they have now, get nothing new, and cannot send changes any more. Your links stop working, and you get a new one to save.',
+  devicesEnded: 'Your other devices are signed out.',
+  download: 'Download the data',
   pasteLink: 'Got a link? Paste it here',
   open: 'Open',
   otherGroups: 'Also on this device',
   groupWith: 'Shared with {names}',
   groupAlone: 'Only yours',
+
+  isOwner: 'Owner',
+  canManage: 'Can edit, and manage people',
+  canEdit: 'Can edit',
+  canRead: 'Can only read',
+  rights: 'What can they do?',
+  notOpened: 'Invited, not opened yet',
+  newLink: 'New link',
+  newLinkBody: 'The earlier link for {name} stops working, and you get a new one to send.',
+  endLinkBody:
+    '{name} stays in on the devices that have used the link, and can make a new one there. Without such a device, {name} is out.',
+  removeLinks:
+    'The links that {name} made stop working, too: those of {names}. People who are signed in stay, and are asked to save a new link. The others need a new invite.',
+  wasRemoved: '{name} was removed.',
+  done: 'Done',
+  notDoneYet: 'Not done yet. Keep this page open.',
+  membersPending: 'Your change under People is not done yet. Keep this page open until this note goes away.',
+  ownerLost: '{name} has lost access',
+  noOwner: 'This group has no owner',
+  takeOver: 'Become the owner',
+  takeOverBody:
+    'If the owner has no device and no link left, you can take their place. Everybody else is asked to agree, and you are the owner only for those who do. You cannot undo this.',
+  tookOver:
+    'You are the owner here. Ask the others to open the app and agree. After that, you can remove the old owner, and invite them again.',
+  proposal: 'Should {names} become the owner?',
+  decide: 'Read more and decide',
+  proposalBody: 'The owner can remove anybody, also you, and decides who can edit. You cannot undo your yes.',
+  proposalAdvice: '{name} is the owner now. Agree only if you know that {name} has lost access, or wants this.',
+  proposalToOwner: 'You are the owner now. If you do not want this, tell the others not to agree.',
+  handOver: 'Make {name} the owner',
+  handOverBody: '{name} can then remove anybody, also you. Only {name} can undo this.',
+  newOwner: '{name} is the owner now.',
+
+  signOut: 'Sign out',
+  signOutTitle: 'Sign out of this browser?',
+  signOutBody: 'This erases the data from this browser, and the others keep theirs. You need your link to come back.',
+  signOutAnyway: 'Sign out and lose that',
+  signingOut: 'Signing out…',
+  cannotSignOut: 'Could not sign out',
+  signOutElsewhere: 'Nothing was erased. Sign out under People, and then open the link again.',
+  losesUnsent: 'Some changes or files may be only on this device, and would be lost. Try again with a connection.',
+  losesPrivate: 'This browser has things that you have shared with nobody. They would be lost.',
+  losesAccess: 'You have no link of your own to a group here, so you could not come back. Save My link first.',
+  linkInHistory: 'The browser’s history may still have your link. If strangers use this computer, replace it first.',
+  linkSaved: 'I have saved it',
+  leave: 'Leave the group',
+  leaveTitle: 'Leave for good?',
+  leaveBody:
+    'Your links stop working, your other devices get nothing new, and this browser signs out and erases its data. The others keep everything, also what you added.',
+  successor: 'Who becomes the owner?',
 
   changes: 'Changes',
   noChanges: 'Nothing has changed yet.',
@@ -137,6 +202,14 @@ const TEXTS = {
   notNow: 'Not now',
   ownLink: 'This is your own link',
   ownLinkBody: 'Send it to the person you want to invite.',
+  joinAs: 'Join as {name}?',
+  joinAsBody: 'This link is for {name}. Everything that you do in this browser will carry that name.',
+  join: 'Join',
+  notMe: 'I am not {name}',
+  othersLink: 'This link is for somebody else',
+  othersLinkBody:
+    'It is for {other}. In this browser, you are {name}. To join as {other}, sign out first. {name} then needs their own link to come back.',
+  stayAs: 'Stay {name}',
   cannotJoin: 'Could not join',
 
   errorLink: 'This link is not complete. Copy all of it, or ask for a new one.',
@@ -145,6 +218,8 @@ const TEXTS = {
   errorRefused: 'You are not allowed to do that.',
   errorFull: 'There is no room for that. Tell the person who runs this app.',
   errorName: 'Choose a shorter name.',
+  errorJoined: 'They have just opened their link, so they need no new one.',
+  errorWorn: 'This link has been opened too often. Make a new one under My link, on a device that is signed in.',
   errorOther: 'That did not work. Try again, or reload the page.',
 } as const;
 
@@ -189,8 +264,13 @@ const BY_CODE: Readonly<Record<string, TextKey>> = {
   HEARSAY_NOT_A_MEMBER: 'errorRefused',
 };
 
+export const LOSS_TEXTS = { unsent: 'losesUnsent', private: 'losesPrivate', access: 'losesAccess' } as const;
+
 export function textOfError(error: unknown, isOnline: boolean): TextKey {
-  const { code = '', field } = Object(error) as { code?: string; field?: string };
+  const { code = '', field, value } = Object(error) as { code?: string; field?: string; value?: unknown };
+  if (field === 'signOut') return LOSS_TEXTS[value as keyof typeof LOSS_TEXTS];
+  if (field === 'joined') return 'errorJoined';
+  if (code === 'HEARSAY_OVERLOADED' && field === 'link') return 'errorWorn';
   if (code === 'HEARSAY_BAD_CONFIG' && (field === 'name' || field === 'for')) return 'errorName';
   const key = BY_CODE[code] ?? 'errorOther';
   return key === 'errorUnreachable' && !isOnline ? 'offline' : key;

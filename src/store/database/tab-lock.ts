@@ -25,6 +25,13 @@ export async function isLockFree(dir: string): Promise<boolean> {
   return ![...held, ...pending].some(({ name }) => name === nameOf(dir));
 }
 
+/** Whether a tab waits for the lock. Without Web Locks that is unknown, and the answer is `false`. */
+export async function isLockWanted(dir: string): Promise<boolean> {
+  if (!('locks' in navigator)) return false;
+  const { pending = [] } = await navigator.locks.query();
+  return pending.some(({ name }) => name === nameOf(dir));
+}
+
 function nameOf(dir: string): string {
   return `hearsay-lock/${dir}`;
 }

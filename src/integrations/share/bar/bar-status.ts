@@ -13,6 +13,10 @@ export interface Situation {
   readonly isOffline: boolean;
   /** Whether changes have waited for longer than a confirmation takes. */
   readonly isLate: boolean;
+  /** Whether the relay has been away for longer than a connection takes. */
+  readonly isCutOff: boolean;
+  /** Whether the page has only its initial data. */
+  readonly isEmpty: boolean;
 }
 
 export interface BarStatus {
@@ -33,21 +37,28 @@ function pendingWork(say: Say, { status, isLate, isOffline }: Situation): string
 }
 
 export function barStatus(say: Say, situation: Situation): BarStatus {
-  const { status, names, isShared, isOffline, isLate } = situation;
-  const { progress } = status;
+  const { status, names, isShared, isOffline } = situation;
   const detail = pendingWork(say, situation);
   if (status.isRemoved) return { tone: 'bad', text: say('removed') };
   if (status.needsReload || situation.hasFailed) return { tone: 'bad', text: say('notSaving') };
   if (situation.isJoining) return { tone: 'quiet', text: say('joining') };
   if (!situation.isReady) return { tone: 'quiet', text: say('loading') };
   if (isOffline) return { tone: 'warn', text: say('offline'), detail: isShared ? detail : undefined };
-  if (!isShared && names === '') return { tone: 'quiet', text: say('alone') };
+  if (!isShared && names === '')
+    return { tone: 'quiet', text: say('alone'), detail: situation.isEmpty ? say('wereYouInvited') : undefined };
+  if (situation.isCutOff) return { tone: 'warn', text: say('noConnection'), detail: detail ?? say('mayBeStale') };
   if (status.isIncomplete) return { tone: 'warn', text: say('incomplete'), detail };
+  return presence(say, situation);
+}
+
+function presence(say: Say, situation: Situation): BarStatus {
+  const { status, names, isLate } = situation;
+  const { progress } = status;
   const percent = progress && Math.floor((100 * progress.done) / Math.max(progress.total, 1));
   const isAtRisk = (status.unconfirmed > 0 && isLate) || Boolean(status.notKept?.length);
   return {
     tone: isAtRisk ? 'warn' : names === '' ? 'quiet' : 'good',
     text: names === '' ? say('nobodyOnline') : say('online', { names }),
-    detail: percent === undefined ? detail : say('catchingUp', { percent }),
+    detail: percent === undefined ? pendingWork(say, situation) : say('catchingUp', { percent }),
   };
 }

@@ -1,8 +1,20 @@
 /** The bar itself: the status, notes that need a tap, and the dialogs. */
+import { textOf } from '../../../wrapper/layer/values.ts';
 import type { Prompt } from '../page/link-follower.ts';
 import type { TextKey } from '../texts.ts';
 import { barStatus } from './bar-status.ts';
-import { avatar, button, closeButton, element, fill, nameOf, Outcome, type BarContext, type Child } from './dom.ts';
+import {
+  avatar,
+  button,
+  closeButton,
+  element,
+  fill,
+  nameOf,
+  Outcome,
+  type BarContext,
+  type Child,
+  type PanelName,
+} from './dom.ts';
 import { copyAction, lostWordsNote } from './lost-words-note.ts';
 import { PanelDialog } from './panel-dialog.ts';
 import { PromptDialog } from './prompt-dialog.ts';
@@ -12,6 +24,14 @@ import { offersFreshStart, statusNotes } from './status-notes.ts';
 const LATE_MS = 3_000;
 const MAX_AVATARS = 3;
 const FULL_NOTES: readonly TextKey[] = ['logNearlyFull', 'logFull', 'relayNearlyFull', 'relayFull', 'noRoomForChange'];
+/** The notes whose button opens a panel. */
+const REMEDIES: Partial<Record<TextKey, readonly [label: TextKey, panel: PanelName]>> = {
+  newLinksBody: ['newLinks', 'newLinks'],
+  askName: ['yourName', 'own'],
+  saveLink: ['myLink', 'myLink'],
+  linkWorn: ['newLink', 'myLink'],
+  proposal: ['decide', 'proposals'],
+};
 
 export class BarView {
   readonly element: HTMLElement;
@@ -32,6 +52,9 @@ export class BarView {
   readonly #dismissed = new Set<string>();
   #unconfirmed = 0;
   #hasGoneOffline = false;
+  #hadData = false;
+  #isCutOff = false;
+  #awayTimer: ReturnType<typeof setTimeout> | undefined;
   #isLate = false;
   #lateTimer: ReturnType<typeof setTimeout> | undefined;
 
@@ -75,6 +98,7 @@ export class BarView {
     const { sharing, links, say } = this.#context;
     const { status } = sharing.start.handle.page.app;
     this.#time(status.unconfirmed);
+    this.#timeAbsence(status.isKeeperAway === true);
     // A browser without a network may still reach a relay on its own computer.
     const hasReached = !this.#hasGoneOffline && (status.isCaughtUp || status.online.length > 0);
     const isOffline = !navigator.onLine && !hasReached;
@@ -92,17 +116,57 @@ export class BarView {
       isShared: sharing.isShared,
       isOffline,
       isLate: this.#isLate,
+      isCutOff: this.#isCutOff,
+      isEmpty: this.#isEmpty(),
     });
     const faces = status.isRemoved || isOffline ? [] : online.slice(0, MAX_AVATARS);
     this.#summary.dataset['tone'] = tone;
-    this.#invite.hidden = status.isRemoved === true;
+    this.#invite.hidden = status.isRemoved ?? status.isReadOnly ?? sharing.standing?.mayInvite === false;
     this.#put(this.#faces, faces, () => faces.map(({ id, name }) => avatar(id, name)));
     for (const line of [this.#text, this.#spoken]) this.#put(line, text, () => [text]);
     this.#put(this.#detail, detail, () => [detail]);
     this.#drawNotes(tone === 'bad' && !status.isRemoved);
-    const prompt = links.prompt ?? this.#afreshPrompt;
+    const prompt = this.#signOutPrompt ?? links.prompt ?? this.#afreshPrompt;
     if (prompt !== undefined) this.#panel.element.close();
     this.#prompt.show(prompt);
+  }
+
+  /** Compares only until the page has had data, since those may be large. */
+  #isEmpty(): boolean {
+    const { isReady, isShared, initial, start } = this.#context.sharing;
+    if (!isReady || isShared) return false;
+    try {
+      this.#hadData ||= textOf(start.access.get()) !== textOf(initial);
+    } catch {
+      this.#hadData = true; // The app reports a value that it cannot share.
+    }
+    return !this.#hadData;
+  }
+
+  get #signOutPrompt(): Prompt | undefined {
+    const { sharing, signOut } = this.#context;
+    const choose = (): void => location.reload();
+    if (!sharing.isStopped) return undefined;
+    if (signOut.failure === undefined) return { title: 'signingOut', choices: [], choose };
+    return { title: 'cannotSignOut', error: signOut.failure, choices: ['reload'], choose };
+  }
+
+  get #peopleNotes(): readonly TextKey[] {
+    const { sharing, members, afresh } = this.#context;
+    const { standing, isShared, isNamed, start } = sharing;
+    const { status } = start.handle.page.app;
+    if (status.isRemoved) return [];
+    const pending: TextKey[] = members.isPending ? ['membersPending'] : [];
+    if (standing?.me === undefined) return pending;
+    // These notes wait while a link would lead to an old group, or could not be made.
+    const mayLink = isShared && isNamed && start.options.invites !== 'once' && !afresh.hasLinksToSend;
+    const wantsLink = mayLink && status.movedBy === undefined && !status.isKeeperFull && !this.#isCutOff;
+    const due = {
+      proposal: standing.proposals.length > 0,
+      saveLink: wantsLink && !standing.me.hasLink,
+      linkWorn: wantsLink && standing.isLinkWorn,
+    };
+    return [...pending, ...(Object.keys(due) as (keyof typeof due)[]).filter((key) => due[key])];
   }
 
   get #afreshPrompt(): Prompt | undefined {
@@ -124,12 +188,14 @@ export class BarView {
       evicted: sharing.wasEvicted && !sharing.isShared,
       newLinksBody: afresh.hasLinksToSend,
       notMigrated: sharing.migrationNotes.hasFailed,
-      lostChange: sharing.hasLostChange && isIn,
+      lostChange: sharing.hasLostChange && isIn && !status.isReadOnly,
       lostItem: sharing.hasLostItem && !sharing.hasLostChange && isIn,
       askName: sharing.isShared && !sharing.isNamed && isIn,
     };
     const own = (Object.keys(due) as (keyof typeof due)[]).filter((key) => due[key]);
-    return [...statusNotes(status, sharing.hasRefusedChange), ...own].filter((key) => !this.#dismissed.has(key));
+    return [...statusNotes(status, sharing.hasRefusedChange), ...own, ...this.#peopleNotes].filter(
+      (key) => !this.#dismissed.has(key),
+    );
   }
 
   #dismiss(key: TextKey): void {
@@ -145,7 +211,8 @@ export class BarView {
     const { sharing, say } = this.#context;
     const row = (label: TextKey, click: () => unknown, after?: Child): HTMLElement =>
       element('div', { class: 'action' }, button(say(label), click, 'main'), after);
-    if (key === 'newLinksBody') return row('newLinks', () => this.#panel.open('newLinks'));
+    const remedy = REMEDIES[key];
+    if (remedy !== undefined) return row(remedy[0], () => this.#panel.open(remedy[1]));
     if (FULL_NOTES.includes(key)) return mayStartAfresh && row('startAfresh', () => this.#panel.open('afresh'));
     if (key !== 'outdated') return undefined;
     const outcome = new Outcome(say);
@@ -157,6 +224,7 @@ export class BarView {
     const [{ app }, { offer }, { isBehind }] = [sharing.start.handle.page, removals, sharing];
     const keys = this.#dueNotes;
     const name = nameOf(say, app.status.movedBy?.name);
+    const names = (sharing.standing?.proposals ?? []).map((one) => nameOf(say, one.name)).join(', ');
     const mayStartAfresh = offersFreshStart(app.status);
     const note = (text: string, close: () => void, action: Child, after?: Child): HTMLElement =>
       element('div', { class: 'note' }, element('p', {}, text), action, closeButton(say, close), after);
@@ -166,24 +234,18 @@ export class BarView {
       sharing.update();
     };
     const { texts } = sharing.lostWords;
-    this.#put(this.#notes, [offer, overridden, texts, keys, name, mayStartAfresh, isBehind, needsReload], () => {
+    this.#put(this.#notes, [offer, overridden, texts, keys, name, names, mayStartAfresh, isBehind, needsReload], () => {
       const outcome = new Outcome(say);
       const bringBack = (): Promise<void> =>
         outcome.run(async () => ((await sharing.revert(offer!.id)) ? removals.dismiss() : say('notReverted')));
       const removal = offer && say('largeRemoval', { name: nameOf(say, offer.name), count: offer.count });
-      const askName = button(say('yourName'), () => this.#panel.open('people'));
       return [
         removal &&
           note(removal, () => removals.dismiss(), button(say('bringBack'), bringBack, 'main'), outcome.element),
         overridden !== undefined &&
           note(say('overridden', { value: overridden }), dismissOverridden, false, copyAction(say, overridden)),
         ...keys.map((key) =>
-          note(
-            say(key, { name }),
-            () => this.#dismiss(key),
-            key === 'askName' && askName,
-            this.#remedyFor(key, mayStartAfresh),
-          ),
+          note(say(key, { name, names }), () => this.#dismiss(key), false, this.#remedyFor(key, mayStartAfresh)),
         ),
         lostWordsNote(this.#context),
         (needsReload || isBehind) &&
@@ -200,6 +262,19 @@ export class BarView {
     clearTimeout(this.#lateTimer);
     this.#isLate = false;
     if (unconfirmed > 0) this.#lateTimer = setTimeout(() => ((this.#isLate = true), this.#draw()), LATE_MS);
+  }
+
+  #timeAbsence(isAway: boolean): void {
+    if (isAway) {
+      this.#awayTimer ??= setTimeout(() => {
+        this.#isCutOff = true;
+        this.#draw();
+      }, LATE_MS);
+      return;
+    }
+    clearTimeout(this.#awayTimer);
+    this.#awayTimer = undefined;
+    this.#isCutOff = false;
   }
 
   #put(part: Element, content: unknown, draw: () => readonly Child[]): void {

@@ -1,8 +1,10 @@
 /** Builds the bar's elements. No text is ever parsed as HTML. */
 import type { FreshStart } from '../page/fresh-start.ts';
 import type { LinkFollower } from '../page/link-follower.ts';
+import type { MemberChanges } from '../page/member-changes.ts';
 import type { RemovalWatch } from '../page/removal-watch.ts';
 import type { Sharing } from '../page/sharing.ts';
+import type { SignOut } from '../page/sign-out.ts';
 import { textOfError, type Say } from '../texts.ts';
 
 export interface BarContext {
@@ -10,6 +12,8 @@ export interface BarContext {
   readonly links: LinkFollower;
   readonly removals: RemovalWatch;
   readonly afresh: FreshStart;
+  readonly members: MemberChanges;
+  readonly signOut: SignOut;
   readonly say: Say;
 }
 
@@ -87,6 +91,10 @@ export class Outcome {
     this.#say = say;
   }
 
+  clear(): void {
+    if (!this.#isBusy) fill(this.element);
+  }
+
   /** @param work resolves with the text to show */
   async run(work: () => Promise<string | void>, meanwhile: string = this.#say('loading')): Promise<void> {
     if (this.#isBusy) return;
@@ -103,7 +111,8 @@ export class Outcome {
   }
 }
 
-export type PanelName = 'people' | 'invite' | 'changes' | 'afresh' | 'newLinks';
+export type PanelName =
+  'people' | 'invite' | 'changes' | 'afresh' | 'newLinks' | 'own' | 'myLink' | 'signOut' | 'leave' | 'proposals';
 
 export interface PanelContext extends BarContext {
   readonly panel: HTMLElement;

@@ -1,33 +1,55 @@
 /** Makes a link, and offers the ways to send it. */
+import type { Person } from '../../../groups/group-types.ts';
+import { peopleOf, rolesToGive } from '../page/page-people.ts';
 import { button, element, field, fill, form, type PanelContext } from './dom.ts';
+import { roleChoice } from './sheet.ts';
 
 /** The blank border that scanners need, in modules. */
 const QUIET_ZONE = 4;
 
 export async function invitePanel(context: PanelContext): Promise<void> {
-  const { sharing, say, panel, outcome } = context;
+  const { sharing, members, say, panel, outcome } = context;
   if (!sharing.isReady) await sharing.start.handle.page.app.saved();
   await sharing.inGroup(() => undefined);
   const isPersonal = sharing.start.options.invites !== 'once';
   const [[ownLabel, own], [theirLabel, their]] = [field(say('yourName')), field(say('inviteName'))];
+  const roles = isPersonal ? rolesToGive(sharing.standing?.me) : [];
+  const [radios, chosen] = roleChoice(say, roles, 'member');
   let warned: string | undefined;
   const make = async (): Promise<string | void> => {
     if (!sharing.isNamed) await sharing.inGroup((_, node) => node.rename(own.value.trim()));
+    if (!isPersonal)
+      return showLink(context, await sharing.invite(), say('link'), `${say('onceLinkBody')} ${say('inviteHistory')}`);
     const name = their.value.trim();
-    const isTaken = isPersonal && (await sharing.inGroup(({ people }) => people.some((one) => one.name === name)));
-    if (isTaken && warned !== name) return say('nameTaken', { name: (warned = name) });
-    const link = await sharing.invite(isPersonal ? name : undefined);
-    const [title, body] = isPersonal ? (['linkFor', 'personalLinkBody'] as const) : (['link', 'onceLinkBody'] as const);
-    showLink(context, link, say(title, { name }), `${say(body, { name })} ${say('inviteHistory')}`);
+    const role = chosen() ?? 'member';
+    const namesakes = (await sharing.inGroup(peopleOf)).filter((one) => one.name === name);
+    const invited = namesakes.find(({ hasJoined, isRemovable }) => !hasJoined && isRemovable);
+    if (namesakes.length > 0 && warned !== name) {
+      warned = name;
+      return say(invited ? 'nameInvited' : 'nameTaken', { name });
+    }
+    const link = await (invited ? members.inviteAgain({ ...invited, role }) : sharing.invite(name, role));
+    showPersonalLink(context, link, { name, role });
   };
   const submit = element('button', { class: 'main' }, say('makeLink'));
   const hint = element('p', { class: 'hint' }, say('inviteHistory'));
-  const fields = [!sharing.isNamed && ownLabel, isPersonal && theirLabel];
+  radios.addEventListener('change', () => fill(hint, say(chosen() === 'reader' ? 'readerHistory' : 'inviteHistory')));
+  const fields = [!sharing.isNamed && ownLabel, isPersonal && theirLabel, roles.length > 0 && radios];
   fill(
     panel,
     form(() => outcome.run(make, say('makingLink')), ...fields, hint, submit),
   );
   (panel.querySelector('input') ?? submit).focus();
+}
+
+export function showPersonalLink(
+  context: PanelContext,
+  url: string,
+  { name, role }: Pick<Person, 'name' | 'role'>,
+): void {
+  const { say } = context;
+  const rights = say(role === 'reader' ? 'readerHistory' : 'inviteHistory');
+  showLink(context, url, say('linkFor', { name }), `${say('personalLinkBody', { name })} ${rights}`);
 }
 
 export function showLink({ say, panel, outcome }: PanelContext, url: string, title: string, body: string): void {

@@ -3,7 +3,9 @@ import { afreshPanel, newLinksPanel } from './afresh-panels.ts';
 import { changesPanel } from './changes-panel.ts';
 import { button, closeButton, element, fill, Outcome, type BarContext, type PanelName } from './dom.ts';
 import { invitePanel } from './invite-panel.ts';
+import { leavePanel, myLinkPanel, ownPanel, signOutPanel } from './own-sheet.ts';
 import { peoplePanel } from './people-panel.ts';
+import { proposalsPanel } from './person-sheet.ts';
 
 const PANELS = {
   people: peoplePanel,
@@ -11,6 +13,11 @@ const PANELS = {
   changes: changesPanel,
   afresh: afreshPanel,
   newLinks: newLinksPanel,
+  own: ownPanel,
+  myLink: myLinkPanel,
+  signOut: signOutPanel,
+  leave: leavePanel,
+  proposals: proposalsPanel,
 };
 const TABS = ['people', 'invite', 'changes'] as const;
 
@@ -27,16 +34,18 @@ export class PanelDialog {
     this.#context = context;
     this.#tabs = new Map(TABS.map((name) => [name, button(say(name), () => this.open(name), 'tab')]));
     const close = closeButton(say, () => this.element.close());
+    let pressed: EventTarget | null = null;
     this.element = element(
       'dialog',
       {
         part: 'dialog',
         'aria-label': say('sharing'),
-        // Only the backdrop is the dialog itself.
-        click: ({ target }) => target === this.element && this.element.close(),
+        // Only the backdrop is the dialog itself. A selection that merely ends there is a click on it, too.
+        pointerdown: ({ target }) => (pressed = target),
+        click: ({ target }) => target === this.element && pressed === target && this.element.close(),
         close: () => this.element.open || this.#closed(),
       },
-      element('div', { class: 'head' }, ...this.#tabs.values(), close),
+      element('div', { class: 'head' }, element('div', { class: 'tabs' }, ...this.#tabs.values()), close),
       this.#body,
     );
   }
@@ -46,6 +55,7 @@ export class PanelDialog {
     this.#end?.abort();
     this.#end = new AbortController();
     for (const [one, tab] of this.#tabs) tab.setAttribute('aria-current', String(one === name));
+    this.#tabs.get('invite')?.toggleAttribute('hidden', this.#context.sharing.standing?.mayInvite === false);
     const [panel, outcome] = [element('div', { class: 'panel' }), new Outcome(this.#context.say)];
     fill(this.#body, panel, outcome.element);
     if (!this.element.open) this.element.showModal();

@@ -24,22 +24,22 @@ export class PromptDialog {
     const dialog = this.element;
     this.#prompt = prompt;
     if (prompt === undefined) return dialog.close();
-    const key = JSON.stringify([prompt.title, prompt.body, String(prompt.error)]);
+    const key = JSON.stringify([prompt.title, prompt.body, prompt.values, String(prompt.error)]);
     if (!dialog.isConnected || (key === this.#drawn && dialog.matches(':modal'))) return;
     this.#drawn = key;
     const { say } = this.#context;
-    const { title, body, error, choices } = prompt;
+    const { title, body, values, error, choices } = prompt;
     // The focus starts here, so that a stray Enter agrees to nothing.
-    const heading = element('h2', { id: 'prompt-title', tabindex: '-1', autofocus: true }, say(title));
+    const heading = element('h2', { id: 'prompt-title', tabindex: '-1', autofocus: true }, say(title, values));
     const buttons = choices.map((choice, at) =>
-      button(say(choice), () => this.#prompt?.choose(choice), at < choices.length - 1 ? 'main' : ''),
+      button(say(choice, values), () => this.#prompt?.choose(choice), at < choices.length - 1 ? 'main' : ''),
     );
     fill(
       dialog,
       heading,
-      ['joining', 'loading', 'startingAfresh'].includes(title) &&
+      ['joining', 'loading', 'startingAfresh', 'signingOut'].includes(title) &&
         element('progress', { 'aria-labelledby': 'prompt-title' }),
-      body && element('p', {}, say(body)),
+      body && element('p', {}, say(body, values)),
       error !== undefined && problem(say, error),
       buttons.length > 0 && element('div', { class: 'choices' }, ...buttons),
     );

@@ -4,7 +4,13 @@ import type { TextKey } from '../texts.ts';
 
 /** Whether a fresh start would help, and would lose nothing that an update can show. */
 export function offersFreshStart(status: TabStatus): boolean {
-  return historyNote(status) !== undefined && !status.isRemoved && !status.isOutdated && status.movedBy === undefined;
+  return (
+    historyNote(status) !== undefined &&
+    !status.isRemoved &&
+    !status.isReadOnly &&
+    !status.isOutdated &&
+    status.movedBy === undefined
+  );
 }
 
 /** A phone has room for few notes, so only the worst of each kind shows. */
@@ -12,6 +18,7 @@ export function statusNotes(status: TabStatus, hasRefusedChange: boolean): TextK
   if (status.isRemoved) return ['removedBody'];
   const isMoved = status.movedBy !== undefined;
   const notes: (TextKey | false | undefined)[] = [
+    status.isReadOnly && 'readOnly',
     status.isOutdated && 'outdated',
     status.isIncomplete && 'incompleteBody',
     isMoved ? (status.movedBy.me ? 'movedByYou' : 'moved') : filesNote(status),

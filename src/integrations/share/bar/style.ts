@@ -17,35 +17,46 @@ p, h2, ul { margin: 0; padding: 0; overflow-wrap: anywhere; }
 h2 { font-size: 17px; }
 [tabindex]:focus { outline: none; }
 button, input { min-height: 44px; border: 1px solid transparent; border-radius: 12px; font: inherit; color: inherit; }
-button { flex: none; max-width: 100%; padding: 0 16px; font-weight: 600; background: var(--fill); cursor: pointer;
-  touch-action: manipulation; overflow-wrap: anywhere; }
+button { flex: none; max-width: 100%; padding: 6px 16px; font-weight: 600; background: var(--fill); cursor: pointer;
+  touch-action: manipulation; overflow-wrap: break-word; }
 @media (hover: hover) { button:hover { box-shadow: inset 0 0 0 99px #8882; } }
 :is(button, input, summary):focus-visible { outline: 2px solid var(--ink); outline-offset: 1px; }
 input { width: 100%; padding: 0 12px; border-color: var(--soft); font-size: 16px; font-weight: 400; background: none; }
 input[readonly] { border-color: var(--line); color: var(--soft); text-overflow: ellipsis; }
 label { display: grid; gap: 4px; font-weight: 600; }
+fieldset { min-width: 0; margin: 0; padding: 0; border: 0; }
+legend { padding: 0; font-weight: 600; }
+fieldset label { display: flex; align-items: center; gap: 10px; min-height: 44px; font-weight: 400; overflow-wrap: anywhere; }
+input[type=radio] { flex: none; width: 22px; min-height: 22px; margin: 0; accent-color: var(--accent); }
+.plain { border-color: var(--line); background: none; }
 .main { color: #fff; background: var(--accent); }
 .danger { color: #fff; background: #bb2525; }
 .unseen { position: absolute; width: 1px; height: 1px; overflow: hidden; clip-path: inset(50%); }
 
 .bar, .notes { display: flex; flex-direction: column; align-items: flex-end; gap: 8px; max-width: 100%; }
 :host(:not([floating])) .bar { flex-direction: column-reverse; }
+.notes:has(> :nth-child(2)) { max-height: 60dvh; overflow-y: auto; border-radius: 16px; pointer-events: auto; }
 .notes:empty { position: absolute; }
 .pill, .note, .lone { pointer-events: auto; box-shadow: 0 4px 18px #0003; }
 .pill, .note { display: flex; align-items: center; border: 1px solid var(--line); background: var(--paper); }
 .pill { gap: 2px; max-width: min(100%, 420px); padding: 3px; border-radius: 26px; }
 .pill button, .lone { border-radius: 22px; }
 .note { flex-wrap: wrap; gap: 4px; max-width: min(100%, 366px); padding: 8px 4px 8px 14px; border-radius: 16px; }
-.note p { flex: 1 1 100px; }
+.note p { flex: 1 1 180px; }
 .note .action { width: 100%; padding: 4px 10px 4px 0; }
 .note .action button { width: 100%; }
-.summary { display: flex; flex: 0 1 auto; align-items: center; gap: 8px; min-width: 0; padding: 0 12px; text-align: start;
+.summary { display: flex; flex: 0 1 auto; align-items: center; gap: 8px; min-width: 0; padding: 4px 12px; text-align: start;
   font-size: 14px; font-weight: 500; line-height: 1.2; background: none; --tone: var(--soft); }
 .summary[data-tone=good] { --tone: var(--good); }
 .summary[data-tone=warn] { --tone: var(--warn); }
 .summary[data-tone=bad] { --tone: var(--bad); color: var(--bad); }
 .lines { display: grid; flex: 1; min-width: 0; }
-.lines > * { overflow: hidden; text-overflow: ellipsis; white-space: nowrap; }
+.lines > * { overflow-wrap: anywhere; }
+.faces:not(:empty) + .lines .text { overflow: hidden; text-overflow: ellipsis; white-space: nowrap; }
+.summary::after, .person::after { content: ''; flex: none; width: 7px; height: 7px; border: solid var(--soft);
+  border-width: 2px 2px 0 0; rotate: 45deg; }
+.person { display: flex; flex: 1; align-items: center; gap: 12px; padding: 4px 8px 4px 0; font-weight: 400;
+  text-align: start; background: none; }
 .detail { font-size: 12px; color: var(--soft); }
 [data-tone=warn] .detail { color: var(--warn); }
 .faces { display: flex; flex: none; }
@@ -60,9 +71,10 @@ dialog { width: 400px; max-width: 100vw; max-height: min(680px, 92dvh); padding:
 dialog[open] { display: flex; flex-direction: column; }
 dialog::backdrop { background: #10121a88; }
 @media (max-width: 480px) { dialog { width: 100vw; margin-bottom: 0; border-width: 1px 0 0; border-radius: 20px 20px 0 0; } }
-.head { display: flex; gap: 2px; padding: 8px; border-bottom: 1px solid var(--line); }
+.tabs { display: flex; flex-wrap: wrap; gap: 2px; min-width: 0; }
+.head { display: flex; align-items: flex-start; gap: 2px; padding: 8px; border-bottom: 1px solid var(--line); }
 .tab, .close { color: var(--soft); background: none; }
-.tab { flex: 0 1 auto; padding: 0 14px; }
+.tab { padding: 0 12px; }
 .tab[aria-current=true] { color: var(--ink); background: var(--fill); }
 .close { width: 44px; margin-inline-start: auto; padding: 0; font-size: 24px; font-weight: 400; }
 .body, .prompt { padding: 16px 16px max(16px, env(safe-area-inset-bottom)); overflow-y: auto; overscroll-behavior: contain; }
@@ -74,8 +86,10 @@ dialog::backdrop { background: #10121a88; }
 .list li { display: flex; align-items: center; gap: 12px; min-height: 44px; }
 .list span > bdi { font-weight: 600; }
 .confirm { flex: 1; padding: 12px; border: 1px solid var(--line); border-radius: 14px; }
-.row { display: flex; align-items: flex-end; gap: 8px; }
-.row > :is(label, p, .main, .danger) { flex: 1; }
+.warning { border-color: var(--warn); color: var(--warn); }
+.row { display: flex; flex-wrap: wrap; align-items: flex-end; gap: 8px; }
+.row > :is(label, p) { flex: 1 1 150px; }
+.row > .main { flex: 1 0 auto; }
 .row > p { align-self: center; }
 small, .hint, details { font-size: 14px; color: var(--soft); }
 .is-online { color: var(--good); }

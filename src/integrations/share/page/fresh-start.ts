@@ -11,6 +11,7 @@ import type { StateOptions } from '../../../wrapper/option-types.ts';
 import type { StateAccess } from '../../../wrapper/state/shared-store.ts';
 import { withGossip } from '../../../wrapper/with-gossip.ts';
 import { freeNameIn, hadOthers } from './page-groups.ts';
+import { userIn } from './page-people.ts';
 import { copyOf } from './page-start.ts';
 import type { Sharing } from './sharing.ts';
 
@@ -18,7 +19,7 @@ import type { Sharing } from './sharing.ts';
 const LINKS = 'share-links/';
 
 /** Somebody from the old group who needs a new link. The user is one if they had other devices or a link. */
-export interface Invitee extends Pick<Person, 'id' | 'name' | 'me'> {
+export interface Invitee extends Pick<Person, 'id' | 'name' | 'me' | 'role'> {
   readonly hasNewLink: boolean;
   /** Whether the new group has somebody else of this name, perhaps from an ordinary invite. */
   readonly isListed: boolean;
@@ -85,10 +86,11 @@ export class FreshStart {
       const names = group.people.filter(({ me }) => !me).map(({ name }) => name);
       return people
         .filter(needsLink)
-        .map(({ id, name, me }) => ({
+        .map(({ id, name, me, role }) => ({
           id,
           name,
           me,
+          role,
           hasNewLink: savedLink(group, id) !== undefined,
           isListed: names.includes(name),
         }))
@@ -97,11 +99,11 @@ export class FreshStart {
   }
 
   /** A second personal link would make a second person, so the first stays in the node until {@link finish}. */
-  async linkFor({ id, name, me }: Invitee): Promise<string> {
+  async linkFor({ id, name, me, role }: Invitee): Promise<string> {
     const sharing = this.#sharing;
     const known = await sharing.inGroup((group) => savedLink(group, id));
     if (known !== undefined && sharing.start.options.invites !== 'once') return known;
-    const link = await sharing.invite(me ? await sharing.inGroup(({ people }) => people.find((one) => one.me)) : name);
+    const link = await sharing.invite(me ? await sharing.inGroup(userIn) : name, role === 'owner' ? 'admin' : role);
     await sharing.inGroup((group) => shownGroupOf(group).command((core) => core.save({ [LINKS + id]: link })));
     return link;
   }

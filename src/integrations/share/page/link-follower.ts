@@ -4,7 +4,9 @@ import type { Group } from '../../../groups/group-types.ts';
 import type { HearsayNode } from '../../../node/hearsay-node.ts';
 import { textOf } from '../../../wrapper/layer/values.ts';
 import { freeNameIn } from './page-groups.ts';
+import { holderOf, inviteIn, repairedLink } from './page-links.ts';
 import type { Sharing } from './sharing.ts';
+import type { SignOut } from './sign-out.ts';
 import type { TextKey } from '../texts.ts';
 
 /** The pauses between tries grow from the first to the second (our choice). */
@@ -17,6 +19,7 @@ const PASSING = ['UNREACHABLE', 'TIMEOUT', 'LOCKED', 'CLOSED', 'NOT_LOADED', 'HA
 export interface Prompt {
   readonly title: TextKey;
   readonly body?: TextKey;
+  readonly values?: Readonly<Record<string, string>>;
   readonly error?: unknown;
   readonly choices: readonly TextKey[];
   choose(choice: TextKey): void;
@@ -24,18 +27,23 @@ export interface Prompt {
 
 /** One link's way into a group. */
 interface Visit {
+  /** The link as it arrived. */
+  readonly text: string;
   readonly link: string;
   /** The user's answer. It holds for all later tries. */
   choice?: TextKey;
+  isConfirmed?: boolean;
   isCancelled?: true;
 }
 
 export class LinkFollower {
   prompt: Prompt | undefined;
   readonly #sharing: Sharing;
+  readonly #signOut: SignOut;
   #isFollowing = false;
 
-  constructor(sharing: Sharing) {
+  constructor(sharing: Sharing, signOut: SignOut) {
+    this.#signOut = signOut;
     this.#sharing = sharing;
   }
 
@@ -67,13 +75,15 @@ export class LinkFollower {
     if (this.#isFollowing) return;
     this.#isFollowing = true;
     const { link, signal } = this.#sharing.start;
-    for (let text = link.value; text !== undefined && !signal.aborted; text = link.value)
+    // After signing out, the next load follows the link.
+    const isOver = (): boolean => signal.aborted || this.#sharing.isStopped;
+    for (let text = link.value; text !== undefined && !isOver(); text = link.value)
       await this.#modally(async () => {
         try {
-          await this.#follow({ link: text });
+          await this.#follow({ text, link: repairedLink(text) });
         } finally {
           await this.#keepStarterData();
-          if (link.value === text && !signal.aborted) link.write(undefined);
+          if (link.value === text && !isOver()) link.write(undefined);
         }
       });
     this.#isFollowing = false;
@@ -85,7 +95,7 @@ export class LinkFollower {
     await work().catch((error: unknown) => this.#ask({ title: 'cannotJoin', error, choices: ['close'] }));
     sharing.busyCount -= 1;
     this.prompt = undefined;
-    if (!sharing.start.signal.aborted) sharing.open();
+    if (!sharing.start.signal.aborted && !sharing.isStopped) sharing.open();
     sharing.update();
   }
 
@@ -110,15 +120,18 @@ export class LinkFollower {
         this.#show({ title: 'joining', body: 'waitingToJoin', choices: ['notNow'], choose });
         setTimeout(resume, pauseMs);
       });
-      if (signal.aborted || visit.isCancelled || link.value !== visit.link) return;
+      if (signal.aborted || visit.isCancelled || link.value !== visit.text) return;
     }
   }
 
   async #try(visit: Visit): Promise<void> {
     const sharing = this.#sharing;
-    if (await this.#isNew()) return this.#enter(await this.#accept(visit, sharing.group));
+    const isNew = await this.#isNew();
+    visit.isConfirmed ??= await this.#confirm(visit, isNew);
+    if (!visit.isConfirmed) return;
+    if (isNew) return this.#enter(await this.#accept(visit, sharing.group));
     const app = sharing.open();
-    await app.saved();
+    await sharing.saved();
     const place = await sharing.inGroup((group, node) => placeOf(visit.link, group, node));
     if (place === 'own-link')
       return void (await this.#ask({ title: 'ownLink', body: 'ownLinkBody', choices: ['close'] }));
@@ -133,7 +146,7 @@ export class LinkFollower {
     const joined = await this.#accept(visit, isApart ? undefined : sharing.group).catch((error: HearsayError) => {
       if (error.code !== 'HEARSAY_GROUP_EXISTS' || isApart) throw error;
     });
-    if (joined === sharing.group) return sharing.inGroup(() => undefined).then(() => sharing.caughtUp());
+    if (joined === sharing.group) return this.#stay(visit);
     // Only a member who has caught up knows whether the present group has moved.
     if (!isApart) await sharing.caughtUp();
     if (!isApart)
@@ -143,6 +156,38 @@ export class LinkFollower {
         choices: ['switchGroup', 'notNow'],
       });
     if (visit.choice !== 'notNow') await this.#enter(joined ?? (await this.#accept(visit, undefined)));
+  }
+
+  /** A member of the link's group stays who they are, and needs no question. */
+  async #confirm({ link }: Visit, isNew: boolean): Promise<boolean> {
+    const sharing = this.#sharing;
+    const invite = inviteIn(link);
+    if (sharing.start.options.confirmJoin !== true || invite?.isPersonal !== true) return true;
+    if (!isNew && (await sharing.inGroup((group) => holderOf(invite, group))) !== undefined) return true;
+    const values = { name: invite.name ?? '' };
+    return (await this.#ask({ title: 'joinAs', body: 'joinAsBody', values, choices: ['join', 'notMe'] })) === 'join';
+  }
+
+  /** A member who opens somebody else's link has to know that they have not become that person. */
+  async #stay({ link }: Visit): Promise<void> {
+    const sharing = this.#sharing;
+    const invite = inviteIn(link);
+    const holder = await sharing.inGroup((group) => invite?.isPersonal && holderOf(invite, group));
+    if (holder !== 'other') return sharing.caughtUp();
+    const values = { name: sharing.standing?.me?.name ?? '', other: invite?.name ?? '' };
+    const choice = await this.#ask({
+      title: 'othersLink',
+      body: 'othersLinkBody',
+      values,
+      choices: ['signOut', 'stayAs'],
+    });
+    if (choice !== 'signOut') return;
+    this.#show({ title: 'signingOut' });
+    await this.#signOut
+      .start([])
+      .catch((error: unknown) =>
+        this.#ask({ title: 'cannotSignOut', body: 'signOutElsewhere', error, choices: ['close'] }),
+      );
   }
 
   async #enter(group: string): Promise<void> {

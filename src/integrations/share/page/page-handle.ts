@@ -49,7 +49,11 @@ export class PageHandle {
       app: Object.freeze(app),
       tab: { use: async (work) => (await this.#actions.promise).tab.use(work) },
       inGroup: async (work) => (await opened(), (await this.#actions.promise).inGroup(work)),
-      invite: async (name) => (await this.#actions.promise).invite(name),
+      invite: async (...given) => (await this.#actions.promise).invite(...given),
+      signOut: async (options) => {
+        await opened();
+        return (await this.#actions.promise).signOut(options);
+      },
       startAfresh: async () => {
         await opened();
         return (await this.#actions.promise).startAfresh();

@@ -90,9 +90,9 @@ export class PageStart {
     this.signal.onabort = () => (typeof subscription === 'function' ? subscription() : subscription?.unsubscribe?.());
   }
 
-  /** The link is a secret, and the app's router must neither see it nor drop it. */
+  /** The link is a secret, and the app's router must neither see it nor drop it. A hash router adds a prefix. */
   #takeLink(): void {
-    if (!/^#hearsay(:|%3A)/i.test(location.hash)) return;
+    if (!/^#!?\/?hearsay(:|%3A)/i.test(location.hash)) return;
     this.link.write(location.hash.slice(1));
     history.replaceState(history.state, '', location.pathname + location.search);
     this.onLink?.();

@@ -2,20 +2,31 @@
 import { showBar } from '../bar/bar-element.ts';
 import { FreshStart } from './fresh-start.ts';
 import { LinkFollower } from './link-follower.ts';
+import { MemberChanges } from './member-changes.ts';
 import type { PageStart } from './page-start.ts';
 import { RemovalWatch } from './removal-watch.ts';
 import { Sharing } from './sharing.ts';
+import { SignOut } from './sign-out.ts';
 import { textsOf } from '../texts.ts';
 
 /** @throws HearsayError `HEARSAY_BAD_CONFIG` */
 export function sharingOf(start: PageStart): void {
   const say = textsOf(start.options.texts);
   const sharing = new Sharing(start);
-  const [links, removals] = [new LinkFollower(sharing), new RemovalWatch(sharing)];
+  const signOut = new SignOut(sharing);
+  const links = new LinkFollower(sharing, signOut);
+  const removals = new RemovalWatch(sharing);
+  const members = new MemberChanges(sharing);
   const afresh = new FreshStart(sharing);
-  start.handle.loaded({ ...sharing.actions, startAfresh: () => afresh.start() });
-  afresh.resume();
-  links.begin();
+  if (!signOut.resume()) {
+    start.handle.loaded({
+      ...sharing.actions,
+      startAfresh: () => afresh.start(),
+      signOut: (options) => signOut.call(options),
+    });
+    afresh.resume();
+    links.begin();
+  }
   // The page draws first.
-  setTimeout(() => start.signal.aborted || showBar({ sharing, links, removals, afresh, say }));
+  setTimeout(() => start.signal.aborted || showBar({ sharing, links, removals, afresh, members, signOut, say }));
 }

@@ -1,13 +1,14 @@
 /** Runs a page's app in its current group, and makes the group's links. */
 import { filter, firstValueFrom, of, Subject, timeout } from 'rxjs';
 import type { AgentEvent } from '../../../base/agent.ts';
-import { expectFunction, expectText } from '../../../base/argument-checks.ts';
-import type { HearsayError } from '../../../base/errors.ts';
+import { expectFunction, expectText, optionsOf } from '../../../base/argument-checks.ts';
+import { expect, type HearsayError } from '../../../base/errors.ts';
 import type { Group, Person } from '../../../groups/group-types.ts';
 import type { HearsayNode } from '../../../node/hearsay-node.ts';
 import { LocalStash } from '../../../node/tabs/stash.ts';
 import { tabNode } from '../../../node/tabs/tab-node.ts';
 import type { TabNode, TabStatus } from '../../../node/tabs/tab-types.ts';
+import { isLockedHere } from '../../../store/database/tab-lock.ts';
 import { membersOf, textOf } from '../../../wrapper/layer/values.ts';
 import type { StateOptions } from '../../../wrapper/option-types.ts';
 import type { StateAccess, StateRules } from '../../../wrapper/state/shared-store.ts';
@@ -18,7 +19,9 @@ import { MigrationNotes } from './migration-notes.ts';
 import type { SharedPage } from '../share-types.ts';
 import { hadOthers } from './page-groups.ts';
 import type { PageApp } from './page-handle.ts';
+import { inviteAs } from './page-links.ts';
 import { PageMemory, type Remembered } from './page-memory.ts';
+import { standingIn, type GivenRole, type Standing } from './page-people.ts';
 import type { PageStart } from './page-start.ts';
 import { SelfSaveWatch } from './self-save-watch.ts';
 import { newWarnings } from './status-warnings.ts';
@@ -39,7 +42,20 @@ const USER_INPUTS = ['pointerdown', 'pointermove', 'touchmove', 'drag', 'wheel',
 const WIPE = 'The app removed items before anybody touched it. Load defaults only once `app.status.isCaughtUp`.';
 const SELF_SAVE =
   "Each change uses up the group's quota. List the field in `local`, or share a value that stays, such as the time at which a timer began.";
-const OWN_OPTIONS = ['name', 'relay', 'keys', 'store', 'refresh', 'update', 'user', 'invites', 'bar', 'texts', 'node'];
+const OWN_OPTIONS = [
+  'name',
+  'relay',
+  'keys',
+  'store',
+  'refresh',
+  'update',
+  'user',
+  'invites',
+  'confirmJoin',
+  'bar',
+  'texts',
+  'node',
+];
 
 export class Sharing {
   readonly start: PageStart;
@@ -60,6 +76,10 @@ export class Sharing {
   failure: unknown;
   isReady = false;
   isNamed = true;
+  /** As of the last time that this tab had the node. */
+  standing: Standing | undefined;
+  /** Set once the browser signs out. The page then saves nothing more. */
+  isStopped = false;
   /** Whether an edit of the user's was refused, or a friend had removed its item. The bar resets it. */
   hasLostChange = false;
   /** Whether the log had no room for an edit of the user's. The bar resets it. */
@@ -75,6 +95,7 @@ export class Sharing {
   #group: string;
   /** Set when the page's copy of the data is of no use any more. */
   #mustShow = false;
+  #watched: Group | undefined;
   #following: Promise<void> | undefined;
   readonly #reloaded: PageMemory<true>;
   readonly #selfSaves = new SelfSaveWatch();
@@ -101,14 +122,14 @@ export class Sharing {
     for (const type of USER_INPUTS)
       addEventListener(type, () => this.#selfSaves.touched(), { signal, capture: true, passive: true });
     // The app may have cleared the storage.
-    addEventListener('pagehide', () => this.memory.write(this.memory.read()), { signal });
+    addEventListener('pagehide', () => this.isStopped || this.memory.write(this.memory.read()), { signal });
   }
 
   get actions(): Pick<SharedPage, 'tab' | 'inGroup' | 'invite'> {
     return {
       tab: this.tab,
       inGroup: async (work) => (expectFunction('work', work), this.inGroup((group) => work(group))),
-      invite: (person) => this.#inviteByName(person),
+      invite: (...given) => this.#inviteByName(...given),
     };
   }
 
@@ -131,6 +152,7 @@ export class Sharing {
   }
 
   remember(fields: Partial<Remembered>): void {
+    if (this.isStopped) return;
     const known = this.memory.read();
     if (known === undefined || known.group === this.#group)
       this.memory.write({ ...known, group: this.#group, ...fields });
@@ -160,18 +182,29 @@ export class Sharing {
       if (app === this.app) this.failure = error;
       this.update();
     });
-    app.events$.subscribe((event) => this.#notice(event));
+    app.events$.subscribe((event) => this.#notice(event, discards));
     // After a failure, an app may still start.
     app.changed$.subscribe(() => (this.failure !== undefined && started(), this.#updateSoon()));
     let before: TabStatus | undefined;
     app.status$.subscribe((status) => {
       for (const warning of newWarnings(before, status)) warn(...warning);
+      // The node has come back to this tab. In any other tab, reading would pull it away.
+      if (status.isCaughtUp && before?.isCaughtUp === false && isLockedHere(options.name) && !this.isStopped)
+        this.inGroup(() => undefined).catch(() => undefined);
       before = status;
       if (status.online.length > 0 && !this.isShared) this.remember({ isShared: true });
       this.#updateSoon();
     });
     this.opened.next();
     return app;
+  }
+
+  /** Closes the app for good, and leaves the bar. */
+  async stop(): Promise<void> {
+    this.isStopped = true;
+    this.start.takeBaseline();
+    this.update();
+    await this.app?.close().catch(() => undefined); // Its data are about to be erased.
   }
 
   /** Shows another group in all tabs. The data of the present one stay in its log. */
@@ -187,6 +220,7 @@ export class Sharing {
    * @param copied the data that the group has got from this store. Later changes of the store become edits there
    */
   async follow(copied?: unknown): Promise<void> {
+    if (this.isStopped) return;
     const known = this.memory.read();
     if (this.app !== undefined && known !== undefined && known.group !== this.#group) {
       this.#group = known.group;
@@ -209,6 +243,7 @@ export class Sharing {
       if (isShared !== this.isShared) this.remember({ isShared });
       // Firefox asks the user, who has a reason to agree only now.
       if (isShared) navigator.storage?.persist?.().catch(() => undefined);
+      this.#watch(group);
       this.isNamed = node.name !== node.id.slice(0, 8);
       this.update();
       return result;
@@ -216,14 +251,20 @@ export class Sharing {
   }
 
   /** @param whom a newcomer's name, or the user's own entry of `people` */
-  async invite(whom?: string | Person): Promise<string> {
-    await this.start.handle.page.app.saved();
-    const link = await this.inGroup((group) =>
-      whom === undefined || this.start.options.invites === 'once'
-        ? group.invite({ device: typeof whom === 'object' })
-        : group.invite({ for: whom }),
-    );
+  async invite(whom?: string | Person, role: GivenRole = 'member'): Promise<string> {
+    await this.saved();
+    const link = await this.inGroup((group) => {
+      if (whom === undefined || this.start.options.invites === 'once')
+        return group.invite({ device: typeof whom === 'object' });
+      return typeof whom === 'string' ? inviteAs(group, whom, role) : group.invite({ for: whom });
+    });
     return `${location.href.replace(/[?#].*/, '')}#${link}`;
+  }
+
+  /** As `app.saved`, whose first call may report an edit that was refused long ago. */
+  saved(): Promise<void> {
+    const { app } = this.start.handle.page;
+    return app.saved().catch(() => app.saved());
   }
 
   /** Waits for a while, until the app shows all that the group has. */
@@ -246,7 +287,7 @@ export class Sharing {
     if (this.start.signal.aborted) return;
     this.changes.next();
     const { storage, options, isTouched } = this.start;
-    if (!this.isReady || storage === undefined) return;
+    if (!this.isReady || this.isStopped || storage === undefined) return;
     if (!storage.isBehind()) return void (this.#mustShow &&= this.busyCount > 0);
     if (options.refresh !== undefined) return this.#refresh(options.refresh);
     if (this.busyCount > 0) return;
@@ -291,13 +332,28 @@ export class Sharing {
     }
   }
 
-  async #inviteByName(name: string | undefined): Promise<string> {
+  async #inviteByName(...[name, options]: Parameters<SharedPage['invite']>): Promise<string> {
     if (name !== undefined) expectText('name', name);
-    return this.invite(name);
+    const { role = 'member' } = optionsOf(options);
+    const isPersonal = name !== undefined && this.start.options.invites !== 'once';
+    expect(['admin', 'member', 'reader'].includes(role), 'role', "to be 'admin', 'member' or 'reader'", role);
+    expect(role === 'member' || isPersonal, 'role', 'to be left out, except for a personal link', role);
+    return this.invite(name, role);
   }
 
-  /** A page of two lines subscribes to no events. */
-  #notice(event: AgentEvent): void {
+  /** Follows the group's people until the node leaves this tab. */
+  #watch(group: Group): void {
+    const read = (): void => {
+      if (group.name === this.#group) this.standing = standingIn(group);
+      this.#updateSoon();
+    };
+    read();
+    if (group !== this.#watched) group.people$.subscribe(read);
+    this.#watched = group;
+  }
+
+  /** A page of two lines subscribes to no events. @param discards whether the store had another group's data */
+  #notice(event: AgentEvent, discards: boolean): void {
     const { name, reason } = event;
     const hasNoRoom = reason === 'not-saved' && (event.error as HearsayError | undefined)?.code === 'HEARSAY_TOO_LARGE';
     if (name === 'call-rejected' && hasNoRoom) this.hasRefusedChange = true;
@@ -305,7 +361,7 @@ export class Sharing {
     if (name === 'state-replaced' && reason === 'removed') this.hasLostItem = true;
     this.migrationNotes.notice(event);
     this.lostWords.notice(event);
-    if (WARNINGS.includes(name) || (name === 'state-replaced' && reason === undefined)) warn(name, event);
+    if (WARNINGS.includes(name) || (name === 'state-replaced' && reason === undefined && !discards)) warn(name, event);
     this.#updateSoon();
   }
 
@@ -324,6 +380,7 @@ export class Sharing {
     if (this.start.signal.aborted) return;
     [this.#group, this.app, this.#mustShow] = [this.memory.value!.group, undefined, true];
     this.hasRefusedChange = false;
+    this.standing = undefined;
     await this.open(baseline).ready;
   }
 

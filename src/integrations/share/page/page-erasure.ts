@@ -1,0 +1,63 @@
+/** Erases what a page under `share` has stored in this browser. */
+import { withoutItems } from '../../../wrapper/state/without-items.ts';
+import { own, store, storedKeys } from '../../stores/storage-patch.ts';
+import type { ShareOptions } from '../share-types.ts';
+import type { PageStart } from './page-start.ts';
+
+/** The caller holds the node's lock. */
+export async function eraseDatabases(name: string): Promise<void> {
+  const prefix = `hearsay-files/${name}/`;
+  // Firefox lists its databases from version 126 on.
+  const listed = ((await indexedDB.databases?.()) ?? []).map((database) => database.name ?? '');
+  const files = listed.filter((one) => one.startsWith(prefix) && !one.includes('/', prefix.length));
+  for (const database of [`hearsay/${name}`, `hearsay-identity/${name}`, ...files])
+    await new Promise((resolve, reject) => {
+      const request = indexedDB.deleteDatabase(database);
+      request.onsuccess = resolve;
+      request.onerror = () => reject(request.error);
+    });
+}
+
+/** An app may save its copy of the data once more as the page unloads. */
+export function ignoreWrites(options: ShareOptions): void {
+  if (options.keys === undefined) return;
+  own({ owns: (key) => isShared(options, key), read: () => undefined, write: () => undefined, keys: () => [] });
+}
+
+/** Under a running app, this would remove everybody's data. */
+export async function eraseData({ options, access, store: appStore }: PageStart): Promise<void> {
+  for (const key of storedKeys().filter((one) => isShared(options, one))) {
+    store(key, undefined);
+    localStorage.removeItem(`hearsay-version/${key}`);
+  }
+  if (options.keys !== undefined) return;
+  await access.ready;
+  const mayHoldData = access.isInitialInferred === true && !('persist' in appStore);
+  await access.set(mayHoldData ? withoutItems(access.initial) : access.initial);
+}
+
+export function eraseNotes(name: string, except: readonly string[]): void {
+  for (const area of ['localStorage', 'sessionStorage'] as const)
+    for (const key of notesIn(area, name)) if (!except.includes(key)) globalThis[area].removeItem(key);
+}
+
+/** Whether a closed or frozen tab has left changes that no log has yet. */
+export function hasStashedChanges(name: string): boolean {
+  return notesIn('localStorage', name).some((key) => key.startsWith('hearsay-unsaved/'));
+}
+
+/** The keys of `PageMemory` and of `LocalStash`. */
+function notesIn(area: 'localStorage' | 'sessionStorage', name: string): readonly string[] {
+  try {
+    return Object.keys(globalThis[area]).filter((key) => {
+      const [, owner] = /^hearsay-(?!version\/)[^/]+\/(.*)$/s.exec(key) ?? [];
+      return owner === name || owner?.startsWith(JSON.stringify(name));
+    });
+  } catch {
+    return []; // A blocked storage has none.
+  }
+}
+
+function isShared({ keys = [] }: ShareOptions, key: string): boolean {
+  return 'includes' in keys ? keys.includes(key) : key.search(keys) >= 0;
+}

@@ -1,0 +1,36 @@
+/** Finds what would be gone for good if this browser forgot a group. */
+import { HearsayError } from '../../../base/errors.ts';
+import { shownGroupOf } from '../../../groups/api/group-internals.ts';
+import type { Group } from '../../../groups/group-types.ts';
+import { userIn } from './page-people.ts';
+
+export type Loss = 'unsent' | 'private' | 'access';
+export const LOSSES: readonly Loss[] = ['unsent', 'private', 'access'];
+
+const MESSAGES: Readonly<Record<Loss, string>> = {
+  unsent: 'The relay has not confirmed that it has all changes and files of this browser. Try again later',
+  private: 'This browser has the only copy of a private group, or of refused text. Save it',
+  access: 'The user has no link and no other device, and could not come back. Make them a link',
+};
+
+export function refusalFor(loss: Loss): HearsayError {
+  const code = loss === 'unsent' ? 'HEARSAY_UNREACHABLE' : 'HEARSAY_REFUSED';
+  return new HearsayError(code, { field: 'signOut', value: loss, message: `${MESSAGES[loss]}, or pass \`force\`.` });
+}
+
+export function isKept({ keepers }: Group): boolean {
+  return keepers.some(({ hasAll, notKept }) => hasAll && notKept === undefined);
+}
+
+export function lossesIn(group: Group): readonly Loss[] {
+  const { shell, movers } = shownGroupOf(group);
+  const { apps, outbox, our } = shell.core;
+  if (group.people.every(({ me, devices }) => me && devices.length === 1))
+    return apps.log.bytes > 0 || group.history.length > 0 ? ['private'] : [];
+  const me = userIn(group);
+  const hasUnsent = apps.log.by(our, outbox.confirmed).length > 0 || outbox.files.all.size > 0;
+  // The relay does not answer a removed device, and may stay full for a group that has moved.
+  if (me === undefined || movers.length > 0) return hasUnsent ? ['unsent'] : [];
+  const losses: Loss[] = hasUnsent || !isKept(group) ? ['unsent'] : [];
+  return me.devices.length === 1 ? [...losses, 'access'] : losses;
+}

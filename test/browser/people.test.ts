@@ -1,0 +1,150 @@
+/** A family recovers from its mishaps with people and links, through the bar. */
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import type { SharedPage } from '../../src/integrations/share/index.ts';
+import { layoutFaults } from './bar-layout.ts';
+import { findChromium } from './chromium.ts';
+import {
+  add,
+  founder,
+  join,
+  linkFor,
+  openFamilySite,
+  roles,
+  says,
+  settled,
+  shownLink,
+  shows,
+  underPeople,
+} from './family-page.ts';
+import { enter, expectUsable, find, press, type Site } from './shared-page.ts';
+
+declare const page: SharedPage;
+
+const GRAN = 'Grandmother Wilhelmina Featherstone of Aberystwyth';
+const chromium = await findChromium();
+let site: Site;
+
+async function expectDead(link: string): Promise<void> {
+  const tab = await site.browser.open(link, 'Stranger');
+  await press(tab, 'Join', '.prompt');
+  await says(tab, 'This link no longer works');
+  await tab.close();
+}
+
+(chromium === undefined ? describe.skip : describe)('the people of a shared page', () => {
+  beforeAll(async () => {
+    site = await openFamilySite(chromium!);
+  });
+  afterAll(() => site.close());
+
+  test('a lost founder is replaced only for those who agree, and comes back by a new link', async () => {
+    const mum = await founder(site);
+    const links = [await linkFor(mum, 'Dad'), await linkFor(mum, 'Kim')] as const;
+    await find(mum, '.note', 'Save your own link');
+    await mum.close();
+    const dad = await join(site, links[0].replace('#', '#/'));
+    const kim = await join(site, `${links[1]}&utm_source=chat`);
+    await underPeople(dad, 'Mum', 'Mum has lost access');
+    await expectUsable(dad, 'people-take-over');
+    await press(dad, 'Become the owner');
+    await says(dad, 'You are the owner here');
+    await press(kim, 'Read more and decide');
+    await says(kim, 'Should Dad become the owner?');
+    await expectUsable(kim, 'people-consent');
+    expect(await roles(kim)).toContain('Mum: owner');
+    await press(kim, 'Make Dad the owner');
+    await says(kim, 'Dad is the owner now');
+
+    await underPeople(dad, 'Mum', 'Remove');
+    expect((await find(dad, 'dialog p', 'The links that Mum made')).text).toContain('Kim');
+    await press(dad, 'Remove Mum');
+    await says(dad, 'Mum was removed');
+    await kim.press('Escape');
+    await find(kim, '.note', 'Save your own link');
+    await expectUsable(kim, 'people-save-link');
+    const back = await join(site, await linkFor(dad, 'Mum'));
+    expect(await roles(back)).toEqual(['Dad: owner', 'Kim: member', 'Mum: member']);
+    await Promise.all([dad, kim, back].map((tab) => tab.close()));
+  });
+
+  test('a reader stays one with a replaced link and after a fresh start, until the owner lets her edit', async () => {
+    const mum = await founder(site);
+    await press(mum, 'Invite', '.pill');
+    await find(mum, 'label', 'Can only read', 'click');
+    await expectUsable(mum, 'people-invite');
+    await enter(mum, 'dialog form input', GRAN);
+    const unsent = await shownLink(mum);
+    await underPeople(mum);
+    await find(mum, '.person small', 'Can only read · Invited, not opened yet');
+    await expectUsable(mum, 'people-list');
+    await underPeople(mum, GRAN, 'New link', 'New link');
+    const gran = await join(site, await shownLink(mum));
+    await expectDead(unsent);
+    await find(gran, '.bar:has(.main[hidden]) .note', 'You can read this');
+    await expectUsable(gran, 'people-reader');
+    await expect(gran.run(() => page.invite('Eve', { role: 'admin' }))).rejects.toThrow('Only the owner');
+    await expect(mum.run(() => page.invite(undefined, { role: 'reader' }))).rejects.toThrow('personal link');
+    await gran.close();
+
+    await mum.run(() => page.startAfresh());
+    await press(mum, 'Make a link', '.list');
+    const moved = await join(site, await shownLink(mum));
+    expect(await moved.run(() => page.app.status.isReadOnly)).toBe(true);
+    await underPeople(mum, GRAN);
+    await expectUsable(mum, 'people-sheet');
+    await find(mum, 'label', 'Can edit', 'click');
+    await press(mum, 'Save');
+    await find(moved, '.pill button', 'Invite');
+    await add(moved, 'tea');
+    await shows(mum, 'tea');
+    await Promise.all([mum.close(), moved.close()]);
+  });
+
+  test('a removal without the relay is not done, also after a reload, until the relay has it', async () => {
+    const mum = await founder(site);
+    const link = await linkFor(mum, 'Kim');
+    await site.withoutRelay(async () => {
+      await settled(mum, 'No connection');
+      await expectUsable(mum, 'people-cut-off');
+      await underPeople(mum, 'Kim', 'Remove', 'Remove Kim');
+      await find(mum, '.note', 'Your change under People is not done yet');
+      await says(mum, 'Not done yet');
+      await mum.reload();
+      await find(mum, '.note', 'Your change under People is not done yet');
+      await expectUsable(mum, 'people-pending');
+    });
+    await mum.reload();
+    await find(mum, '.bar:has(.notes:empty) .summary', 'Only on this device');
+    await mum.close();
+    await expectDead(link);
+  });
+
+  test('signing out the other devices ends a lost phone and its link', async () => {
+    const phone = await founder(site);
+    await underPeople(phone, 'My link');
+    const link = await shownLink(phone);
+    const laptop = await join(site, link);
+    await underPeople(laptop, 'Mum (you)');
+    await says(laptop, 'You');
+    await expectUsable(laptop, 'people-own');
+    await press(laptop, 'Sign out my other devices');
+    await press(laptop, 'Sign out my other devices');
+    const tablet = await join(site, await shownLink(laptop));
+    await find(phone, '.summary', 'You were removed');
+    await expectDead(link);
+    expect(await roles(tablet)).toEqual(['Mum: owner']);
+    await Promise.all([phone, laptop, tablet].map((tab) => tab.close()));
+  });
+
+  test('the check of the layout finds a word that breaks, and one that overflows', async () => {
+    const tab = await site.browser.open(site.url, 'Stranger');
+    await find(tab, '.detail', 'Were you invited?');
+    await expectUsable(tab, 'people-empty');
+    const style = "document.querySelector('hearsay-bar').shadowRoot.querySelector('.pill .main').style";
+    await tab.load(`${style}.width = '44px'`);
+    expect(await layoutFaults(tab, 10_000, 1)).toEqual(['Invite breaks']);
+    await tab.load(`${style}.whiteSpace = 'nowrap'`);
+    expect(await layoutFaults(tab, 10_000, 1)).toEqual(['Invite overflows']);
+    await tab.close();
+  });
+});

@@ -1,0 +1,84 @@
+/** The parts of `share` that read and change a group's people, on whole nodes. */
+import { expect, test } from '@jest/globals';
+import { inviteAs, repairedLink } from '../../src/integrations/share/page/page-links.ts';
+import { peopleOf, standingIn } from '../../src/integrations/share/page/page-people.ts';
+import { syncMembers } from '../../src/integrations/share/page/relay-receipts.ts';
+import { Family } from '../groups/invites/personal/family.ts';
+import { runList } from '../node/status/lists.ts';
+
+test('the keeper is away only while a group needs it, and a rotation is no absence', async () => {
+  const family = await Family.start();
+  const ann = await family.ann();
+  const { app } = await family.until(runList(ann.node, ann.board));
+  expect(app.status.isKeeperAway).toBeUndefined();
+  for (const name of ['Bob', 'Eve']) await ann.invite(name);
+  const seen = new Set<unknown>();
+  app.status$.subscribe(({ isKeeperAway }) => seen.add(isKeeperAway));
+  await ann.remove('Eve');
+  expect(await family.until(syncMembers(ann.board))).toBe(true);
+  expect([...seen]).toEqual([undefined]);
+  await family.relay.stop();
+  await ann.remove('Bob');
+  expect([await family.until(syncMembers(ann.board)), app.status.isKeeperAway]).toEqual([false, true]);
+});
+
+test("a reader's link opens as a reader, although its maker vanishes at once", async () => {
+  const family = await Family.start();
+  const ann = await family.ann();
+  const link = await family.until(inviteAs(ann.board, 'Gran', 'reader'));
+  await ann.stop();
+  const gran = await family.opener(link);
+  const { app } = await family.until(runList(gran.node, gran.board));
+  expect([app.status.isReadOnly, standingIn(gran.board).mayInvite]).toEqual([true, false]);
+});
+
+test('after a sync, the maker of a link knows that it was opened', async () => {
+  const family = await Family.start();
+  const ann = await family.ann();
+  const link = await ann.invite('Bob');
+  const hasJoined = () => peopleOf(ann.board).find(({ me }) => !me)?.hasJoined;
+  expect(hasJoined()).toBe(false);
+  await (await family.opener(link)).stop();
+  await family.until(syncMembers(ann.board));
+  expect(hasJoined()).toBe(true);
+});
+
+test('a member who was away is asked about a takeover, although the old owner was removed meanwhile', async () => {
+  const family = await Family.start();
+  const ann = await family.ann();
+  const [bobs, cats] = [await ann.invite('Bob'), await ann.invite('Cat')];
+  await ann.stop();
+  const cat = await (await family.opener(cats)).leave();
+  const bob = await family.opener(bobs);
+  await family.until(bob.board.takeOver());
+  await family.until(syncMembers(bob.board));
+  await bob.remove('Ann');
+  await family.until(syncMembers(bob.board));
+  await bob.leave();
+  const roles = await cat.visit(async ({ board }) => {
+    await family.pass();
+    await family.until(board.follow(standingIn(board).proposals[0]!.person));
+    expect(await family.until(syncMembers(board))).toBe(true);
+    return board.people.map(({ name, role }) => `${name}: ${role}`).sort();
+  });
+  expect(roles).toEqual(['Bob: owner', 'Cat: member']);
+});
+
+test('a link is repaired where text was added to it, and not where some is missing', async () => {
+  const link = await (await (await Family.start()).ann()).invite('Bob');
+  const damaged = [`${link}&utm_source=chat`, `${link}Thanks`, `${link.slice(0, 70)}%0D%0A${link.slice(70)}`];
+  expect(damaged.map(repairedLink)).toEqual([link, link, link]);
+  expect(repairedLink(link.slice(0, -1))).toBe(link.slice(0, -1));
+});
+
+test('a link is worn once it has had the given number of openings', async () => {
+  const family = await Family.start();
+  const link = await (await family.ann()).invite('Bob');
+  const worn: boolean[] = [];
+  while (worn.length < 3) {
+    const bob = await family.opener(link);
+    worn.push(standingIn(bob.board, 3).isLinkWorn);
+    await bob.stop();
+  }
+  expect(worn).toEqual([false, false, true]);
+});
