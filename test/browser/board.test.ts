@@ -183,6 +183,7 @@ async function draw(laptop: Tab, phone: Tab): Promise<void> {
     await find(ann, '.outcome', 'That was changed since');
 
     await press(ann, 'People');
+    await press(ann, 'Bob', '.list');
     await find(ann, '[aria-label="Remove Bob"]', '', 'click');
     await press(ann, 'Remove Bob');
     await find(bob, '.summary', 'You were removed');
