@@ -41,7 +41,12 @@ export async function buildScript(into) {
   const [{ text }] = rest.outputFiles;
   // A cache must not pair the files of two releases.
   const path = `./${REST}?v=${createHash('sha256').update(text).digest('hex').slice(0, 8)}`;
-  const first = await bundle('classic-script', { format: 'iife', define: { REST_PATH: JSON.stringify(path) } });
+  const first = await bundle('classic-script', {
+    format: 'iife',
+    // The default build of RxJS is ES5, whose helpers would block the page, too.
+    conditions: ['es2015', 'module'],
+    define: { REST_PATH: JSON.stringify(path) },
+  });
   await mkdir(into, { recursive: true });
   await writeFile(`${into}/${REST}`, text);
   await writeFile(`${into}/${KEEPER}`, keeper.outputFiles[0].text);
