@@ -13,6 +13,7 @@ const FORMS: Readonly<Record<FormName, readonly string[]>> = {
     'counters',
     'unique',
     'atomic',
+    'ids',
     'local',
     'existing',
     'narrowed',

@@ -3,6 +3,7 @@ import type { Edit, ReplicaPort } from '../layer/replica.ts';
 import { decode, parse } from '../layer/values.ts';
 import { applyChange, changeText, defaultsFor, stamped } from './changes.ts';
 import { diff } from './diff.ts';
+import { IdAliases } from './id-aliases.ts';
 import { MigrationFailed } from './migrations.ts';
 import { callsOf } from './parts-with-files.ts';
 import type { SharedStore } from './shared-store.ts';
@@ -37,9 +38,16 @@ export class EarlierVersion {
 
   /** Shares an edit that a page of this version made before its start. @throws Invalid */
   redo([before, after]: Edit): void {
-    const { counters, unique, atomic } = this.#store;
+    const { counters, unique, atomic, keepsIdsApart } = this.#store;
     const defaults = this.#goBackTo(decode(parse(before)));
-    const options = { counters, unique, atomic, maxWork: MAX_CHANGE_WORK, newKey: () => this.#port.newId() };
+    const options = {
+      counters,
+      unique,
+      atomic,
+      keepsIdsApart,
+      maxWork: MAX_CHANGE_WORK,
+      newKey: () => this.#port.newId(),
+    };
     this.send(diff(this.#tree, decode(parse(after)), options), defaults);
   }
 
@@ -62,6 +70,7 @@ export class EarlierVersion {
   #goBackTo(copy: unknown): string[] {
     const defaults = this.#tree.root === undefined ? [defaultsFor(this.#tree, copy).text] : [];
     for (const line of defaults) applyChange(this.#tree, undefined, line);
+    if (this.#store.keepsIdsApart) new IdAliases().align(this.#tree, copy);
     diff(this.#tree, copy, { isOlder: true, newKey: () => this.#port.newId() });
     return defaults;
   }
