@@ -86,6 +86,15 @@ async function withTea(profile?: string): Promise<Tab> {
     await tab.close();
   });
 
+  test('data that the new app has written past the hooks are not converted again', async () => {
+    const tab = await site.browser.open(release(1), 'Unnoted');
+    await tab.run(() => page.app.ready.then(() => page.app.close()));
+    await evaluate(tab, "edit((costs) => costs.push({ id: 'new', cents: 5 }))");
+    await go(tab, release(1));
+    expect(await tab.run(() => atLoad)).toBe('5.');
+    await tab.close();
+  });
+
   test('an edit of an old page whose app never ran counts in its own version', async () => {
     const tab = await withTea('Early');
     const rest = site.files.get('/hearsay-node.js')!;

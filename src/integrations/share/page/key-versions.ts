@@ -42,6 +42,7 @@ export class KeyVersions implements KeyHooks {
     }
     try {
       if (Math.min(...keys.values()) < current) this.#convert(keys, owns);
+      if (current > 0) this.#noteOwnWritesAtEnd(owns);
     } catch {
       this.#isBlind = true; // The app's start reports a step that fails.
     }
@@ -62,6 +63,24 @@ export class KeyVersions implements KeyHooks {
     this.#isBlind = false;
     if (this.#newest.value !== undefined) this.#newest.write(this.#steps.length || undefined);
     this.converted.write(undefined);
+  }
+
+  /**
+   * An assignment, or a write after the close, passes no hook. Without a note, the next load would convert it again.
+   * It is this page's write unless a `storage` event has told of that text.
+   */
+  #noteOwnWritesAtEnd(owns: (key: string) => boolean): void {
+    const foreign = new Map<string, string | null>();
+    const hear = ({ isTrusted, key, newValue }: StorageEvent): void => {
+      if (isTrusted && key !== null && owns(key)) foreign.set(key, newValue);
+    };
+    const note = (): void => {
+      for (const key of storedKeys().filter(owns))
+        if (versionOf(key) === 0 && foreign.get(key) !== storedText(key)) this.stored(key, storedText(key));
+    };
+    // This listener precedes the one that stops such events. A page that returns from the cache has missed some.
+    addEventListener('storage', hear, true);
+    addEventListener('pagehide', note, { once: true });
   }
 
   #convert(keys: ReadonlyMap<string, number>, owns: (key: string) => boolean): void {
