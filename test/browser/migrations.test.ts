@@ -114,6 +114,7 @@ async function withTea(profile?: string): Promise<Tab> {
     await shows(cat, '12,1,2,3,4');
     await go(ann, release(1));
     await edit(ann, 'costs[0].cents = 7');
+    await find(cat, 'main', '', 'click');
     await edit(cat, 'costs.splice(0)');
     await press(ann, 'Bring back');
     await shows(ann, '7,100,200,300,400');

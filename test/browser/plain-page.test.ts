@@ -10,7 +10,7 @@ import { findChromium, type Tab } from './chromium.ts';
 import { enter, expectUsable, find, invite, openSite, press, ROOT, type Site } from './shared-page.ts';
 
 declare const document: { querySelectorAll(selector: string): Iterable<{ readonly textContent: string }> };
-declare const localStorage: { setItem(key: string, text: string): void };
+declare const localStorage: { setItem(key: string, text: string): void; clear(): void };
 declare const location: { readonly hash: string };
 declare const page: SharedPage;
 
@@ -122,6 +122,27 @@ const settled = (tab: Tab, status: string): Promise<unknown> =>
     await item(ann, 'bread');
     expect(await items(ann)).toEqual(['bread', 'milk']);
     await Promise.all([ann.close(), bob.close()]);
+  });
+
+  test('a wipe at each load and a clear remove nothing, and a user’s wipe outlasts an instant reload', async () => {
+    const wiping = serve('wiping', (html) => html.replace('let items;', "$& localStorage.setItem('shopping', '[]');"));
+    const ann = await site.browser.open(wiping, 'Wiping');
+    const removed = () =>
+      ann.run(async () => (await page.app.saved(), await page.app.history()).some(({ removed }) => removed > 0));
+    await add(ann, 'milk');
+    await ann.run(() => page.app.saved());
+    await ann.reload();
+    await item(ann, 'milk');
+    await add(ann, 'eggs');
+    await ann.run(() => localStorage.clear());
+    expect(await removed()).toBe(false);
+    await ann.reload();
+    await item(ann, 'eggs');
+    await add(ann, 'tea');
+    await ann.load("localStorage.setItem('shopping', '[]'), document.body.remove(), location.reload()");
+    await find(ann, '.bar .summary');
+    expect([await removed(), await items(ann)]).toEqual([true, []]);
+    await ann.close();
   });
 
   test('a page with storeForAnybody starts, with the third file', async () => {

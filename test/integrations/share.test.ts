@@ -29,6 +29,7 @@ test.each<[field: string, change: object]>([
   ['refresh', { keys: undefined, state: {}, refresh: () => undefined }],
   ['update', { update: true }],
   ['user', { user: 7 }],
+  ['removals', { removals: false }],
   ['invites', { invites: 'twice' }],
   ['confirmJoin', { confirmJoin: 1 }],
   ['bar', { bar: 'no' }],

@@ -20,7 +20,8 @@ export function checkOptions(options: ShareOptions): void {
     expect(Object(store) === store, 'store', 'to be the store that `state` reads', store);
   if (refresh !== undefined) expectFunction('refresh', refresh);
   expect(refresh === undefined || keys !== undefined, 'refresh', 'to be left out without `keys`', refresh);
-  const { migrations = [] } = options;
+  const { migrations = [], removals = 'by-user' } = options;
+  expect(['by-user', 'any'].includes(removals), 'removals', "to be 'by-user' or 'any'", removals);
   expect(Array.isArray(migrations), 'migrations', 'to be a list of steps', typeof migrations);
   if (options.update !== undefined) expectFunction('update', options.update);
   if (user !== undefined) expectText('user', user);

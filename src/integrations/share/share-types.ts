@@ -18,6 +18,8 @@ export interface ShareOptions<Store = object, State = unknown> extends Partial<S
   readonly store?: Store | undefined;
   /** With `keys`: reads the storage again, and draws. Without it, a reload shows friends' changes. */
   readonly refresh?: (() => unknown) | undefined;
+  /** With `'any'`, a page that nobody has touched removes items, too, and no wipe waits. @defaultValue 'by-user' */
+  readonly removals?: 'by-user' | 'any' | undefined;
   /** Fetches the app's newest version, as past a service worker. The bar's Update awaits it, and then reloads. */
   readonly update?: (() => unknown) | undefined;
   /** The name that friends see. @defaultValue the name in the user's link, or one that the bar asks for */

@@ -38,6 +38,8 @@ export interface KeyOwner {
   owns(key: string): boolean;
   read(key: string): string | undefined;
   write(key: string, text: string | undefined): void;
+  /** Without it, `localStorage.clear()` removes the key as `removeItem` does. */
+  clear?(key: string): void;
   /** The keys that the page has seen. */
   keys(): readonly string[];
 }
@@ -91,7 +93,11 @@ const patched: Methods = {
   },
   clear() {
     if (!isRouted(this)) return native!.clear.call(this);
-    for (const key of shownKeys()) patched.removeItem.call(this, key);
+    for (const key of shownKeys()) {
+      const owner = ownerOf(this, key);
+      if (owner?.clear) owner.clear(key);
+      else patched.removeItem.call(this, key);
+    }
   },
   key(index) {
     return isRouted(this) ? (shownKeys()[index] ?? null) : native!.key.call(this, index);

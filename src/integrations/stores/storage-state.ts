@@ -30,6 +30,16 @@ export interface KeyHooks {
   isEdit(): boolean;
 }
 
+/** Takes the page's calls in place of the view, and may keep a write from it. */
+export interface KeyFront extends KeyOwner {
+  /** Whether a write is still on its way. The view of that key must not move under it. */
+  isWaiting(key: string): boolean;
+  /** Lets the page read the view's text again. */
+  forget(key: string): void;
+}
+
+type FrontOf = (view: KeyOwner) => KeyFront;
+
 /**
  * Shares keys of `localStorage`. Call it before the app reads them.
  * @param keys their names, or a pattern
@@ -39,13 +49,17 @@ export function storageState(keys: readonly string[] | RegExp): StorageState {
   return hookedStorageState(keys);
 }
 
-export function hookedStorageState(keys: readonly string[] | RegExp, hooks?: KeyHooks): StorageState {
+export function hookedStorageState(
+  keys: readonly string[] | RegExp,
+  hooks?: KeyHooks,
+  frontOf?: FrontOf,
+): StorageState {
   const isPattern = Object.prototype.toString.call(keys) === '[object RegExp]';
   const isList = Array.isArray(keys) && keys.length > 0 && keys.every((key) => typeof key === 'string');
   expect(isPattern || isList, 'keys', "to name keys of `localStorage`, as in ['todos'], or to be a RegExp", keys);
   const names = new Set(isList ? (keys as string[]) : []);
-  const view = new View((key) => (isList ? names.has(key) : key.search(keys as RegExp) >= 0), hooks);
-  own(view);
+  const view = new View((key) => (isList ? names.has(key) : key.search(keys as RegExp) >= 0), hooks, frontOf);
+  own(view.owner);
   return {
     initial: {},
     immutable: true,
@@ -56,7 +70,7 @@ export function hookedStorageState(keys: readonly string[] | RegExp, hooks?: Key
     takeBefore: () => view.takeBefore(),
     isBehind: () => view.behind().length > 0,
     show: () => view.show(),
-    close: () => disown(view),
+    close: () => disown(view.owner),
   };
 }
 
@@ -65,6 +79,7 @@ class View implements KeyOwner {
   readonly warnings: AgentEvent[] = [];
   data: StoredData = {};
   readonly #hooks: KeyHooks | undefined;
+  readonly #front: KeyFront | undefined;
   /** By key: the text that the page reads, and that of {@link data}. */
   readonly #seen = new Map<string, string>();
   readonly #texts = new Map<string, string>();
@@ -72,9 +87,10 @@ class View implements KeyOwner {
   /** Since hearsay last took the edits: the data before them, the keys written, and the view of the stale ones. */
   #edits: { readonly data: StoredData; readonly stale: Map<string, unknown>; readonly keys: Set<string> } | undefined;
 
-  constructor(owns: (key: string) => boolean, hooks: KeyHooks | undefined) {
+  constructor(owns: (key: string) => boolean, hooks: KeyHooks | undefined, frontOf: FrontOf | undefined) {
     this.owns = owns;
     this.#hooks = hooks;
+    this.#front = frontOf?.(this);
     hooks?.prepare(owns);
     const keys = storedKeys().filter(owns);
     for (const key of keys) {
@@ -83,6 +99,10 @@ class View implements KeyOwner {
     }
     this.data = Object.fromEntries(keys.map((key) => [key, valueOf(this.#texts.get(key))]));
     for (const key of keys) this.#checkForJson(key);
+  }
+
+  get owner(): KeyOwner {
+    return this.#front ?? this;
   }
 
   keys(): string[] {
@@ -99,7 +119,7 @@ class View implements KeyOwner {
     const edits = this.#edits ?? { data: this.data, stale: new Map<string, unknown>(), keys: new Set<string>() };
     const isFirst = !edits.keys.has(key);
     const [seen, shared] = [isFirst ? valueOf(this.#seen.get(key)) : edits.stale.get(key), fieldOf(edits.data, key)];
-    const isStale = isFirst ? this.#isBehind(key) : edits.stale.has(key);
+    const isStale = isFirst ? this.#differs(key, this.#seen.get(key)) : edits.stale.has(key);
     const value = isStale ? staleEdit(seen, valueOf(text), shared) : valueOf(text);
     const stored = isStale ? textOf(value) : text;
     this.#store(key, stored); // A full storage throws here, as the page expects, and nothing is shared.
@@ -133,21 +153,26 @@ class View implements KeyOwner {
   subscribe(listener: () => void): () => void {
     const entry = { listener };
     this.#listeners.add(entry);
-    own(this);
-    return () => void (this.#listeners.delete(entry) && this.#listeners.size === 0 && disown(this));
+    own(this.owner);
+    return () => void (this.#listeners.delete(entry) && this.#listeners.size === 0 && disown(this.owner));
   }
 
   behind(): string[] {
-    return [...new Set([...this.#seen.keys(), ...this.#texts.keys()])].filter((key) => this.#isBehind(key));
+    return [...new Set([...this.#seen.keys(), ...this.#texts.keys()])].filter(
+      (key) => !this.#front?.isWaiting(key) && this.#differs(key, this.owner.read(key)),
+    );
   }
 
   show(): void {
     const news = this.behind().map((key) => ({
       key,
-      oldValue: this.#seen.get(key) ?? null,
+      oldValue: this.owner.read(key) ?? null,
       newValue: this.#texts.get(key) ?? null,
     }));
-    for (const { key } of news) put(this.#seen, key, this.#texts.get(key));
+    for (const { key } of news) {
+      put(this.#seen, key, this.#texts.get(key));
+      this.#front?.forget(key);
+    }
     news.forEach(announce);
   }
 
@@ -157,8 +182,8 @@ class View implements KeyOwner {
   }
 
   /** The page may format its JSON in another way. */
-  #isBehind(key: string): boolean {
-    const [seen, text] = [this.#seen.get(key), this.#texts.get(key)];
+  #differs(key: string, seen: string | undefined): boolean {
+    const text = this.#texts.get(key);
     return seen !== text && textOf(valueOf(seen)) !== textOf(valueOf(text));
   }
 

@@ -17,10 +17,17 @@ export class PageHandle {
   #app: PageApp | undefined;
   #isEnded = false;
 
-  /** @param onClose gets the app's close, and returns the whole one */
-  constructor(onClose: (closing: Promise<void> | undefined) => Promise<void>) {
+  /**
+   * @param onClose gets the app's close, and returns the whole one
+   * @param flush hands the app the page's writes that still wait
+   */
+  constructor(onClose: (closing: Promise<void> | undefined) => Promise<void>, flush: () => void) {
     const now = (): PageApp | undefined => this.#app;
     const opened = (): Promise<PageApp> => this.#opened.promise.then(() => this.#app!);
+    const flushed = (): PageApp | undefined => {
+      flush();
+      return this.#app;
+    };
     const app: PageApp = {
       ready: opened().then(({ ready }) => ready),
       get status() {
@@ -29,10 +36,13 @@ export class PageHandle {
       status$: this.#follow(({ status$ }) => status$, NOT_STARTED),
       changed$: this.#follow(({ changed$ }) => changed$),
       events$: this.#follow(({ events$ }) => events$),
-      saved: async () => (await opened()).saved(),
-      close: () => onClose(now()?.close()).finally(() => this.fail(closed())),
-      undo: () => now()?.undo() ?? false,
-      redo: () => now()?.redo() ?? false,
+      saved: async () => {
+        flush();
+        return (await opened()).saved();
+      },
+      close: () => onClose(flushed()?.close()).finally(() => this.fail(closed())),
+      undo: () => flushed()?.undo() ?? false,
+      redo: () => flushed()?.redo() ?? false,
       get canUndo() {
         return now()?.canUndo ?? false;
       },

@@ -1,6 +1,7 @@
 /** The part of `share` that runs before the page's own scripts. It imports no node, so that it stays a few KB. */
 import type { StateAccess } from '../../../wrapper/state/shared-store.ts';
 import { hookedStorageState, type StorageState } from '../../stores/storage-state.ts';
+import { KeyGuard } from './key-guard.ts';
 import { KeyVersions } from './key-versions.ts';
 import { PageHandle } from './page-handle.ts';
 import { PageMemory } from './page-memory.ts';
@@ -26,6 +27,9 @@ export class PageStart {
   isTouched = false;
   /** Whether the data have changed since then. */
   isEdited = false;
+  isLeaving = false;
+  keyGuard: KeyGuard | undefined;
+  onWithheld: (() => void) | undefined;
   onLink: (() => void) | undefined;
   readonly #end = new AbortController();
   #early: PageMemory<readonly [before: object, after: object]> | undefined;
@@ -34,6 +38,7 @@ export class PageStart {
     const { name, keys, state, store } = options;
     const earlier = latest.get(name);
     const hasSameKeys = earlier !== undefined && formOf(earlier.options) === formOf(options);
+    earlier?.keyGuard?.flush();
     if (earlier !== undefined) earlier.#end.abort();
     if (!hasSameKeys) earlier?.storage?.close();
     this.options = options;
@@ -42,15 +47,27 @@ export class PageStart {
       (hasSameKeys && earlier.keyVersions) || new KeyVersions(options, () => latest.get(name)?.isTouched === true);
     // The page has not read the storage again, so its view must stay.
     this.storage =
-      keys === undefined ? undefined : (hasSameKeys && earlier.storage) || hookedStorageState(keys, this.keyVersions);
+      keys === undefined
+        ? undefined
+        : (hasSameKeys && earlier.storage) ||
+          hookedStorageState(keys, this.keyVersions, (view) => (this.keyGuard = new KeyGuard(view, this)));
+    if (hasSameKeys) this.keyGuard = earlier.keyGuard;
+    if (this.keyGuard !== undefined) this.keyGuard.page = this;
     this.access = this.storage ?? (typeof state === 'function' ? state(store!) : state!);
     this.store = store ?? this.access;
     this.isTouched = earlier?.isTouched ?? false;
     this.link = new PageMemory('sessionStorage', 'link', name);
-    this.handle = new PageHandle((closing) => this.#close(closing));
+    this.handle = new PageHandle(
+      (closing) => this.#close(closing),
+      () => this.keyGuard?.flush(),
+    );
     latest.set(name, this);
     this.#takeLink();
     this.#listen();
+  }
+
+  get isGuarded(): boolean {
+    return this.options.removals !== 'any';
   }
 
   /** Until an app runs, the next load needs the baseline to tell edits from an outdated copy. */
@@ -79,7 +96,13 @@ export class PageStart {
     const listening = { capture: true, signal: this.signal };
     const touch = ({ target }: Event): void =>
       void (this.isTouched ||= (target as Element).localName !== 'hearsay-bar');
-    for (const type of ['pointerdown', 'keydown', 'input', 'click']) addEventListener(type, touch, listening);
+    for (const type of ['pointerdown', 'keydown', 'input', 'click', 'drop']) addEventListener(type, touch, listening);
+    // This runs before the app's stash is written.
+    const leave = ({ type }: Event): void => {
+      this.isLeaving = type === 'pagehide' || document.hidden;
+      if (this.isLeaving) this.keyGuard?.flush();
+    };
+    for (const type of ['pagehide', 'pageshow', 'visibilitychange']) addEventListener(type, leave, listening);
     // The first of these comes before a router's `hashchange`.
     for (const type of ['popstate', 'hashchange']) addEventListener(type, () => this.#takeLink(), listening);
     // `withGossip` explains a `state` that is no `StateAccess`.

@@ -9,13 +9,15 @@ import { LocalStash } from '../../../node/tabs/stash.ts';
 import { tabNode } from '../../../node/tabs/tab-node.ts';
 import type { TabNode, TabStatus } from '../../../node/tabs/tab-types.ts';
 import { isLockedHere } from '../../../store/database/tab-lock.ts';
-import { membersOf, textOf } from '../../../wrapper/layer/values.ts';
+import { textOf } from '../../../wrapper/layer/values.ts';
 import type { StateOptions } from '../../../wrapper/option-types.ts';
 import type { StateAccess, StateRules } from '../../../wrapper/state/shared-store.ts';
 import { withoutItems } from '../../../wrapper/state/without-items.ts';
 import { withGossip, type GossipStore } from '../../../wrapper/with-gossip.ts';
 import { LostWords } from './lost-words.ts';
+import { WIPE_DELAY_MS } from './key-guard.ts';
 import { MigrationNotes } from './migration-notes.ts';
+import { removedNamesakes } from './missing-items.ts';
 import type { SharedPage } from '../share-types.ts';
 import { hadOthers } from './page-groups.ts';
 import type { PageApp } from './page-handle.ts';
@@ -25,7 +27,7 @@ import { standingIn, type GivenRole, type Standing } from './page-people.ts';
 import type { PageStart } from './page-start.ts';
 import { SelfSaveWatch } from './self-save-watch.ts';
 import { newWarnings } from './status-warnings.ts';
-import { WipeGuard } from './wipe-guard.ts';
+import { StoreGuard } from './store-guard.ts';
 
 /** How long a newcomer waits for the rest of the history before the page shows (our choice). */
 const CATCH_UP_MS = 10_000;
@@ -39,7 +41,8 @@ const WARNINGS = [
   'migration-failed',
 ];
 const USER_INPUTS = ['pointerdown', 'pointermove', 'touchmove', 'drag', 'wheel', 'keydown', 'input', 'click'];
-const WIPE = 'The app removed items before anybody touched it. Load defaults only once `app.status.isCaughtUp`.';
+const WIPE =
+  "The app removed items before anybody touched it, so they stay shared. Load defaults only once `app.status.isCaughtUp`, or set `removals: 'any'`.";
 const SELF_SAVE =
   "Each change uses up the group's quota. List the field in `local`, or share a value that stays, such as the time at which a timer began.";
 const OWN_OPTIONS = [
@@ -48,6 +51,7 @@ const OWN_OPTIONS = [
   'keys',
   'store',
   'refresh',
+  'removals',
   'update',
   'user',
   'invites',
@@ -97,6 +101,7 @@ export class Sharing {
   #mustShow = false;
   #watched: Group | undefined;
   #following: Promise<void> | undefined;
+  #withheldTimer: ReturnType<typeof setTimeout> | undefined;
   readonly #reloaded: PageMemory<true>;
   readonly #selfSaves = new SelfSaveWatch();
 
@@ -121,6 +126,8 @@ export class Sharing {
     addEventListener('DOMContentLoaded', () => this.update(), { signal });
     for (const type of USER_INPUTS)
       addEventListener(type, () => this.#selfSaves.touched(), { signal, capture: true, passive: true });
+    start.onWithheld = () => this.#noticeWithheld();
+    if (start.keyGuard?.isWithholding === true) this.#noticeWithheld();
     // The app may have cleared the storage.
     addEventListener('pagehide', () => this.isStopped || this.memory.write(this.memory.read()), { signal });
   }
@@ -365,6 +372,17 @@ export class Sharing {
     this.#updateSoon();
   }
 
+  /** Most pages write their items again at once. A `refresh` could make the page remove them again, for ever. */
+  #noticeWithheld(): void {
+    this.#withheldTimer ??= setTimeout(() => {
+      const { keyGuard, isTouched, signal } = this.start;
+      this.#withheldTimer = undefined;
+      if (signal.aborted) return;
+      if (keyGuard?.isWithholding === true && !isTouched) warn('wipe-undone', WIPE);
+      this.changes.next();
+    }, WIPE_DELAY_MS);
+  }
+
   #edited(paths: readonly string[]): void {
     const path = this.#selfSaves.edited(paths, performance.now());
     if (path !== undefined)
@@ -400,21 +418,30 @@ export class Sharing {
     const { access, store, options } = this.start;
     const { intervalMs = 'auto' } = options;
     const isAccess = [access?.get, access?.set, access?.subscribe].every((member) => typeof member === 'function');
-    // A page with `keys` has its data from its first line on.
-    const guard = options.keys === undefined ? new WipeGuard(() => this.start.isTouched) : undefined;
+    const guard =
+      options.keys === undefined && this.start.isGuarded ? new StoreGuard(() => this.start.isTouched) : undefined;
+    let keysBefore: unknown;
     const own: StateAccess = {
       get: () => baseline ?? access.get(),
       set: (next) => {
-        const old = access.get();
-        this.replacing.next([old, next]);
-        // A store whose own copy equals the log has not looked empty to its app.
-        if (!hasSameMembers(old, next)) guard?.shown(next, Date.now());
-        return access.set(next);
+        if (guard?.admits(next) !== false) {
+          this.replacing.next([access.get(), next]);
+          access.set(next);
+        }
+        guard?.shown(access.get());
+        keysBefore = this.start.storage?.get();
       },
       subscribe: (listener) => access.subscribe(listener),
-      // An edit from the present data to themselves shares nothing, and the store gets the log's again.
-      takeBefore: () =>
-        guard?.refuses(access.get(), Date.now()) ? (warn('wipe-undone', WIPE), access.get()) : access.takeBefore?.(),
+      takeBefore: () => {
+        // An edit from the present data to themselves shares nothing, and the store gets the log's again.
+        if (guard?.refuses(access.get())) return (warn('wipe-undone', WIPE), access.get());
+        const before = access.takeBefore?.();
+        const keys = this.start.storage?.get();
+        const value = removedNamesakes(before ?? keysBefore, keys);
+        if (value.length > 0) this.lostWords.notice({ name: 'call-rejected', reason: 'ambiguous', value });
+        keysBefore = keys;
+        return before;
+      },
       onSharedEdit: (paths) => this.#edited(paths),
       initial: this.initial,
       converted: this.start.keyVersions.converted.value,
@@ -427,12 +454,6 @@ export class Sharing {
     baseline = undefined;
     return agent;
   }
-}
-
-function hasSameMembers(one: unknown, other: unknown): boolean {
-  const known = new Map(membersOf(one));
-  const members = membersOf(other);
-  return known.size === members.length && members.every(([key, member]) => known.get(key) === member);
 }
 
 function warn(name: string, details: unknown): void {

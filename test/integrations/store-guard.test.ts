@@ -1,0 +1,39 @@
+/** The guard against an app that loads its defaults over the shared data of a store. */
+import { expect, test } from '@jest/globals';
+import { StoreGuard } from '../../src/integrations/share/page/store-guard.ts';
+
+const shared = { cards: [{ id: 'a', title: 'Milk' }] };
+const defaults = { cards: [{ id: 'b', title: 'Welcome' }] };
+
+function guardOf(data: unknown, isTouched = false): StoreGuard {
+  const guard = new StoreGuard(() => isTouched);
+  guard.shown(data);
+  return guard;
+}
+
+test('only a page that a user has touched can remove an item', () => {
+  expect([false, true].map((isTouched) => guardOf(shared, isTouched).refuses(defaults))).toEqual([true, false]);
+});
+
+test.each([
+  ['change and add items', { cards: [{ id: 'a', title: 'Oat milk' }, ...defaults.cards] }],
+  ['move an item', { cards: [], done: shared.cards }],
+  ['give an item a new id', { cards: [{ id: 'c', title: 'Milk' }] }],
+  ['drop a field of an item', { cards: [{ id: 'a' }] }],
+])('an untouched page can %s', (_, data) => {
+  expect(guardOf(shared).refuses(data)).toBe(false);
+});
+
+test('a removal in place from a Map is noticed', () => {
+  const data = new Map([['a', { id: 'a' }]]);
+  const guard = guardOf(data);
+  data.clear();
+  expect(guard.refuses(data)).toBe(true);
+});
+
+test('an app that insists never has its way, and is left alone until the log changes', () => {
+  const guard = guardOf(shared);
+  const rounds = Array.from({ length: 9 }, () => [guard.refuses(defaults), guard.admits(shared)]);
+  expect(rounds).toEqual([...Array(8).fill([true, true]), [true, false]]);
+  expect([guard.refuses(defaults), guard.admits({ ...shared, title: 'Shop' })]).toEqual([true, true]);
+});
