@@ -41,12 +41,18 @@ export class IdAliases {
     for (const item of itemsIn(tree.root)) this.#owners.set(slotOf(item), item.address);
   }
 
-  /** The app knows the items that it has just placed by their ids. @returns whether another item needs an alias now */
+  /**
+   * The app knows the items that it has just placed or numbered by their ids.
+   * @returns whether another item may need an alias now
+   */
   claim(tree: Tree, edit: readonly Step[]): boolean {
     let hasDisplaced = false;
     for (const step of edit) {
-      const item = step[0] === 'put' || step[0] === 'move' ? itemOf(tree.nodes.get(tree.targetOf(step))) : undefined;
-      if (item === undefined) continue;
+      const [verb, address, key] = step;
+      const item = itemOf(tree.nodes.get(verb === 'put' ? tree.targetOf(step) : address));
+      const isNumbered = verb === 'put' || (verb === 'set' && key === item?.field);
+      if (item === undefined || !(isNumbered || verb === 'move')) continue;
+      if (isNumbered) this.#aliased.delete(item.address);
       hasDisplaced ||= (this.#owners.get(slotOf(item)) ?? item.address) !== item.address;
       this.#owners.set(slotOf(item), item.address);
     }

@@ -64,6 +64,14 @@ describe.each<[string, (count: number) => string | number]>([
     expect(ann.value.items.filter((item: Loose) => item.id === id(1))).toEqual(list('eggs').items);
   });
 
+  test('can be given anew by both apps at once, beside an edit', () => {
+    const both = pair(list('bread', 'eggs'), list('milk', 'rice', 'tea'), APART);
+    for (const one of both) one.edit(({ items }) => items.forEach((item: Loose, at: number) => (item.id = id(at + 1))));
+    both[1].edit(({ items }) => (items[1].text = 'six eggs'));
+    exchange(...both);
+    for (const { value } of both) expect(value).toEqual(list('bread', 'six eggs', 'milk', 'rice', 'tea'));
+  });
+
   test('get no aliases in a list that a reference may mean', () => {
     const data = (text: string) => ({ currentId: 1, ...list(text), notes: [{ id: 1, text, itemId: id(1) }] });
     const { items, notes } = pair(data('eggs'), data('rice'), APART)[0].value;
