@@ -80,6 +80,8 @@ describe('a file of edges', () => {
 
   test.each<[string, string | Buffer, RegExp]>([
     ['a title', `My friends\n${edges}`, /first two people know nobody else.* put # before it/],
+    ['names that differ in case', 'ann bob\nBob cat\ncat ann\n', /"bob" and "Bob" differ only in case/],
+    ['a title without a header', 'Report,\nann,bob\n', /two names on each line.*line 1/],
     ['four words', 'ann bob\nAnn Smith Bob Lee\n', /a comma between them.*line 2/],
     ['a number that may be a name', 'ann bob 1,5\n', /a comma between them.*line 1/],
     ['a name on two lines', `${edges}Dan Fox,"Eve\nOrr"\n`, /both quotes of a name on one line.*line 4/],

@@ -5,7 +5,6 @@ import {
   DEFAULT_SIMULATE_OPTIONS,
   GRAPH_NAMES,
   PASS_NAMES,
-  readEdgeList,
   RELAY_NAMES,
   SCENARIO_NAMES,
   simulate,
@@ -13,6 +12,7 @@ import {
   type SimulateOptions,
   type SimulationResult,
 } from '../../sim/index.ts';
+import { readNamedEdgeList } from '../../sim/gossip/friend-graph-models.ts';
 import { reportLines } from '../../sim/report.ts';
 import { jsonOption, parseNumber, parseNumbers } from '../shared-command-options.ts';
 import { note, print, showsColours, type Terminal } from '../terminal-output.ts';
@@ -98,13 +98,23 @@ function addPeople(sim: Command, terminal: Terminal): void {
 /** The largest edge list file (our choice: 64 bytes for each edge that a graph may have). */
 const MAX_GRAPH_BYTES: number = 128 * 2 ** 20;
 
+function differingInCase(names: readonly string[]): readonly string[] | undefined {
+  const spellings = new Map<string, string>();
+  for (const name of names) {
+    const earlier = spellings.get(name.toLowerCase());
+    if (earlier !== undefined) return [earlier, name];
+    spellings.set(name.toLowerCase(), name);
+  }
+  return undefined;
+}
+
 function parseGraph(given: string, terminal: Terminal): SimulateOptions['graph'] {
   const name = GRAPH_NAMES.find((known) => known === given);
   if (name !== undefined) return name;
   try {
     const path = parsePath(given);
     if (statSync(path).size > MAX_GRAPH_BYTES) throw new Error('This file is larger than 128 MiB.');
-    const graph = readEdgeList(decodeText(readFileSync(path)));
+    const { graph, names } = readNamedEdgeList(decodeText(readFileSync(path)));
     if (graph.length === 0) throw new Error('This file has no names.');
     const isApart = graph.length > 2 && graph[0]?.length === 1 && graph[1]?.length === 1 && graph[0][0] === 1;
     if (isApart)
@@ -113,6 +123,11 @@ function parseGraph(given: string, terminal: Terminal): SimulateOptions['graph']
         `In ${given}, the first two people know nobody else. If their line is a title or a header, put # before it.`,
         'yellow',
       );
+    const alike = differingInCase(names)
+      ?.map((one) => JSON.stringify(one))
+      .join(' and ');
+    if (alike !== undefined)
+      note(terminal, `In ${given}, ${alike} differ only in case, and count as two people.`, 'yellow');
     return graph;
   } catch (error) {
     throw new InvalidArgumentError(

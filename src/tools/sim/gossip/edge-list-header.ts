@@ -1,5 +1,7 @@
 /** Tells the header of an edge list, and titles above it, from edges. Sans-I/O. */
-type Edge = readonly [one: string, other: string, ...rest: unknown[]];
+
+/** `other` is empty for a line without two clear names, which only a title may be. */
+export type Edge = readonly [one: string, other: string, line: number];
 
 /** The most lines of titles and header, and the lines that they are compared with (our choices). */
 const MAX_HEADER_LINES = 3;
@@ -12,11 +14,12 @@ export function* withoutHeader(edges: IterableIterator<Edge>): Generator<Edge> {
   const sample: Edge[] = [];
   for (let next = edges.next(); next.done !== true; next = edges.next())
     if (sample.push(next.value) === SAMPLE_LINES) break;
-  const namesOf = (lines: readonly Edge[]): string[] => lines.flatMap(([one, other]) => [one, other]);
+  const namesOf = (lines: readonly Edge[]): string[] =>
+    lines.flatMap(([one, other]) => (other === '' ? [] : [one, other]));
   const isNumber = (name: string): boolean => /^\d+$/.test(name);
   const endsHeader = ([one, other]: Edge, at: number): boolean => {
     const [above, below] = [namesOf(sample.slice(0, at + 1)), namesOf(sample.slice(at + 1))];
-    if (above.some((name) => below.includes(name))) return false;
+    if (other === '' || above.some((name) => below.includes(name))) return false;
     const areColumns = [one, other].every((name) => name.length <= 32 && COLUMN.test(name));
     return areColumns || (below.length > 0 && below.every(isNumber) && !isNumber(one) && !isNumber(other));
   };

@@ -5,7 +5,7 @@
 import { expectText } from '../../../base/argument-checks.ts';
 import { HearsayError } from '../../../base/errors.ts';
 import type { Random } from '../../../base/random.ts';
-import { withoutHeader } from './edge-list-header.ts';
+import { withoutHeader, type Edge } from './edge-list-header.ts';
 
 /** An undirected graph as adjacency lists: the indexes of each node's friends. */
 export type FriendGraph = readonly (readonly number[])[];
@@ -116,6 +116,8 @@ const TOO_MANY_WORDS = 4;
 /** Limits of an edge list (our choices). Twice as many edges exhaust the heap, and longer lines the regex stack. */
 const MAX_EDGES = 2_000_000;
 const MAX_LINE_LENGTH = 100_000;
+const TWO_NAMES =
+  'to have two names on each line, with a comma between them if they have spaces, and # before any other text';
 
 /**
  * Reads a list of edges, as published by SNAP and KONECT or saved by a spreadsheet: two names on each line. Names with
@@ -124,6 +126,11 @@ const MAX_LINE_LENGTH = 100_000;
  * @throws HearsayError `HEARSAY_BAD_CONFIG` naming the line, also past 2,000,000 edges or 100,000 characters in a line
  */
 export function readEdgeList(text: string): FriendGraph {
+  return readNamedEdgeList(text).graph;
+}
+
+/** As {@link readEdgeList}, with the name of each node. */
+export function readNamedEdgeList(text: string): { readonly graph: FriendGraph; readonly names: readonly string[] } {
   expectText('text', text);
   // An edge takes at least four characters.
   if (text.length > 4 * MAX_EDGES) expectFewEdges(text);
@@ -136,8 +143,11 @@ export function readEdgeList(text: string): FriendGraph {
     numbers.set(name, friends.length - 1);
     return friends.length - 1;
   };
-  for (const [one, other] of withoutHeader(edgesIn(text))) join(friends, numberOf(one), numberOf(other));
-  return lists(friends);
+  for (const [one, other, line] of withoutHeader(edgesIn(text))) {
+    if (other === '') throw badLine(line, TWO_NAMES);
+    join(friends, numberOf(one), numberOf(other));
+  }
+  return { graph: lists(friends), names: [...numbers.keys()] };
 }
 
 /** Counts distinct edges by their hashes, outside the heap, which the graph itself would exhaust first. */
@@ -168,7 +178,7 @@ function badLine(number: number, rule: string): HearsayError {
   return new HearsayError('HEARSAY_BAD_CONFIG', { field: 'graph', rule, value: `line ${number}` });
 }
 
-function* edgesIn(text: string): Generator<readonly [one: string, other: string, line: number]> {
+function* edgesIn(text: string): Generator<Edge> {
   let number = 0;
   const expect = (holds: boolean, rule: string): void => {
     if (!holds) throw badLine(number, rule);
@@ -180,10 +190,6 @@ function* edgesIn(text: string): Generator<readonly [one: string, other: string,
     expect(!/[\0\ufffd]/.test(line), 'to be saved as UTF-8');
     expect(!line.replace(QUOTED, '').includes('"'), 'to have both quotes of a name on one line');
     const [one = '', other = ''] = namesIn(line.normalize('NFKC').trim());
-    expect(
-      other !== '',
-      'to have two names on each line, with a comma between them if they have spaces, and # before any other text',
-    );
     yield [one, other, number];
   }
 }

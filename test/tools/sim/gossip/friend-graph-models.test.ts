@@ -123,6 +123,8 @@ test('two combined graphs have the edges of both', () => {
 test.each([
   ['column names', 'Source,Target,Weight\nann,bob,1\nbob,cat,1'],
   ['a title above column names', 'My friends\n\nuser_id;friend_id\nann;bob\nbob;cat'],
+  ['a title and an empty row, as a spreadsheet saves them', 'Report,\n,\nsource,target\nann,bob\nbob,cat'],
+  ['a long title, and one that is a name', 'All the friends we have\nann;\nfrom;to\nann;bob\nbob;cat'],
   ['any words above numeric ids', 'Wer\tWen\n1\t2\n2\t3'],
   ["a spreadsheet's line of options", 'sep=;\n1;2\n2;3'],
   ['full-width digits', '1 2\n２ ３'],
