@@ -1,9 +1,10 @@
-import { expect, test } from '@jest/globals';
+import { expect } from '@jest/globals';
 import { dialAll, hangUp, times } from './attacks/attack.ts';
 import { decode } from './client/payload.ts';
 import { startAttacked } from './in-process.ts';
+import { testWithAliases } from '../support/loopback-aliases.ts';
 
-test('of eight peers that redeem one invite at once, one becomes a friend', async () => {
+testWithAliases('of eight peers that redeem one invite at once, one becomes a friend', async () => {
   const node = await startAttacked('victim', {});
   const link = new URL(await node.invite());
   const { token } = decode(Buffer.from(link.searchParams.get('i') ?? '', 'base64url').subarray(64)) as {

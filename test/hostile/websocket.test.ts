@@ -1,9 +1,10 @@
 /** A flood of WebSocket pings whose answers nobody reads. */
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
-import { afterEach, expect, test } from '@jest/globals';
+import { afterEach, expect } from '@jest/globals';
 import { dialAll, hangUp } from './attacks/attack.ts';
 import { startAttacked } from './in-process.ts';
+import { testWithAliases } from '../support/loopback-aliases.ts';
 
 const KEY = Buffer.alloc(16).toString('base64');
 /** The longest ping, with a mask of zeros (RFC 6455, 5.2). */
@@ -31,7 +32,7 @@ function closed(socket: Socket): Promise<unknown> {
   return new Promise((resolve) => socket.once('close', resolve));
 }
 
-test('a socket that floods us with pings and reads no answer is cut off, and newcomers get in', async () => {
+testWithAliases('a socket that floods us with pings and reads no answer is cut off, and newcomers get in', async () => {
   const address = await (await startAttacked('victim', {})).address();
   const socket = await upgraded(address);
   socket.pause();

@@ -1,9 +1,10 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import os from 'node:os';
-import { afterAll, afterEach, beforeEach, expect, jest, test } from '@jest/globals';
+import { afterAll, afterEach, beforeEach, expect, jest } from '@jest/globals';
 import { answerStun } from '../../../src/transport/rtc/rtc.ts';
 import { writeBindingRequest } from '../../../src/transport/rtc/stun.ts';
+import { testWithAliases } from '../../support/loopback-aliases.ts';
 
 const friend = createSocket('udp4');
 afterAll(() => void friend.close());
@@ -38,13 +39,13 @@ async function freePort(): Promise<number> {
   return port;
 }
 
-test.each(['0.0.0.0', '::'])('on %s, an answer comes from the address that was asked', async (host) => {
+testWithAliases.each(['0.0.0.0', '::'])('on %s, an answer comes from the address that was asked', async (host) => {
   const port = await freePort();
   close = await answerStun(host, port);
   for (const asked of ['127.0.0.3', '127.0.0.2', '127.0.0.1']) expect(await answerFrom(asked, port)).toBe(asked);
 });
 
-test('an address that comes later answers for itself within two seconds', async () => {
+testWithAliases('an address that comes later answers for itself within two seconds', async () => {
   jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate'] });
   const port = await freePort();
   close = await answerStun('0.0.0.0', port);
@@ -53,7 +54,7 @@ test('an address that comes later answers for itself within two seconds', async 
   expect(await answerFrom('127.0.0.4', port)).toBe('127.0.0.4');
 });
 
-test('a port that answers for one node is taken for another one', async () => {
+testWithAliases('a port that answers for one node is taken for another one', async () => {
   const port = await freePort();
   close = await answerStun('0.0.0.0', port);
   expect(await answerStun('0.0.0.0', port)).toBeUndefined();

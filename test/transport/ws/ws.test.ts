@@ -9,6 +9,7 @@ import { parseAddress } from '../../../src/transport/address/address.ts';
 import { MAX_MESSAGE_BYTES, type Connection, type Listening } from '../../../src/transport/transport.ts';
 import type { WebResponse, WsRefusal, WsTransportOptions } from '../../../src/transport/ws/options.ts';
 import { openServer, wsTransport } from '../../../src/transport/ws/ws.ts';
+import { testWithAliases } from '../../support/loopback-aliases.ts';
 
 const never = new AbortController().signal;
 const MIB = 1024 * 1024;
@@ -490,7 +491,7 @@ describe('refused sockets', () => {
     socket.destroy();
   });
 
-  test('sockets that never ask for a WebSocket do not keep others out, with TLS or without', async () => {
+  testWithAliases('sockets that never ask for a WebSocket do not keep others out, with TLS or without', async () => {
     for (const [options, address, text] of [
       [{}, 'ws://127.0.0.1:0', 'GET / HTTP/1.1\r\nHost:'],
       [{ tls: TLS }, 'wss://127.0.0.1:0', ''],
