@@ -1,8 +1,26 @@
 // Ten lines of app for each way to install, build and test. `file` is the packed package, `git` the address of its
 // repository, and `commit` the newest one there.
+import { readFileSync } from 'node:fs';
+
+function blocksIn(page, language) {
+  const text = readFileSync(new URL(`../../${page}`, import.meta.url), 'utf8');
+  return [...text.matchAll(/^```(\w+)\n(.*?)^```/gms)]
+    .filter((block) => block[1] === language)
+    .map((block) => block[2]);
+}
+
+const [JEST_TEST] = blocksIn('docs/guides/jest.md', 'js');
+const [JEST_CONFIG] = blocksIn('docs/guides/jest.md', 'json');
+const JEST_COMMAND = blocksIn('docs/guides/jest.md', 'sh')[0].trim().split(' ');
+
+/** The README's first program, with its three parts above the last line. */
+const [CHAT, ...PARTS] = blocksIn('README.md', 'js').slice(0, 4);
+const README = { 'chat.mjs': CHAT.replace(/.*\n$/, (last) => PARTS.join('') + last) };
+
 const TALK = `import { createNode } from 'hearsay';
 export async function talk(dir) {
-  const [ann, bob] = [await createNode({ dir: dir + '/ann', name: 'Ann' }), await createNode({ dir: dir + '/bob', name: 'Bob' })];
+  const listen = 'ws://127.0.0.1:0';
+  const [ann, bob] = [await createNode({ dir: dir + '/ann', listen, name: 'Ann' }), await createNode({ dir: dir + '/bob', listen, name: 'Bob' })];
   const [trip, heard] = [await ann.group('trip'), []];
   const same = await bob.accept(await trip.invite());
   same.messages$.subscribe(({ data }) => heard.push(data));
@@ -42,22 +60,28 @@ test('two friends talk', async () => expect(await talk('nodes')).toBe('hello'), 
 export const cases = ({ file, git, commit }) => ({
   npm: {
     how: '`npm install ./hearsay-0.5.0.tgz`',
-    files: NODE,
-    install: ['npm', 'install', file],
-    run: [['node', 'main.mjs']],
+    files: { ...NODE, ...README },
+    install: ['npm', 'install', file, 'zod', 'rxjs'],
+    run: [
+      ['node', 'chat.mjs'],
+      ['node', 'main.mjs'],
+    ],
   },
   'npm, from git': {
     how: '`npm install git+ssh://…`. This builds the package first, and takes a minute.',
     files: NODE,
-    install: ['npm', 'install', git],
+    install: ['npm', 'install', `${git}#${commit}`],
     run: [['node', 'main.mjs']],
   },
   pnpm: {
     how: '`pnpm add --allow-build=classic-level ./hearsay-0.5.0.tgz`. Without the option it installs, too, but ends with an error.',
     tool: 'pnpm',
-    files: NODE,
-    install: ['pnpm', 'add', '--allow-build=classic-level', file],
-    run: [['node', 'main.mjs']],
+    files: { ...NODE, ...README },
+    install: ['pnpm', 'add', '--allow-build=classic-level', file, 'zod', 'rxjs'],
+    run: [
+      ['node', 'chat.mjs'],
+      ['node', 'main.mjs'],
+    ],
   },
   'pnpm, from git': {
     how: '`pnpm add --allow-build=classic-level "--allow-build=hearsay@$URL#$COMMIT" "$URL"`. `$COMMIT` is the newest one there.',
@@ -110,7 +134,7 @@ export const cases = ({ file, git, commit }) => ({
     page: '.',
   },
   'Next.js': {
-    how: 'Start the node in a client component, in `useEffect`.',
+    how: 'Use [`share`](share-a-web-app.md#a-store) or `tabNode` in a client component.',
     packages: ['next', 'react', 'react-dom'],
     files: {
       'note.mjs': NOTE,
@@ -162,10 +186,15 @@ export default function Page() {
     run: [['vitest', 'run', '--globals', '--environment=jsdom']],
   },
   Jest: {
-    how: "`NODE_OPTIONS=--experimental-vm-modules`, and `testEnvironment: 'node'`. Close all nodes, or Jest does not end.",
-    packages: ['jest'],
-    files: { 'talk.mjs': TALK, 'talk.test.mjs': TEST },
-    env: { NODE_OPTIONS: '--experimental-vm-modules' },
-    run: [['jest', '--testMatch=**/*.test.mjs']],
+    how: 'Follow [the recipe](jest.md#javascript).',
+    packages: ['jest', 'zod'],
+    files: { 'chat.test.mjs': JEST_TEST },
+    run: [JEST_COMMAND],
+  },
+  'ts-jest': {
+    how: 'Follow [the recipe](jest.md#typescript).',
+    packages: ['jest', 'zod', 'ts-jest', 'typescript@5', '@types/jest', '@types/node'],
+    files: { 'chat.test.ts': JEST_TEST, 'jest.config.json': JEST_CONFIG },
+    run: [JEST_COMMAND],
   },
 });

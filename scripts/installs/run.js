@@ -49,7 +49,7 @@ async function open(folder, profile) {
 }
 
 /** @returns what went wrong; '' if nothing did */
-async function attempt(name, { tool, packages = [], files, install, run: commands, page, env = {} }) {
+async function attempt(name, { tool, packages = [], files, install, run: commands, page }) {
   const [home, tools] = [join(dir, name, 'app'), join(dir, name, 'tools')];
   for (const [path, text] of Object.entries({ 'package.json': '{ "private": true }', ...files })) {
     mkdirSync(dirname(join(home, path)), { recursive: true });
@@ -62,7 +62,6 @@ async function attempt(name, { tool, packages = [], files, install, run: command
     if (tool !== undefined) await run('npm', ['install', '--prefix', tools, tool], options);
     await run(install[0], install.slice(1), options);
     if (packages.length > 0) await run('npm', ['install', ...packages], options);
-    Object.assign(options.env, env);
     let output = '';
     for (const [command, ...args] of commands) {
       const { stdout, stderr } = await run(command, args, options);
