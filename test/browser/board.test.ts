@@ -190,6 +190,7 @@ async function draw(laptop: Tab, phone: Tab): Promise<void> {
     await enter(bob, '[aria-label="Add a card to Done"]', 'The door code is <b>9981</b>, and the key is in the shed');
     await find(bob, '.words blockquote', 'The door code is <b>9981</b>');
     await bob.reload();
+    await find(bob, '.summary', 'You were removed');
     await press(bob, 'Copy', '.words');
     await find(bob, '.words .outcome', 'Cop');
     await expectUsable(bob, 'board-lost-words', 320);
