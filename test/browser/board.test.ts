@@ -44,6 +44,7 @@ const allSent = (tab: Tab): Promise<unknown> => find(tab, '.summary:has(.detail:
 /** A person whose link has brought them in. */
 async function join(link: string, name: string, title: string): Promise<Tab> {
   const tab = await site.browser.open(link, name);
+  await press(tab, 'Join', '.prompt');
   await find(tab, '.title textarea', title);
   await find(tab, 'div:not(:has(dialog[open])) > .bar');
   return tab;
@@ -145,10 +146,8 @@ async function draw(laptop: Tab, phone: Tab): Promise<void> {
     await card(ann, 'To do', 'Buy a map');
 
     await press(ann, 'Online: Bob');
-    await press(ann, 'Bob', '.list');
     await expectUsable(ann, 'board-people');
-    await find(ann, '[aria-label="Remove Bob"]', '', 'click');
-    await press(ann, 'Remove Bob');
+    for (const label of ['Bob', 'Remove', 'Remove Bob']) await press(ann, label, '.panel');
     await bob.press('Escape');
     await find(bob, '.summary', 'You were removed');
     await expectUsable(bob, 'board-removed');
@@ -183,9 +182,7 @@ async function draw(laptop: Tab, phone: Tab): Promise<void> {
     await find(ann, '.outcome', 'That was changed since');
 
     await press(ann, 'People');
-    await press(ann, 'Bob', '.list');
-    await find(ann, '[aria-label="Remove Bob"]', '', 'click');
-    await press(ann, 'Remove Bob');
+    for (const label of ['Bob', 'Remove', 'Remove Bob']) await press(ann, label, '.panel');
     await find(bob, '.summary', 'You were removed');
     await enter(bob, '[aria-label="Add a card to Done"]', 'The door code is <b>9981</b>, and the key is in the shed');
     await find(bob, '.words blockquote', 'The door code is <b>9981</b>');
@@ -197,6 +194,7 @@ async function draw(laptop: Tab, phone: Tab): Promise<void> {
     await press(bob, '×', '.note:has(.words)');
     await bob.reload();
     await find(bob, '.bar:has(.note):not(:has(.words))');
+    await find(ann, '.outcome', 'Bob was removed');
     await press(ann, 'Changes');
     await find(ann, '.changes li', 'Bob edited Milk');
     await expectUsable(ann, 'board-former-member', 320);
@@ -209,6 +207,8 @@ async function draw(laptop: Tab, phone: Tab): Promise<void> {
     await add(ann, 'To do', 'See the doctor');
     const link = await invite(eve, 'Ann', 'Eve');
     await ann.load(`location.href = ${JSON.stringify(link)}`);
+    await find(ann, 'dialog h2', 'Join as Ann?');
+    await press(ann, 'Join', '.prompt');
     await find(ann, 'dialog h2', 'Join, and share what you have here?');
     await expectUsable(ann, 'board-question');
     await press(ann, 'Join, and keep mine private');
@@ -268,7 +268,7 @@ async function draw(laptop: Tab, phone: Tab): Promise<void> {
     await end(site.relay);
     const back = await site.browser.open(site.url);
     await card(back, 'To do', 'Fix the bike');
-    await find(back, '.summary', 'Nobody else is online');
+    await find(back, '.summary', 'No connection');
     await back.setOffline(true);
     await add(back, 'To do', 'Alone');
     await find(back, '.summary', 'You are offline');

@@ -14,5 +14,6 @@ export const { app } = share({
   state: zustandState(['cards']),
   schemas: { 'cards.*': card },
   text: ['cards.*.title', 'cards.*.note'],
+  confirmJoin: true,
   update,
 });
