@@ -18,6 +18,13 @@ export interface Remembered {
   readonly filesFrom?: string | undefined;
 }
 
+/** A `Storage`, for programs without the types of the DOM. */
+interface Area {
+  getItem(key: string): string | null;
+  setItem(key: string, value: string): void;
+  removeItem(key: string): void;
+}
+
 export class PageMemory<T> {
   readonly key: string;
   readonly #area: 'localStorage' | 'sessionStorage';
@@ -28,6 +35,10 @@ export class PageMemory<T> {
     this.read();
   }
 
+  get #storage(): Area {
+    return (globalThis as unknown as Record<'localStorage' | 'sessionStorage', Area>)[this.#area];
+  }
+
   /** The value as this page last read or wrote it. */
   get value(): T | undefined {
     return this.#value;
@@ -36,7 +47,7 @@ export class PageMemory<T> {
   /** The value stays if the app has cleared the storage. */
   read(): T | undefined {
     try {
-      this.#value = (JSON.parse(globalThis[this.#area].getItem(this.key)!) as T | null) ?? this.#value;
+      this.#value = (JSON.parse(this.#storage.getItem(this.key)!) as T | null) ?? this.#value;
     } catch {
       // The value stays, too.
     }
@@ -46,8 +57,8 @@ export class PageMemory<T> {
   write(value: T | undefined): void {
     this.#value = value;
     try {
-      if (value === undefined) globalThis[this.#area].removeItem(this.key);
-      else globalThis[this.#area].setItem(this.key, JSON.stringify(value));
+      if (value === undefined) this.#storage.removeItem(this.key);
+      else this.#storage.setItem(this.key, JSON.stringify(value));
     } catch {
       // It lasts as long as the page.
     }
