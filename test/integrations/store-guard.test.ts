@@ -24,6 +24,10 @@ test.each([
   expect(guardOf(shared).refuses(data)).toBe(false);
 });
 
+test('an item without a text does not pass for one with another id', () => {
+  expect(guardOf([{ id: 'mine' }]).refuses([{ id: 'sample' }])).toBe(true);
+});
+
 test('a removal in place from a Map is noticed', () => {
   const data = new Map([['a', { id: 'a' }]]);
   const guard = guardOf(data);

@@ -9,9 +9,9 @@ type Label = (item: unknown) => unknown;
 const content: Label = (item) => JSON.stringify(item);
 const uniqueId: Label = (item) => (isCounted(identityOf(item)) ? undefined : identityOf(item));
 /** Some apps give their items new ids at each load. */
-const texts: Label = (item) => content(textsOf(item));
+const texts: Label = (item) => (textsOf(item).length > 0 ? content(textsOf(item)) : undefined);
 const idAndTitle: Label = (item) => content([identityOf(item), textsOf(item)[0]]);
-const idAndTexts: Label = (item) => (textsOf(item).length > 0 ? content([identityOf(item), texts(item)]) : undefined);
+const idAndTexts: Label = (item) => texts(item) && content([identityOf(item), texts(item)]);
 const EQUAL = [content, uniqueId, idAndTexts];
 const ALIKE = [...EQUAL, texts, idAndTitle];
 const EDITED = [...ALIKE, identityOf];
