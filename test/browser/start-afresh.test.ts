@@ -206,6 +206,7 @@ async function newLink(tab: Tab, label: string): Promise<string> {
       const forCat = await newLink(ann, 'Make a link: Cat');
       await press(ann, 'Back to the list');
       await press(ann, 'I have sent them all');
+      if (wall === 'log') await find(ann, '.note:has(blockquote) .close', '', 'click');
       await find(ann, '.notes > .note:only-child', 'Save your own link');
       expect(await data(ann)).toEqual(present);
 

@@ -160,7 +160,7 @@ export class BarView {
     if (standing?.me === undefined) return pending;
     // These notes wait while a link would lead to an old group, or could not be made.
     const mayLink = isShared && isNamed && start.options.invites !== 'once' && !afresh.hasLinksToSend;
-    const wantsLink = mayLink && status.movedBy === undefined && !status.isKeeperFull && !this.#isCutOff;
+    const wantsLink = mayLink && status.movedBy === undefined && !offersFreshStart(status) && !this.#isCutOff;
     const due = {
       proposal: standing.proposals.length > 0,
       saveLink: wantsLink && !standing.me.hasLink,

@@ -209,6 +209,7 @@ export class Sharing {
   /** Closes the app for good, and leaves the bar. */
   async stop(): Promise<void> {
     this.isStopped = true;
+    this.start.keyGuard?.flush();
     this.start.takeBaseline();
     this.update();
     await this.app?.close().catch(() => undefined); // Its data are about to be erased.

@@ -77,7 +77,7 @@ export class SignOut {
     const sharing = this.#sharing;
     const { name } = sharing.start.options;
     const app = sharing.open();
-    await app.saved().catch(() => undefined); // The status counts a change that could not be saved.
+    await sharing.saved().catch(() => undefined); // The status counts a change that could not be saved.
     return sharing.tab.use(async (node) => {
       const groups = await Promise.all(node.groups.map((one) => node.group(one)));
       // A tab asks for the node as soon as it has a change to save.
