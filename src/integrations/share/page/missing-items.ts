@@ -51,7 +51,7 @@ export function withUnseen(
   return items;
 }
 
-/** The items that left a list together and alone had one number, as when an app deletes by an id that two items have. */
+/** All items of one number, if just they have left their list: the app has deleted by an id that several have. */
 export function removedNamesakes(before: unknown, after: unknown): unknown[] {
   if (before === after || kindOf(before) !== kindOf(after)) return [];
   const others = new Map(membersOf(after));
