@@ -194,7 +194,7 @@ async function draw(laptop: Tab, phone: Tab): Promise<void> {
     await press(bob, '×', '.note:has(.words)');
     await bob.reload();
     await find(bob, '.bar:has(.note):not(:has(.words))');
-    await find(ann, '.outcome', 'Bob was removed');
+    await find(ann, 'dialog *', 'Bob was removed');
     await press(ann, 'Changes');
     await find(ann, '.changes li', 'Bob edited Milk');
     await expectUsable(ann, 'board-former-member', 320);
