@@ -53,9 +53,9 @@ export interface SharedPage {
     options?: { readonly role?: 'admin' | 'member' | 'reader' | undefined },
   ) => Promise<string>;
   /**
-   * Takes this browser out of its groups, erases their data and its identity, and reloads all tabs. Others lose nothing.
+   * Takes this browser out of its groups, erases their data and its identity, and reloads all tabs.
    * @param options.force signs out even if that loses something. Ask the user first
-   * @throws HearsayError `HEARSAY_UNREACHABLE` while changes may be only on this device, and `HEARSAY_REFUSED` if it has
+   * @throws HearsayError `HEARSAY_UNREACHABLE` while changes may be only on this device, `HEARSAY_REFUSED` if it has
    *   private data, or its user has no way back in
    */
   readonly signOut: (options?: { readonly force?: boolean }) => Promise<void>;
