@@ -23,7 +23,7 @@ function note(world: World, open: Open): void {
     if (said.by !== device && said.hasRoles) holders.set(said, (holders.get(said) ?? new Set<Device>()).add(device));
 }
 
-/** Whether the call falls into none of the gaps that docs/known-issues.md lists. */
+/** Whether the call falls into none of the gaps that docs/reference/membership.md lists for accepted work. */
 function isPromised({ model, devices }: World, said: Said, holder: Device): boolean {
   const { by, groupModel } = said;
   const barred = restricted.get(groupModel)!;
