@@ -13,8 +13,8 @@ test('two peers that confirm the same calls leave a later one unconfirmed', () =
   commit(calls.add('anybody', true));
   const totals = calls.totals(() => true)!;
   commit(calls.add('anybody', true));
-  commit(calls.confirm(totals));
-  commit(calls.confirm(totals));
+  commit(calls.confirm(totals, 0));
+  commit(calls.confirm(totals, 0));
   expect(calls.count).toBe(1);
 });
 
