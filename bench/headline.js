@@ -116,7 +116,7 @@ export async function headline(baseline, say) {
     ratioTable(rows, name),
     `![The ratios of the table, each with its spread](${CHART})`,
     `"Other load" is the median share of the machine that other processes used during a run. ${stateOf(rows)}`,
-    `\`npm run bench -- headline${name === undefined ? '' : ` --baseline ../${name}`}\` measures these rows again, and writes the table and the chart.${name === undefined ? '' : ` The directory holds a build of \`${name}\`.`} To measure one scenario, give \`npm run bench --\` one of ${commands.join(', ')}. Without \`--systems\`, all peers run. [What bounds these figures](docs/internals/performance.md) has the profiles.`,
+    `\`npm run bench -- headline${name === undefined ? '' : ` --baseline ../${name}`}\` measures these rows again, and writes the table and the chart.${name === undefined ? '' : ` The directory holds a build of \`${name}\`.`} To measure one scenario, give \`npm run bench --\` one of ${commands.join(', ')}. Without \`--systems\`, all peers run. [What bounds these figures](docs/internals/performance.md) has the reasons.`,
     '## The systems',
     `\`${FLOOD}\` is a bare flood that encrypts its links. It authenticates, validates and stores nothing, so it shows what the machine can do. Messages have 256 bytes with \`withGossip\`, and 100 bytes of text elsewhere. \`short-log\` is hearsay itself with 5,000 calls. All links are on loopback.`,
     await setups(HEADLINE_SYSTEMS),
