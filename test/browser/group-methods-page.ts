@@ -1,4 +1,7 @@
-/** A page whose nodes store in IndexedDB. Each story calls methods of a group or of `node.me`, and returns their effects. */
+/**
+ * A page whose nodes store in IndexedDB. Each story calls methods of a group or of `node.me`, and returns their
+ * effects.
+ */
 import { filter, firstValueFrom, interval } from 'rxjs';
 import {
   createNode,

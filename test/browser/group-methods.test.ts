@@ -1,4 +1,7 @@
-/** Each public method of a group and of `node.me` runs on IndexedDB. The last test fails for one that no story calls. */
+/**
+ * Each public method of a group and of `node.me` runs on IndexedDB. The last test fails for one that no story
+ * calls.
+ */
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { findChromium, type Tab } from './chromium.ts';
 import type { stories } from './group-methods-page.ts';
