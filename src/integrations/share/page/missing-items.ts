@@ -52,17 +52,19 @@ export function withUnseen(
 }
 
 /** All items of one number, if just they have left their list: the app has deleted by an id that several have. */
-export function removedNamesakes(before: unknown, after: unknown): unknown[] {
+export function doubtfulRemovals(before: unknown, after: unknown): unknown[] {
   if (before === after || kindOf(before) !== kindOf(after)) return [];
   const others = new Map(membersOf(after));
-  if (!Array.isArray(before)) return membersOf(before).flatMap(([key, one]) => removedNamesakes(one, others.get(key)));
+  if (!Array.isArray(before)) return membersOf(before).flatMap(([key, one]) => doubtfulRemovals(one, others.get(key)));
   const olds = listOf(before);
   const places = placesOf(olds, listOf(after), ALIKE);
   const missing = olds.filter((_, at) => !places.has(at));
+  const addedCount = listOf(after).length - places.size;
+  if (addedCount > 0 && missing.length > addedCount) return missing;
   const number = numberOf(missing[0]);
   const isByNumber = isCounted(number) && olds.every((old, at) => places.has(at) !== (numberOf(old) === number));
   if (isByNumber && new Set(missing.map(content)).size > 1) return missing;
-  return [...places].flatMap(([at, place]) => removedNamesakes(olds[at], others.get(place)));
+  return [...places].flatMap(([at, place]) => doubtfulRemovals(olds[at], others.get(place)));
 }
 
 function numberOf(item: unknown): unknown {

@@ -17,7 +17,7 @@ import { withGossip, type GossipStore } from '../../../wrapper/with-gossip.ts';
 import { LostWords } from './lost-words.ts';
 import { WIPE_DELAY_MS } from './key-guard.ts';
 import { MigrationNotes } from './migration-notes.ts';
-import { removedNamesakes } from './missing-items.ts';
+import { doubtfulRemovals } from './missing-items.ts';
 import type { SharedPage } from '../share-types.ts';
 import { hadOthers } from './page-groups.ts';
 import type { PageApp } from './page-handle.ts';
@@ -438,7 +438,7 @@ export class Sharing {
         if (guard?.refuses(access.get())) return (warn('wipe-undone', WIPE), access.get());
         const before = access.takeBefore?.();
         const keys = this.start.storage?.get();
-        const value = removedNamesakes(before ?? keysBefore, keys);
+        const value = doubtfulRemovals(before ?? keysBefore, keys);
         if (value.length > 0) this.lostWords.notice({ name: 'call-rejected', reason: 'ambiguous', value });
         keysBefore = keys;
         return before;
