@@ -51,7 +51,11 @@ export function withUnseen(
   return items;
 }
 
-/** All items of one number, if just they have left their list: the app has deleted by an id that several have. */
+/**
+ * The removed items that the user may not have meant, so that the bar keeps their text. Either they alone had one
+ * number, by which the app has deleted them all. Or their list has shrunk in a write that added to it, as when the app
+ * saves an old copy.
+ */
 export function doubtfulRemovals(before: unknown, after: unknown): unknown[] {
   if (before === after || kindOf(before) !== kindOf(after)) return [];
   const others = new Map(membersOf(after));
