@@ -1,6 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { CREATION } from '../../../../src/groups/membership/statement-types.ts';
 import { FORGET_BATCH, MAX_FORMER_AUTHORS } from '../../../../src/groups/membership/v3/garbage-collection.ts';
+import { oustingsIn, owesConsent } from '../../../../src/groups/membership/v3/other-reigns.ts';
 import { bodyFor } from '../../../../src/groups/membership/v3/statement-codec.ts';
 import { QUOTAS } from '../../../../src/groups/membership/v3/standing.ts';
 import { Device, settle } from './device.ts';
@@ -23,6 +24,33 @@ function withAdmins(...names: readonly ('bob' | 'cat')[]) {
 /** The numbers of a device's messages that a reader shows. */
 const counting = ({ log }: Device, author: Device, upTo: number) =>
   Array.from({ length: upTo }, (_, i) => i + 1).filter((number) => !log.roles.isVoid(author.id, number));
+
+describe('members who follow different owners', () => {
+  test("a newcomer's proof tells a former owner of her removal, and does not name the newcomer", () => {
+    const { ann, bob } = group();
+    bob.say(bob.changes.propose());
+    settle(ann, bob);
+    expect(oustingsIn(ann.log)).toEqual([]);
+    bob.remove(ann);
+    const zed = bob.invite('Zed');
+    ann.log.merge([...zed.log.proofFor(ann.id).values()]);
+    expect(ann.names).toEqual(['Ann', 'Bob', 'Cat', 'Mal']);
+    expect(oustingsIn(ann.log)).toEqual([{ owner: bob.id, remover: bob.id }]);
+  });
+
+  test('a takeover needs consent, and a handover does not', () => {
+    const { ann, bob, cat, all } = group();
+    const owing = ({ log }: Device) => all.filter(({ id }) => owesConsent(log, [id])).map(({ name }) => name);
+    ann.setRole(cat, 'owner');
+    expect(owing(ann)).toEqual([]);
+    settle(...all);
+    bob.say(bob.changes.propose());
+    settle(...all);
+    cat.log.roles.follow(cat.log.roles.proposals[0]!.id);
+    settle(...all);
+    expect(owing(bob)).toEqual(['Ann', 'Mal']);
+  });
+});
 
 describe('admins', () => {
   test('an admin removes a member whom the owner invited, and a member cannot', () => {
