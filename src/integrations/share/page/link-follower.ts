@@ -41,6 +41,8 @@ export class LinkFollower {
   readonly #sharing: Sharing;
   readonly #signOut: SignOut;
   #isFollowing = false;
+  /** The link that is being followed, as it arrived. */
+  #text: string | undefined;
 
   constructor(sharing: Sharing, signOut: SignOut) {
     this.#signOut = signOut;
@@ -49,7 +51,10 @@ export class LinkFollower {
 
   begin(): void {
     const { start, memory } = this.#sharing;
-    start.onLink = () => void this.#followAll();
+    start.onLink = () => {
+      this.#yieldToNewerLink();
+      void this.#followAll();
+    };
     const mayBeNew =
       memory.value === undefined ? start.access.ready !== undefined || this.#isBlank : memory.value.discards;
     // A new installation runs no app until it has joined, or its starter data would be the user's first changes.
@@ -79,11 +84,13 @@ export class LinkFollower {
     const isOver = (): boolean => signal.aborted || this.#sharing.isStopped;
     for (let text = link.value; text !== undefined && !isOver(); text = link.value)
       await this.#modally(async () => {
+        this.#text = text;
         try {
           await this.#follow({ text, link: repairedLink(text) });
         } finally {
           await this.#keepStarterData();
           if (link.value === text && !isOver()) link.write(undefined);
+          this.#text = undefined;
         }
       });
     this.#isFollowing = false;
@@ -236,6 +243,14 @@ export class LinkFollower {
   #show(prompt: Partial<Prompt> & Pick<Prompt, 'title'>): void {
     this.prompt = { choices: [], choose: () => undefined, ...prompt };
     this.#sharing.update();
+    this.#yieldToNewerLink();
+  }
+
+  /** A newer link answers each dialog of an earlier one as Escape would. */
+  #yieldToNewerLink(): void {
+    const { value } = this.#sharing.start.link;
+    const last = this.prompt?.choices.at(-1);
+    if (last !== undefined && value !== undefined && value !== this.#text) this.prompt?.choose(last);
   }
 }
 
