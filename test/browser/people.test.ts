@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import type { SharedPage } from '../../src/integrations/share/index.ts';
 import { layoutFaults } from './bar-layout.ts';
-import { findChromium } from './chromium.ts';
+import { findChromium, type Tab } from './chromium.ts';
 import {
   add,
   founder,
@@ -19,10 +19,13 @@ import {
 import { enter, expectUsable, find, press, type Site } from './shared-page.ts';
 
 declare const page: SharedPage;
+declare const location: { href: string };
 
 const GRAN = 'Grandmother Wilhelmina Featherstone of Aberystwyth';
 const chromium = await findChromium();
 let site: Site;
+
+const goTo = (tab: Tab, url: string): Promise<void> => tab.run((to) => void (location.href = to), url);
 
 async function expectDead(link: string): Promise<void> {
   const tab = await site.browser.open(link, 'Stranger');
@@ -41,13 +44,16 @@ async function expectDead(link: string): Promise<void> {
     const mum = await founder(site);
     const links = [await linkFor(mum, 'Dad'), await linkFor(mum, 'Kim')] as const;
     await find(mum, '.note', 'Save your own link');
-    await mum.close();
+    await linkFor(mum, 'Gran');
+    await goTo(mum, '/font.css'); // The lost phone keeps its storage, and runs no node.
     const dad = await join(site, links[0].replace('#', '#/'));
     const kim = await join(site, `${links[1]}&utm_source=chat`);
     await underPeople(dad, 'Mum', 'Mum has lost access');
     await expectUsable(dad, 'people-take-over');
     await press(dad, 'Become the owner');
     await says(dad, 'You are the owner here');
+    await underPeople(dad);
+    await find(dad, '.person', 'KimOnline · Has not agreed');
     await press(kim, 'Read more and decide');
     await says(kim, 'Should Dad become the owner?');
     await expectUsable(kim, 'people-consent');
@@ -56,15 +62,36 @@ async function expectDead(link: string): Promise<void> {
     await says(kim, 'Dad is the owner now');
 
     await underPeople(dad, 'Mum', 'Remove');
+    expect((await find(dad, 'dialog p', 'These people have only a link')).text).toMatch(/: Gran\.$/);
     expect((await find(dad, 'dialog p', 'The links that Mum made')).text).toContain('Kim');
     await press(dad, 'Remove Mum');
     await says(dad, 'Mum was removed');
     await kim.press('Escape');
     await find(kim, '.note', 'Save your own link');
     await expectUsable(kim, 'people-save-link');
-    const back = await join(site, await linkFor(dad, 'Mum'));
+    await underPeople(kim);
+    await find(kim, '.person', 'Dad');
+    const back = await site.browser.open(links[1], 'Guest');
+    await press(back, 'Join', '.prompt');
+    await says(back, 'This link no longer works');
+    await goTo(back, await linkFor(dad, 'Mum'));
+    await says(back, 'Join as Mum?');
+    await press(back, 'Join', '.prompt');
+    await shows(back, 'milk');
     expect(await roles(back)).toEqual(['Dad: owner', 'Kim: member', 'Mum: member']);
-    await Promise.all([dad, kim, back].map((tab) => tab.close()));
+
+    await goTo(mum, site.url);
+    await find(mum, '.summary:has(.faces:empty)', 'Dad has removed you');
+    await find(mum, '.note:only-child', 'Somebody has taken over');
+    await expectUsable(mum, 'people-ousted');
+
+    await underPeople(dad, 'Dad (you)', 'Leave the group');
+    await find(dad, 'fieldset label', 'Mum');
+    await dad.run(() => page.inGroup((group) => group.remove(group.people.find(({ name }) => name === 'Mum')!.id)));
+    await find(dad, 'fieldset label:only-of-type', 'Kim');
+    await dad.run(() => page.inGroup((group) => group.handOver(group.people.find(({ me }) => !me)!.id)));
+    await find(kim, '.list li:first-child small', 'Owner');
+    await Promise.all([mum, dad, kim, back].map((tab) => tab.close()));
   });
 
   test('a reader stays one with a replaced link and after a fresh start, until the owner lets her edit', async () => {
@@ -130,7 +157,7 @@ async function expectDead(link: string): Promise<void> {
     await press(laptop, 'Sign out my other devices');
     await press(laptop, 'Sign out my other devices');
     const tablet = await join(site, await shownLink(laptop));
-    await find(phone, '.summary', 'You were removed');
+    await find(phone, '.summary', 'You were signed out from another device');
     await expectDead(link);
     expect(await roles(tablet)).toEqual(['Mum: owner']);
     await Promise.all([phone, laptop, tablet].map((tab) => tab.close()));

@@ -20,6 +20,10 @@ const TEXTS = {
   readOnly: 'You can read this, but not change it.',
   removed: 'You were removed',
   removedBody: 'You can read what is here, but not change it. Ask for a new link to come back.',
+  signedOut: 'You were signed out from another device',
+  ousted: '{name} has removed you',
+  oustedBody:
+    'Somebody has taken over as the owner, and you were removed. Those who agreed share no more changes with you. To rejoin them, sign out under People, and ask for a new link.',
   evicted: 'This browser has lost its place in the group. Open your link again to come back.',
   notSaving: 'Your changes are not being saved',
   lostChange: 'A change of yours was not kept. Somebody may have removed what you changed: see Changes.',
@@ -76,7 +80,7 @@ const TEXTS = {
   isAway: 'Away',
   remove: 'Remove',
   removeName: 'Remove {name}',
-  removeBody: '{name} keeps what is there now, and gets nothing new. Their link stops working.',
+  removeBody: '{name} keeps what is there now, and gets no more changes. Their link stops working.',
   endLink: 'Turn off their link',
   linkEnded: 'The link of {name} no longer works. Devices that have used it stay in.',
   myLink: 'My link',
@@ -109,7 +113,11 @@ const TEXTS = {
   endLinkBody:
     '{name} stays in on the devices that have used the link, and can make a new one there. Without such a device, {name} is out.',
   removeLinks:
-    'The links that {name} made stop working, too: those of {names}. People who are signed in stay, and are asked to save a new link. The others need a new invite.',
+    'The links that {name} made stop working, too. These people stay in, and should save a new link: {names}.',
+  removeStranded:
+    'These people have only a link from {name}, so they are removed, too, and need a new invite: {names}.',
+  removeUnagreed: 'These people have not agreed to the new owner, and may go on sharing with {name}: {names}.',
+  notAgreed: 'Has not agreed to the new owner',
   wasRemoved: '{name} was removed.',
   done: 'Done',
   notDoneYet: 'Not done yet. Keep this page open.',
@@ -120,7 +128,7 @@ const TEXTS = {
   takeOverBody:
     'If the owner has no device and no link left, you can take their place. Everybody else is asked to agree, and you are the owner only for those who do. You cannot undo this.',
   tookOver:
-    'You are the owner here. Ask the others to open the app and agree. After that, you can remove the old owner, and invite them again.',
+    'You are the owner here. Ask the others to open the app and agree. People shows who has not. After that, you can remove the old owner, and invite them again.',
   proposal: 'Should {names} become the owner?',
   decide: 'Read more and decide',
   proposalBody: 'The owner can remove anybody, also you, and decides who can edit. You cannot undo your yes.',

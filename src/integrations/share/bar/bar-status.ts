@@ -17,6 +17,10 @@ export interface Situation {
   readonly isCutOff: boolean;
   /** Whether the page has only its initial data. */
   readonly isEmpty: boolean;
+  /** Whether the user has removed this device, from another one. */
+  readonly isSignedOut?: boolean | undefined;
+  /** The person who has removed the user under another owner. */
+  readonly oustedBy?: string | undefined;
 }
 
 export interface BarStatus {
@@ -39,10 +43,11 @@ function pendingWork(say: Say, { status, isLate, isOffline }: Situation): string
 export function barStatus(say: Say, situation: Situation): BarStatus {
   const { status, names, isShared, isOffline } = situation;
   const detail = pendingWork(say, situation);
-  if (status.isRemoved) return { tone: 'bad', text: say('removed') };
+  if (status.isRemoved) return { tone: 'bad', text: say(situation.isSignedOut ? 'signedOut' : 'removed') };
   if (status.needsReload || situation.hasFailed) return { tone: 'bad', text: say('notSaving') };
   if (situation.isJoining) return { tone: 'quiet', text: say('joining') };
   if (!situation.isReady) return { tone: 'quiet', text: say('loading') };
+  if (situation.oustedBy !== undefined) return { tone: 'warn', text: say('ousted', { name: situation.oustedBy }) };
   if (isOffline) return { tone: 'warn', text: say('offline'), detail: isShared ? detail : undefined };
   if (!isShared && names === '')
     return { tone: 'quiet', text: say('alone'), detail: situation.isEmpty ? say('wereYouInvited') : undefined };

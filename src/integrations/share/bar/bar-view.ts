@@ -102,6 +102,7 @@ export class BarView {
     // A browser without a network may still reach a relay on its own computer.
     const hasReached = !this.#hasGoneOffline && (status.isCaughtUp || status.online.length > 0);
     const isOffline = !navigator.onLine && !hasReached;
+    const { oustedBy, isSignedOut } = sharing.standing ?? {};
     const online = status.online.map(({ id, name }) => ({ id, name: nameOf(say, name) }));
     const {
       tone,
@@ -118,8 +119,10 @@ export class BarView {
       isLate: this.#isLate,
       isCutOff: this.#isCutOff,
       isEmpty: this.#isEmpty(),
+      isSignedOut,
+      oustedBy: oustedBy && nameOf(say, oustedBy),
     });
-    const faces = status.isRemoved || isOffline ? [] : online.slice(0, MAX_AVATARS);
+    const faces = status.isRemoved || oustedBy !== undefined || isOffline ? [] : online.slice(0, MAX_AVATARS);
     this.#summary.dataset['tone'] = tone;
     this.#invite.hidden = status.isRemoved ?? status.isReadOnly ?? sharing.standing?.mayInvite === false;
     this.#put(this.#faces, faces, () => faces.map(({ id, name }) => avatar(id, name)));
@@ -158,6 +161,8 @@ export class BarView {
     if (status.isRemoved) return [];
     const pending: TextKey[] = members.isPending ? ['membersPending'] : [];
     if (standing?.me === undefined) return pending;
+    if (standing.oustedBy !== undefined)
+      return standing.proposals.length > 0 ? ['oustedBody', 'proposal'] : ['oustedBody'];
     // These notes wait while a link would lead to an old group, or could not be made.
     const mayLink = isShared && isNamed && start.options.invites !== 'once' && !afresh.hasLinksToSend;
     const wantsLink = mayLink && status.movedBy === undefined && !offersFreshStart(status) && !this.#isCutOff;
@@ -226,8 +231,8 @@ export class BarView {
     const name = nameOf(say, app.status.movedBy?.name);
     const names = (sharing.standing?.proposals ?? []).map((one) => nameOf(say, one.name)).join(', ');
     const mayStartAfresh = offersFreshStart(app.status);
-    const note = (text: string, close: () => void, action: Child, after?: Child): HTMLElement =>
-      element('div', { class: 'note' }, element('p', {}, text), action, closeButton(say, close), after);
+    const note = (text: string, close: () => void, action: Child): HTMLElement =>
+      element('div', { class: 'note' }, element('p', {}, text), closeButton(say, close), action);
     const { overridden } = sharing.migrationNotes;
     const dismissOverridden = (): void => {
       sharing.migrationNotes.dismiss();
@@ -241,11 +246,15 @@ export class BarView {
       const removal = offer && say('largeRemoval', { name: nameOf(say, offer.name), count: offer.count });
       return [
         removal &&
-          note(removal, () => removals.dismiss(), button(say('bringBack'), bringBack, 'main'), outcome.element),
+          note(
+            removal,
+            () => removals.dismiss(),
+            element('div', { class: 'action' }, button(say('bringBack'), bringBack, 'main'), outcome.element),
+          ),
         overridden !== undefined &&
-          note(say('overridden', { value: overridden }), dismissOverridden, false, copyAction(say, overridden)),
+          note(say('overridden', { value: overridden }), dismissOverridden, copyAction(say, overridden)),
         ...keys.map((key) =>
-          note(say(key, { name, names }), () => this.#dismiss(key), false, this.#remedyFor(key, mayStartAfresh)),
+          note(say(key, { name, names }), () => this.#dismiss(key), this.#remedyFor(key, mayStartAfresh)),
         ),
         lostWordsNote(this.#context),
         (needsReload || isBehind) &&

@@ -1,23 +1,26 @@
 /** The user's own sheet: their name, link and devices, a copy of the data, signing out and leaving. */
 import type { Person } from '../../../groups/group-types.ts';
-import { peopleOf, userIn } from '../page/page-people.ts';
+import { userIn, type Standing } from '../page/page-people.ts';
 import { expectSynced } from '../page/relay-receipts.ts';
 import type { Loss } from '../page/sign-out-losses.ts';
 import { LOSS_TEXTS } from '../texts.ts';
 import { button, element, field, form, nameOf, type Child, type PanelContext } from './dom.ts';
 import { showLink } from './invite-panel.ts';
 import { takeOver } from './person-sheet.ts';
-import { askFirst, choice, showSheet } from './sheet.ts';
+import { askFirst, choice, showSheet, type Sheet } from './sheet.ts';
 
 /** Safari reads a download's address only after its user has agreed (our choice). */
 const DOWNLOAD_MS = 60_000;
 
 export async function ownPanel(context: PanelContext): Promise<void> {
-  const { sharing, say, open } = context;
-  const people = await sharing.inGroup(peopleOf);
-  const me = people.find((one) => one.me);
-  if (me === undefined) return open('people');
-  showSheet(context, {
+  await context.sharing.inGroup(() => undefined);
+  showSheet(context, (standing) => ownSheet(context, standing));
+}
+
+function ownSheet(context: PanelContext, { me, people }: Standing): Sheet | undefined {
+  const { say, open } = context;
+  if (me === undefined) return undefined;
+  return {
     title: say('you'),
     content: [nameForm(context, me)],
     actions: [
@@ -27,7 +30,7 @@ export async function ownPanel(context: PanelContext): Promise<void> {
       download(context),
       people.some((one) => !one.me && one.hasJoined) && button(say('leave'), () => open('leave')),
     ],
-  });
+  };
 }
 
 export async function myLinkPanel(context: PanelContext): Promise<void> {
@@ -57,13 +60,19 @@ export async function signOutPanel(context: PanelContext): Promise<void> {
   });
 }
 
-/** The relay confirms each step, so a page that closes midway leaves a member who still has the data. */
 export async function leavePanel(context: PanelContext): Promise<void> {
-  const { sharing, members, signOut, say, outcome } = context;
+  const { sharing, signOut } = context;
   const losses = await signOut.losses(sharing.group);
-  const people = await sharing.inGroup(peopleOf);
+  await sharing.inGroup(() => undefined);
+  showSheet(context, (standing) => standing.me && leaveSheet(context, standing, losses));
+}
+
+/** The relay confirms each step, so a page that closes midway leaves a member who still has the data. */
+function leaveSheet(context: PanelContext, { people }: Standing, losses: readonly Loss[]): Sheet | undefined {
+  const { sharing, members, signOut, say, outcome } = context;
   const isOwner = people.some(({ me, role }) => me && role === 'owner');
   const heirs = people.filter(({ me, hasJoined }) => !me && hasJoined);
+  if (heirs.length === 0) return undefined;
   const [radios, chosen] = choice(
     say('successor'),
     heirs.map(({ id, name }) => [id, nameOf(say, name)]),
@@ -79,12 +88,12 @@ export async function leavePanel(context: PanelContext): Promise<void> {
     await signOut.start([...losses, 'access']);
   };
   const submit = element('button', { class: 'danger' }, say('leave'));
-  showSheet(context, {
+  return {
     title: say('leaveTitle'),
     content: [say('leaveBody'), ...warnings(context, losses)],
     actions: [form(() => outcome.run(leave, say('notDoneYet')), isOwner && radios, submit), download(context)],
     back: 'cancel',
-  });
+  };
 }
 
 function warnings({ say }: PanelContext, losses: readonly Loss[]): readonly Child[] {

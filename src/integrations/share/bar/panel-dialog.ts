@@ -30,7 +30,7 @@ export class PanelDialog {
   #end: AbortController | undefined;
 
   constructor(context: BarContext) {
-    const { say } = context;
+    const { sharing, say } = context;
     this.#context = context;
     this.#tabs = new Map(TABS.map((name) => [name, button(say(name), () => this.open(name), 'tab')]));
     const close = closeButton(say, () => this.element.close());
@@ -48,6 +48,9 @@ export class PanelDialog {
       element('div', { class: 'head' }, element('div', { class: 'tabs' }, ...this.#tabs.values()), close),
       this.#body,
     );
+    // Another tab may have had the node meanwhile. If it cannot come back, the panel stays as it was.
+    const reread = (): unknown => this.element.open && sharing.inGroup(() => undefined).catch(() => undefined);
+    addEventListener('focus', reread, { signal: sharing.start.signal });
   }
 
   open(name: PanelName): void {

@@ -1,33 +1,20 @@
 /** Lists the people, and leads to their sheets, and to other devices and groups. */
 import { shownGroupOf } from '../../../groups/api/group-internals.ts';
 import type { HearsayNode } from '../../../node/hearsay-node.ts';
-import { peopleOf, type PagePerson } from '../page/page-people.ts';
+import { userIn, type PagePerson } from '../page/page-people.ts';
 import { avatar, button, element, field, fill, form, nameOf, type PanelContext } from './dom.ts';
-import { personSheet, stateOf } from './person-sheet.ts';
+import { showLive } from './live-view.ts';
+import { personSheet, showsPresence, stateOf } from './person-sheet.ts';
 import { offersFreshStart } from './status-notes.ts';
 
 export async function peoplePanel(context: PanelContext): Promise<void> {
-  const { sharing, panel, signal, say, open } = context;
+  const { sharing, panel, say, open } = context;
   const { app } = sharing.start.handle.page;
-  const read = (): Promise<readonly PagePerson[]> => sharing.inGroup(peopleOf);
-  const [people, others] = await Promise.all([read(), sharing.tab.use((node) => otherGroups(context, node))]);
+  const [me, others] = await Promise.all([
+    sharing.inGroup(userIn),
+    sharing.tab.use((node) => otherGroups(context, node)),
+  ]);
   const list = element('ul', { class: 'list' });
-  const draw = (now: readonly PagePerson[]): void => {
-    const sorted = now.toSorted((a, b) => Number(b.me) - Number(a.me) || a.name.localeCompare(b.name));
-    fill(list, ...sorted.map((person) => personRow(context, person)));
-  };
-  const redraw = async (): Promise<void> => draw(await read());
-  draw(people);
-  let online = JSON.stringify(app.status.online);
-  const following = app.status$.subscribe((status) => {
-    // Reading moves the node, and two tabs must not pull it back and forth.
-    if (online === JSON.stringify(status.online) || !document.hasFocus() || !list.isConnected) return;
-    online = JSON.stringify(status.online);
-    redraw().catch(() => undefined); // The list stays as it was.
-  });
-  if (signal.aborted) following.unsubscribe();
-  signal.addEventListener('abort', () => following.unsubscribe());
-  const me = people.find((person) => person.me);
   const afresh = offersFreshStart(app.status) && button(say('startAfresh'), () => open('afresh'));
   const newLinks = context.afresh.hasLinksToSend && button(say('newLinks'), () => open('newLinks'));
   fill(
@@ -46,18 +33,24 @@ export async function peoplePanel(context: PanelContext): Promise<void> {
     pasteForm(context),
     button(say('signOut'), () => open('signOut')),
   );
+  showLive(context, list, ({ people }) =>
+    people
+      .toSorted((a, b) => Number(b.me) - Number(a.me) || a.name.localeCompare(b.name))
+      .map((person) => personRow(context, person)),
+  );
 }
 
 function personRow(context: PanelContext, person: PagePerson): HTMLElement {
   const { say, open } = context;
   const name = nameOf(say, person.name);
   const title = element('bdi', {}, person.me ? say('isYou', { name }) : name);
-  const state = element('small', { class: person.online && !person.me ? 'is-online' : '' }, stateOf(say, person));
-  const click = (): void => (person.me ? open('own') : personSheet(context, person));
+  const isOnline = person.online && showsPresence(context, person);
+  const state = element('small', { class: isOnline ? 'is-online' : '' }, stateOf(context, person));
+  const click = (): void => (person.me ? open('own') : personSheet(context, person.id));
   const lines = element('span', { class: 'lines' }, title, state);
   return element(
     'li',
-    {},
+    { 'data-person': person.id },
     element('button', { type: 'button', class: 'person', click }, avatar(person.id, name), lines),
   );
 }

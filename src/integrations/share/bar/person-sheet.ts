@@ -1,23 +1,42 @@
 /** The sheet of another person: their rights, their link, their removal, and a change of the owner. */
-import type { Group } from '../../../groups/group-types.ts';
-import { rolesToGive, type PagePerson } from '../page/page-people.ts';
-import type { Say } from '../texts.ts';
-import { button, element, form, nameOf, type Child, type PanelContext } from './dom.ts';
+import type { Group, Person } from '../../../groups/group-types.ts';
+import { rolesToGive, type PagePerson, type Standing } from '../page/page-people.ts';
+import type { TextKey } from '../texts.ts';
+import { element, form, nameOf, type Child, type PanelContext } from './dom.ts';
 import { showPersonalLink } from './invite-panel.ts';
-import { askFirst, ROLE_TEXTS, roleChoice, showSheet } from './sheet.ts';
+import { askFirst, ROLE_TEXTS, roleChoice, showSheet, type Sheet } from './sheet.ts';
 
-export function stateOf(say: Say, { me, role, online, hasJoined }: PagePerson): string {
-  const presence = hasJoined ? say(online ? 'isOnline' : 'isAway') : say('notOpened');
-  return [role !== 'member' && say(ROLE_TEXTS[role]), !me && presence].filter(Boolean).join(' · ');
+/** Members connect to a removed device only to tell it so. */
+export function showsPresence({ sharing: { standing } }: PanelContext, { me }: Person): boolean {
+  return !me && standing?.me !== undefined && standing.oustedBy === undefined;
 }
 
-export function personSheet(context: PanelContext, person: PagePerson): void {
+export function stateOf(context: PanelContext, person: PagePerson): string {
+  const { say } = context;
+  const { role, online, hasJoined, owesConsent } = person;
+  const presence = hasJoined ? say(online ? 'isOnline' : 'isAway') : say('notOpened');
+  const parts = [
+    role !== 'member' && say(ROLE_TEXTS[role]),
+    showsPresence(context, person) && presence,
+    owesConsent && say('notAgreed'),
+  ];
+  return parts.filter(Boolean).join(' · ');
+}
+
+export function personSheet(context: PanelContext, id: Person['id']): void {
+  showSheet(context, ({ people }) => {
+    const person = people.find((one) => one.id === id);
+    return person && sheetOf(context, person);
+  });
+}
+
+function sheetOf(context: PanelContext, person: PagePerson): Sheet {
   const { sharing, say } = context;
   const { isRemovable, hasJoined, hasLink, role } = person;
   const name = nameOf(say, person.name);
-  showSheet(context, {
+  return {
     title: name,
-    content: [element('p', { class: 'hint' }, stateOf(say, person)), roleForm(context, person)],
+    content: [element('p', { class: 'hint' }, stateOf(context, person)), roleForm(context, person)],
     actions: [
       isRemovable && !hasJoined && sharing.standing?.mayInvite && newLink(context, person),
       role === 'owner' && sharing.standing?.me && takeOver(context, say('ownerLost', { name })),
@@ -25,7 +44,7 @@ export function personSheet(context: PanelContext, person: PagePerson): void {
       isRemovable && hasJoined && hasLink && endLink(context, person, name),
       isRemovable && remove(context, person, name),
     ],
-  });
+  };
 }
 
 export function takeOver(context: PanelContext, label: string): HTMLElement {
@@ -36,26 +55,31 @@ export function takeOver(context: PanelContext, label: string): HTMLElement {
 
 /** Asks for the user's consent to a takeover. Rivals stand side by side. */
 export async function proposalsPanel(context: PanelContext): Promise<void> {
-  const { sharing, say, outcome } = context;
-  const { proposals, people } = await sharing.inGroup((group) => ({
-    proposals: group.proposals,
-    people: group.people,
-  }));
+  await context.sharing.inGroup(() => undefined);
+  showSheet(context, (standing) => (standing.proposals.length > 0 ? proposalsSheet(context, standing) : undefined));
+}
+
+function proposalsSheet(context: PanelContext, { proposals, people }: Standing): Sheet {
+  const { say, outcome } = context;
   const owner = people.find(({ role }) => role === 'owner');
   const names = proposals.map(({ name }) => nameOf(say, name)).join(', ');
   const actions = proposals.map((proposal) => {
     const name = nameOf(say, proposal.name);
-    const follow = (): Promise<void> =>
-      change(context, (group) => group.follow(proposal.person), say('newOwner', { name }));
-    return button(say('handOver', { name }), () => outcome.run(follow, say('notDoneYet')), 'danger');
+    const label = say('handOver', { name });
+    const follow = (): Promise<void> => {
+      showSheet(context, { title: label });
+      return change(context, (group) => group.follow(proposal.person), say('newOwner', { name }));
+    };
+    const click = (): Promise<void> => outcome.run(follow, say('notDoneYet'));
+    return element('button', { type: 'button', class: 'danger', 'data-person': proposal.person, click }, label);
   });
   const advice = owner && say(owner.me ? 'proposalToOwner' : 'proposalAdvice', { name: nameOf(say, owner.name) });
-  showSheet(context, {
+  return {
     title: say('proposal', { names }),
     content: [say('proposalBody'), advice],
     actions,
     back: 'notNow',
-  });
+  };
 }
 
 async function change(context: PanelContext, work: (group: Group) => Promise<void>, result: string): Promise<void> {
@@ -72,16 +96,20 @@ function roleForm(context: PanelContext, person: PagePerson): Child {
   const save = async (): Promise<string> => {
     const next = chosen() ?? role;
     await members.make((group) => group.setRole(id, next));
-    personSheet(context, { ...person, role: next });
+    personSheet(context, id);
     return say('saved');
   };
   return form(() => outcome.run(save, say('notDoneYet')), radios, element('button', {}, say('save')));
 }
 
 function newLink(context: PanelContext, person: PagePerson): HTMLElement {
-  const { members, say } = context;
+  const { sharing, members, say } = context;
   const question = { label: say('newLink'), content: [say('newLinkBody', { name: person.name })] };
-  return askFirst(context, question, async () => showPersonalLink(context, await members.inviteAgain(person), person));
+  return askFirst(context, question, async () => {
+    // The role may have changed under this button.
+    const now = sharing.standing?.people.find(({ id }) => id === person.id) ?? person;
+    showPersonalLink(context, await members.inviteAgain(now), now);
+  });
 }
 
 function handOver(context: PanelContext, { id }: PagePerson, name: string): HTMLElement {
@@ -97,11 +125,25 @@ function endLink(context: PanelContext, person: PagePerson, name: string): HTMLE
   return askFirst(context, question, () => change(context, end, say('linkEnded', { name })));
 }
 
-function remove(context: PanelContext, { id, dependants }: PagePerson, name: string): HTMLElement {
+function remove(context: PanelContext, { id }: PagePerson, name: string): HTMLElement {
   const { say } = context;
-  const names = dependants.map((one) => (one.me ? say('isYou', { name: one.name }) : one.name)).join(', ');
   const label = say('removeName', { name });
-  const content = [say('removeBody', { name }), names !== '' && say('removeLinks', { name, names })];
+  const naming = (key: TextKey, people: readonly Person[]): Child => {
+    const names = people.map((one) => (one.me ? say('isYou', { name: one.name }) : nameOf(say, one.name))).join(', ');
+    return people.length > 0 && say(key, { name, names });
+  };
+  const content = ({ people }: Standing): readonly Child[] | undefined => {
+    const person = people.find((one) => one.id === id);
+    if (person === undefined) return undefined;
+    const leaving = [person, ...person.stranded].map((one) => one.id);
+    const unagreed = people.filter((one) => one.owesConsent && !leaving.includes(one.id));
+    return [
+      say('removeBody', { name }),
+      naming('removeUnagreed', unagreed),
+      naming('removeLinks', person.dependants),
+      naming('removeStranded', person.stranded),
+    ];
+  };
   const end = (group: Group): Promise<void> => group.remove(id, { unfriend: true });
   const ask = askFirst(context, { label, content }, () => change(context, end, say('wasRemoved', { name })));
   ask.textContent = say('remove');

@@ -36,6 +36,7 @@ input[type=radio] { flex: none; width: 22px; min-height: 22px; margin: 0; accent
 .bar, .notes { display: flex; flex-direction: column; align-items: flex-end; gap: 8px; max-width: 100%; }
 :host(:not([floating])) .bar { flex-direction: column-reverse; }
 .notes:has(> :nth-child(2)) { max-height: 60dvh; overflow-y: auto; border-radius: 16px; pointer-events: auto; }
+.notes:has(> :nth-child(2)) > * { box-shadow: none; }
 .notes:empty { position: absolute; }
 .pill, .note, .lone { pointer-events: auto; box-shadow: 0 4px 18px #0003; }
 .pill, .note { display: flex; align-items: center; border: 1px solid var(--line); background: var(--paper); }
@@ -100,6 +101,7 @@ small, .hint, details { font-size: 14px; color: var(--soft); }
 details { overflow-wrap: anywhere; }
 summary { padding: 6px 0; cursor: pointer; }
 .changes .lines > span { white-space: normal; overflow-wrap: anywhere; }
+@media (max-width: 360px) { .changes .avatar { display: none; } }
 .words .list { max-height: 25dvh; overflow-y: auto; }
 .words .list li { align-items: flex-start; gap: 8px; }
 .words blockquote { flex: 1; min-width: 0; margin: 0; padding: 11px 12px; border: 1px solid var(--line); border-radius: 12px;

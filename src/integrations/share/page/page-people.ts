@@ -1,7 +1,9 @@
 /** Reads from a group's membership log what the bar says and offers about each person. */
+import type { PeerId } from '../../../base/ids.ts';
 import { shownGroupOf } from '../../../groups/api/group-internals.ts';
 import type { Group, Person, Proposal, Role } from '../../../groups/group-types.ts';
 import { isLink, linksMadeBy, openLinksIn } from '../../../groups/membership/personal-links.ts';
+import { oustingsIn, owesConsent } from '../../../groups/membership/v3/other-reigns.ts';
 
 /** A link opens 64 times, and this leaves a daily visitor a week to replace it (our choice). */
 const WORN_OPENINGS = 56;
@@ -12,8 +14,12 @@ export interface PagePerson extends Person {
   /** Whether a browser has ever been this person. */
   readonly hasJoined: boolean;
   readonly isRemovable: boolean;
-  /** The other people with a link that this person made, and that ends with their removal. */
+  /** Whether this person has yet to agree to the takeover that the user follows. */
+  readonly owesConsent: boolean;
+  /** The other people who lose a link with this person's removal, since this person made it, and who stay in. */
   readonly dependants: readonly Person[];
+  /** The other people who have nothing but such links, and so are out with this person. */
+  readonly stranded: readonly Person[];
 }
 
 /** The user's place in the group. */
@@ -22,7 +28,11 @@ export interface Standing {
   readonly mayInvite: boolean;
   /** Whether the user has links, and each is near its last opening. */
   readonly isLinkWorn: boolean;
+  readonly people: readonly PagePerson[];
+  /** Without those whose followers have removed the user. */
   readonly proposals: readonly Proposal[];
+  /** The name of the person who has removed the user under an owner whom the user does not follow. */
+  readonly oustedBy: string | undefined;
 }
 
 export function peopleOf(group: Group): readonly PagePerson[] {
@@ -30,13 +40,18 @@ export function peopleOf(group: Group): readonly PagePerson[] {
   const browsers = [...members.members.values()].filter(({ device }) => !isLink(members, device));
   return group.people.map((person) => {
     const made = linksMadeBy(members, person.devices).filter((link) => members.mayRemove(link));
+    const own = browsers.filter((one) => one.person === person.id).map(({ device }) => device);
+    const linked = group.people.filter(
+      ({ id, devices }) => id !== person.id && devices.some((one) => made.includes(one)),
+    );
+    const stranded = linked.filter(({ devices }) => devices.every((one) => made.includes(one)));
     return {
       ...person,
-      hasJoined: browsers.some((one) => one.person === person.id),
+      hasJoined: own.length > 0,
+      owesConsent: own.length > 0 && !person.me && owesConsent(members, own),
       isRemovable: !person.me && person.devices.every((device) => members.mayRemove(device)),
-      dependants: group.people.filter(
-        ({ id, devices }) => id !== person.id && devices.some((one) => made.includes(one)),
-      ),
+      dependants: linked.filter((one) => !stranded.includes(one)),
+      stranded,
     };
   });
 }
@@ -51,12 +66,22 @@ export function standingIn(group: Group, wornOpenings: number = WORN_OPENINGS): 
   const openings = openLinksIn(members)
     .filter(({ device }) => me?.devices.includes(device))
     .map((link) => members.grants.filter(({ under }) => under?.id === link.id).length);
+  const oustings = oustingsIn(members);
+  const personOf = (device: PeerId): PeerId => members.members.get(device)?.person ?? device;
   return {
     me,
     mayInvite: me !== undefined && members.roles?.mayInvite !== false,
     isLinkWorn: openings.length > 0 && openings.every((count) => count >= wornOpenings),
-    proposals: group.proposals,
+    people: peopleOf(group),
+    proposals: group.proposals.filter(({ person }) => !oustings.some(({ owner }) => personOf(owner) === person)),
+    oustedBy: oustings[0] && members.nameOf(personOf(oustings[0].remover)),
   };
+}
+
+/** Whether a device was removed by its own person, who has signed it out or has left. */
+export function isSignedOut(group: Group, device: PeerId): boolean {
+  const { members } = shownGroupOf(group).shell;
+  return members.isRemoved(device) && !members.expulsions.some((one) => one.device === device);
 }
 
 /** The roles that the user may give to a person who has the role `theirs`. */

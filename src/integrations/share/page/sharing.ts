@@ -23,7 +23,7 @@ import { hadOthers } from './page-groups.ts';
 import type { PageApp } from './page-handle.ts';
 import { inviteAs } from './page-links.ts';
 import { PageMemory, type Remembered } from './page-memory.ts';
-import { standingIn, type GivenRole, type Standing } from './page-people.ts';
+import { isSignedOut, standingIn, type GivenRole, type Standing } from './page-people.ts';
 import type { PageStart } from './page-start.ts';
 import { SelfSaveWatch } from './self-save-watch.ts';
 import { newWarnings } from './status-warnings.ts';
@@ -81,7 +81,7 @@ export class Sharing {
   isReady = false;
   isNamed = true;
   /** As of the last time that this tab had the node. */
-  standing: Standing | undefined;
+  standing: (Standing & { readonly isSignedOut: boolean }) | undefined;
   /** Set once the browser signs out. The page then saves nothing more. */
   isStopped = false;
   /** Whether an edit of the user's was refused, or a friend had removed its item. The bar resets it. */
@@ -251,7 +251,7 @@ export class Sharing {
       if (isShared !== this.isShared) this.remember({ isShared });
       // Firefox asks the user, who has a reason to agree only now.
       if (isShared) navigator.storage?.persist?.().catch(() => undefined);
-      this.#watch(group);
+      this.#watch(group, node);
       this.isNamed = node.name !== node.id.slice(0, 8);
       this.update();
       return result;
@@ -350,9 +350,9 @@ export class Sharing {
   }
 
   /** Follows the group's people until the node leaves this tab. */
-  #watch(group: Group): void {
+  #watch(group: Group, { id }: HearsayNode): void {
     const read = (): void => {
-      if (group.name === this.#group) this.standing = standingIn(group);
+      if (group.name === this.#group) this.standing = { ...standingIn(group), isSignedOut: isSignedOut(group, id) };
       this.#updateSoon();
     };
     read();
