@@ -51,6 +51,7 @@ async function join(link: string, name: string, title: string): Promise<Tab> {
 }
 
 async function draw(laptop: Tab, phone: Tab): Promise<void> {
+  await find(laptop, '.note .close', '', 'click');
   let html = '<body style="margin: 0; padding: 16px; display: flex; gap: 16px; background: #cfd2e0">';
   await press(phone, '', '.pill');
   await press(phone, 'Changes');
