@@ -81,7 +81,7 @@ export function standingIn(group: Group, wornOpenings: number = WORN_OPENINGS): 
 /** Whether a device was removed by its own person, who has signed it out or has left. */
 export function isSignedOut(group: Group, device: PeerId): boolean {
   const { members } = shownGroupOf(group).shell;
-  return members.isRemoved(device) && !members.expulsions.some((one) => one.device === device);
+  return members.isRemoved(device) && members.expulsions?.every((one) => one.device !== device) === true;
 }
 
 /** The roles that the user may give to a person who has the role `theirs`. */
