@@ -24,6 +24,8 @@ declare const start: (options?: object) => SharedPage;
 declare const list: { get(): readonly Todo[]; add(id: string, photo?: object): void; load(id: string): void };
 declare const recipes: Record<string, typeof list>;
 declare const pages: Record<string, SharedPage>;
+declare const warnings: readonly string[];
+declare const navigator: { readonly storage: { persist: () => Promise<unknown> } };
 declare const indexedDB: {
   databases(): Promise<{ name: string }[]>;
   deleteDatabase(name: string): { onsuccess: unknown };
@@ -50,6 +52,8 @@ const STORE = (relay: string): string => `
   window.start = (more) => (window.page = share({ ...options, ...more }));
   window.list = { get: () => store.getState().todos, add: (id, photo) => store.setState({ todos: [...list.get(), { id, photo }] }) };
   list.load = (id) => store.setState({ todos: [list.get()[0], { id }] });
+  window.warnings = [];
+  console.warn = (text) => warnings.push(text);
   start();`;
 
 const withOptions = (url: string, options: object): string =>
@@ -143,6 +147,8 @@ const has = (tab: Tab, id: string): Promise<void> =>
     await bob.press('Escape');
     await settled(bob, 'Online: Ann');
     expect(await ids(bob)).toEqual(['anns', 'starter']);
+    // A refused edit, which no call of `saved` has reported, must not fail the join.
+    await bob.run(() => list.add('refused', new WeakMap()));
     await follow(bob, other!);
     await press(bob, 'Switch', '.prompt');
     await settled(bob, 'Online: Eve');
@@ -152,6 +158,11 @@ const has = (tab: Tab, id: string): Promise<void> =>
       ['anns', 'starter'],
       ['bobs', 'eves', 'starter'],
     ]);
+    await follow(bob, await ann.run(() => page.invite()));
+    await press(bob, 'Switch', '.prompt');
+    await has(bob, 'anns');
+    await settled(bob);
+    expect(await bob.run(() => warnings)).not.toContain('hearsay: state-replaced');
 
     const late = await open(link!);
     await find(late, '[role=alert]', 'This link no longer works');
@@ -160,6 +171,59 @@ const has = (tab: Tab, id: string): Promise<void> =>
     await settled(late, 'Only on this device');
     expect(await ids(late)).toEqual(['starter']);
     await Promise.all([ann, eve, bob, late].map((tab) => tab.close()));
+  });
+
+  test('an own link that works once adds a device, and no person', async () => {
+    const ann = await site.browser.open(withOptions(site.url, { invites: 'once', user: 'Ann' }), 'Laptop');
+    await add(ann, 'milk');
+    await press(ann, 'Only on this device');
+    await press(ann, 'My link');
+    const phone = await site.browser.open((await find(ann, 'input[readonly], .problem')).text, 'Phone');
+    await has(phone, 'milk');
+    expect(await phone.run(() => page.inGroup(({ people }) => people.map(({ me }) => me)))).toEqual([true]);
+    await Promise.all([ann.close(), phone.close()]);
+  });
+
+  test('a link that waits for its sender gives way to the next one', async () => {
+    const ann = await site.browser.open(site.url, 'Sender');
+    const link = await ann.run(() => page.invite());
+    await ann.close();
+    const bob = await site.browser.open(link, 'Waiting');
+    await find(bob, 'dialog p', 'This takes longer');
+    await follow(bob, link.slice(0, -10));
+    await press(bob, 'Close', '.prompt');
+    await settled(bob, 'Only on this device');
+    expect(await ids(bob)).toEqual(['starter']);
+    await bob.close();
+  });
+
+  test('the bar says so if the app cannot start', async () => {
+    const tab = await site.browser.open(withOptions(site.url, { relay: 'no address' }), 'Failing');
+    await expect(tab.run(() => page.app.ready)).rejects.toThrow('keepers');
+    await settled(tab, 'Your changes are not being saved');
+    await tab.close();
+  });
+
+  test('an edit does not ask the browser again to persist the storage', async () => {
+    const tab = await site.browser.open(site.url, 'Persisting');
+    const { requests, catchUps } = await tab.run(async () => {
+      await page.invite('Bob');
+      const counts = { requests: 0, catchUps: 0 };
+      let wasCaughtUp = true;
+      page.app.status$.subscribe(({ isCaughtUp }) => {
+        if (isCaughtUp && !wasCaughtUp) counts.catchUps += 1;
+        wasCaughtUp = isCaughtUp;
+      });
+      navigator.storage.persist = () => Promise.resolve((counts.requests += 1));
+      for (const id of ['milk', 'eggs', 'tea']) {
+        list.add(id);
+        await page.app.saved();
+      }
+      return counts;
+    });
+    // One request may be left from a catch-up during the invitation.
+    expect(requests).toBeLessThanOrEqual(catchUps + 1);
+    await tab.close();
   });
 
   test('without a bar, a link still asks, and a bar in the page has the given texts', async () => {

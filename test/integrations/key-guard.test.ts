@@ -102,3 +102,9 @@ test('an addition to an old copy of a list hands back the items that it drops, u
   expect(noticed('rent', 'bus')).toEqual([{ text: 'tea' }, { text: 'rice' }]);
   expect([noticed('rent', 'green tea', 'rice'), noticed('rent')]).toEqual([[], []]);
 });
+
+test.each([true, false])('a wipe counts as withheld only in an untouched page (touched: %p)', (isTouched) => {
+  const { guard, write } = open(['a', 'b'], { isTouched });
+  write([]);
+  expect(guard.isWithholding).toBe(!isTouched);
+});

@@ -7,6 +7,7 @@ import { changeRows } from '../../src/integrations/share/bar/change-rows.ts';
 import { offersFreshStart, statusNotes } from '../../src/integrations/share/bar/status-notes.ts';
 import { share, type ShareOptions } from '../../src/integrations/share/index.ts';
 import { lostItems } from '../../src/integrations/share/page/lost-items.ts';
+import { rolesToGive } from '../../src/integrations/share/page/page-people.ts';
 import { SelfSaveWatch } from '../../src/integrations/share/page/self-save-watch.ts';
 import { textOfError, textsOf } from '../../src/integrations/share/texts.ts';
 
@@ -182,4 +183,13 @@ test.each<[fields: Partial<Situation['status']>, notes: string[], offers: boolea
 test('a group that has moved gets no advice to start afresh', () => {
   const status = { isLogFull: true, isKeeperFull: true, movedBy: { name: 'Ann' } };
   expect(newWarnings(undefined, status as never).map(([name]) => name)).toEqual(['moved']);
+});
+
+test.each([
+  ['owner', 'admin', ['reader', 'member', 'admin']],
+  ['admin', 'reader', ['reader', 'member']],
+  ['admin', 'admin', []],
+  ['member', 'member', []],
+] as const)('the role %s may change the role %s to %j', (role, theirs, roles) => {
+  expect(rolesToGive({ role } as never, theirs)).toEqual(roles);
 });

@@ -41,3 +41,11 @@ test('an app that insists never has its way, and is left alone until the log cha
   expect(rounds).toEqual([...Array(8).fill([true, true]), [true, false]]);
   expect([guard.refuses(defaults), guard.admits({ ...shared, title: 'Shop' })]).toEqual([true, true]);
 });
+
+test('a touch after the data were shown allows a removal', () => {
+  let isTouched = false;
+  const guard = new StoreGuard(() => isTouched);
+  guard.shown(shared);
+  isTouched = true;
+  expect(guard.refuses(defaults)).toBe(false);
+});
