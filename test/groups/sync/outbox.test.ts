@@ -2,6 +2,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { implementationOf } from '../../../src/base/util/public-api-facade.ts';
 import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
+import { Outbox, type OutboxPort } from '../../../src/groups/sync/outbox.ts';
 import type { Group } from '../../../src/index.ts';
 import { openDoc, whenSaved } from '../../../src/integrations/yjs/index.ts';
 import { Timed, type Device } from '../support/timed.ts';
@@ -250,4 +251,18 @@ test('an edit just before an upgrade and a restart arrives although the app open
   const text = openDoc(await bob.node.group('home')).getText('t');
   await world.settle();
   expect(text.toString()).toBe('eggs');
+});
+
+test("a keeper's confirmation counts in the event that brings it, before the next tick", () => {
+  const outbox = new Outbox({
+    our: 'ann',
+    saved: new Map(),
+    event: { outcome: { updates: [{ type: 'keepers' }], keeperRequests: [] } },
+    members: { isIn: () => true, members: new Map() },
+    log: { high: () => 3 },
+    logProgress: { confirmedAfter: () => 2 },
+    messageStore: { prune: () => undefined },
+  } as unknown as OutboxPort);
+  outbox.review();
+  expect(outbox.confirmed).toBe(2);
 });

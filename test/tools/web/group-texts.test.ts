@@ -18,6 +18,7 @@ test.each<[GroupEvent['name'], PeerId | undefined, RegExp]>([
   ['unheard', undefined, /seen of who may do what is gone/],
   ['revoked', bob, /messages or a device of Bob/],
   ['removal-undone', bob, /^The member who removed Bob/],
+  ['open-link', bob, /^A link of Bob is still open/],
 ])('the event %s about %s is told in words', (name, person, text) => {
   expect(eventText({ name, reason: '', ...(person !== undefined && { person }) }, people)).toMatch(text);
 });

@@ -47,3 +47,9 @@ test('a delivered object is an echo, unless the app has changed it', () => {
   changed.n = 3;
   expect([judge(same, 1), judge(changed, 1)]).toEqual(['echo', 'own']);
 });
+
+test.each([[['b']], [['a', 'b']]])('an answer with the arguments %j during a delivery is no echo', (data) => {
+  const guard = new EchoGuard(true, (event) => JSON.stringify(event));
+  const answer = () => guard.judge({ mark: 'chat', data }, undefined, () => 0);
+  expect(guard.deliver({ mark: 'chat', data: ['a'] }, 0, answer)).toBe('own');
+});

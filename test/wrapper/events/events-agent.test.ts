@@ -368,3 +368,15 @@ describe('data that are not plain', () => {
     expect(reported('events-not-shared')).toHaveLength(1);
   });
 });
+
+test('a Subject with `echoes: false` still knows a delivery by its identity', async () => {
+  const { nodes, settle } = await row(2);
+  const ann = await room(nodes[0]);
+  const subject = Object.assign(new Subject<MarkedData>(), { echoes: false });
+  const got: unknown[] = [];
+  subject.subscribe(({ data }) => got.push(data));
+  await share(nodes[1], subject);
+  ann.emitter.emit('chat', 'hi');
+  await settle();
+  expect([ann.got, got]).toEqual([['hi'], ['hi']]);
+});

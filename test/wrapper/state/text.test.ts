@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import * as z from 'zod';
 import { seededRandom } from '../../../src/base/random.ts';
-import { shiftedIndex } from '../../../src/wrapper/state/carets.ts';
+import { followInputs, shiftedIndex } from '../../../src/wrapper/state/carets.ts';
 import { applyChange, defaultsFor } from '../../../src/wrapper/state/changes.ts';
 import { mergedText, textEdits } from '../../../src/wrapper/state/text-diff.ts';
 import { decodeTree, encodeTree } from '../../../src/wrapper/state/tree-codec.ts';
@@ -198,4 +198,18 @@ test('`shiftedIndex` names a wrong argument', () => {
 
 test('a three-way merge keeps what a friend typed right before a replaced word', () => {
   expect(mergedText('a ni', 'a 你', 'a Xni!')).toBe('a X你!');
+});
+
+test('a pasted text replaces the whole selection, so that a friend’s cut takes nothing from it', () => {
+  const [ann, bob] = pair({ body: 'red wine' });
+  const field = { value: 'red wine', selectionStart: 0, selectionEnd: 8 };
+  const page = {
+    document: {},
+    addEventListener: (_: string, heard: (event: object) => void) => heard({ composedPath: () => [field] }),
+  };
+  Object.assign(globalThis, page);
+  followInputs();
+  for (const name of Object.keys(page)) Reflect.deleteProperty(globalThis, name);
+  Object.assign(field, { value: 'red tea', selectionStart: 7, selectionEnd: 7 });
+  expect(merged(ann.edit(write(field.value)), bob.edit(write('wine'))).body).toBe('red tea');
 });

@@ -112,7 +112,7 @@ test.each(['running', 'stopped'])("forget deletes one device's stores at a %s re
   const largest = async () => (await run(['relay', 'largest', '-d', dir])).output.map((line) => line.slice(0, 64));
   const [device = '', ...others] = await largest();
   const forget = async () => (await run(['relay', 'forget', device, '-d', dir])).output.join();
-  expect(await forget()).toMatch(/^Deleted \d+ store/);
+  expect(await forget()).toMatch(/^Deleted (1 store|(?!1 )\d+ stores) with/);
   expect(await forget()).toMatch(/nothing was deleted/);
   expect([others.length > 0, await largest()]).toEqual([true, others]);
   await end(relay);
