@@ -258,7 +258,9 @@ describe('the end of a link', () => {
     const cat = await family.opener(cats);
     const eve = await family.opener(eves);
     const [dans, fays] = [await eve.invite('Dan'), await eve.invite('Fay')];
-    await (await family.opener(dans)).leave();
+    const dan = await family.opener(dans);
+    await dan.invite(dan.me);
+    await dan.leave();
     await ann.visit(() => family.until(ann.board.setRole(ann.person('Fay').id, 'admin', { now: true })));
     await bob.remove('Eve');
     await family.pass();
