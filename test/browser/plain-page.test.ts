@@ -87,6 +87,17 @@ const settled = (tab: Tab, status: string): Promise<unknown> =>
     await Promise.all([ann.close(), bob.close()]);
   });
 
+  test('signing out erases the keys of a page that nobody has touched', async () => {
+    const tab = await site.browser.open(serve('sign-out'), 'Cat');
+    await tab.run(() => (localStorage.setItem('shopping', '[{"id":"a","text":"milk"}]'), page.app.saved()));
+    await tab.reload();
+    await item(tab, 'milk');
+    await tab.load('void page.signOut({ force: true })');
+    await find(tab, 'main:not(:has(li))');
+    expect(await tab.run(() => JSON.stringify(localStorage))).not.toContain('milk');
+    await tab.close();
+  });
+
   test('without `refresh`, starter items are dropped, and a page that is behind deletes nothing', async () => {
     const starter =
       "if (!localStorage.getItem('shopping')) localStorage.setItem('shopping', JSON.stringify([{ id: crypto.randomUUID(), text: 'starter' }]));";

@@ -25,7 +25,9 @@ export function ignoreWrites(options: ShareOptions): void {
 }
 
 /** Under a running app, this would remove everybody's data. */
-export async function eraseData({ options, access, store: appStore }: PageStart): Promise<void> {
+export async function eraseData({ options, access, storage, store: appStore }: PageStart): Promise<void> {
+  // The classic script's first file has its own copy of the patch, whose guard would withhold these removals.
+  storage?.close();
   for (const key of storedKeys().filter((one) => isShared(options, one))) {
     store(key, undefined);
     localStorage.removeItem(`hearsay-version/${key}`);
