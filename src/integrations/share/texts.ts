@@ -121,7 +121,8 @@ const TEXTS = {
   wasRemoved: '{name} was removed.',
   done: 'Done',
   notDoneYet: 'Not done yet. Keep this page open.',
-  membersPending: 'Your change under People is not done yet. Keep this page open until this note goes away.',
+  membersPending:
+    'Your change under People is not done yet, so anybody whom you removed can still read. Keep this page open until this note goes away.',
   ownerLost: '{name} has lost access',
   noOwner: 'This group has no owner',
   takeOver: 'Become the owner',
@@ -221,7 +222,7 @@ const TEXTS = {
   cannotJoin: 'Could not join',
 
   errorLink: 'This link is not complete. Copy all of it, or ask for a new one.',
-  errorUsed: 'This link no longer works. Ask for a new one.',
+  errorUsed: 'This link no longer works. Ask for a new one, or use My link on a device where you are still signed in.',
   errorUnreachable: 'There is no connection right now. Try again in a moment.',
   errorRefused: 'You are not allowed to do that.',
   errorFull: 'There is no room for that. Tell the person who runs this app.',

@@ -8,6 +8,7 @@ export interface Remembered {
   readonly discards?: boolean;
   /** Whether anybody else is in `group`, or was invited. */
   readonly isShared?: boolean;
+  readonly isNamed?: boolean;
   /** Whether the relay may lack a change of the members that the bar has made. */
   readonly owesMembers?: boolean;
   /** Set from the call of `startAfresh` until the page is in the new group, whose name is `to`. */

@@ -79,7 +79,6 @@ export class Sharing {
   /** Why the app has not started. */
   failure: unknown;
   isReady = false;
-  isNamed = true;
   /** As of the last time that this tab had the node. */
   standing: (Standing & { readonly isSignedOut: boolean }) | undefined;
   /** Set once the browser signs out. The page then saves nothing more. */
@@ -95,6 +94,7 @@ export class Sharing {
   mayReload: boolean;
   /** The number of open dialogs and joins. The page does not reload itself under them. */
   busyCount = 0;
+  #isNamed = true;
   /** The group of `app`, which another tab's switch does not change at once. */
   #group: string;
   /** Set when the page's copy of the data is of no use any more. */
@@ -147,6 +147,11 @@ export class Sharing {
 
   get group(): string {
     return this.#group;
+  }
+
+  /** Another tab may have named the user since this one had the node. */
+  get isNamed(): boolean {
+    return this.#isNamed || this.memory.value?.isNamed === true;
   }
 
   get isShared(): boolean {
@@ -252,7 +257,8 @@ export class Sharing {
       // Firefox asks the user, who has a reason to agree only now.
       if (isShared) navigator.storage?.persist?.().catch(() => undefined);
       this.#watch(group, node);
-      this.isNamed = node.name !== node.id.slice(0, 8);
+      this.#isNamed = node.name !== node.id.slice(0, 8);
+      if (this.#isNamed !== (this.memory.value?.isNamed === true)) this.remember({ isNamed: this.#isNamed });
       this.update();
       return result;
     });
