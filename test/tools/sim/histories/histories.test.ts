@@ -9,7 +9,7 @@ import type { Result } from './worker.ts';
 const seedAt = (i: number): number => (i % 5 === 4 ? FIRST_V3_SEED + (i - 4) / 5 : i + 1 - Math.floor(i / 5));
 /** With a keeper for anybody, and links that wait or are personal. */
 const WEB_APP_SEEDS = [800_000_004, 800_100_001, 800_100_009, 400_000_001];
-/** About 30 s on one core. `node scripts/histories.js` runs more. */
+/** `node scripts/histories.js` runs more. */
 const SEEDS = [...Array.from({ length: 45 }, (_, i) => seedAt(i)), ...WEB_APP_SEEDS];
 
 /** Public members that no history uses, and why. */
@@ -20,13 +20,16 @@ const EXCUSED: Readonly<Record<string, string>> = {
   'file.key': 'A copy of a field of the attachment.',
 };
 
+/** A search may run 147 histories, of several seconds each on a shared core. */
+const TIMEOUT_MS = 1_200_000;
+
 const results: Result[] = [];
 const further: Result[] = [];
 beforeAll(async () => {
   for (const seed of SEEDS) results.push(await run({ seed }));
   // A history with vanishing devices, which may have fewer than 50 steps.
   further.push(await run({ seed: 300_000_025 }));
-});
+}, TIMEOUT_MS);
 
 const drawn = (name: string): boolean => [...results, ...further].some(({ counts }) => name in counts);
 
@@ -45,23 +48,31 @@ test('every promise holds in every history', () => {
   expect(Math.min(...results.map(({ steps }) => steps.length))).toBeGreaterThanOrEqual(50);
 });
 
-test('each public member of a node, its user, its pals, a group, a file and an app is drawn, or excused', async () => {
-  const members = new Set(results.flatMap((result) => result.members));
-  expect([...members].filter((name) => !name.includes('.')).sort()).toEqual([
-    'app',
-    'file',
-    'group',
-    'me',
-    'node',
-    'pals',
-  ]);
-  expect(await neverDrawn([...members].filter((name) => name.includes('.') && !(name in EXCUSED)))).toEqual([]);
-  expect(Object.keys(EXCUSED).filter(drawn)).toEqual([]);
-});
+test(
+  'each public member of a node, its user, its pals, a group, a file and an app is drawn, or excused',
+  async () => {
+    const members = new Set(results.flatMap((result) => result.members));
+    expect([...members].filter((name) => !name.includes('.')).sort()).toEqual([
+      'app',
+      'file',
+      'group',
+      'me',
+      'node',
+      'pals',
+    ]);
+    expect(await neverDrawn([...members].filter((name) => name.includes('.') && !(name in EXCUSED)))).toEqual([]);
+    expect(Object.keys(EXCUSED).filter(drawn)).toEqual([]);
+  },
+  TIMEOUT_MS,
+);
 
-test('each kind of step and each fault is drawn', async () => {
-  expect(await neverDrawn(results[0]!.kinds)).toEqual([]);
-});
+test(
+  'each kind of step and each fault is drawn',
+  async () => {
+    expect(await neverDrawn(results[0]!.kinds)).toEqual([]);
+  },
+  TIMEOUT_MS,
+);
 
 test('a seed gives the same trace whatever ran before it, and so do its steps', async () => {
   const { seed, steps, trace } = results[0]!;
