@@ -27,6 +27,11 @@ export interface Browser {
   close(): Promise<void>;
 }
 
+interface Point {
+  readonly x: number;
+  readonly y: number;
+}
+
 export interface Tab {
   /** Runs a function in the page. It sees nothing of the test but `args`, which are JSON, as is its result. */
   run<A extends readonly unknown[], T>(work: (...args: A) => T | Promise<T>, ...args: A): Promise<T>;
@@ -42,7 +47,9 @@ export interface Tab {
   /** Presses a key, such as `Enter` or `a`. */
   press(key: string): Promise<void>;
   /** Puts a finger on the first point, moves it through the others, and lifts it. */
-  touch(...points: readonly { readonly x: number; readonly y: number }[]): Promise<void>;
+  touch(...points: readonly Point[]): Promise<void>;
+  /** Presses the mouse button at `from`, and releases it at `to`. A double click's second has the `clickCount` 2. */
+  click(from: Point, options?: { readonly to?: Point; readonly clickCount?: number }): Promise<void>;
   /** Types a text where the cursor is. */
   write(text: string): Promise<void>;
   /** Shows a text as an IME's unfinished composition, which `write` commits. */
@@ -297,6 +304,10 @@ export async function openBrowser(
         for (const [at, point] of points.entries())
           await tell('Input.dispatchTouchEvent', { type: at === 0 ? 'touchStart' : 'touchMove', touchPoints: [point] });
         await tell('Input.dispatchTouchEvent', { type: 'touchEnd', touchPoints: [] });
+      },
+      click: async (from, { to = from, clickCount = 1 } = {}) => {
+        for (const [type, { x, y }] of Object.entries({ mousePressed: from, mouseReleased: to }))
+          await tell('Input.dispatchMouseEvent', { type, x, y, button: 'left', clickCount });
       },
       write: async (text) => void (await tell('Input.insertText', { text })),
       compose: async (text) =>

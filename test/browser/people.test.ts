@@ -22,6 +22,7 @@ declare const page: SharedPage;
 declare const location: { href: string };
 
 const GRAN = 'Grandmother Wilhelmina Featherstone of Aberystwyth';
+const ASKS_NAME = 'The others do not know your name';
 const chromium = await findChromium();
 let site: Site;
 
@@ -54,6 +55,8 @@ async function expectDead(link: string): Promise<void> {
     await says(dad, 'You are the owner here');
     await underPeople(dad);
     await find(dad, '.person', 'KimOnline · Has not agreed');
+    await underPeople(dad, 'Mum', 'Remove');
+    expect((await find(dad, 'dialog p', 'These people have not agreed')).text).toMatch(/with Mum: Kim\.$/);
     await press(kim, 'Read more and decide');
     await says(kim, 'Should Dad become the owner?');
     await expectUsable(kim, 'people-consent');
@@ -161,6 +164,34 @@ async function expectDead(link: string): Promise<void> {
     await expectDead(link);
     expect(await roles(tablet)).toEqual(['Mum: owner']);
     await Promise.all([phone, laptop, tablet].map((tab) => tab.close()));
+  });
+
+  test('a double click removes nobody, and a selection that ends on the backdrop closes no dialog', async () => {
+    const mum = await founder(site);
+    await linkFor(mum, 'Kim');
+    await underPeople(mum, 'Kim', 'Remove');
+    await mum.click(await find(mum, 'button.danger', 'Remove Kim'), { clickCount: 2 });
+    const backdrop = { x: 1, y: 1 };
+    await mum.click(await find(mum, 'dialog h2', 'Remove Kim'), { to: backdrop });
+    expect(await roles(mum)).toEqual(['Kim: member', 'Mum: owner']);
+
+    await mum.click(await find(mum, 'button.danger', 'Remove Kim'));
+    await says(mum, 'Kim was removed');
+    await mum.click(backdrop);
+    await settled(mum);
+    await mum.close();
+  });
+
+  test('a tab stops asking for a name once the user has given it in another', async () => {
+    const first = await site.browser.open(site.url);
+    await linkFor(first, 'Dad');
+    await find(first, '.note', ASKS_NAME);
+    const second = await site.browser.open(site.url);
+    await press(second, 'Your name', '.note');
+    await enter(second, 'dialog form input', 'Mum');
+    await find(first, '.note', 'Save your own link');
+    expect((await find(first, '.notes')).text).not.toContain(ASKS_NAME);
+    await Promise.all([first.close(), second.close()]);
   });
 
   test('the check of the layout finds a word that breaks, and one that overflows', async () => {
