@@ -13,9 +13,12 @@ const [JEST_TEST] = blocksIn('docs/guides/jest.md', 'js');
 const [JEST_CONFIG] = blocksIn('docs/guides/jest.md', 'json');
 const JEST_COMMAND = blocksIn('docs/guides/jest.md', 'sh')[0].trim().split(' ');
 
-/** The README's first program, with its three parts above the last line. */
-const [CHAT, ...PARTS] = blocksIn('README.md', 'js').slice(0, 4);
-const README = { 'chat.mjs': CHAT.replace(/.*\n$/, (last) => PARTS.join('') + last) };
+/** The README's programs. The first gets its three parts above the last line, and the second would run for ever. */
+const [CHAT, TRUST, OPERATOR, RESTART, STORE] = blocksIn('README.md', 'js');
+const README = {
+  'chat.mjs': CHAT.replace(/.*\n$/, (last) => TRUST + OPERATOR + RESTART + last),
+  'store.mjs': `${STORE}await node.close();\n`,
+};
 
 const TALK = `import { createNode } from 'hearsay';
 export async function talk(dir) {
@@ -61,9 +64,10 @@ export const cases = ({ file, git, commit }) => ({
   npm: {
     how: '`npm install ./hearsay-0.6.0.tgz`',
     files: { ...NODE, ...README },
-    install: ['npm', 'install', file, 'zod', 'rxjs'],
+    install: ['npm', 'install', file, 'zod', 'rxjs', 'zustand'],
     run: [
       ['node', 'chat.mjs'],
+      ['node', 'store.mjs', 'Ann'],
       ['node', 'main.mjs'],
     ],
   },
@@ -77,9 +81,10 @@ export const cases = ({ file, git, commit }) => ({
     how: '`pnpm add --allow-build=classic-level ./hearsay-0.6.0.tgz`. Without the option it installs, too, but ends with an error.',
     tool: 'pnpm',
     files: { ...NODE, ...README },
-    install: ['pnpm', 'add', '--allow-build=classic-level', file, 'zod', 'rxjs'],
+    install: ['pnpm', 'add', '--allow-build=classic-level', file, 'zod', 'rxjs', 'zustand'],
     run: [
       ['node', 'chat.mjs'],
+      ['node', 'store.mjs', 'Ann'],
       ['node', 'main.mjs'],
     ],
   },
