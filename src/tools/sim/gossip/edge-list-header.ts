@@ -9,6 +9,10 @@ const SAMPLE_LINES = 64;
 const COLUMN =
   /^(source|target|src|dst|dest|destination|from|to|node|vertex|id|name|person|user|friend|follower|followee|[\s_.-])+[12ab]?$/i;
 
+export function isColumnName(name: string): boolean {
+  return name.length <= 32 && COLUMN.test(name);
+}
+
 /** A header has usual column names, or words above numeric ids, and no later line of the sample repeats them. */
 export function* withoutHeader(edges: IterableIterator<Edge>): Generator<Edge> {
   const sample: Edge[] = [];
@@ -20,7 +24,7 @@ export function* withoutHeader(edges: IterableIterator<Edge>): Generator<Edge> {
   const endsHeader = ([one, other]: Edge, at: number): boolean => {
     const [above, below] = [namesOf(sample.slice(0, at + 1)), namesOf(sample.slice(at + 1))];
     if (other === '' || above.some((name) => below.includes(name))) return false;
-    const areColumns = [one, other].every((name) => name.length <= 32 && COLUMN.test(name));
+    const areColumns = [one, other].every(isColumnName);
     return areColumns || (below.length > 0 && below.every(isNumber) && !isNumber(one) && !isNumber(other));
   };
   yield* sample.slice(sample.slice(0, MAX_HEADER_LINES).findLastIndex(endsHeader) + 1);

@@ -5,7 +5,7 @@
 import { expectText } from '../../../base/argument-checks.ts';
 import { HearsayError } from '../../../base/errors.ts';
 import type { Random } from '../../../base/random.ts';
-import { withoutHeader, type Edge } from './edge-list-header.ts';
+import { isColumnName, withoutHeader, type Edge } from './edge-list-header.ts';
 
 /** An undirected graph as adjacency lists: the indexes of each node's friends. */
 export type FriendGraph = readonly (readonly number[])[];
@@ -180,6 +180,7 @@ function badLine(number: number, rule: string): HearsayError {
 
 function* edgesIn(text: string): Generator<Edge> {
   let number = 0;
+  let separators = CELLS;
   const expect = (holds: boolean, rule: string): void => {
     if (!holds) throw badLine(number, rule);
   };
@@ -189,17 +190,20 @@ function* edgesIn(text: string): Generator<Edge> {
     expect(line.length <= MAX_LINE_LENGTH, `to have at most ${MAX_LINE_LENGTH} characters in a line`);
     expect(!/[\0\ufffd]/.test(line), 'to be saved as UTF-8');
     expect(!line.replace(QUOTED, '').includes('"'), 'to have both quotes of a name on one line');
-    const [one = '', other = ''] = namesIn(line.normalize('NFKC').trim());
+    const row = line.normalize('NFKC').trim();
+    const bare = row.replace(QUOTED, '');
+    const separator = separators.find(([character]) => bare.includes(character));
+    const [one = '', other = ''] = namesIn(row, separator?.[1]);
+    // A spreadsheet quotes only the cells that contain its own separator, which its header shows.
+    if (separator !== undefined && [one, other].every(isColumnName)) separators = [separator, ...CELLS];
     yield [one, other, number];
   }
 }
 
 /** @returns the names in a line; none if their boundaries are ambiguous */
-function namesIn(line: string): readonly string[] {
+function namesIn(line: string, cells: RegExp | undefined): readonly string[] {
   const numbers = TWO_NUMBERS.exec(line);
   if (numbers !== null) return numbers.slice(1);
-  const bare = line.replace(QUOTED, '');
-  const cells = CELLS.find(([separator]) => bare.includes(separator))?.[1];
   const names = (line.match(cells ?? WORDS) ?? [])
     .map((name) => name.replaceAll('"', '').replace(/\s+/g, ' ').trim())
     .filter((name) => name !== '');

@@ -127,6 +127,10 @@ test.each([
   ['a long title, and one that is a name', 'All the friends we have\nann;\nfrom;to\nann;bob\nbob;cat'],
   ['any words above numeric ids', 'Wer\tWen\n1\t2\n2\t3'],
   ["a spreadsheet's line of options", 'sep=;\n1;2\n2;3'],
+  ['a semicolon in a remark', 'source,target,note\nann,bob,school; choir\nbob,cat,'],
+  ['a semicolon in a name', 'source,target\nann,bob; jr\nbob; jr,cat'],
+  ['a comma in its title and its names', 'Friends, 2024\nfrom;to\nLee, Ann;Ray, Bob\nRay, Bob;cat'],
+  ['a comma in its title and its header', 'Friends, 2024\nfrom;to;met, where\nann;bob;\nbob;cat;'],
   ['full-width digits', '1 2\n２ ３'],
   ['no header, but people who are called like columns', 'from to\nto cat'],
 ])('an edge list with %s has only its people', (_, text) => {
