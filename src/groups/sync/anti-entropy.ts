@@ -167,6 +167,8 @@ interface Neighbour {
   sent: number;
   /** The neighbour's last `want` for each replica. It is served once the queue is empty. */
   readonly wants: Map<string, unknown>;
+  /** By replica: how many `want`s of this device have timed out. The neighbour may still answer each of them. */
+  readonly overdue: Map<string, number>;
 }
 
 interface Asked {
@@ -175,6 +177,8 @@ interface Asked {
   untilMs: number;
   /** The neighbour has announced more since the `want`, which its answer cannot contain. */
   isOutdated?: boolean;
+  /** A delta has arrived, and was taken for the late answer to an earlier `want`. */
+  hasSkipped?: boolean;
 }
 
 /** The most peers whose messages arrived before they became neighbours (our choice: more than connect at once). */
@@ -220,7 +224,10 @@ export class AntiEntropy {
     this.#changed.delete(name);
     this.#announced.delete(name);
     this.#asked.delete(name);
-    for (const neighbour of this.#neighbours.values()) this.#sendGone(neighbour, name);
+    for (const neighbour of this.#neighbours.values()) {
+      neighbour.overdue.delete(name);
+      this.#sendGone(neighbour, name);
+    }
   }
 
   /** Whether a neighbour is known not to have this replica open. Sync version 1 does not reveal that. */
@@ -366,10 +373,13 @@ export class AntiEntropy {
     }
     this.#toGreet.clear();
     this.#repeatHellos();
-    for (const [name, { peer, untilMs }] of this.#asked) {
+    for (const [name, { peer, untilMs, hasSkipped }] of this.#asked) {
       // A deadline that is too far ahead means that the clock was set back, and counts as expired.
       if (nowMs < untilMs && nowMs >= untilMs - TIMEOUT_MS) continue;
       this.#release(name);
+      // If nothing has followed a skipped delta, that delta was the answer, and the earlier `want`s were lost.
+      const overdue = this.#neighbours.get(peer)?.overdue;
+      overdue?.set(name, hasSkipped === true ? 0 : (overdue.get(name) ?? 0) + 1);
       this.#isHeldUp ||= this.#first.includes(name);
       // Sync version 1 has no asked replicas, and never answers for one.
       this.#comesLast(peer, this.versionOf(peer) === 1 && isAsked(this.#replicas.get(name)) ? name : undefined);
@@ -430,6 +440,7 @@ export class AntiEntropy {
       queue: [],
       sent: 0,
       wants: new Map(),
+      overdue: new Map(),
     };
     this.#neighbours.set(peer, neighbour);
     return neighbour;
@@ -488,6 +499,7 @@ export class AntiEntropy {
     if (asked.parts.length < of) return;
     this.#release(name);
     const isUseful = of > 0 && applies(replica, asked.parts);
+    if (of > 0 && !isUseful && this.#skipLateAnswer(name, replica, asked)) return;
     if (isUseful) this.#changed.add(name);
     else this.#comesLast(from, asked.isOutdated === true ? undefined : name);
     if (this.#first.includes(name)) {
@@ -495,6 +507,21 @@ export class AntiEntropy {
       if (isUseful) this.#recheck();
     }
     this.#ask(nowMs);
+  }
+
+  /**
+   * A `give` does not name its `want`, and a repeated `want` can get the same delta twice. The second copy does not
+   * mean that the neighbour has no more. Asking again would double each further delta, so this device goes on waiting.
+   * @returns whether the `want` stays outstanding
+   */
+  #skipLateAnswer(name: string, replica: Replica, asked: Asked): boolean {
+    const { overdue, has } = this.#neighbour(asked.peer);
+    const count = overdue.get(name) ?? 0;
+    const unmerged = has.get(name)?.unmerged;
+    if (count === 0 || unmerged === undefined || (unmerged !== UNKNOWN && !replica.lacks(unmerged))) return false;
+    overdue.set(name, count - 1);
+    this.#asked.set(name, { ...asked, parts: [], hasSkipped: true });
+    return true;
   }
 
   /** The neighbours whose `hello` had this hash, and whose summaries are still unknown. */

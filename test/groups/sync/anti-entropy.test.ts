@@ -209,6 +209,56 @@ describe('asking', () => {
     expect(out).toEqual([[BOB, want('log', 3)]]);
   });
 
+  describe('after a `want` has timed out and was repeated', () => {
+    const repeated = (times: number) => {
+      const log = new Highest(1);
+      const { sync, out } = member({ log });
+      sync.met(ANN);
+      sync.received(ANN, have({ log: 9 }), 0);
+      for (let tick = 1; tick <= times; tick += 1) sync.tick(tick * TIMEOUT_MS);
+      out.length = 0;
+      const answer = (value: number) => sync.received(ANN, give('log', Uint8Array.of(value)), times * TIMEOUT_MS);
+      return { log, sync, out, answer };
+    };
+
+    test.each([1, 3])('%i more answers with the same delta do not end the download', (times) => {
+      const { log, sync, out, answer } = repeated(times);
+      for (let count = 0; count <= times; count += 1) answer(5);
+      expect([sync.isCaughtUp, out]).toEqual([false, [[ANN, want('log', 5)]]]);
+      answer(9);
+      expect([sync.isCaughtUp, log.value]).toEqual([true, 9]);
+    });
+
+    test('a neighbour whose deltas never help is asked only once more', () => {
+      const { sync, answer } = repeated(3);
+      answer(1);
+      sync.tick(4 * TIMEOUT_MS);
+      expect(sync.isCaughtUp).toBe(false);
+      answer(1);
+      expect(sync.isCaughtUp).toBe(true);
+    });
+
+    test('each timeout excuses only one delta without anything new', () => {
+      const { sync, answer } = repeated(1);
+      answer(1);
+      answer(1);
+      expect(sync.isCaughtUp).toBe(true);
+    });
+
+    test('an empty answer ends the download at once', () => {
+      const { sync } = repeated(1);
+      sync.received(ANN, nothing('log'), TIMEOUT_MS);
+      expect(sync.isCaughtUp).toBe(true);
+    });
+
+    test('a member that has got the data elsewhere waits for no further answer', () => {
+      const { log, sync, answer } = repeated(1);
+      log.value = 9;
+      answer(9);
+      expect(sync.isCaughtUp).toBe(true);
+    });
+  });
+
   test('members and secrets come before everything else', () => {
     const { sync, out } = member({ roll: new Highest(1), log: new Highest(3) }, ['roll']);
     sync.met(ANN);
