@@ -154,6 +154,7 @@ export async function openWebKit(): Promise<Browser> {
       setFrozen: () => Promise.reject(new Error('WebDriver cannot freeze a page.')),
       compose: () => Promise.reject(new Error('WebDriver has no IME.')),
       touch: () => Promise.reject(new Error('This WebKit has no touch screen.')),
+      click: () => Promise.reject(new Error('WebDriver cannot set the count of a click.')),
       setPaused: () => Promise.reject(new Error('WebDriver has no debugger.')),
       crash: () => Promise.reject(new Error('WebDriver cannot crash a page.')),
       // WebDriver cannot cut the network. The page only hears that it is back.
