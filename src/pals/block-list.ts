@@ -32,7 +32,7 @@ export function block(
   return isFull ? [refuse('too-many-blocked')] : added.map((device) => save(`/${list}/${device}`, true));
 }
 
-/** The time of the device's latest unblock. It serves only to tell one unblock from another. */
+/** The time of the device's latest unblock, in ms. No two unblocks of a device have the same. */
 export function unblockedIn(saved: Bowl['saved'], device: PeerId): number | undefined {
   return saved.get(`/unblocked/${device}`) as number | undefined;
 }

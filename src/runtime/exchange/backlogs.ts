@@ -24,8 +24,8 @@ export class Backlogs {
   }
 
   /** Retains the rumors after `number`, and those that any new subscriber gets, for a pal that has yet to subscribe. */
-  await(pal: Peer, number: number, nowMs: number): void {
-    pal.beginAfter(Math.min(number, this.#sender.beforeRecent(nowMs)));
+  await(pal: Peer, number: number, nowMs: number, unblockedMs: number | undefined): void {
+    pal.beginAfter(Math.min(number, this.#sender.beforeRecent(nowMs, unblockedMs)));
     pal.isDurable = pal.isAwaited = true;
   }
 

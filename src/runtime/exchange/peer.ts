@@ -64,10 +64,8 @@ export class Peer {
   lost = 0;
   /** When the peer's last subscription ended, in ms since 1970. */
   awaySinceMs = 0;
-  /** The peer's subscription began after the rumor with this number. */
+  /** The peer's backlog or subscription began after the rumor with this number. Trust may have withheld those before. */
   since: number;
-  /** No rewind sends the peer a rumor up to this number. */
-  #floor = 0;
   /** The number of the newest rumor when the peer's current subscription opened. */
   openedAt = 0;
   /** The cursor that recovery read from the journal; 0 if there was none. */
@@ -154,8 +152,7 @@ export class Peer {
    * Rewinds the cursor to send a rumor again, because it was released or has a longer reach. The journal records a
    * longer reach too, so recovery repeats the rewind.
    */
-  goBack(wanted: number): void {
-    const number = Math.max(wanted, this.#floor + 1);
+  goBack(number: number): void {
     this.next = Math.min(this.next, number);
     this.cursor = Math.min(this.cursor, number - 1);
     this.savedCursor = Math.min(this.savedCursor, this.cursor);
@@ -163,7 +160,7 @@ export class Peer {
 
   /** Begins the peer's backlog after this rumor. */
   beginAfter(number: number): void {
-    this.#floor = this.since = this.cursor = number;
+    this.since = this.cursor = number;
     this.next = number + 1;
     this.lost = 0;
   }

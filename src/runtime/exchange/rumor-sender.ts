@@ -117,8 +117,8 @@ export class RumorSender {
    * Starts sending to a new subscriber.
    * @param greetedTo the subscriber receives at least the rumors whose number in the topic's log is higher than this
    */
-  start(to: Peer, nowMs: number, greetedTo: number): void {
-    if (!to.isSubscriber && !to.isDurable) to.since = to.cursor = Math.min(greetedTo, this.beforeRecent(nowMs));
+  start(to: Peer, nowMs: number, greetedTo: number, unblockedMs: number | undefined): void {
+    if (!to.isSubscriber && !to.isDurable) to.beginAfter(Math.min(greetedTo, this.beforeRecent(nowMs, unblockedMs)));
     this.stop(to);
     to.startSending();
     to.openedAt = this.#rumors.last;
@@ -139,15 +139,17 @@ export class RumorSender {
   /**
    * The initial cursor of a subscriber without a durable subscription. On a public topic it lies before the recent
    * rumors: perhaps no peer was there to receive them, or the only subscriber left before it forwarded them.
+   * @param unblockedMs when the user last unblocked the subscriber. The block may have withheld earlier rumors
    */
-  beforeRecent(nowMs: number): number {
+  beforeRecent(nowMs: number, unblockedMs: number = -Infinity): number {
+    const fromSecond = Math.max(nowMs / 1_000 - RECENT_SECONDS, Math.floor(unblockedMs / 1_000) + 1);
     const { last, capacity, seconds, sizes } = this.#rumors;
     const oldest = this.#log.isPublic ? Math.max(this.#log.privateTo, last - capacity) : last;
     let [count, bytes] = [0, 0];
     const isToldAgain = (number: number): boolean => {
       const slot = this.#rumors.slotOf(number);
       if (slot < 0) return true;
-      if (seconds[slot]! < nowMs / 1_000 - RECENT_SECONDS) return false;
+      if (seconds[slot]! < fromSecond) return false;
       if (number > this.#known) return true;
       count += 1;
       bytes += sizes[slot]!;

@@ -56,6 +56,7 @@ export class TopicPeers {
 
   /**
    * Restores a pal's cursor, its position in the topic's log of rumors, from a journal entry that is read at start-up.
+   * The lowest cursor since the backlog last ended is where it began.
    * @param number the cursor. -1 means that this node no longer retains rumors for the pal, so the pal is forgotten
    */
   restore(id: string, column: number, number: number): void {
@@ -65,7 +66,7 @@ export class TopicPeers {
     if (number < 0) return;
     const peer = this.#put(new Peer(id, column, true, number));
     peer.isDurable = true;
-    peer.since = before?.since ?? number;
+    peer.since = Math.min(before?.since ?? number, number);
     peer.restoredTo = number;
   }
 

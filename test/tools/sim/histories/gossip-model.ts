@@ -2,7 +2,7 @@
 import type { HearsayNode } from '../../../../src/node/hearsay-node.ts';
 import type { AppStatus } from '../../../../src/node/status/status-stream.ts';
 import type { GossipConfig } from '../../../../src/wrapper/config.ts';
-import { HOPS, type Tips } from './apps.ts';
+import { hasHandlers, HOPS, type Tips } from './apps.ts';
 import type { Device } from './device.ts';
 import { FIRST_PAGE_SEED, PAGED } from './forms.ts';
 import type { Model } from './model.ts';
@@ -16,6 +16,8 @@ export interface Tip {
   readonly targets: Set<Device>;
   /** Friends since an earlier epoch, for as long as nothing disturbs the friendship. */
   readonly owed: Set<Device>;
+  /** The people whom its author barred when it was published. Only a third device may bring it to them. */
+  withheld: readonly string[];
   isDone: boolean;
   isRefused: boolean;
 }
@@ -97,13 +99,15 @@ export class GossipModel {
     });
     app.published$.subscribe(({ id }) => (this.lastId = id));
     app.changed$.subscribe(() => model.emitted(device, 'changed$', 0));
-    app.received$.subscribe(({ src, by, person }) => {
+    app.received$.subscribe(({ src, by, person, data }) => {
       if (person !== undefined && model.world.find(person)?.person !== model.world.find(by!)?.person)
         model.broke('gossip-audience', `${device.label} takes a message for that of another person`);
       model.emitted(device, 'received$', 0);
-      const blocked = [...this.blockedBy(device)].find(({ id }) => id === src || id === by);
-      if (blocked !== undefined && !model.wasPutBack(device))
-        model.broke('gossip-audience', `${device.label} has blocked ${blocked.label}, and hears it`);
+      const tip = this.tips.get(data as string);
+      if (tip?.by.id === src && tip.withheld.includes(device.person) && !model.wasPutBack(tip.by))
+        model.broke('gossip-audience', `${tip.by.label} had barred ${device.label}, and sends it ${tip.text}`);
+      // `received$` follows a waiting handler, so its table says when the delivery began.
+      if (!hasHandlers(model.world.seed)) this.delivered(device, { src, by });
     });
     if (model.world.seed >= FIRST_PAGE_SEED)
       app.status$.subscribe((status) => void ((status as AppStatus).progress && model.world.count(PAGED)));
@@ -115,6 +119,12 @@ export class GossipModel {
       if (name === 'bad-rumor' || name === 'bad-payload' || name === 'device-outdated')
         model.broke('no-false-alarm', `${device.label} says ${name}`);
     });
+  }
+
+  delivered(device: Device, { src, by }: { readonly src: string; readonly by?: string | undefined }): void {
+    const blocked = [...this.blockedBy(device)].find(({ id }) => id === src || id === by);
+    if (blocked !== undefined && !this.#model.wasPutBack(device))
+      this.#model.broke('gossip-audience', `${device.label} has blocked ${blocked.label}, and hears it`);
   }
 
   publish(by: Device, text: string): Tip {
@@ -135,11 +145,25 @@ export class GossipModel {
       hops: configs.some(({ pass }) => pass !== false) ? Infinity : hops,
       targets: new Set(devicesOf(by.node!.pals.targets())),
       owed: new Set(owed),
+      withheld: [],
       isDone: false,
       isRefused: false,
     };
     this.tips.set(text, tip);
     return tip;
+  }
+
+  /** The people whom a device's blocks or `tell` bar now. An object offers its log to those whom it admits later. */
+  barredBy(by: Device): readonly string[] {
+    const { world } = this.#model;
+    const { configs } = this.#pastOf(by);
+    if (world.app !== 'agent' || by.node === undefined || configs.some(({ pass }) => pass !== false)) return [];
+    const { pals } = by.node;
+    const tell = configs.at(-1)?.tell;
+    const isAdmitted = ({ id }: Device): boolean =>
+      !pals.blocked().includes(id) && (typeof tell !== 'object' || pals.targets(tell.label).includes(id));
+    const admitted = [by, ...world.devices.filter(isAdmitted)].map(({ person }) => person);
+    return world.devices.map(({ person }) => person).filter((person) => !admitted.includes(person));
   }
 
   get hasBlocks(): boolean {

@@ -3,6 +3,7 @@
  * (swarm testing: Groce et al., ISSTA 2012), so that steps which are rare on average are common in some histories.
  */
 import { seededRandom } from '../../../../src/base/random.ts';
+import { hasChangingTrust } from './apps.ts';
 import { check } from './checkers.ts';
 import type { ExemptionName } from './exemptions.ts';
 import { FIRST_FORM_SEED, formOf } from './forms.ts';
@@ -10,6 +11,7 @@ import type { Violation } from './model.ts';
 import { hasVanishings } from './confirmed-changes.ts';
 import { hasNewOwners, hasPersonalLinks } from './personal-links.ts';
 import { hasEarlierRelease, hasUnseenRemovals } from './removal-seeds.ts';
+import { drawChangingTrust } from './steps/changing-trust.ts';
 import { DEVICES } from './steps/devices.ts';
 import { DOCUMENTS } from './steps/documents.ts';
 import { FAULTS } from './steps/faults.ts';
@@ -206,6 +208,7 @@ export async function runHistory(seed: number, given: readonly Step[] | undefine
 }
 
 function stepsOf(world: World, done: readonly Step[]): Iterable<Step> {
+  if (hasChangingTrust(world.seed)) return drawChangingTrust(world);
   if (hasVanishings(world.seed)) return drawVanishings(world, firstGroup);
   if (hasNewOwners(world.seed)) return drawNewOwners(world, firstGroup);
   return (hasPersonalLinks(world.seed) ? drawFamily : draw)(world, done);

@@ -112,8 +112,11 @@ export const FRIENDS = {
     (picker) => picker.onDevice(() => ({ n: picker.number() }), hasTips),
     async (world, by, { n }) => {
       if (by.tips === undefined) return false;
-      const tip = world.model.gossip.publish(by, `tip ${n}`);
+      const { gossip } = world.model;
+      const [tip, barred] = [gossip.publish(by, `tip ${n}`), gossip.barredBy(by)];
       const { is } = await world.try(by, () => by.tips!.add(tip.text));
+      // Another device of the person may change trust meanwhile.
+      tip.withheld = gossip.barredBy(by).filter((person) => barred.includes(person));
       if (is !== 'done') tip.owed.clear();
       [tip.isDone, tip.isRefused] = [is === 'done', is === 'refused'];
       return undefined;
