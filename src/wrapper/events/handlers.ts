@@ -3,7 +3,7 @@ import type { Mark } from '../../base/agent.ts';
 import { expect } from '../../base/errors.ts';
 import { kindOf } from '../../marks/payload-cbor-encoder.ts';
 import type { Message } from '../intercept/operator-types.ts';
-import { isReplaceable } from '../replace-method.ts';
+import { expectReplaceable } from '../replace-method.ts';
 import { PORT_HOOKS } from './event-ports.ts';
 import { HandlerObject, type Route } from './handler-object.ts';
 import type { HandlerMethods, HandlersPort } from './target-types.ts';
@@ -65,7 +65,6 @@ function routeOf(object: object, field: string, given: unknown): Route {
     const isMethod = typeof name === 'string' && typeof Reflect.get(object, name) === 'function';
     expect(name === undefined || isMethod, field, 'to name a method of the object', name);
   }
-  const rule = 'to name a method that hearsay can replace, but the object is frozen or sealed';
-  expect(send === undefined || isReplaceable(object, send), field, rule, send);
+  if (send !== undefined) expectReplaceable(object, send, field);
   return { send, receive, sender };
 }

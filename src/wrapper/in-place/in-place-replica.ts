@@ -11,6 +11,7 @@ import type { CallContext } from '../object/layer.ts';
 import { errorOf } from '../object/object-events.ts';
 import type { SnapshotOptions } from '../object/options.ts';
 import { expectSync, ObjectFollower, type ObjectCall, type ObjectSnapshot } from './object-follower.ts';
+import type { Replacement } from '../replace-method.ts';
 import { argumentsIn, argumentsText, type CallData, type SharedMethod } from './shared-method.ts';
 
 /** A digest reads the whole state, so a replay compares only those of its last calls. */
@@ -51,7 +52,7 @@ export class InPlaceReplica implements Replica<Snapshot> {
   readonly #follower: ObjectFollower<Call>;
   readonly #generated: GeneratedValues;
   readonly #session: string;
-  readonly #replaced = new Map<SharedMethod, ReturnType<SharedMethod['replace']>>();
+  readonly #replaced = new Map<SharedMethod, Replacement>();
   /** The failures of earlier sessions' checkpoints. */
   readonly #failedBefore = new Set(['']);
   readonly #tried = new Set<SharedMethod>();
