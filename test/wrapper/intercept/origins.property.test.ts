@@ -1,24 +1,18 @@
-/** Drawn pipelines of the usual operators. Each message's data list the inputs that they truly stem from. */
+/** Drawn pipelines of operators. Each message's data list the inputs that they truly stem from. */
 import { expect, test } from '@jest/globals';
 import * as rx from 'rxjs';
+import * as operators from 'rxjs/operators';
 import { seededRandom } from '../../../src/base/random.ts';
 import type { Message, Operator } from '../../../src/wrapper/intercept/operator-types.ts';
 import { Pipeline, type Outcome, type Output } from '../../../src/wrapper/intercept/pipeline.ts';
+import { EVERY_OPERATOR, late, merged, withTheLast, type Draw } from './every-operator.ts';
 
 const SEED = Number(process.env['SEED'] ?? 1);
 const RUNS = 3_000;
 
-interface Tools {
-  readonly ms: () => number;
-  readonly time: rx.VirtualTimeScheduler;
-}
-type Draw = (tools: Tools) => Operator;
-
 const stemsOf = ({ data }: Message) => data as number[];
 const spread = (one: Message): Message => ({ ...one, data: [...stemsOf(one)] });
 const bare = (one: Message): Message => ({ mark: one.mark, data: [...stemsOf(one)] });
-const merged = (all: readonly Message[]): Message => ({ mark: 'note', data: all.flatMap(stemsOf) });
-const late = (one: Message, { ms, time }: Tools) => rx.of(one).pipe(rx.delay(ms(), time));
 
 const withDelays = (make: typeof bare): Record<string, Draw> => ({
   [`mergeMap ${make.name}`]: (tools) => rx.mergeMap((one) => late(make(one), tools)),
@@ -73,14 +67,14 @@ const ALL: Record<string, Draw> = {
   'merged by count': () => rx.pipe(rx.bufferCount(2), rx.map(merged)),
   'merged by time': ({ time }) => rx.pipe(rx.bufferTime(15, time), rx.map(merged)),
   'merged by window': () => rx.pipe(rx.windowCount(2), rx.mergeMap(rx.toArray()), rx.map(merged)),
-  'merged with the last': () => rx.pipe(rx.startWith(merged([])), rx.pairwise(), rx.map(merged)),
+  'merged with the last': () => withTheLast,
 };
 
-function history(seed: number, steps: Record<string, Draw>) {
+function history(seed: number, steps: Record<string, Draw>, given?: readonly string[]) {
   const random = seededRandom(seed);
   const pick = <T>(all: readonly T[]): T => all[random.below(all.length)]!;
   const time = new rx.VirtualTimeScheduler();
-  const names = Array.from({ length: 1 + random.below(4) }, () => pick(Object.keys(steps)));
+  const names = given ?? Array.from({ length: 1 + random.below(4) }, () => pick(Object.keys(steps)));
   const operator: Operator = (input$) =>
     names.reduce((output$, name) => steps[name]!({ ms: () => random.below(20), time })(output$), input$);
   const outcomes: Outcome[] = [];
@@ -111,16 +105,37 @@ test(`a spread and a synchronous map keep their own input (seed ${SEED})`, () =>
   expect(outputs.find(({ origin, stems: [stem] }) => origin.input !== stem || origin.fields !== stem)).toBeUndefined();
 });
 
-test(`no output names another author or sender, or lifts a limit (seed ${SEED})`, () => {
-  const outputs = outputsOf(ALL);
-  const wrong = outputs.find(({ origin: { fields }, stems }) =>
+/** Finds an output that names another author or sender, or lifts a limit. */
+const wrongOf = (outputs: ReturnType<typeof history>) =>
+  outputs.find(({ origin: { fields }, stems }) =>
     stems.some(
       (stem) =>
         (fields.hops ?? Infinity) > (stem.hops ?? Infinity) ||
         (['id', 'src', 'by', 'person'] as const).some((field) => ![undefined, stem[field]].includes(fields[field])),
     ),
   );
-  expect(wrong).toBeUndefined();
+
+test('the drawn operators are all that RxJS exports', () => {
+  const exported = Object.keys(operators).filter((name) => !['default', '__esModule', 'module.exports'].includes(name));
+  expect(Object.keys(EVERY_OPERATOR)).toEqual(exported.sort());
+});
+
+test(`no operator hides that it, or a later step, mixes two messages (seed ${SEED})`, () => {
+  const steps = { ...EVERY_OPERATOR, mix: () => withTheLast };
+  const isWrong = (name: string) =>
+    [0, 1, 2, 3, 4, 5].some((run) => wrongOf(history(SEED * RUNS + run, steps, run % 2 ? [name] : [name, 'mix'])));
+  expect(Object.keys(EVERY_OPERATOR).filter(isWrong)).toEqual([]);
+});
+
+test(`no pipe of any operators names another author or sender, or lifts a limit (seed ${SEED})`, () => {
+  const outputs = outputsOf({ ...ALL, ...EVERY_OPERATOR });
+  expect(outputs.length).toBeGreaterThan(RUNS);
+  expect(wrongOf(outputs)).toBeUndefined();
+});
+
+test(`no output names another author or sender, or lifts a limit (seed ${SEED})`, () => {
+  const outputs = outputsOf(ALL);
+  expect(wrongOf(outputs)).toBeUndefined();
   const authors = outputs.filter(({ origin }) => origin.input === undefined).map(({ origin }) => origin.fields.by);
   expect(new Set(authors)).toEqual(new Set(['ann', 'bob', undefined]));
 });

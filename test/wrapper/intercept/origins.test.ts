@@ -50,15 +50,29 @@ describe('`incoming`', () => {
     ['a late spread', (gate) => behind(gate, spread)],
     ['a late output with its id', (gate) => behind(gate, (one) => ({ ...bare(one), id: one.id! }))],
     ['a map behind a buffer', () => rx.pipe(rx.bufferCount<Message>(2), rx.mergeAll(), rx.map(bare))],
+    ['a spread behind `publish`', () => rx.pipe(rx.publish<Message>(), rx.refCount(), rx.map(spread))],
+    [
+      'a spread of the app’s own',
+      () => (input$: rx.Observable<Message>) =>
+        new rx.Observable((output) => input$.subscribe((one) => output.next(spread(one)))),
+    ],
+  ])('keeps each author for %s', async (_, make) => {
+    const { got, warnings, own } = await fromTwo(make);
+    expect([got, warnings]).toEqual([[own(0), own(2)], 0]);
+  });
+
+  test.each<[string, () => unknown]>([
+    ['a map behind `endWith`', () => rx.pipe(rx.endWith<Message, Message[]>(), rx.map(bare))],
+    ['a map inside `connect`', () => rx.connect(rx.map(bare))],
     ['a map behind `publish`', () => rx.pipe(rx.publish<Message>(), rx.refCount(), rx.map(bare))],
     [
       'a map of the app’s own',
       () => (input$: rx.Observable<Message>) =>
         new rx.Observable((output) => input$.subscribe((one) => output.next(bare(one)))),
     ],
-  ])('keeps each author for %s', async (_, make) => {
+  ])('names nobody once authors differ, for %s, which it cannot observe', async (_, make) => {
     const { got, warnings, own } = await fromTwo(make);
-    expect([got, warnings]).toEqual([[own(0), own(2)], 0]);
+    expect([got, warnings]).toEqual([[own(0), { data: '2!', src: NOBODY, admin: false }], 1]);
   });
 
   test('does not credit a map’s output to the message that a filter dropped', async () => {
