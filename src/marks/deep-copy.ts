@@ -8,12 +8,12 @@ import { isPlain } from './payload-cbor-encoder.ts';
 /** The recursion limit, which is deeper than any data that can be stored or sent. */
 const MAX_DEPTH = 32;
 
-/** Deep-copies arrays, bytes and plain objects, and leaves the rest to a schema. */
-export function copyPlain(data: unknown): unknown {
-  return copy(data, sliced);
+/** Deep-copies arrays, bytes and plain objects, and leaves the rest to a schema. @param other hears of it */
+export function copyPlain(data: unknown, other?: () => void): unknown {
+  return copy(data, sliced, other);
 }
 
-/** Likewise, but a Buffer becomes the plain `Uint8Array` that receivers get. @param other hears of what is left */
+/** Likewise, but a Buffer becomes the plain `Uint8Array` that receivers get. */
 export function copyAsReceived(data: unknown, other: () => void): unknown {
   return copy(data, (bytes) => new Uint8Array(bytes), other);
 }

@@ -3,7 +3,8 @@
  * has it. A crash in between at worst repeats the message, and receivers deduplicate it.
  */
 import { forget, save, type Bowl, type Effect } from '../../base/agent.ts';
-import { TASK_WIRE, type AppLogView, type LoggedMessage, type Task } from './app-log-view.ts';
+import { SENDING_WIRE } from '../../marks/reserved-paths.ts';
+import type { AppLogView, LoggedMessage, Task } from './app-log-view.ts';
 import { ENTRY_OVERHEAD_BYTES, nameOf, type AppMessage } from './app-message-codec.ts';
 
 /** The key prefix of the saved values that hold unsent messages. The message's identifier follows. */
@@ -62,7 +63,7 @@ export class TransactionalOutbox {
     const sign = { type: 'fact', mark: 'task', data: committed } as const;
     return [
       save(key, { ...message, bytes } satisfies UnsentMessage),
-      { type: 'deliver', wire: TASK_WIRE, sign, src: this.#view.our, bytes: 0 },
+      { type: 'deliver', wire: SENDING_WIRE, sign, src: this.#view.our, bytes: 0 },
     ];
   }
 

@@ -308,6 +308,7 @@ export class Host {
 
   /**
    * Calls back once all events and rumors that are queued now, in any agent, are committed and their effects are sent.
+   * That leaves out the deliveries to a target that waits, which would hold up invites and other apps.
    */
   barrier(done: () => void): void {
     let open = 1;
@@ -317,7 +318,8 @@ export class Host {
     };
     for (const { runner, rumors } of this.#running.values()) {
       open += 1;
-      const ask = (): void => runner.enqueue({ handler: 'barrier', src: this.#port.our, answer: oneDone });
+      const ask = (): void =>
+        runner.enqueue({ handler: 'barrier', overtakes: true, src: this.#port.our, answer: oneDone });
       if (rumors === undefined) ask();
       else rumors.barrier(ask);
     }
@@ -338,6 +340,13 @@ export class Host {
     // An agent that gossips may have rumors waiting even while its runner is idle.
     else if (running.rumors === undefined && running.runner.isIdle) this.#turns.atEnd(done);
     else running.runner.enqueue({ handler: 'barrier', src: this.#port.our, answer: done });
+  }
+
+  /** Like {@link after}, but does not wait for the deliveries to a target, whose handler may be the caller. */
+  afterOwn(name: string, done: () => void): void {
+    const runner = this.#running.get(name)?.runner;
+    if (runner?.agent.awaitsDeliveries !== true) return this.after(name, done);
+    runner.enqueue({ handler: 'barrier', overtakes: true, src: this.#port.our, answer: done });
   }
 
   /** Runs `read` while the agent is suspended, and all its earlier events are on disk. */

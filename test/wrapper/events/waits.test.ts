@@ -1,7 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
-import { buffer, mergeAll, NEVER, pipe } from 'rxjs';
+import { asapScheduler, buffer, mergeAll, NEVER, observeOn, pipe } from 'rxjs';
 import { handlers } from '../../../src/index.ts';
 import { MAX_START_EVENTS } from '../../../src/node/app-events.ts';
+import { befriend } from '../../support/nodes.ts';
 import { room, row, share } from './rooms.ts';
 
 /** Each job lasts until the test ends it, and then gets a reply. */
@@ -41,6 +42,76 @@ describe.each(['among friends', 'in a group'])('%s', (place) => {
     expect([worker.begun, ann.got]).toEqual([['a', 'b'], ['a done']]);
     worker.isSlow = false;
     worker.end();
+  });
+
+  describe.each([
+    ['a delivery', {}],
+    ['a delivery that `incoming` has delayed', { incoming: observeOn(asapScheduler) }],
+  ])('while %s runs', (_, options) => {
+    test('own messages leave in order, and the next delivery waits', async () => {
+      const { people, settle, ann, bob, worker } = await withJobs(true, options);
+      worker.reply('sent');
+      await people.until(bob.app.publish('chat', 'published'));
+      await settle();
+      expect([worker.begun, ann.got]).toEqual([['a'], ['sent', 'published']]);
+      worker.isSlow = false;
+      worker.end();
+      await settle();
+      expect(ann.got).toEqual(['sent', 'published', 'a done', 'b done', 'c done']);
+      expect(bob.reported('failed')).toEqual([]);
+    });
+
+    if (place === 'in a group') return;
+
+    test('a change of trust applies at once, and to no message before it', async () => {
+      const { people, nodes, settle, ann, bob, worker } = await withJobs(true, options);
+      worker.reply('before');
+      await settle();
+      await people.until(bob.app.configure({ tell: { label: 'family' } }));
+      worker.reply('family only');
+      await settle();
+      await people.until(nodes[1].pals.meet(nodes[0].id, ['family']));
+      worker.reply('after');
+      await settle();
+      expect([worker.begun, ann.got]).toEqual([['a'], ['before', 'after']]);
+      worker.isSlow = false;
+      worker.end();
+    });
+
+    test('a block drops the messages that wait', async () => {
+      const { people, nodes, settle, worker } = await withJobs(true, options);
+      await people.until(nodes[1].pals.block(nodes[0].id));
+      worker.isSlow = false;
+      worker.end();
+      await settle();
+      expect(worker.begun).toEqual(['a']);
+    });
+
+    test('a new friend gets nothing from before', async () => {
+      const { people, nodes, settle, worker } = await withJobs(true, options);
+      worker.reply('before');
+      await settle();
+      const node = await people.node('newcomer');
+      const newcomer = await room(node);
+      await people.until(befriend(nodes[1], node));
+      worker.reply('after');
+      await settle();
+      expect(newcomer.got).toEqual(['after']);
+      worker.isSlow = false;
+      worker.end();
+    });
+  });
+
+  test('a handler can await its own app', async () => {
+    const { settle, ann, bob, worker } = await withJobs();
+    worker.onJob = async (job) => {
+      await bob.app.publish('chat', `${job} begun`);
+      if (place === 'among friends') await bob.app.configure({ hops: 3 });
+      worker.reply(`${job} done`);
+    };
+    worker.end();
+    await settle();
+    expect(ann.got).toEqual(['a done', 'b begun', 'b done', 'c begun', 'c done']);
   });
 
   test('with `waits: false`, all run at once', async () => {

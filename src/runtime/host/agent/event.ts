@@ -10,6 +10,7 @@ import {
   type Sign,
 } from '../../../base/agent.ts';
 import type { PeerId } from '../../../base/ids.ts';
+import { SENDING_WIRE, TRUST_WIRE } from '../../../marks/reserved-paths.ts';
 import type { Transaction } from '../state/transaction.ts';
 import type { Subscriber } from '../subscriptions/incoming-subscriptions.ts';
 import type { Watch } from '../subscriptions/outgoing-subscriptions.ts';
@@ -22,7 +23,8 @@ export type EventCallback = (refused?: string, error?: Error, reply?: unknown) =
 
 export type AgentInput = { readonly src: PeerId; readonly answer?: EventCallback } & (
   | { readonly handler: 'onInit' | 'onLoad' }
-  | { readonly handler: 'onPoke'; readonly command: MarkedData; readonly bytes: number }
+  /** `isDelivery` marks a task of the agent itself that may hand its target a message. */
+  | { readonly handler: 'onPoke'; readonly command: MarkedData; readonly bytes: number; readonly isDelivery?: boolean }
   | { readonly handler: 'onWatch'; readonly path: string; readonly subscriber: Subscriber }
   | { readonly handler: 'onLeave'; readonly path: string; readonly subscriber: Subscriber }
   /** `watch` is the subscription that produced the sign. */
@@ -57,8 +59,11 @@ export type AgentInput = { readonly src: PeerId; readonly answer?: EventCallback
       readonly emission: Emission;
       readonly subscriber: Subscriber | undefined;
     }
-  /** Calls no handler. Its `answer` signals that all earlier events are done. With `holds`, subsequent events wait. */
-  | { readonly handler: 'barrier'; readonly holds?: true }
+  /**
+   * Calls no handler. Its `answer` signals that all earlier events are done, or with `overtakes` all but the deliveries
+   * to a target that waits. With `holds`, subsequent events wait.
+   */
+  | { readonly handler: 'barrier'; readonly holds?: true; readonly overtakes?: true }
 );
 
 /** An event whose handler has returned. The pokes and facts that it caused are sent after its changes are on disk. */
@@ -103,6 +108,27 @@ export function callHandler(agent: Agent, event: AgentInput, bowl: Bowl): Effect
 export function isRefusable(event: AgentInput, our: PeerId): boolean {
   if (event.handler === 'onAgent') return event.sign.type === 'fact' && event.src !== our;
   return event.handler === 'onPoke' || event.handler === 'emission';
+}
+
+/**
+ * Whether the event must wait while a target handles a message, since it may deliver another, or stands for all before
+ * it. The other events overtake these, and keep their order among themselves.
+ */
+export function followsDelivery(event: AgentInput): boolean {
+  switch (event.handler) {
+    case 'onRumor':
+      return true;
+    case 'barrier':
+      return event.overtakes !== true;
+    case 'onPoke':
+      return event.isDelivery === true;
+    case 'onAgent':
+      return (
+        event.sign.type === 'fact' && event.watch === undefined && ![TRUST_WIRE, SENDING_WIRE].includes(event.wire)
+      );
+    default:
+      return false;
+  }
 }
 
 /** The bytes that an event counts against `limits.maxQueuedBytes`. */
