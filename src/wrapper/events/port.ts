@@ -1,5 +1,5 @@
 /** The one interface to which each target of the form `events` is adapted. */
-import type { Mark } from '../../base/agent.ts';
+import type { AgentEvent, Mark } from '../../base/agent.ts';
 import type { Message } from '../intercept/operator-types.ts';
 import type { SharedEvent } from './event-marks.ts';
 
@@ -14,6 +14,8 @@ export interface PortListener {
   heard(event: Message, token: unknown, hasSurplus: boolean): void;
   /** Events that the app means to share stay local. Each reason is reported once. */
   notShared(reason: string): void;
+  /** Each reason is reported once. */
+  warn(event: AgentEvent): void;
   /** A delivery has reached no handler. */
   unheard(event: Message): void;
   failed(error: unknown): void;
