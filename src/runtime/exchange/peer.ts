@@ -64,7 +64,7 @@ export class Peer {
   lost = 0;
   /** When the peer's last subscription ended, in ms since 1970. */
   awaySinceMs = 0;
-  /** The peer's backlog or subscription began after the rumor with this number. Trust may have withheld those before. */
+  /** The peer's backlog or subscription began after the rumor with this number. Earlier ones may be withheld. */
   since: number;
   /** The number of the newest rumor when the peer's current subscription opened. */
   openedAt = 0;

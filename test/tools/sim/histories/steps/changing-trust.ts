@@ -1,4 +1,4 @@
-/** Histories of friends who come and go, and bar and admit each other, so that a tip's copies take ways of all lengths. */
+/** Histories of friends who come and go, and bar and admit each other, so that copies of a tip take detours. */
 import { seededRandom } from '../../../../../src/base/random.ts';
 import type { Step } from '../history.ts';
 import type { World } from '../world.ts';
