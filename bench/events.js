@@ -1,4 +1,4 @@
-// The CPU time of one delivery through each form: node bench/events.js [a build of 0.5] [turns]
+// The CPU time of one delivery through each form: node bench/events.js [a build to compare with] [turns]
 import { execFileSync } from 'node:child_process';
 import { EventEmitter } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -13,6 +13,7 @@ import { median } from './lib/statistics.js';
 
 const [NODES, BURST, WARM_BURSTS, BURSTS] = [5, 100, 60, 150];
 const TEXT = 'x'.repeat(248);
+const BASELINE = ', baseline';
 const script = fileURLToPath(import.meta.url);
 
 /** @typedef {typeof import('hearsay')} Hearsay */
@@ -29,7 +30,7 @@ async function runApp({ defineMarks, handlers, withGossip }, node, form, heard) 
     const app = await node.run('chat', withGossip(agent, { marks }));
     return (text) => app.publish('chat', text);
   }
-  if (form === 'handlers') {
+  if (form.startsWith('handlers')) {
     const chat = { send: (/** @type {string} */ text) => text, onMessage: heard };
     const target = handlers(chat, { chat: { send: 'send', receive: 'onMessage' } });
     await node.run('chat', withGossip(target, { events: { chat: z.string() } }));
@@ -46,7 +47,7 @@ async function runApp({ defineMarks, handlers, withGossip }, node, form, heard) 
 /** Five friends in this process take turns to send a burst. @param {string} form */
 async function microsPerDelivery(form) {
   /** @type {Hearsay} */
-  const hearsay = await (form.endsWith('on 0.5')
+  const hearsay = await (form.endsWith(BASELINE)
     ? importBaseline()
     : import(String(new URL('../dist/bundled/index.js', import.meta.url))));
   const dir = mkdtempSync(join(tmpdir(), 'hearsay-events-'));
@@ -81,16 +82,25 @@ const [first, second = '9'] = process.argv.slice(2);
 if (first === '--form') process.stdout.write(String(await microsPerDelivery(second)));
 else {
   if (first !== undefined) process.env[BASELINE_VARIABLE] = resolve(first);
-  const earlier = first === undefined ? [] : ['events on 0.5', 'events with two filters on 0.5'];
-  const forms = ['marks', 'handlers', 'events', 'events with two filters', ...earlier];
+  const own = ['marks', 'handlers', 'events', 'events with two filters'];
+  const forms = own.flatMap((form) => (first === undefined ? form : [form, form + BASELINE]));
   const turns = Array.from({ length: Number(second) }, (_, turn) => {
     const order = turn % 2 === 0 ? forms : forms.toReversed();
     return new Map(order.map((form) => [form, Number(execFileSync(process.execPath, [script, '--form', form]))]));
   });
-  process.stdout.write('| form | CPU µs per delivery | ratio to `marks` |\n|---|--:|--:|\n');
-  for (const form of forms) {
+  process.stdout.write(
+    '| form | CPU µs per delivery | ratio to `marks` | ratio to the baseline |\n|---|--:|--:|--:|\n',
+  );
+  for (const form of own) {
     const costs = turns.map((turn) => turn.get(form) ?? NaN);
-    const ratios = costs.map((cost, at) => cost / (turns[at]?.get('marks') ?? NaN));
-    process.stdout.write(`| ${form} | ${cell(costs, 1)} | ${cell(ratios, 2)} |\n`);
+    /** @param {string} other */
+    const ratioTo = (other) =>
+      other === form || !forms.includes(other)
+        ? ''
+        : cell(
+            costs.map((cost, at) => cost / (turns[at]?.get(other) ?? NaN)),
+            2,
+          );
+    process.stdout.write(`| ${form} | ${cell(costs, 1)} | ${ratioTo('marks')} | ${ratioTo(form + BASELINE)} |\n`);
   }
 }
