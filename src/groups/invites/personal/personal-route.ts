@@ -53,6 +53,7 @@ export class PersonalRoute implements JoinRoute {
   readonly groupId: string;
   readonly asHost: JoinRoute['asHost'] = {};
   readonly isSelfAdmitting = true;
+  isReader = false;
   #welcome: GroupWelcome;
   readonly #key: LinkKey;
   readonly #relays: readonly string[];
@@ -123,6 +124,7 @@ export class PersonalRoute implements JoinRoute {
       if (verdict !== 'read') throw errorOf(verdict);
       if (!shell.members.isIn(our)) await this.#claim(shell, boxes.at(-1)!);
       this.#welcome = { ...this.#welcome, person: shell.members.members.get(our)!.person };
+      this.isReader = shell.members.roles?.roleOf(our) === 'reader';
     } finally {
       await shell.command((core) => setOpening(core, undefined)).catch(() => undefined);
     }
