@@ -64,6 +64,51 @@ test("a member's notice ends with their right to write", async () => {
   await expect(bob.visit(move)).rejects.toMatchObject({ code: 'HEARSAY_REFUSED' });
 });
 
+test('the notice outlives its device, which the founder signs out from another one', async () => {
+  const { family, ann, bob, statusOf } = await annAndBob();
+  const phone = await (await family.opener(await ann.invite(ann.me), { limits })).leave();
+  await family.until(ann.board.moveTo(await ann.node.group('next')));
+  await ann.leave();
+  await phone.visit(({ board }) => family.until(board.remove(ann.identity.id)));
+  expect((await bob.visit(statusOf)).movedBy).toEqual({ id: ann.identity.id, name: 'Ann', me: false });
+});
+
+test('a member who has heard of the move keeps the notice for the others when its founder leaves', async () => {
+  const { family, ann, bob, statusOf } = await annAndBob();
+  const cat = await (await family.opener(await ann.invite('Cat'), { limits })).leave();
+  await family.until(ann.board.moveTo(await ann.node.group('next')));
+  await family.pass();
+  await bob.visit(() => family.until(ann.board.leave()));
+  await ann.leave();
+  expect((await cat.visit(statusOf)).movedBy).toEqual({ id: ann.identity.id, name: 'Ann', me: false });
+});
+
+test('the notice of a person who is removed ends, also if their device had signed out', async () => {
+  const { family, ann, bob } = await annAndBob();
+  const { app } = await family.until(runList(ann.node, ann.board));
+  await bob.visit(async ({ node, board }) => {
+    await family.until(board.moveTo(await node.group('next')));
+    await family.pass();
+    await family.until(board.leave());
+  });
+  expect(app.status.movedBy?.name).toBe('Bob');
+  await ann.remove('Bob');
+  expect(app.status.movedBy).toBeUndefined();
+});
+
+test('the status names the member who has started afresh last', async () => {
+  const { family, ann, bob } = await annAndBob();
+  const { app } = await family.until(runList(ann.node, ann.board));
+  await (await bob.start()).open();
+  const names = [];
+  for (const [turn, { node, board }] of [ann, bob, ann].entries()) {
+    await family.until(board.moveTo(await node.group(`next-${turn}`)));
+    await family.pass();
+    names.push(app.status.movedBy?.name);
+  }
+  expect(names).toEqual(['Ann', 'Bob', 'Ann']);
+});
+
 test('a group moves neither to itself nor to one of another node', async () => {
   const { family, ann } = await annAndBob();
   for (const next of [ann.board, (await family.ann()).board])

@@ -15,6 +15,7 @@ import type { GroupProtocol } from '../protocol-versions.ts';
 import type { EphemeralMessage } from '../messages/wire-format-codecs.ts';
 import type { AppReplicaRegistry } from './app-replica-registry.ts';
 import type { Joining } from './joining.ts';
+import type { Mover } from './move-to.ts';
 import type { SyncBarrier } from './sync-barrier.ts';
 
 /** Runs commands that may use only the named members of the group's core. */
@@ -57,8 +58,8 @@ export interface ShownGroup extends Pick<Group, 'people'>, Commands<'membership'
   readonly protocol: GroupProtocol;
   readonly shell: GroupShell;
   readonly companions: DocumentGroup['companions'];
-  /** The people who have said that they go on in another group. */
-  readonly movers: Group['people'];
+  /** The people who have said that they go on in another group, the latest first. */
+  readonly movers: readonly Mover[];
 }
 
 /** A group, for `node.me`, which keeps all devices of one person in it. */

@@ -4,6 +4,7 @@ import type { GroupCredentials } from '../keys/group-credentials.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';
 import type { EventOutcome } from '../core/event-outcome.ts';
 import type { GroupProtocol } from '../protocol-versions.ts';
+import { MOVED_COPY, moveNoticesIn } from './move-notices.ts';
 import { SharedMap, type MapEntry, type MapPort } from './shared-map.ts';
 
 export interface GroupMapPort extends Pick<MapPort, 'our' | 'sign' | 'isGenuine'> {
@@ -24,8 +25,6 @@ export interface GroupMapPort extends Pick<MapPort, 'our' | 'sign' | 'isGenuine'
 export const MAP = 'map';
 /** The key that records that an invite link was made. Such a group no longer counts as private. */
 export const INVITED = 'invited';
-/** The key of the notice that the writer goes on in another group. It says nothing about that group. */
-export const MOVED = 'moved';
 /** The key of the size that the apps' log would have needed for a write that the writer's quota refused. */
 export const LOG_FULL = 'full/log';
 /** The key that says whether the writer's files have filled their quota at a keeper: `'nearly'` or `'full'`. */
@@ -58,6 +57,21 @@ export class SharedMapWiring {
   /** The map's values, by key. It is the same object until something changes. */
   get values(): ReadonlyMap<string, unknown> {
     return this.replica.values;
+  }
+
+  get credentials(): GroupCredentials {
+    return this.#port.credentials;
+  }
+
+  /** Drops the entries of devices that are out, and copies the notice of a move that would go with them. */
+  recount(): void {
+    const { our, members, restored } = this.#port;
+    const [notice] = moveNoticesIn(this.replica, members);
+    this.replica.recount();
+    if (notice === undefined || !members.isIn(our)) return;
+    if (moveNoticesIn(this.replica, members)[0]?.device === notice.device) return;
+    // The change of the members, which is under way, makes the group send all its replicas.
+    this.replica.put({ [MOVED_COPY]: [notice.device, notice.successor] }, restored(), true);
   }
 
   /**
