@@ -2,6 +2,7 @@
 import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals';
 import { KeyGuard, WIPE_DELAY_MS, type GuardedPage } from '../../src/integrations/share/page/key-guard.ts';
 import { doubtfulRemovals } from '../../src/integrations/share/page/missing-items.ts';
+import { sharedPart } from '../../src/integrations/share/page/shared-part.ts';
 import { textOf, valueOf } from '../../src/integrations/stores/storage-state.ts';
 
 beforeEach(() => void jest.useFakeTimers());
@@ -10,7 +11,8 @@ afterEach(() => void jest.useRealTimers());
 function open(value: unknown, given: Partial<GuardedPage> = {}) {
   let text = textOf(value);
   const edits: unknown[] = [];
-  const page = { isGuarded: true, isTouched: true, isLeaving: false, ...given };
+  const hooks = { sharedPartOf: sharedPart(['app.toasts']), cleared: jest.fn() };
+  const page = { isGuarded: true, isTouched: true, isLeaving: false, ...hooks, ...given };
   const take = (_key: string, next: string | undefined): void => {
     if (next !== text) edits.push(valueOf(next));
     text = next;
@@ -20,6 +22,28 @@ function open(value: unknown, given: Partial<GuardedPage> = {}) {
   const settled = (): unknown[] => (jest.advanceTimersByTime(WIPE_DELAY_MS), edits);
   return { guard, page, edits, write, settled, read: () => valueOf(guard.read('app')) };
 }
+
+test('an untouched page removes an item of a `local` list for good', () => {
+  const { write, settled } = open({ cards: ['a'], toasts: ['Welcome back'] }, { isTouched: false });
+  write({ cards: ['a'], toasts: [] });
+  expect(settled()).toEqual([{ cards: ['a'], toasts: [] }]);
+});
+
+test.each([
+  { after: 'nothing', writes: [], isTouched: true, calls: 1 },
+  { after: 'an empty list', writes: [[]], isTouched: true, calls: 1 },
+  { after: 'all items but one', writes: [['a', 'b']], isTouched: true, calls: 0 },
+  { after: 'nothing', writes: [], isTouched: false, calls: 0 },
+])(
+  'a page that clears, and writes $after, is told $calls times (touched: $isTouched)',
+  ({ writes, isTouched, calls }) => {
+    const { guard, page, write } = open(['a', 'b', 'c'], { isTouched });
+    guard.clear('app');
+    write(...writes);
+    jest.runAllTicks();
+    expect(page.cleared).toHaveBeenCalledTimes(calls);
+  },
+);
 
 describe.each<[string, (...texts: string[]) => unknown]>([
   ['items with ids', (...texts) => texts.map((text) => ({ id: `id-${text}`, text }))],

@@ -4,7 +4,7 @@ import type { PeerId } from '../../src/base/ids.ts';
 import { barStatus, type Situation } from '../../src/integrations/share/bar/bar-status.ts';
 import { newWarnings } from '../../src/integrations/share/page/status-warnings.ts';
 import { changeRows } from '../../src/integrations/share/bar/change-rows.ts';
-import { offersFreshStart, statusNotes } from '../../src/integrations/share/bar/status-notes.ts';
+import { offersFreshStart, offersSecondStart, statusNotes } from '../../src/integrations/share/bar/status-notes.ts';
 import { share, type ShareOptions } from '../../src/integrations/share/index.ts';
 import { lostItems } from '../../src/integrations/share/page/lost-items.ts';
 import { rolesToGive } from '../../src/integrations/share/page/page-people.ts';
@@ -178,6 +178,20 @@ test.each<[fields: Partial<Situation['status']>, notes: string[], offers: boolea
 ])('at the status %j, the bar has the notes %j, and offers a fresh start: %j', (fields, notes, offers) => {
   const status = { online: [], unconfirmed: 0, isCaughtUp: true, ...fields };
   expect([statusNotes(status, false), offersFreshStart(status)]).toEqual([notes, offers]);
+});
+
+test.each<[fields: Partial<Situation['status']>, offers: boolean]>([
+  [{}, true],
+  [{ isReadOnly: true }, false],
+  [{ isOutdated: true }, false],
+])('in a group that has moved, People offers a second start at the status %j: %j', (fields, offers) => {
+  const movedBy = { id: 'ann' as PeerId, name: 'Ann', me: true };
+  expect(offersSecondStart({ online: [], unconfirmed: 0, isCaughtUp: true, movedBy, ...fields })).toBe(offers);
+});
+
+test('a user whose switch awaits an update is not told to ask for a link', () => {
+  const status = { isOutdated: true, movedBy: { name: 'Ann' } };
+  expect(statusNotes(status as never, false, true)).toEqual(['updateToSwitch']);
 });
 
 test('a group that has moved gets no advice to start afresh', () => {

@@ -1,12 +1,13 @@
 /** The guard against an app that loads its defaults over the shared data of a store. */
 import { expect, test } from '@jest/globals';
+import { sharedPart } from '../../src/integrations/share/page/shared-part.ts';
 import { StoreGuard } from '../../src/integrations/share/page/store-guard.ts';
 
 const shared = { cards: [{ id: 'a', title: 'Milk' }] };
 const defaults = { cards: [{ id: 'b', title: 'Welcome' }] };
 
 function guardOf(data: unknown, isTouched = false): StoreGuard {
-  const guard = new StoreGuard(() => isTouched);
+  const guard = new StoreGuard(() => isTouched, sharedPart(['toasts']));
   guard.shown(data);
   return guard;
 }
@@ -22,6 +23,16 @@ test.each([
   ['drop a field of an item', { cards: [{ id: 'a' }] }],
 ])('an untouched page can %s', (_, data) => {
   expect(guardOf(shared).refuses(data)).toBe(false);
+});
+
+test('an untouched page can remove an item of a `local` list, and its next edit stands', () => {
+  const guard = guardOf({ ...shared, toasts: [] });
+  const edits = [
+    { ...shared, toasts: ['Welcome back'] },
+    { ...shared, toasts: [] },
+    { cards: [...shared.cards, ...defaults.cards], toasts: [] },
+  ];
+  expect(edits.map((data) => guard.refuses(data))).toEqual([false, false, false]);
 });
 
 test('an item without a text does not pass for one with another id', () => {
@@ -44,7 +55,7 @@ test('an app that insists never has its way, and is left alone until the log cha
 
 test('a touch after the data were shown allows a removal', () => {
   let isTouched = false;
-  const guard = new StoreGuard(() => isTouched);
+  const guard = new StoreGuard(() => isTouched, sharedPart([]));
   guard.shown(shared);
   isTouched = true;
   expect(guard.refuses(defaults)).toBe(false);

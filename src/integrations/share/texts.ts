@@ -26,6 +26,11 @@ const TEXTS = {
     'Somebody has taken over as the owner, and you were removed. Those who agreed share no more changes with you. To rejoin them, sign out under People, and ask for a new link.',
   evicted: 'This browser has lost its place in the group. Open your link again to come back.',
   notSaving: 'Your changes are not being saved',
+  browserFull:
+    'This device has no room left, so your changes are not saved yet. Free some space, but do not clear this site’s data.',
+  storageBlocked: 'This browser does not let the page save anything. Allow cookies and site data for it, and reload.',
+  notCleared:
+    'Nothing was deleted: this app cannot clear shared things all at once. Remove them one by one, or sign out to erase only this browser.',
   lostChange: 'A change of yours was not kept. Somebody may have removed what you changed: see Changes.',
   overridden: 'Somebody with a newer version of this app changed the same thing, and theirs counts. Yours was: {value}',
   notMigrated: 'This version of the app cannot show some earlier changes. Nothing is lost: tell the maker of the app.',
@@ -90,6 +95,7 @@ const TEXTS = {
   linkWorn: 'Your link has been opened many times, and will soon stop working. Save a new one.',
   endLinks: 'Replace my link',
   endLinksBody: 'Your links stop working, and you get a new one to save. Devices that have used them stay in.',
+  endEarlier: 'After a fresh start, this holds for an old group only if this device has it, too.',
   linksEnded: 'Your earlier links no longer work.',
   endDevices: 'Sign out my other devices',
   endDevicesBody:
@@ -112,6 +118,7 @@ const TEXTS = {
   newLinkBody: 'The earlier link for {name} stops working, and you get a new one to send.',
   endLinkBody:
     '{name} stays in on the devices that have used the link, and can make a new one there. Without such a device, {name} is out.',
+  removeEarlier: 'If you have started afresh, their link to the old group still opens that. Remove them there, too.',
   removeLinks:
     'The links that {name} made stop working, too. These people stay in, and should save a new link: {names}.',
   removeStranded:
@@ -149,6 +156,7 @@ const TEXTS = {
   losesUnsent: 'Some changes or files may be only on this device, and would be lost. Try again with a connection.',
   losesPrivate: 'This browser has things that you have shared with nobody. They would be lost.',
   losesAccess: 'You have no link of your own to a group here, so you could not come back. Save My link first.',
+  leavesCopy: 'This app may keep some words of the data. To be sure, clear this site’s data in the browser afterwards.',
   linkInHistory: 'The browser’s history may still have your link. If strangers use this computer, replace it first.',
   linkSaved: 'I have saved it',
   leave: 'Leave the group',
@@ -182,6 +190,12 @@ const TEXTS = {
     'It gets everything that you see now, with photos and files, but no earlier changes. You then send everybody a new link. Nothing is deleted: the old group stays under People.',
   afreshMayLack:
     'Others may have changes that have not reached you. Those would stay in the old group. To get them, first open the app at the same time.',
+  afreshOwner: 'You become the owner of the new group, in place of {name}. Ask {name} first.',
+  afreshFirstOwner: 'You become the owner of the new group.',
+  afreshAgain:
+    '{name} has started afresh already. Start again only if nobody can give you a link to that group, or there will be two.',
+  afreshAgainByYou:
+    'You have started afresh already. Start again only if you have no device and no link for that group, or there will be two.',
   startingAfresh: 'Starting afresh…',
   cannotStartAfresh: 'Could not start afresh',
   newLinks: 'Send new links',
@@ -192,9 +206,13 @@ const TEXTS = {
   linksSent: 'I have sent them all',
   moved:
     'This group has moved. Ask {name} for your new link, or switch under People if you have opened it. Changes that you make here stay here.',
-  movedByYou: 'This group has moved: you have started afresh. Switch under People, or open your new link.',
+  movedByYou:
+    'This group has moved: you have started afresh. Switch under People, or open your new link. If you have neither, start afresh again there.',
+  updateToSwitch:
+    'The new group needs a newer version of this app. Update it to switch. Until then, you are in the old group.',
   movedGroupBody:
     'Your group has moved, and this link may be for the new one. Changes that came too late for the move stay in the old group. You can switch back to it under People.',
+  founderOwns: '{name} has started afresh, and is the owner of the new group. The owner can remove anybody, also you.',
   groupMoved: 'Old group',
 
   joining: 'Joining…',
@@ -203,6 +221,8 @@ const TEXTS = {
   ownData: 'Join, and share what you have here?',
   ownDataBody:
     'You have used this page before. If you add your things, everybody in the group can read them, and what you have deleted. If you keep them private, you can go back to them under People.',
+  readerCannotAdd:
+    'This link lets you only read, so you cannot add your things. They stay private, and you can go back to them under People.',
   joinAndAdd: 'Join, and add my things',
   joinApart: 'Join, and keep mine private',
   otherGroup: 'Switch to another group?',
@@ -273,7 +293,26 @@ const BY_CODE: Readonly<Record<string, TextKey>> = {
   HEARSAY_NOT_A_MEMBER: 'errorRefused',
 };
 
-export const LOSS_TEXTS = { unsent: 'losesUnsent', private: 'losesPrivate', access: 'losesAccess' } as const;
+export const LOSS_TEXTS = {
+  unsent: 'losesUnsent',
+  private: 'losesPrivate',
+  access: 'losesAccess',
+  copy: 'leavesCopy',
+} as const;
+
+export type StorageTrouble = 'browserFull' | 'storageBlocked';
+
+/** Looks for the browser's own error among the causes. */
+export function storageTroubleOf(error: unknown): StorageTrouble | undefined {
+  const causes = new Set<{ readonly name?: unknown; readonly code?: unknown; readonly cause?: unknown }>([
+    Object(error),
+  ]);
+  for (const { cause } of causes) if (Object(cause) === cause) causes.add(cause as object);
+  const has = (kind: string): boolean => [...causes].some(({ name, code }) => name === kind || code === kind);
+  if (has('QuotaExceededError')) return 'browserFull';
+  // A browser refuses a socket with the same error.
+  return has('SecurityError') && has('HEARSAY_STORE_FAILED') ? 'storageBlocked' : undefined;
+}
 
 export function textOfError(error: unknown, isOnline: boolean): TextKey {
   const { code = '', field, value } = Object(error) as { code?: string; field?: string; value?: unknown };
@@ -281,6 +320,6 @@ export function textOfError(error: unknown, isOnline: boolean): TextKey {
   if (field === 'joined') return 'errorJoined';
   if (code === 'HEARSAY_OVERLOADED' && field === 'link') return 'errorWorn';
   if (code === 'HEARSAY_BAD_CONFIG' && (field === 'name' || field === 'for')) return 'errorName';
-  const key = BY_CODE[code] ?? 'errorOther';
+  const key = storageTroubleOf(error) ?? BY_CODE[code] ?? 'errorOther';
   return key === 'errorUnreachable' && !isOnline ? 'offline' : key;
 }

@@ -1,12 +1,17 @@
 /** The two steps of a fresh start: the question, and the list of people who need a new link. */
 import type { Invitee } from '../page/fresh-start.ts';
+import type { TextKey } from '../texts.ts';
 import { avatar, button, element, fill, nameOf, type PanelContext } from './dom.ts';
 import { showLink } from './invite-panel.ts';
 
 export async function afreshPanel({ sharing, afresh, say, panel, close, signal }: PanelContext): Promise<void> {
   const { app } = sharing.start.handle.page;
   await app.ready;
+  const owner = await sharing.inGroup(({ people }) => people.find(({ role }) => role === 'owner'));
   if (signal.aborted) return;
+  const { movedBy } = app.status;
+  const warning = (key: TextKey, name: string): HTMLElement =>
+    element('p', { class: 'confirm warning' }, say(key, { name: nameOf(say, name) }));
   const mayLack = element('p', { class: 'confirm' }, say('afreshMayLack'));
   const following = app.status$.subscribe(({ isCaughtUp, isKeeperFull }) => {
     mayLack.hidden = isCaughtUp && !isKeeperFull;
@@ -18,6 +23,8 @@ export async function afreshPanel({ sharing, afresh, say, panel, close, signal }
     panel,
     heading,
     element('p', {}, say('afreshBody')),
+    movedBy && warning(movedBy.me ? 'afreshAgainByYou' : 'afreshAgain', movedBy.name),
+    owner?.me !== true && warning(owner === undefined ? 'afreshFirstOwner' : 'afreshOwner', owner?.name ?? ''),
     mayLack,
     element('div', { class: 'choices' }, start, button(say('notNow'), close)),
   );

@@ -28,7 +28,7 @@ export class PromptDialog {
     if (!dialog.isConnected || (key === this.#drawn && dialog.matches(':modal'))) return;
     this.#drawn = key;
     const { say } = this.#context;
-    const { title, body, values, error, choices } = prompt;
+    const { title, body, warning, values, error, choices } = prompt;
     // The focus starts here, so that a stray Enter agrees to nothing.
     const heading = element('h2', { id: 'prompt-title', tabindex: '-1', autofocus: true }, say(title, values));
     const buttons = choices.map((choice, at) =>
@@ -40,6 +40,7 @@ export class PromptDialog {
       ['joining', 'loading', 'startingAfresh', 'signingOut'].includes(title) &&
         element('progress', { 'aria-labelledby': 'prompt-title' }),
       body && element('p', {}, say(body, values)),
+      warning && element('p', { class: 'confirm' }, say(warning, values)),
       error !== undefined && problem(say, error),
       buttons.length > 0 && element('div', { class: 'choices' }, ...buttons),
     );

@@ -4,24 +4,30 @@ import type { TextKey } from '../texts.ts';
 
 /** Whether a fresh start would help, and would lose nothing that an update can show. */
 export function offersFreshStart(status: TabStatus): boolean {
-  return (
-    historyNote(status) !== undefined &&
-    !status.isRemoved &&
-    !status.isReadOnly &&
-    !status.isOutdated &&
-    status.movedBy === undefined
-  );
+  return historyNote(status) !== undefined && mayFound(status) && status.movedBy === undefined;
 }
 
-/** A phone has room for few notes, so only the worst of each kind shows. */
-export function statusNotes(status: TabStatus, hasRefusedChange: boolean): TextKey[] {
+/** A founder may lose the new group before anybody has a link, so People offers to start again. */
+export function offersSecondStart(status: TabStatus): boolean {
+  return mayFound(status) && status.movedBy !== undefined;
+}
+
+function mayFound({ isRemoved, isReadOnly, isOutdated }: TabStatus): boolean {
+  return !isRemoved && !isReadOnly && !isOutdated;
+}
+
+/**
+ * A phone has room for few notes, so only the worst of each kind shows.
+ * @param awaitsUpdate whether the user has the link to the new group, which this version cannot read
+ */
+export function statusNotes(status: TabStatus, hasRefusedChange: boolean, awaitsUpdate = false): TextKey[] {
   if (status.isRemoved) return ['removedBody'];
   const isMoved = status.movedBy !== undefined;
   const notes: (TextKey | false | undefined)[] = [
     status.isReadOnly && 'readOnly',
-    status.isOutdated && 'outdated',
+    awaitsUpdate ? 'updateToSwitch' : status.isOutdated && 'outdated',
     status.isIncomplete && 'incompleteBody',
-    isMoved ? (status.movedBy.me ? 'movedByYou' : 'moved') : filesNote(status),
+    isMoved ? !awaitsUpdate && (status.movedBy.me ? 'movedByYou' : 'moved') : filesNote(status),
     hasRefusedChange ? 'noRoomForChange' : !isMoved && historyNote(status),
   ];
   return notes.filter((key) => typeof key === 'string');

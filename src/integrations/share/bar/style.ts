@@ -35,8 +35,9 @@ input[type=radio] { flex: none; width: 22px; min-height: 22px; margin: 0; accent
 
 .bar, .notes { display: flex; flex-direction: column; align-items: flex-end; gap: 8px; max-width: 100%; }
 :host(:not([floating])) .bar { flex-direction: column-reverse; }
-.notes:has(> :nth-child(2)) { max-height: 60dvh; overflow-y: auto; border-radius: 16px; pointer-events: auto; }
-.notes:has(> :nth-child(2)) > * { box-shadow: none; }
+.notes:has(> :nth-child(2)) { align-items: stretch; gap: 4px; max-height: 30dvh; overflow-y: auto; overscroll-behavior: contain;
+  border-block: 1px solid var(--line); border-radius: 16px; box-shadow: 0 4px 18px #0003; pointer-events: auto; }
+.notes:has(> :nth-child(2)) > * { flex: none; box-shadow: none; }
 .notes:empty { position: absolute; }
 .pill, .note, .lone { pointer-events: auto; box-shadow: 0 4px 18px #0003; }
 .pill, .note { display: flex; align-items: center; border: 1px solid var(--line); background: var(--paper); }

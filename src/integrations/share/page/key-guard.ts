@@ -3,7 +3,7 @@
  * writes. But a removal goes on to the view only if the page was touched, and a wipe only if it lasts, too.
  */
 import type { KeyOwner } from '../../stores/storage-patch.ts';
-import { textOf, valueOf, type KeyFront } from '../../stores/storage-state.ts';
+import { textOf, valueOf, type KeyFront, type StoredData } from '../../stores/storage-state.ts';
 import { removalOf, withUnseen } from './missing-items.ts';
 
 /** A screen that saves its empty state before it has loaded saves the loaded one within this time (our choice). */
@@ -14,6 +14,10 @@ export interface GuardedPage {
   readonly isTouched: boolean;
   /** A hidden or closing page may run no more timers. */
   readonly isLeaving: boolean;
+  /** Leaves out the `local` fields of the data, which have a field for each key. */
+  sharedPartOf(data: unknown): unknown;
+  /** The user has made the page call `clear()`, and its items stay shared. */
+  cleared(): void;
   /** The page's removal stays in the page. */
   readonly onWithheld?: (() => void) | undefined;
 }
@@ -62,7 +66,7 @@ export class KeyGuard implements KeyFront {
     const seen = this.#copyEditedBy(key, text);
     if (!page.isGuarded) return this.#share(key, seen, text);
     if (page.isTouched) {
-      const removal = removalIn(seen, text);
+      const removal = this.#removalIn(key, seen, text);
       // A page may fill its emptied list item by item.
       const waits = this.#wipes.has(key) ? removal !== 'none' : removal === 'wipe';
       if (page.isLeaving || !waits) return this.#share(key, seen, text);
@@ -70,7 +74,7 @@ export class KeyGuard implements KeyFront {
         this.#wipes.set(key, { seen, timer: setTimeout(() => this.#share(key, seen, this.read(key)), WIPE_DELAY_MS) });
     } else {
       const all = this.#view.read(key);
-      if (removalIn(all, text) === 'none') return this.#share(key, all, text);
+      if (this.#removalIn(key, all, text) === 'none') return this.#share(key, all, text);
       page.onWithheld?.();
     }
     this.#texts.set(key, text);
@@ -80,7 +84,12 @@ export class KeyGuard implements KeyFront {
     this.flush();
     this.#cleared.set(key, this.read(key));
     this.#texts.set(key, undefined);
-    queueMicrotask(() => this.#cleared.clear());
+    queueMicrotask(() => {
+      // Some apps fill the storage again at once.
+      const lacksItems = this.#removalIn(key, this.#view.read(key), this.read(key)) !== 'none';
+      if (lacksItems && this.page.isTouched) this.page.cleared();
+      this.#cleared.clear();
+    });
     this.page.onWithheld?.();
   }
 
@@ -101,7 +110,7 @@ export class KeyGuard implements KeyFront {
   #copyEditedBy(key: string, text: string | undefined): string | undefined {
     const cleared = this.#cleared.get(key);
     // Some apps save by clearing the storage and filling it again.
-    if (cleared !== undefined && removalIn(cleared, text) !== 'wipe') return cleared;
+    if (cleared !== undefined && this.#removalIn(key, cleared, text) !== 'wipe') return cleared;
     return this.#wipes.get(key)?.seen ?? this.read(key);
   }
 
@@ -112,8 +121,10 @@ export class KeyGuard implements KeyFront {
     this.forget(key);
     if (whole !== text) this.#texts.set(key, text);
   }
-}
 
-function removalIn(before: string | undefined, after: string | undefined): ReturnType<typeof removalOf> {
-  return removalOf(valueOf(before), valueOf(after));
+  #removalIn(key: string, before: string | undefined, after: string | undefined): ReturnType<typeof removalOf> {
+    const sharedOf = (text: string | undefined): unknown =>
+      (this.page.sharedPartOf({ [key]: valueOf(text) }) as StoredData)[key];
+    return removalOf(sharedOf(before), sharedOf(after));
+  }
 }

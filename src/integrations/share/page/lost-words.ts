@@ -27,7 +27,8 @@ export class LostWords {
   notice(event: AgentEvent): void {
     if (event.name !== 'call-rejected' || OTHER_REASONS.includes(event.reason)) return;
     // Each typed key may be an event, and those of one update come together.
-    if (this.#events.push(event) === 1) queueMicrotask(() => this.#keep());
+    if (this.#events.push(event) === 1)
+      queueMicrotask(() => this.keep(lostTexts(this.#events.splice(0), this.#getData())));
   }
 
   /** Another tab has written this key of the storage. @returns whether it has the texts */
@@ -39,8 +40,7 @@ export class LostWords {
     this.#memory.write([]);
   }
 
-  #keep(): void {
-    const found = lostTexts(this.#events.splice(0), this.#getData());
+  keep(found: readonly string[]): void {
     if (found.length === 0) return;
     const kept: string[] = [];
     let room = MAX_CHARACTERS;

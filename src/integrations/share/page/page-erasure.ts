@@ -1,8 +1,8 @@
 /** Erases what a page under `share` has stored in this browser. */
-import { withoutItems } from '../../../wrapper/state/without-items.ts';
-import { own, store, storedKeys } from '../../stores/storage-patch.ts';
+import { own, store, storedKeys, storedText } from '../../stores/storage-patch.ts';
 import type { ShareOptions } from '../share-types.ts';
 import type { PageStart } from './page-start.ts';
+import type { StoreDefaults } from './store-defaults.ts';
 
 /** The caller holds the node's lock. */
 export async function eraseDatabases(name: string): Promise<void> {
@@ -25,7 +25,7 @@ export function ignoreWrites(options: ShareOptions): void {
 }
 
 /** Under a running app, this would remove everybody's data. */
-export async function eraseData({ options, access, storage, store: appStore }: PageStart): Promise<void> {
+export async function eraseData({ options, access, storage }: PageStart, defaults: StoreDefaults): Promise<void> {
   // The classic script's first file has its own copy of the patch, whose guard would withhold these removals.
   storage?.close();
   for (const key of storedKeys().filter((one) => isShared(options, one))) {
@@ -34,8 +34,13 @@ export async function eraseData({ options, access, storage, store: appStore }: P
   }
   if (options.keys !== undefined) return;
   await access.ready;
-  const mayHoldData = access.isInitialInferred === true && !('persist' in appStore);
-  await access.set(mayHoldData ? withoutItems(access.initial) : access.initial);
+  await access.set(defaults.value);
+}
+
+/** Whether {@link eraseData} would leave words in the app's storage that may be its user's. */
+export function leavesData({ defaults }: { readonly defaults: StoreDefaults }): boolean {
+  const texts = storedKeys().map((key) => storedText(key) ?? '');
+  return defaults.doubtfulWords.some((word) => texts.some((text) => text.includes(JSON.stringify(word))));
 }
 
 export function eraseNotes(name: string, except: readonly string[]): void {

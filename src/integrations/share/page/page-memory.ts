@@ -11,11 +11,15 @@ export interface Remembered {
   readonly isNamed?: boolean;
   /** Whether the relay may lack a change of the members that the bar has made. */
   readonly owesMembers?: boolean;
+  /** Whether that holds for the groups that have moved to `group`, too. */
+  readonly owesEarlier?: boolean;
+  /** The group to which the user has switched in vain, since this version of the app cannot read it. */
+  readonly awaited?: { readonly group: string; readonly version: number } | undefined;
   /** Set from the call of `startAfresh` until the page is in the new group, whose name is `to`. */
   readonly founding?: { readonly to?: string } | undefined;
   /** Set from then until the user has sent the new links. */
   readonly inviting?: { readonly from: string; readonly to: string } | undefined;
-  /** The group that the page showed before, until `group` has got the files that it may have from there. */
+  /** The group that the page showed before, until `group` has got its files, and the bar its late changes. */
   readonly filesFrom?: string | undefined;
 }
 
@@ -55,13 +59,15 @@ export class PageMemory<T> {
     return this.#value;
   }
 
-  write(value: T | undefined): void {
+  /** @returns whether the storage has it. Otherwise it lasts as long as the page */
+  write(value: T | undefined): boolean {
     this.#value = value;
     try {
       if (value === undefined) this.#storage.removeItem(this.key);
       else this.#storage.setItem(this.key, JSON.stringify(value));
+      return true;
     } catch {
-      // It lasts as long as the page.
+      return false;
     }
   }
 }

@@ -8,11 +8,12 @@ import { flagsOf } from '../../../base/argument-checks.ts';
 import { HearsayError } from '../../../base/errors.ts';
 import type { HearsayNode } from '../../../node/hearsay-node.ts';
 import { isLockWanted, lockForTab } from '../../../store/database/tab-lock.ts';
-import { eraseData, eraseDatabases, eraseNotes, hasStashedChanges, ignoreWrites } from './page-erasure.ts';
+import { sayGoodbye } from './own-access.ts';
+import { reloadPage } from './page-address.ts';
+import { eraseData, eraseDatabases, eraseNotes, hasStashedChanges, ignoreWrites, leavesData } from './page-erasure.ts';
 import { PageMemory } from './page-memory.ts';
-import { leaveAtRelay } from './relay-receipts.ts';
 import type { Sharing } from './sharing.ts';
-import { isKept, lossesIn, refusalFor, LOSSES, type Loss } from './sign-out-losses.ts';
+import { lossesIn, refusalFor, LOSSES, type Loss } from './sign-out-losses.ts';
 
 /** The relay gets 10 s to confirm the last changes (our choice). */
 const POLL_MS = 250;
@@ -65,6 +66,17 @@ export class SignOut {
     }
   }
 
+  /** The losses that are left once the relay has everything. @returns `undefined` if they are no longer wanted */
+  async onceSent(isWanted: () => boolean): Promise<readonly Loss[] | undefined> {
+    while (isWanted()) {
+      // Looking moves the node here, so a hidden tab waits.
+      const losses = document.hidden ? undefined : await this.#lossesNow();
+      if (losses?.includes('unsent') === false && isWanted()) return losses;
+      await firstValueFrom(timer(4 * POLL_MS));
+    }
+    return undefined;
+  }
+
   /** @throws HearsayError for the first loss that is not among `accepted` */
   async #expectOnly(accepted: readonly Loss[]): Promise<void> {
     if (LOSSES.every((loss) => accepted.includes(loss))) return;
@@ -89,6 +101,7 @@ export class SignOut {
       if (isWanted || hasStashedChanges(name) || !sharing.isReady) losses.add('unsent');
       if (sharing.memory.read()?.owesMembers) losses.add('unsent');
       if (sharing.lostWords.texts.length > 0) losses.add('private');
+      if (leavesData(sharing)) losses.add('copy');
       return LOSSES.filter((loss) => losses.has(loss));
     });
   }
@@ -102,22 +115,16 @@ export class SignOut {
     this.#note.write(true);
     await this.#stop();
     // Without a goodbye, the group goes on listing a device whose key no longer exists.
-    await sharing.tab.use((node) => this.#sayGoodbye(node).finally(() => node.close())).catch(reportError);
+    const leave = async (node: HearsayNode): Promise<void> => (this.#isOver ? undefined : sayGoodbye(node));
+    await sharing.tab.use((node) => leave(node).finally(() => node.close())).catch(reportError);
     await this.#erase();
-  }
-
-  /** A goodbye names the device's last change, and members would wait for ever for one that the relay lacks. */
-  async #sayGoodbye(node: HearsayNode): Promise<void> {
-    if (this.#isOver) return;
-    const groups = await Promise.all(node.groups.map((name) => node.group(name)));
-    await Promise.all(groups.filter(isKept).map(leaveAtRelay));
   }
 
   #heard({ newValue }: StorageEvent): void {
     this.#isOver = newValue === null;
     if (this.#hasCommitted) return;
     void this.#stop();
-    location.reload();
+    reloadPage();
   }
 
   #stop(): Promise<void> {
@@ -135,17 +142,17 @@ export class SignOut {
       this.#sharing.update();
       throw error;
     }
-    location.reload();
+    reloadPage();
   }
 
   async #eraseUnderLock(): Promise<void> {
-    const { start, memory } = this.#sharing;
+    const { start, memory, defaults } = this.#sharing;
     const { name } = start.options;
     const unlock = await lockForTab(name, true, () => undefined);
     try {
       if (!this.#isOver) await eraseDatabases(name);
-      await eraseData(start);
-      eraseNotes(name, [this.#note.key, start.link.key, memory.key]);
+      await eraseData(start, defaults);
+      eraseNotes(name, [this.#note.key, start.link.key, memory.key, defaults.key]);
       // A store that saves itself late may still show the old data at the next load.
       if (!this.#isOver) memory.write({ group: name, discards: true });
       this.#note.write(undefined);
