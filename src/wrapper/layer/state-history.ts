@@ -16,6 +16,29 @@ export interface PastChange {
   readonly changed: number;
   /** The one item that it touched. Absent if it touched several, or none. */
   readonly item?: ChangedItem;
+  /** The items and strings that it removed or overwrote. Typing under `text` is left out. */
+  readonly gone: readonly GoneValue[];
+}
+
+/** An item or a string that a {@link PastChange} removed or overwrote. */
+export interface GoneValue {
+  readonly address: string;
+  readonly action: 'removed' | 'overwritten';
+  /** The start of the string, or of the item's title or first string. */
+  readonly text?: string;
+  /** The start of the string that overwrote it. */
+  readonly replacement?: string;
+  /** The authors of the item and of its strings, named as in {@link PastChange.by}. Defaults have none. */
+  readonly writers: readonly PeerId[];
+  /** 1, and one more for each object in the item's lists. */
+  readonly count: number;
+}
+
+/** Selects a {@link GoneValue} for {@link StateHistory.revert}. */
+export interface GoneTarget {
+  /** Its change, or several that overwrote it in turn. */
+  readonly id: string | readonly string[];
+  readonly address: string;
 }
 
 /** The item of a {@link PastChange}. */
@@ -62,9 +85,10 @@ export interface StateHistory {
   stateBefore(id: string): Promise<unknown>;
   /**
    * Takes back anybody's change, or up to 10,000 in any order, and keeps later work. That is one step of undo.
+   * With an `address`, it brings back only that entry of `gone`.
    * @returns whether the store has changed, once that is on disk
    * @throws HearsayError as {@link stateBefore} and `saved` do
    * @example await app.revert((await app.history()).findLast(({ removed }) => removed > 10).id);
    */
-  revert(id: string | readonly string[]): Promise<boolean>;
+  revert(id: string | readonly string[] | GoneTarget): Promise<boolean>;
 }

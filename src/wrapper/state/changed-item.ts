@@ -1,5 +1,6 @@
 /** Finds the one item that a change is about, for a list of changes. None of this is part of the format. */
 import type { ChangedItem } from '../layer/state-history.ts';
+import type { Saved } from './inverse.ts';
 import { idOfNode, isAlive, type TreeNode } from './tree-node.ts';
 import type { Step, Tree } from './tree.ts';
 
@@ -64,7 +65,7 @@ function itemAround(node: TreeNode): TreeNode | undefined {
   return member;
 }
 
-function titleOf({ kids, value }: TreeNode): string | undefined {
+export function titleOf({ kids, value }: TreeNode | Saved): string | undefined {
   if (kids === undefined) return isTitle(value) ? value : undefined;
   for (const field of TITLE_FIELDS) {
     const text = kids.find(({ key }) => key === field)?.value;
@@ -73,12 +74,12 @@ function titleOf({ kids, value }: TreeNode): string | undefined {
   return undefined;
 }
 
-function isTitle(value: unknown): value is string {
+export function isTitle(value: unknown): value is string {
   return typeof value === 'string' && /\S/.test(value);
 }
 
 /** Copies by code point: a slice could split a pair, and would keep each version of a long text in memory. */
-function shortened(title: string): string {
+export function shortened(title: string): string {
   if (title.length <= MAX_TITLE_LENGTH) return title;
   return [...title.slice(0, MAX_TITLE_LENGTH + 1)].slice(0, -1).join('');
 }

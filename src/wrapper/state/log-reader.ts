@@ -3,10 +3,11 @@ import { expectObject, expectText } from '../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
 import type { ReplicaPort } from '../layer/replica.ts';
 import { inSlices, SLICE_BYTES } from '../layer/slices.ts';
-import type { HistoryOptions, PastChange } from '../layer/state-history.ts';
+import type { GoneTarget, HistoryOptions, PastChange } from '../layer/state-history.ts';
 import { Invalid } from '../layer/values.ts';
 import { ItemTracker } from './changed-item.ts';
 import { applyChange, defaultsFor, linesOf } from './changes.ts';
+import { LossTracker, type Loss, type Writers } from './gone-values.ts';
 import { addInverse, applyInverting, type Inverse } from './inverse.ts';
 import type { SharedStore } from './shared-store.ts';
 import { idOfNode, valueOf, type TreeNode } from './tree-node.ts';
@@ -51,15 +52,22 @@ export interface Inverted {
 }
 
 /** Reads the log once. @returns the newest version first */
-export async function inversesOf(log: Log, store: SharedStore, ids: string | readonly string[]): Promise<Inverted[]> {
-  const wanted = checkedIds(ids);
+export async function inversesOf(
+  log: Log,
+  store: SharedStore,
+  target: string | readonly string[] | GoneTarget,
+): Promise<Inverted[]> {
+  const { id, address } = isGoneTarget(target) ? target : { id: target, address: undefined };
+  const wanted = checkedIds(id);
+  if (isGoneTarget(target)) expectText('address', address);
   const versions = new Map<number, { readonly inverses: Inverse[]; readonly replay: VersionReplay | undefined }>();
-  for await (const { tree, line, logged, replay } of changesIn(log, store)) {
+  for await (const { tree, line, logged, replay, losses } of changesIn(log, store)) {
     if (wanted.delete(logged.id)) {
       const inverses = versions.get(logged.version)?.inverses ?? [];
-      const own: Inverse[] = [];
-      tree.undo();
-      applyChange(tree, undefined, line, (step) => applyInverting(tree, step, own));
+      const own =
+        address === undefined
+          ? invert(tree, line)
+          : losses.filter(({ gone }) => gone.address === address).map(({ inverse }) => inverse());
       for (const one of own) addInverse(inverses, one);
       versions.set(logged.version, { inverses, replay });
     }
@@ -73,6 +81,18 @@ export async function inversesOf(log: Log, store: SharedStore, ids: string | rea
   return all;
 }
 
+function isGoneTarget(target: unknown): target is GoneTarget {
+  return typeof target === 'object' && target !== null && !Array.isArray(target);
+}
+
+/** @param tree has just had the line */
+function invert(tree: Tree, line: string): Inverse[] {
+  const inverses: Inverse[] = [];
+  tree.undo();
+  applyChange(tree, undefined, line, (step) => applyInverting(tree, step, inverses));
+  return inverses;
+}
+
 function checkedIds(given: string | readonly string[]): Set<string> {
   const ids = [given].flat();
   expect(ids.length <= MAX_HISTORY_PAGE, 'id', `to list at most ${MAX_HISTORY_PAGE} changes`, ids.length);
@@ -84,6 +104,7 @@ function checkedIds(given: string | readonly string[]): Set<string> {
 interface Due {
   readonly logged: LoggedChange;
   readonly tree: Tree;
+  readonly writers: Writers;
   /** With migrations: the whole log. */
   readonly replay?: VersionReplay | undefined;
 }
@@ -92,6 +113,7 @@ interface Due {
 interface Applied extends Due {
   readonly change: PastChange;
   readonly line: string;
+  readonly losses: readonly Loss[];
 }
 
 async function find(log: Log, store: SharedStore, id: string): Promise<Applied> {
@@ -112,22 +134,24 @@ async function* inLogOrder(log: Log, store: SharedStore): AsyncGenerator<PastCha
 async function* changesIn(log: Log, store: SharedStore): AsyncGenerator<Applied> {
   const read = changeReader();
   const tree = new Tree();
+  const writers: Writers = new Map();
   const all: LoggedChange[] = [];
   for await (const call of log.storedCalls()) {
     const logged = read(call);
     if (logged === undefined || logged.version > store.versions.current) continue;
     if (store.versions.current > 0) all.push(logged);
-    else for (const applied of applyCounting({ logged, tree }, store)) yield applied;
+    else for (const applied of applyCounting({ logged, tree, writers }, store)) yield applied;
   }
   if (all.length > 0) yield* byVersion(new VersionReplay(store.versions, all), log, store);
 }
 
 async function* byVersion(replay: VersionReplay, log: Log, store: SharedStore): AsyncGenerator<Applied> {
+  const writers: Writers = new Map();
   let spent = 0;
   for (let version = 0; version <= store.versions.current; version += 1) {
     const { tree } = await inSlices(replay.lastGood(version), log);
     for (const logged of replay.changes.filter((change) => change.version === version)) {
-      yield* applyCounting({ logged, tree, replay }, store);
+      yield* applyCounting({ logged, tree, writers, replay }, store);
       spent += costOf(logged);
       if (spent < SLICE_BYTES) continue;
       spent = 0;
@@ -137,7 +161,7 @@ async function* byVersion(replay: VersionReplay, log: Log, store: SharedStore): 
 }
 
 /** @returns nothing for an invalid change */
-function applyCounting({ tree, logged, replay }: Due, { versions }: SharedStore): Applied[] {
+function applyCounting({ tree, logged, writers, replay }: Due, { versions }: SharedStore): Applied[] {
   const schemas = versions.schemasOf(logged.version);
   const [line, defaults] = attempt(() => linesOf(logged.text))?.reverse() ?? [];
   if (line === undefined) return [];
@@ -145,16 +169,22 @@ function applyCounting({ tree, logged, replay }: Due, { versions }: SharedStore)
   tree.journal.length = 0;
   const change = { id: logged.id, by: logged.context.by, at: logged.context.count, added: 0, removed: 0, changed: 0 };
   const tracker = new ItemTracker();
+  const lossTracker = new LossTracker(tree, writers);
   const apply = (step: Step): void => {
+    if (!Array.isArray(step)) return tree.step(step); // It refuses the change.
     const written = tree.writes.length;
     if (step[0] === 'remove') change.removed += countOf([tree.nodes.get(step[1])]);
+    lossTracker.before(step);
     tracker.step(tree, step);
+    lossTracker.after(step, tree.writes.slice(written));
     if (step[0] === 'put') change.added += countOf(tree.writes.slice(written).map(({ node }) => node));
     else if (step[0] !== 'remove') change.changed += 1;
   };
   if (attempt(() => applyChange(tree, schemas, line, apply)) === undefined) return [];
   const { item } = tracker;
-  return [{ logged, tree, replay, line, change: item === undefined ? change : Object.assign(change, { item }) }];
+  const losses = lossTracker.end(change.by);
+  const gone = losses.filter(({ isListed }) => isListed).map((loss) => loss.gone);
+  return [{ logged, tree, writers, replay, line, losses, change: Object.assign(change, item && { item }, { gone }) }];
 }
 
 /** An item counts once, and a field as the items in it, so that a whole list does not look like one thing. */

@@ -186,8 +186,16 @@ describe('history', () => {
     ann.take(bob.disk.log).take(new StoreDevice('eve', EMPTY).edit((s) => (s.n = 'invalid')).disk.log);
     const all = await ann.past.history();
     expect(all.slice(1)).toEqual([
-      { id: expect.any(String), by: 'bob', at: 2, added: 1, removed: 0, changed: 1 },
-      { id: expect.any(String), by: 'bob', at: 3, added: 0, removed: 2, changed: 0 },
+      { id: expect.any(String), by: 'bob', at: 2, added: 1, removed: 0, changed: 1, gone: [] },
+      {
+        id: expect.any(String),
+        by: 'bob',
+        at: 3,
+        added: 0,
+        removed: 2,
+        changed: 0,
+        gone: [expect.anything(), expect.anything()],
+      },
     ]);
     expect(await ann.past.history({ limit: 1 })).toEqual(all.slice(2));
     expect(await ann.past.history({ before: all[2]!.id })).toEqual(all.slice(0, 2));
@@ -198,6 +206,8 @@ describe('history', () => {
     ['id', (past) => past.revert('unknown')],
     ['id', (past) => past.revert([7] as never)],
     ['id', async (past) => past.revert(Array<string>(10_001).fill((await past.history())[0]!.id))],
+    ['id', (past) => past.revert({ id: 'unknown', address: 'a' })],
+    ['address', async (past) => past.revert({ id: (await past.history())[0]!.id } as never)],
     ['id', (past) => past.stateBefore(undefined as never)],
     ['before', (past) => past.history({ before: 'unknown' })],
     ['limit', (past) => past.history({ limit: 0 })],
