@@ -1,4 +1,4 @@
-/** A family's list under `share`, as a persisted store or, with `?keys`, as a key of `localStorage`. */
+/** A family's list under `share`, as a persisted store, one that is `?self-loading` or, with `?keys`, as a key of `localStorage`. */
 import type { SharedPage } from '../../src/integrations/share/index.ts';
 import type { Chromium, Tab } from './chromium.ts';
 import { bundlePage, find, openSite, press, ROOT, type Site } from './shared-page.ts';
@@ -26,7 +26,10 @@ const script = (relay: string): string => `
     addEventListener('pagehide', save);
     refresh();
   } else {
-    const store = createStore(persist(() => ({ list: [] }), { name: 'list' }));
+    const loadsItself = location.search === '?self-loading';
+    const load = () => JSON.parse(localStorage.getItem('own')) ?? { list: [] };
+    const store = createStore(loadsItself ? load : persist(() => ({ list: [] }), { name: 'list' }));
+    if (loadsItself) store.subscribe((state) => localStorage.setItem('own', JSON.stringify(state)));
     window.page = share({ ...options, store, state: zustandState(['list']) });
     window.list = { get: () => store.getState().list, add: (id) => store.setState({ list: [...list.get(), { id }] }) };
     store.subscribe(draw);

@@ -9,8 +9,11 @@ import { newDir } from '../tools/cli/processes.ts';
 import { findChromium, type Tab } from './chromium.ts';
 import { enter, expectUsable, find, invite, openSite, press, ROOT, type Site } from './shared-page.ts';
 
-declare const document: { querySelectorAll(selector: string): Iterable<{ readonly textContent: string }> };
-declare const localStorage: { setItem(key: string, text: string): void; clear(): void };
+declare const document: {
+  readonly referrer: string;
+  querySelectorAll(selector: string): Iterable<{ readonly textContent: string }>;
+};
+declare const localStorage: { getItem(key: string): string; setItem(key: string, text: string): void; clear(): void };
 declare const location: { readonly hash: string };
 declare const page: SharedPage;
 
@@ -85,6 +88,64 @@ const settled = (tab: Tab, status: string): Promise<unknown> =>
     await item(ann, 'milk');
     expect(await items(ann)).toEqual(['<b>bread</b>', 'eggs', 'milk', 'rice', 'tea']);
     await Promise.all([ann.close(), bob.close()]);
+  });
+
+  test('a link is in no timing entry', async () => {
+    const url = serve('timing');
+    const ann = await site.browser.open(url, 'Ann');
+    await add(ann, 'milk');
+    const link = await ann.run(() => page.invite('Bob'));
+    const bob = await site.browser.open(link, 'Bob');
+    await item(bob, 'milk');
+    // The getter of the prototype has the address of the load, whatever the entry itself says.
+    const places = await bob.run(() => {
+      const names = performance
+        .getEntries()
+        .map((entry) => Reflect.get(Object.getPrototypeOf(entry) as object, 'name', entry) as string);
+      return JSON.stringify([location, document.referrer, names]);
+    });
+    expect(places).not.toContain(link.slice(-40));
+    await Promise.all([ann.close(), bob.close()]);
+  });
+
+  test('an old copy that is written back is counted for the author, who brings back only the lost item', async () => {
+    const ann = await site.browser.open(serve('old-copy'), 'Ann');
+    await add(ann, 'paint');
+    const copy = await ann.run(() => localStorage.getItem('shopping'));
+    const bob = await site.browser.open(await ann.run(() => page.invite('Bob')), 'Bob');
+    await settled(bob, 'Online');
+    await add(bob, '<b>tap</b>');
+    await item(ann, '<b>tap</b>');
+    await ann.run((text) => {
+      const sweep = { id: crypto.randomUUID(), text: 'sweep' };
+      localStorage.setItem('shopping', JSON.stringify([...(JSON.parse(text) as object[]), sweep]));
+    }, copy);
+    await find(bob, '.detail', '1 of your things was changed or removed: <b>tap</b>');
+    await bob.reload();
+    await find(bob, '.detail', '1 of your things');
+    await expectUsable(bob, 'gone-status');
+    await press(bob, '', '.pill');
+    await press(bob, 'Changes');
+    await find(bob, '.check', 'Only what others did', 'click');
+    await find(bob, '.changes li:only-child .gone', 'Removed <b>tap</b>');
+    await expectUsable(bob, 'gone-changes');
+    await press(bob, 'Bring back', '.gone');
+    await find(bob, '.outcome', 'Brought back');
+    await bob.press('Escape');
+    await item(bob, '<b>tap</b>');
+    expect(await items(bob)).toEqual(['<b>tap</b>', 'paint', 'sweep']);
+    expect((await find(bob, '.summary')).text).not.toContain('your things');
+    await Promise.all([ann.close(), bob.close()]);
+  });
+
+  test('a user who clears the storage reads that nothing was deleted, also after a reload', async () => {
+    const tab = await site.browser.open(serve('clear'), 'Cat');
+    await add(tab, 'milk');
+    await tab.run(() => localStorage.clear());
+    await tab.reload();
+    await find(tab, '.note p', 'Nothing was deleted');
+    await expectUsable(tab, 'not-cleared');
+    await tab.close();
   });
 
   test('signing out erases the keys of a page that nobody has touched', async () => {

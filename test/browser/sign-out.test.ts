@@ -112,6 +112,27 @@ async function expectErased(tab: Tab): Promise<void> {
     await Promise.all([mum.close(), kim.close()]);
   });
 
+  test('the sheet drops its warning once everything has been sent', async () => {
+    const mum = await founder(site);
+    const dad = await join(site, await linkFor(mum, 'Dad'));
+    await site.withoutRelay(async () => {
+      await add(dad, 'eggs');
+      await underPeople(dad, 'Sign out');
+      await says(dad, 'Some changes or files may be only on this device');
+    });
+    expect((await find(dad, '.panel:not(:has(.warning)) .danger')).text).toBe('Sign out');
+    await Promise.all([mum.close(), dad.close()]);
+  });
+
+  test('a store that loads itself gets its first state again', async () => {
+    const mum = await founder(site, '?self-loading');
+    await mum.reload();
+    await shows(mum, 'milk');
+    await mum.load('void page.signOut({ force: true })');
+    await expectErased(mum);
+    await mum.close();
+  });
+
   test('it refuses to lose private data, the way back in or an unsent change, unless the user agrees', async () => {
     const mum = await founder(site);
     expect(await refusal(mum)).toEqual(['HEARSAY_REFUSED', 'private']);

@@ -340,6 +340,63 @@ async function newLink(tab: Tab, label: string): Promise<string> {
     await Promise.all([ann.close(), eve.close()]);
   });
 
+  test('an older app switches only after its update, and the bar then has the text of its late change', async () => {
+    const ann = await site.browser.open(urlOf({ user: 'Ann', hasStep: true }), 'Ann');
+    const bob = await site.browser.open(urlOf({}, await ann.run(() => page.invite('Bob'))), 'Bob');
+    await bob.run(() => page.app.ready.then(() => write({ ticks: 1 })));
+    await ann.run(() => until(() => read().ticks === 100));
+    await ann.run(() => page.startAfresh());
+    await note(bob, 'This group has moved');
+    await bob.run(() => (write({ note: 'Buy nails' }), page.app.saved()));
+    await bob.load(`location.hash = ${JSON.stringify(new URL(await ann.run(() => page.invite('Bob'))).hash)}`);
+    await find(bob, '.prompt p', 'Ann has started afresh, and is the owner');
+    await press(bob, 'Switch', '.prompt');
+    await note(bob, 'The new group needs a newer version');
+    await expectUsable(bob, 'update-to-switch', NARROW);
+    expect(await data(bob)).toMatchObject({ note: 'Buy nails', ticks: 1 });
+    await visit(bob, urlOf({ hasStep: true }));
+    await find(bob, '.words blockquote', 'Buy nails');
+    expect(await data(bob)).toMatchObject({ note: '', ticks: 100 });
+    await Promise.all([ann.close(), bob.close()]);
+  });
+
+  test('a member starts again in place of a lost founder, and reads that this makes them the owner', async () => {
+    const ann = await site.browser.open(urlOf({ user: 'Ann' }), 'Ann');
+    const bob = await site.browser.open(urlOf({}, await ann.run(() => page.invite('Bob'))), 'Bob');
+    await synced(bob);
+    await ann.run(() => page.startAfresh());
+    await note(bob, 'This group has moved. Ask Ann');
+    await ann.close();
+    await press(bob, 'People', '.note');
+    await press(bob, 'Start afresh', '.panel');
+    await find(bob, 'dialog .warning', 'Ann has started afresh already');
+    await find(bob, 'dialog .warning', 'You become the owner of the new group, in place of Ann');
+    await expectUsable(bob, 'second-start', NARROW);
+    await press(bob, 'Start afresh', '.choices');
+    await find(bob, '[aria-label="Make a link: Ann"]');
+    await bob.close();
+  });
+
+  test('a replaced link ends the link to the old group, too', async () => {
+    const ann = await site.browser.open(urlOf({ user: 'Ann' }), 'Ann');
+    const first = await ann.run(() => page.invite('Bob'));
+    const bob = await site.browser.open(urlOf({}, first), 'Bob');
+    await synced(bob);
+    const second = await ann.run(() => page.startAfresh().then(() => page.invite('Bob')));
+    await bob.load(`location.hash = ${JSON.stringify(new URL(second).hash)}`);
+    await press(bob, 'Switch', '.prompt');
+    await settled(bob);
+    await press(bob, '', '.pill');
+    for (const label of ['Bob (you)', 'Replace my link']) await press(bob, label, '.panel');
+    await find(bob, '.hint', 'After a fresh start');
+    await expectUsable(bob, 'replace-link', NARROW);
+    await press(bob, 'Replace my link', '.choices');
+    await find(bob, '.outcome', 'Your earlier links no longer work');
+    const finder = await site.browser.open(urlOf({}, first), 'Eve');
+    await find(finder, '.problem', 'This link no longer works');
+    await Promise.all([ann, bob, finder].map((tab) => tab.close()));
+  });
+
   test('data that alone exceed the quota stay where they are, and nobody hears of a move', async () => {
     const tab = await site.browser.open(urlOf({}), 'Ann');
     await tab.run(() => (write({ note: 'x'.repeat(270_000) }), page.app.saved()));

@@ -1,7 +1,6 @@
 /** The writes of a page that reach its shared keys. */
 import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals';
 import { KeyGuard, WIPE_DELAY_MS, type GuardedPage } from '../../src/integrations/share/page/key-guard.ts';
-import { doubtfulRemovals } from '../../src/integrations/share/page/missing-items.ts';
 import { sharedPart } from '../../src/integrations/share/page/shared-part.ts';
 import { textOf, valueOf } from '../../src/integrations/stores/storage-state.ts';
 
@@ -93,13 +92,6 @@ describe.each<[string, (...texts: string[]) => unknown]>([
   });
 });
 
-test.each(['id', 'taskId', 'index'])('two items that leave by one %s are noticed, and no other removal is', (field) => {
-  const items = [1, 2, 1].map((number, at) => ({ [field]: number, text: `item ${at}` }));
-  const noticed = (left: unknown[]) => doubtfulRemovals({ items }, { items: left });
-  expect(noticed([{ ...items[1], [field]: 1 }])).toEqual([items[0], items[2]]);
-  expect([[], items.slice(1), items.slice(2)].flatMap(noticed)).toEqual([]);
-});
-
 test('a new item does not replace a withheld one that has its number', () => {
   const { guard, write, settled } = open([{ id: 1, text: 'bread' }]);
   guard.clear('app');
@@ -118,13 +110,6 @@ test.each([{ isLeaving: true }, { isGuarded: false, isTouched: false }])('a wipe
   const { write, edits } = open(['a'], page);
   write([]);
   expect(edits).toEqual([[]]);
-});
-
-test('an addition to an old copy of a list hands back the items that it drops, unlike an edit or a deletion', () => {
-  const account = (...texts: string[]) => [{ id: 'a', name: 'Home', expenses: texts.map((text) => ({ text })) }];
-  const noticed = (...texts: string[]) => doubtfulRemovals(account('rent', 'tea', 'rice'), account(...texts));
-  expect(noticed('rent', 'bus')).toEqual([{ text: 'tea' }, { text: 'rice' }]);
-  expect([noticed('rent', 'green tea', 'rice'), noticed('rent')]).toEqual([[], []]);
 });
 
 test.each([true, false])('a wipe counts as withheld only in an untouched page (touched: %p)', (isTouched) => {

@@ -1,4 +1,6 @@
 /** What a shared page does with its address and its storage, on stand-ins for the browser's objects. */
+import { readFileSync } from 'node:fs';
+import { compileFunction } from 'node:vm';
 import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals';
 import { HearsayError } from '../../src/base/errors.ts';
 import { lateTexts } from '../../src/integrations/share/page/late-texts.ts';
@@ -41,6 +43,19 @@ describe("a page's address", () => {
     takeLink(() => isKept, page);
     expect(page.calls).toEqual(['from https://a.example/']);
     expect(JSON.stringify(page)).not.toContain('secret');
+  });
+
+  test("is cut out of a monitor's report by the filter in the guide", () => {
+    const guide = readFileSync(new URL('../../docs/guides/share-a-web-app.md', import.meta.url), 'utf8');
+    const withoutLinks = compileFunction(`return ${/const withoutLinks = (.*)/.exec(guide)![1]}`)() as (
+      text: string,
+    ) => string;
+    const urls = [LINK, `/${encodeURIComponent(LINK)}`].map((link) => `https://a.example/#${link}`);
+    const report = JSON.stringify({ urls, stack: `at ${urls[0]}\nat draw` });
+    expect(JSON.parse(withoutLinks(report))).toEqual({
+      urls: ['https://a.example/#hearsay:invite', 'https://a.example/#/hearsay:invite'],
+      stack: 'at https://a.example/#hearsay:invite\nat draw',
+    });
   });
 
   test("keeps the app's own fragment, also at a reload, before which it drops a form's data", () => {

@@ -6,7 +6,6 @@ import { newWarnings } from '../../src/integrations/share/page/status-warnings.t
 import { changeRows } from '../../src/integrations/share/bar/change-rows.ts';
 import { offersFreshStart, offersSecondStart, statusNotes } from '../../src/integrations/share/bar/status-notes.ts';
 import { share, type ShareOptions } from '../../src/integrations/share/index.ts';
-import { lostItems } from '../../src/integrations/share/page/lost-items.ts';
 import { rolesToGive } from '../../src/integrations/share/page/page-people.ts';
 import { SelfSaveWatch } from '../../src/integrations/share/page/self-save-watch.ts';
 import { textOfError, textsOf } from '../../src/integrations/share/texts.ts';
@@ -75,6 +74,8 @@ describe('the bar', () => {
     ],
     ['Online: Bob / Catching up… 25%', { names: 'Bob', status: { ...status, progress: { done: 1, total: 4 } } }],
     ['You are offline / 1 change only on this device', { isOffline: true, status: { ...status, unconfirmed: 1 } }],
+    ['Nobody else is online / 1 of your things was changed or removed: Tea', { gone: { count: 1, title: 'Tea' } }],
+    ['Nobody else is online / 2 of your things were changed or removed', { gone: { count: 2, title: 'Tea' } }],
     ['You were removed', { names: 'Ann', status: { ...status, isRemoved: true } }],
     ['Your changes are not being saved', { isOffline: true, status: { ...status, needsReload: true } }],
     ['Your changes are not being saved', { isReady: false, hasFailed: true }],
@@ -113,6 +114,7 @@ describe('the bar', () => {
         added,
         removed: 0,
         changed: 1,
+        gone: [],
       })),
     );
     expect(rows.map((row) => row.map(({ id }) => id).join())).toEqual(['4', '3', '2,1', '0']);
@@ -131,7 +133,7 @@ describe('the bar', () => {
     const changes = text.split(' ').map(([by, sign, address], id) => {
       const action = sign === '+' ? 'added' : sign === '-' ? 'removed' : 'edited';
       const item = { id: '1', address: address!, action } as const;
-      return { id: `${id}`, by: by as PeerId, at: id * 20_000, added: 0, removed: 0, changed: 1, item };
+      return { id: `${id}`, by: by as PeerId, at: id * 20_000, added: 0, removed: 0, changed: 1, item, gone: [] };
     });
     expect(changeRows(changes, breaks).map((row) => row.map(({ id }) => id).join())).toEqual(rows.split(' '));
   });
@@ -140,16 +142,8 @@ describe('the bar', () => {
     expect(textsOf({ edited: 'änderte' })('editedItem', { title: 'Tee' })).toBe('änderte · Tee');
   });
 
-  const cards = Array.from({ length: 6 }, (_, id) => ({ id, tags: [...'abcdefgh'] }));
-  test.each<[what: string, before: unknown, after: unknown, lost: number]>([
-    ['an emptied list', { cards }, { cards: [] }, 6],
-    ['a removed key', { todos: [...'abcde'] }, {}, 5],
-    ['an emptied record', { byId: { ...cards } }, { byId: {} }, 6],
-    ['a removed column', [{ id: 'x', cards }], [], 6],
-    ['one card with many tags', { cards }, { cards: cards.slice(1) }, 1],
-    ['an added card', { cards: cards.slice(1) }, { cards }, 0],
-  ])('counts the lost items of %s', (_what, before, after, lost) => {
-    expect(lostItems(before, after)).toBe(lost);
+  test('takes a translation for 0.6 that has a text which is gone', () => {
+    expect(textsOf({ lostItem: 'Etwas wurde entfernt.' })('you')).toBe('You');
   });
 });
 

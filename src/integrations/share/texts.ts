@@ -34,7 +34,6 @@ const TEXTS = {
   lostChange: 'A change of yours was not kept. Somebody may have removed what you changed: see Changes.',
   overridden: 'Somebody with a newer version of this app changed the same thing, and theirs counts. Yours was: {value}',
   notMigrated: 'This version of the app cannot show some earlier changes. Nothing is lost: tell the maker of the app.',
-  lostItem: 'Something was removed while somebody was changing it. You can take that back under Changes.',
   noRoomForFiles: 'The shared storage has no room for some of your files. Others get them only while you are online.',
   relayFull: 'The shared storage is full. New changes reach only people who are online at the same time.',
   relayNearlyFull: 'The shared storage is nearly full. Soon, changes will reach only people who are online together.',
@@ -183,6 +182,15 @@ const TEXTS = {
   copyTextByHand: 'Copying is not allowed here. Select the text, and copy it yourself.',
   largeRemoval: '{name} removed {count} things.',
   bringBack: 'Bring back',
+  broughtBack: 'Brought back',
+  notBroughtBack: 'That is back already, was changed again, or needs its list back first.',
+  goneThing: '1 of your things was changed or removed',
+  goneThings: '{count} of your things were changed or removed',
+  onlyMine: 'Only what others did to my things',
+  goneRemoved: 'Removed {title}',
+  goneChanged: 'Changed {title} to {replacement}',
+  something: 'something',
+  showAll: 'Show all {count}',
 
   startAfresh: 'Start afresh',
   afreshTitle: 'Start afresh in a new group?',
@@ -253,7 +261,9 @@ const TEXTS = {
 } as const;
 
 export type TextKey = keyof typeof TEXTS;
-export type Texts = Readonly<Record<TextKey, string>>;
+/** A translation for 0.6 may have this key, which the bar no longer uses. */
+const UNUSED = 'lostItem';
+export type Texts = Readonly<Record<TextKey | typeof UNUSED, string>>;
 export type Say = (key: TextKey, values?: Readonly<Record<string, string | number>>) => string;
 
 const UNTITLED: Partial<Record<TextKey, TextKey>> = {
@@ -271,7 +281,7 @@ function fallbackOf(key: TextKey, own: Partial<Texts>): string {
 /** @throws HearsayError `HEARSAY_BAD_CONFIG` */
 export function textsOf(own: Partial<Texts> = {}): Say {
   for (const [key, text] of Object.entries(own)) {
-    expect(Object.hasOwn(TEXTS, key), 'texts', 'to name only texts of the bar', key);
+    expect(Object.hasOwn(TEXTS, key) || key === UNUSED, 'texts', 'to name only texts of the bar', key);
     expect(typeof text === 'string', `texts.${key}`, 'to be a string', text);
   }
   return (key, values = {}) =>

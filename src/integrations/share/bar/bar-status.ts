@@ -17,6 +17,8 @@ export interface Situation {
   readonly isCutOff: boolean;
   /** Whether the page has only its initial data. */
   readonly isEmpty: boolean;
+  /** The user's things that others have changed or removed, and the newest one's text. */
+  readonly gone?: { readonly count: number; readonly title: string | undefined } | undefined;
   /** Whether the user has removed this device, from another one. */
   readonly isSignedOut?: boolean | undefined;
   /** The person who has removed the user under another owner. */
@@ -38,6 +40,12 @@ function pendingWork(say: Say, { status, isLate, isOffline }: Situation): string
   }
   const files = status.notKept?.length ?? 0;
   return files === 0 ? undefined : say(files === 1 ? 'unkeptOne' : 'unkept', { count: files });
+}
+
+function goneThings(say: Say, { gone }: Situation): string | undefined {
+  if (gone === undefined) return undefined;
+  if (gone.count > 1) return say('goneThings', { count: gone.count });
+  return gone.title === undefined ? say('goneThing') : `${say('goneThing')}: ${gone.title}`;
 }
 
 export function barStatus(say: Say, situation: Situation): BarStatus {
@@ -64,6 +72,9 @@ function presence(say: Say, situation: Situation): BarStatus {
   return {
     tone: isAtRisk ? 'warn' : names === '' ? 'quiet' : 'good',
     text: names === '' ? say('nobodyOnline') : say('online', { names }),
-    detail: percent === undefined ? pendingWork(say, situation) : say('catchingUp', { percent }),
+    detail:
+      percent === undefined
+        ? (pendingWork(say, situation) ?? goneThings(say, situation))
+        : say('catchingUp', { percent }),
   };
 }

@@ -2,7 +2,7 @@
 import type { FreshStart } from '../page/fresh-start.ts';
 import type { LinkFollower } from '../page/link-follower.ts';
 import type { MemberChanges } from '../page/member-changes.ts';
-import type { RemovalWatch } from '../page/removal-watch.ts';
+import type { GoneWatch } from '../page/gone-watch.ts';
 import type { Sharing } from '../page/sharing.ts';
 import type { SignOut } from '../page/sign-out.ts';
 import { textOfError, type Say } from '../texts.ts';
@@ -10,7 +10,7 @@ import { textOfError, type Say } from '../texts.ts';
 export interface BarContext {
   readonly sharing: Sharing;
   readonly links: LinkFollower;
-  readonly removals: RemovalWatch;
+  readonly gone: GoneWatch;
   readonly afresh: FreshStart;
   readonly members: MemberChanges;
   readonly signOut: SignOut;

@@ -59,6 +59,8 @@ export class PanelDialog {
     this.#end = new AbortController();
     for (const [one, tab] of this.#tabs) tab.setAttribute('aria-current', String(one === name));
     this.#tabs.get('invite')?.toggleAttribute('hidden', this.#context.sharing.standing?.mayInvite === false);
+    const hasNews = this.#context.gone.things !== undefined && name !== 'changes';
+    this.#tabs.get('changes')?.toggleAttribute('data-has-news', hasNews);
     const [panel, outcome] = [element('div', { class: 'panel' }), new Outcome(this.#context.say)];
     fill(this.#body, panel, outcome.element);
     if (!this.element.open) this.element.showModal();

@@ -27,7 +27,7 @@ label { display: grid; gap: 4px; font-weight: 600; }
 fieldset { min-width: 0; margin: 0; padding: 0; border: 0; }
 legend { padding: 0; font-weight: 600; }
 fieldset label { display: flex; align-items: center; gap: 10px; min-height: 44px; font-weight: 400; overflow-wrap: anywhere; }
-input[type=radio] { flex: none; width: 22px; min-height: 22px; margin: 0; accent-color: var(--accent); }
+input:is([type=radio], [type=checkbox]) { flex: none; width: 22px; min-height: 22px; margin: 0; accent-color: var(--accent); }
 .plain { border-color: var(--line); background: none; }
 .main { color: #fff; background: var(--accent); }
 .danger { color: #fff; background: #bb2525; }
@@ -59,7 +59,7 @@ input[type=radio] { flex: none; width: 22px; min-height: 22px; margin: 0; accent
   border-width: 2px 2px 0 0; rotate: 45deg; }
 .person { display: flex; flex: 1; align-items: center; gap: 12px; padding: 4px 8px 4px 0; font-weight: 400;
   text-align: start; background: none; }
-.detail { font-size: 12px; color: var(--soft); }
+.detail { display: -webkit-box; -webkit-box-orient: vertical; -webkit-line-clamp: 3; overflow: hidden; font-size: 12px; color: var(--soft); }
 [data-tone=warn] .detail { color: var(--warn); }
 .faces { display: flex; flex: none; }
 .faces:empty { width: 10px; height: 10px; border-radius: 50%; background: var(--tone); }
@@ -102,7 +102,15 @@ small, .hint, details { font-size: 14px; color: var(--soft); }
 details { overflow-wrap: anywhere; }
 summary { padding: 6px 0; cursor: pointer; }
 .changes .lines > span { white-space: normal; overflow-wrap: anywhere; }
-@media (max-width: 360px) { .changes .avatar { display: none; } }
+.changes li { flex-wrap: wrap; row-gap: 4px; }
+.changes .lines { flex-basis: 100px; }
+.gone { display: flex; align-items: center; gap: 12px; width: 100%; margin-inline-start: 17px; padding-inline-start: 29px;
+  border-inline-start: 2px solid var(--line); font-size: 14px; }
+.gone > span { flex: 1; min-width: 0; overflow-wrap: anywhere; }
+.check { display: flex; align-items: center; gap: 10px; min-height: 44px; font-weight: 400; }
+.tab[data-has-news]::after { content: ''; display: inline-block; width: 8px; height: 8px; margin-inline-start: 6px;
+  border-radius: 50%; background: var(--warn); }
+@media (max-width: 360px) { .changes .avatar { display: none; } .gone { margin-inline-start: 0; padding-inline-start: 10px; } }
 .words .list { max-height: 25dvh; overflow-y: auto; }
 .words .list li { align-items: flex-start; gap: 8px; }
 .words blockquote { flex: 1; min-width: 0; margin: 0; padding: 11px 12px; border: 1px solid var(--line); border-radius: 12px;

@@ -4,7 +4,7 @@ import { FreshStart } from './fresh-start.ts';
 import { LinkFollower } from './link-follower.ts';
 import { MemberChanges } from './member-changes.ts';
 import type { PageStart } from './page-start.ts';
-import { RemovalWatch } from './removal-watch.ts';
+import { GoneWatch } from './gone-watch.ts';
 import { Sharing } from './sharing.ts';
 import { SignOut } from './sign-out.ts';
 import { textsOf } from '../texts.ts';
@@ -15,7 +15,7 @@ export function sharingOf(start: PageStart): void {
   const sharing = new Sharing(start);
   const signOut = new SignOut(sharing);
   const links = new LinkFollower(sharing, signOut);
-  const removals = new RemovalWatch(sharing);
+  const gone = new GoneWatch(sharing);
   const members = new MemberChanges(sharing);
   const afresh = new FreshStart(sharing);
   if (!signOut.resume()) {
@@ -28,5 +28,5 @@ export function sharingOf(start: PageStart): void {
     links.begin();
   }
   // The page draws first.
-  setTimeout(() => start.signal.aborted || showBar({ sharing, links, removals, afresh, members, signOut, say }));
+  setTimeout(() => start.signal.aborted || showBar({ sharing, links, gone, afresh, members, signOut, say }));
 }
