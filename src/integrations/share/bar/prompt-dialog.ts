@@ -1,6 +1,6 @@
 /** The modal dialog of a link: "Joining…", and its questions. */
 import type { Prompt } from '../page/link-follower.ts';
-import { button, element, fill, problem, type BarContext } from './dom.ts';
+import { button, element, fill, nameOf, problem, type BarContext } from './dom.ts';
 
 export class PromptDialog {
   readonly element: HTMLDialogElement;
@@ -40,7 +40,7 @@ export class PromptDialog {
       ['joining', 'loading', 'startingAfresh', 'signingOut'].includes(title) &&
         element('progress', { 'aria-labelledby': 'prompt-title' }),
       body && element('p', {}, say(body, values)),
-      warning && element('p', { class: 'confirm' }, say(warning, values)),
+      warning && element('p', { class: 'confirm' }, say(warning, { name: nameOf(say, values?.['name']) })),
       error !== undefined && problem(say, error),
       buttons.length > 0 && element('div', { class: 'choices' }, ...buttons),
     );
