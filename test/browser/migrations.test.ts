@@ -67,6 +67,8 @@ async function withTea(profile?: string): Promise<Tab> {
     expect(await second.run(() => atLoad)).toMatch(/^1300\b/);
     for (const tab of [first, second]) await shows(tab, '1300,5');
     expect(await old.run(() => page.app.status.isOutdated)).toBe(true);
+    await edit(old, 'costs[0].euros = 14');
+    expect(await old.run(() => page.app.status.isOutdated)).toBe(true);
     for (const tab of [old, first, second]) await tab.close();
   });
 

@@ -65,6 +65,9 @@ const PAGE = `
   const sound = [IDBDatabase.prototype.transaction, IDBFactory.prototype.open];
   const lost = () => { throw new DOMException('Connection to Indexed Database server lost.', 'UnknownError'); };
   globalThis.setLost = (isLost) => void ([IDBDatabase.prototype.transaction, IDBFactory.prototype.open] = isLost ? [lost, lost] : sound);
+  const { put } = IDBObjectStore.prototype;
+  const full = () => { throw new DOMException('The quota has been exceeded.', 'QuotaExceededError'); };
+  globalThis.setFull = (isFull) => void (IDBObjectStore.prototype.put = isFull ? full : put);
   globalThis.hide = () => {
     Object.defineProperty(document, 'hidden', { value: true });
     document.dispatchEvent(new Event('visibilitychange'));
@@ -81,6 +84,7 @@ declare const start: (setup: Setup, keepsStore?: boolean) => void;
 declare const [held, Document]: [HearsayNode, { readonly prototype: object }];
 declare const load: () => Promise<void>;
 declare const setLost: (isLost: boolean) => void;
+declare const setFull: (isFull: boolean) => void;
 declare const hide: () => void;
 declare const stashed: () => string[];
 declare const add: (item: string) => void;
@@ -345,6 +349,37 @@ suite.each([
     await page.reload();
     await page.run((given) => (start(given), app.saved()), setup);
     expect(await itemsAt(page, 0)).toEqual(['one', 'two']);
+  });
+
+  test('a full browser says so, and keeps a change stashed through further attempts and a reload', async () => {
+    const setup = fresh();
+    const page = await open(setup);
+    const outcome = await page.run(async () => {
+      setFull(true);
+      add('one');
+      const attempts = [];
+      for (let n = 0; n < 3; n += 1)
+        attempts.push(
+          await app.saved().then(
+            () => 'saved',
+            () => 'failed',
+          ),
+        );
+      return [attempts, stashed().length, app.status.isStorageFull, app.status.needsReload === true];
+    });
+    expect(outcome).toEqual([['failed', 'failed', 'failed'], 1, true, false]);
+    await page.reload();
+    await page.run((given) => (start(given), app.saved()), setup);
+    expect(await itemsAt(page, 0)).toEqual(['one']);
+  });
+
+  test('the status says that storage is blocked, until the app starts', async () => {
+    const [setup, page] = [fresh(), await blank()];
+    const status = await page.run((given) => (setLost(true), start(given), app.ready.catch(() => app.status)), setup);
+    expect(status).toMatchObject({ isStorageBlocked: true });
+    expect(await page.run(() => (setLost(false), app.saved().then(() => app.status)))).not.toHaveProperty(
+      'isStorageBlocked',
+    );
   });
 
   test('a start that fails once is tried again, with the edits so far', async () => {

@@ -1,5 +1,6 @@
 /** The failures that an app of `tabNode` outlives, and when it tries again. */
 import { HearsayError, type ErrorCode } from '../../base/errors.ts';
+import type { TabStatus } from './tab-types.ts';
 
 const MAX_REST_TICKS = 32;
 /** A next try that takes this long counts as failed: without its database, an agent may not even stop. */
@@ -26,6 +27,15 @@ export function startError(thrown: unknown): Error {
   return new HearsayError('HEARSAY_NOT_LOADED', { field: 'page', message, cause: thrown });
 }
 
+/** The fields of the status that say whether the browser's storage caused an error. */
+export function storageFaultOf(error: unknown): Pick<TabStatus, 'isStorageFull' | 'isStorageBlocked'> {
+  const causes = causesOf(error);
+  if (causes.some(({ name }) => name === 'QuotaExceededError')) return { isStorageFull: true };
+  const isUnopened = (one: Error): boolean =>
+    one instanceof HearsayError && one.code === 'HEARSAY_STORE_FAILED' && one.field === 'dir';
+  return causes.some(isUnopened) ? { isStorageBlocked: true } : {};
+}
+
 export class Setback {
   readonly error: Error;
   readonly #count: number;
@@ -44,7 +54,11 @@ export class Setback {
   /** A reload frees no space. */
   get needsReload(): boolean {
     const isStuck = this.isRepeated || this.#restTicks <= -STUCK_TICKS;
-    return isStuck && !causesOf(this.error).some(({ name }) => name === 'QuotaExceededError');
+    return isStuck && storageFaultOf(this.error).isStorageFull !== true;
+  }
+
+  get status(): Partial<TabStatus> {
+    return { ...storageFaultOf(this.error), ...(this.needsReload && { needsReload: true }) };
   }
 
   /** @returns whether the next try is due */
