@@ -6,6 +6,10 @@ import { bundle, serve, type WebServer } from './web-server.ts';
 
 // In the pages.
 declare const page: typeof inPage;
+declare const indexedDB: {
+  databases(): Promise<{ name: string }[]>;
+  deleteDatabase(name: string): object;
+};
 declare const dispatchEvent: (event: object) => boolean;
 declare const PageTransitionEvent: new (type: string, options: object) => object;
 
@@ -48,6 +52,29 @@ const inBrowser = (): void => {
     await tab.reload();
     expect(await start(tab, 'cleared')).toBe(id);
     expect(await tab.run(() => page.history())).toEqual(['before', 'after']);
+    await tab.close();
+  });
+
+  test('a running node does not block the deletion of its databases', async () => {
+    const tab = await openTab();
+    const id = await start(tab, 'deleted');
+    await send(tab, 'before');
+    const outcomes = await tab.run(async () => {
+      const names = (await indexedDB.databases()).map(({ name }) => name).filter((name) => name.includes('/deleted'));
+      const remove = (name: string) =>
+        new Promise((end) =>
+          Object.assign(indexedDB.deleteDatabase(name), {
+            onsuccess: () => end('deleted'),
+            onblocked: () => end(name),
+          }),
+        );
+      return Promise.all(names.map(remove));
+    });
+    expect(new Set(outcomes)).toEqual(new Set(['deleted']));
+    expect(await send(tab, 'after')).toBe('sent');
+    await tab.run(() => page.close());
+    await tab.reload();
+    expect([await start(tab, 'deleted'), await tab.run(() => page.history())]).toEqual([id, ['before', 'after']]);
     await tab.close();
   });
 

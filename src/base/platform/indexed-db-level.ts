@@ -41,7 +41,13 @@ export class IndexedDbLevel {
     if (this.#db !== undefined) return;
     const request = indexedDB.open(this.#prefix + this.#name, 1);
     request.onupgradeneeded = () => request.result.createObjectStore(this.#name);
-    this.#db = await resultOf(request);
+    const db = await resultOf(request);
+    // An open connection blocks `deleteDatabase`. The owner reopens it, as when the browser has deleted the data.
+    db.onversionchange = () => {
+      db.close();
+      if (this.#db === db) this.#db = undefined;
+    };
+    this.#db = db;
   }
 
   /** Closes the database. Transactions in progress still complete. */
