@@ -59,7 +59,7 @@ export class EarlierVersion {
     try {
       let tree = this.#tree;
       for (let from = this.#version; from < versions.current; from += 1)
-        tree = versions.migrate(tree, from, (id) => ids.push(id));
+        tree = versions.migrate(tree, from, { id: (id) => ids.push(id) });
     } catch (error) {
       if (!(error instanceof MigrationFailed)) throw error; // The rebuild reports it.
     }

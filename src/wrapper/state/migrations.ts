@@ -50,6 +50,14 @@ export class MigrationFailed extends HearsayError {
   }
 }
 
+/** Hears what a step does. */
+export interface StepListener {
+  /** Each result of `idOf`. */
+  readonly id?: (id: string) => void;
+  /** What `up` has returned for a tree. */
+  readonly result?: (from: number, tree: Tree, value: unknown) => void;
+}
+
 export class Versions {
   /** The number of steps. */
   readonly current: number;
@@ -76,22 +84,32 @@ export class Versions {
 
   /**
    * A tree of the version after `from`.
-   * @param onId hears each result of `idOf`
    * @throws MigrationFailed
    */
-  migrate(tree: Tree, from: number, onId?: (id: string) => void): Tree {
+  migrate(tree: Tree, from: number, listener?: StepListener): Tree {
     const step = this.#steps[from];
     assert(step !== undefined, 'the current version is the last');
     if (tree.root === undefined) return tree;
     try {
       const first = textOf(run(step, tree.root).value);
-      const { value, origins } = run(step, tree.root, onId);
+      const { value, origins } = run(step, tree.root, listener?.id);
       need(textOf(value) === first, 'It gave two results for the same data. Use no clock, and take ids from `idOf`.');
       const next = graft(tree, value, origins);
       this.schemasOf(from + 1).check(next, next.root ? [{ node: next.root }] : []);
+      listener?.result?.(from, tree, value);
       return next;
     } catch (cause) {
       throw new MigrationFailed(from, cause);
+    }
+  }
+
+  /** What a step returns for a tree, unchecked. `undefined` if it throws. */
+  resultOf({ root }: Tree, from: number): unknown {
+    const step = this.#steps[from];
+    try {
+      return step && root && run(step, root).value;
+    } catch {
+      return undefined;
     }
   }
 }

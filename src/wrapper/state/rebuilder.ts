@@ -2,6 +2,7 @@
  * Rebuilds a store's tree from the stored log, after changes of an earlier version. One rebuild runs at a time, so
  * those that arrive meanwhile share the next. Checkpoints thus hold the current version's tree, and nothing else.
  */
+import type { AgentEvent } from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
 import { link, pathTo } from '../layer/change-log.ts';
 import type { ReplicaPort } from '../layer/replica.ts';
@@ -10,10 +11,13 @@ import { textOf } from '../layer/values.ts';
 import { errorOf } from '../object/object-events.ts';
 import { decodeState, encodeState } from '../object/snapshot-codec.ts';
 import { versionOf } from './changes.ts';
-import { overriddenWrites } from './overridden-writes.ts';
+import { collisionIn } from './id-collisions.ts';
+import { overriddenWrites, type OverriddenWrite } from './overridden-writes.ts';
 import type { SharedStore } from './shared-store.ts';
+import { hasSameResult, resultsOf, sampleOf, type StepSample } from './step-samples.ts';
 import { encodeTree } from './tree-codec.ts';
 import { withRefusals, type Problem, type StateChange } from './tree-follower.ts';
+import type { Tree } from './tree.ts';
 import {
   changeReader,
   costOf,
@@ -29,6 +33,8 @@ import type { Rebuilt, VersionedLog } from './versioned-log.ts';
 const MAX_TAIL_BYTES = 65_536;
 /** Each rebuild meets all problems of the log again, and the session remembers only so many as reported. */
 const MAX_PROBLEMS = 256;
+/** 0.6 saved no samples, and would go on from a partial rebuild. */
+const CACHE_FORMAT = '2 ';
 
 interface Parts {
   readonly log: VersionedLog;
@@ -47,14 +53,23 @@ interface Outcome {
   readonly rebuilt: Rebuilt;
   readonly faults: readonly Fault[];
   readonly changes: readonly LoggedChange[];
+  readonly samples: readonly StepSample[];
+  readonly problems: readonly (readonly [LoggedChange, readonly Problem[]])[];
+  readonly overridden: readonly OverriddenWrite[];
+  /** The event for the first step that drops an item over its id. */
+  readonly collision: AgentEvent | undefined;
 }
 
 export class Rebuilder {
   /** Set while no good state exists in this version's form. The store then keeps its own copy, and takes no edits. */
   failure: Error | undefined;
+  /** Whether a step gives another result than in the last run, although its text is the same. */
+  isCorrected = false;
   readonly #parts: Parts;
   #running: Promise<void> | undefined;
-  #unsaved: Rebuilt | undefined;
+  #unsaved: Pick<Outcome, 'rebuilt' | 'samples'> | undefined;
+  #hasRestored = false;
+  #hasCollision = false;
   /** The changes whose faults the last rebuild had, and so has reported. */
   #faulty = new Set<string>();
 
@@ -71,18 +86,26 @@ export class Rebuilder {
     if (log.needsRebuild) this.#take(atOnce(this.#rebuild()), hasOwnCopy);
   }
 
-  /** The last rebuild of an earlier run. It serves until the call log has a checkpoint after it. */
-  saved(): Rebuilt | undefined {
-    const { port, store } = this.#parts;
-    const [format, bytes] = (port.read('rebuilt') ?? []) as [string?, Uint8Array?];
-    return format === store.format && bytes !== undefined ? (decodeState(bytes) as Rebuilt) : undefined;
+  /** Goes on from the last rebuild of an earlier run, if it was whole and the steps still give its results. Acts only once. */
+  restore(): void {
+    if (this.#hasRestored) return;
+    this.#hasRestored = true;
+    const { log, port, store } = this.#parts;
+    const [format, bytes, samples] = (port.read('rebuilt') ?? []) as [string, Uint8Array, StepSample[]];
+    if (format !== CACHE_FORMAT + store.format) return;
+    this.isCorrected = !samples.every((sample) => hasSameResult(store.versions, sample));
+    const rebuilt = decodeState(bytes) as Rebuilt;
+    if (!this.isCorrected && !rebuilt.isPartial) log.resumeFrom(rebuilt);
   }
 
   /** Begins a rebuild that is due. In a tab without the node, the tab that has it does so. */
   update(): void {
     const { log, port, store } = this.#parts;
     if (!port.hasLog) return;
-    if (this.#unsaved !== undefined) port.cache('rebuilt', [store.format, encodeState(this.#unsaved)]);
+    if (this.#unsaved !== undefined) {
+      const { rebuilt, samples } = this.#unsaved;
+      port.cache('rebuilt', [CACHE_FORMAT + store.format, encodeState(rebuilt), samples]);
+    }
     this.#unsaved = undefined;
     if (log.needsRebuild && !log.isRebuilding) this.#running = this.#run();
   }
@@ -114,25 +137,37 @@ export class Rebuilder {
     port.schedule();
   }
 
-  #take({ rebuilt, faults, changes }: Outcome, hasOwnCopy: boolean): void {
-    const { log, port } = this.#parts;
+  /** Call it in the task that moves the log, so that the app gets the events with the state that they describe. */
+  #report({ problems, overridden, collision, faults }: Outcome): void {
+    const { port, report } = this.#parts;
+    for (const [change, own] of problems) for (const problem of own) report(change, problem);
+    for (const { address, path, value } of overridden)
+      port.report({ name: 'call-rejected', reason: 'overridden', path, value }, `${address} ${textOf(value)}`);
+    if (collision !== undefined && !this.#hasCollision) port.report(collision);
+    this.#hasCollision = collision !== undefined;
     for (const { error, change } of faults.filter((fault) => !this.#faulty.has(fault.change.id))) {
       const peer = change.context.by && { peer: change.context.by };
       port.report({ name: 'migration-failed', ...peer, error, value: change.id });
     }
     this.#faulty = new Set(faults.map(({ change }) => change.id));
+  }
+
+  #take(outcome: Outcome, hasOwnCopy: boolean): void {
+    const { log, port } = this.#parts;
+    const { rebuilt, faults, changes, samples } = outcome;
+    this.#report(outcome);
     const lacksMost = faults.length > MAX_LEFT_OUT || faults.some(({ change }) => change.position === 0);
     this.failure = hasOwnCopy && lacksMost ? faults[0]?.error : undefined;
     if (this.failure !== undefined) return;
     const end = log.resumeFrom(rebuilt);
     // Late changes may arrive faster than rebuilds end, and the store must move all the same.
     if (log.settled.history !== log.ordered.history) log.settleAt(end, changes);
-    this.#unsaved = rebuilt.isPartial ? undefined : rebuilt;
+    this.#unsaved = { rebuilt, samples };
     port.tellTabs(rebuilt);
   }
 
   *#rebuild(): Work<Outcome> {
-    const { log, store, report } = this.#parts;
+    const { log, store } = this.#parts;
     const { current } = store.versions;
     log.needsRebuild = false;
     log.hasFailed = false;
@@ -141,17 +176,26 @@ export class Rebuilder {
     const met: (readonly [LoggedChange, readonly Problem[]])[] = [];
     const visit: Visitor = (change, problems) => void (problems.length > 0 && met.push([change, problems]));
     const whole = new VersionReplay(store.versions, changes.slice(0, length));
-    const { replay, tree, faults } = yield* whole.lastGood(current, visit);
-    const isPartial = faults.length > 0;
+    const samples: StepSample[] = [];
+    let collision: AgentEvent | undefined;
+    const result = (from: number, given: Tree, value: unknown): void => {
+      samples.push(sampleOf(from, given, value));
+      collision ??= collisionIn(store.versions, from, given, value);
+    };
+    const { replay, tree, faults } = yield* whole.lastGood(current, visit, { result });
+    const isFaulty = faults.length > 0;
     // A change that builds on one that is left out is not lost.
-    yield* replay.apply(tree, current, isPartial ? undefined : visit);
+    yield* replay.apply(tree, current, isFaulty ? undefined : visit);
     met.sort(([a], [b]) => a.position - b.position);
-    for (const [change, problems] of met.slice(-MAX_PROBLEMS)) for (const problem of problems) report(change, problem);
-    if (!isPartial) yield* this.#reportOverridden(replay);
+    const overridden: OverriddenWrite[] = [];
+    for (let version = 1; version <= current && !isFaulty; version += 1)
+      for (const write of yield* overriddenWrites(replay, version)) overridden.push(write);
     const refusals = met.reduce<Rebuilt['snapshot']['refusals']>((all, one) => withRefusals(all, ...one), []);
     const snapshot = { tree: encodeTree(tree), refusals, count: changes[length - 1]?.context.count ?? 0 };
-    const rebuilt = { history: histories[length - 1] ?? '', snapshot, tail: changes.slice(length), isPartial };
-    return { rebuilt, faults, changes };
+    const isPartial = isFaulty || collision !== undefined;
+    const history = histories[length - 1] ?? '';
+    const rebuilt = { history, snapshot, tail: changes.slice(length), isPartial, results: resultsOf(samples) };
+    return { rebuilt, faults, changes, samples, problems: met.slice(-MAX_PROBLEMS), overridden, collision };
   }
 
   *#read(): Work<Reading> {
@@ -174,13 +218,6 @@ export class Rebuilder {
       if (change?.context !== undefined)
         add({ ...change, context: change.context, position: changes.length, version: versionOf(change.text) });
     return { changes, histories };
-  }
-
-  *#reportOverridden(replay: VersionReplay): Work<void> {
-    const { port, store } = this.#parts;
-    for (let version = 1; version <= store.versions.current; version += 1)
-      for (const { address, path, value } of yield* overriddenWrites(replay, version))
-        port.report({ name: 'call-rejected', reason: 'overridden', path, value }, `${address} ${textOf(value)}`);
   }
 }
 

@@ -36,6 +36,7 @@ export class StateStart {
   /** The entry that the last session had reached, if the log still passes it. */
   #leftOff: Entry<StateChange> | undefined;
   #isFirst = false;
+  #isCorrected = false;
 
   constructor(store: SharedStore, port: ReplicaPort, log: VersionedLog) {
     [this.held, this.#store, this.#port, this.#log] = [store.cache, store, port, log];
@@ -55,6 +56,7 @@ export class StateStart {
 
   check(follower: TreeFollower, rebuilder: Rebuilder): void {
     if (!this.#isFirst) this.#resolveIds((version) => atOnce(rebuilder.replay().endOf(version)));
+    this.#isCorrected = rebuilder.isCorrected;
     rebuilder.start(this.#hasOtherSteps && textOf(this.held) !== textOf(this.#store.initial));
     if (rebuilder.failure !== undefined) return this.#keepOwnCopy();
     const [port, { settled }] = [this.#port, this.#log];
@@ -109,7 +111,7 @@ export class StateStart {
 
   /** Whether the last session had other migrations, as before an update or a rollback. */
   get #hasOtherSteps(): boolean {
-    return (this.#progress[4] ?? '') !== this.#store.versions.fingerprint;
+    return this.#isCorrected || (this.#progress[4] ?? '') !== this.#store.versions.fingerprint;
   }
 
   get #progress(): Partial<Progress> {

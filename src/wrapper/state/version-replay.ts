@@ -3,7 +3,7 @@ import { assert } from '../../base/errors.ts';
 import { CALL_OVERHEAD_BYTES, SLICE_BYTES, type Work } from '../layer/slices.ts';
 import type { CallContext, StoredCall } from '../object/layer.ts';
 import { joinPart, versionOf, type StatePart } from './changes.ts';
-import { MigrationFailed, type Versions } from './migrations.ts';
+import { MigrationFailed, type StepListener, type Versions } from './migrations.ts';
 import { decodeTree, encodeTree } from './tree-codec.ts';
 import { applyLines, type Problem, type StateChange } from './tree-follower.ts';
 import { Tree } from './tree.ts';
@@ -79,11 +79,11 @@ export class VersionReplay {
   }
 
   /** The tree before a version's first change. @throws MigrationFailed */
-  *startOf(version: number, visit?: Visitor): Work<Tree> {
+  *startOf(version: number, visit?: Visitor, listener?: StepListener): Work<Tree> {
     if (version === 0) return new Tree();
-    const tree = version === 1 ? yield* this.#endOfFirst(visit) : yield* this.startOf(version - 1, visit);
+    const tree = version === 1 ? yield* this.#endOfFirst(visit) : yield* this.startOf(version - 1, visit, listener);
     if (version > 1) yield* this.apply(tree, version - 1, visit);
-    const next = this.#versions.migrate(tree, version - 1);
+    const next = this.#versions.migrate(tree, version - 1, listener);
     yield SLICE_BYTES;
     return next;
   }
@@ -102,11 +102,12 @@ export class VersionReplay {
   /**
    * As {@link startOf}, without the changes on which a migration fails. If those are too many, the earlier versions end
    * before the next one. The result depends only on the log and the steps, so devices with one release agree.
+   * @param listener hears the first attempt, as `visit` does
    */
-  *lastGood(version: number, visit?: Visitor): Work<GoodReplay> {
+  *lastGood(version: number, visit?: Visitor, listener?: StepListener): Work<GoodReplay> {
     const faults: Fault[] = [];
     let replay = this.#variant(Infinity, this.changes);
-    let result = yield* replay.attempt(version, visit);
+    let result = yield* replay.attempt(version, visit, listener);
     while (result instanceof MigrationFailed) {
       const fault: Fault = yield* replay.#findFault(version, result);
       const { position } = fault.change;
@@ -123,9 +124,9 @@ export class VersionReplay {
     return { replay, tree: result, faults };
   }
 
-  *attempt(version: number, visit?: Visitor): Work<Tree | MigrationFailed> {
+  *attempt(version: number, visit?: Visitor, listener?: StepListener): Work<Tree | MigrationFailed> {
     try {
-      return yield* this.startOf(version, visit);
+      return yield* this.startOf(version, visit, listener);
     } catch (error) {
       if (!(error instanceof MigrationFailed)) throw error;
       yield SLICE_BYTES;

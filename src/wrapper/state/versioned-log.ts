@@ -12,8 +12,10 @@ export interface Rebuilt {
   readonly snapshot: TreeSnapshot & { readonly count: number };
   /** The changes after the snapshot. A concurrent change that sorts among them needs no rebuild. */
   readonly tail: readonly StateChange[];
-  /** Whether the snapshot lacks changes on which a migration fails. */
+  /** Whether the snapshot lacks changes on which a migration fails, or items that one drops. */
   readonly isPartial: boolean;
+  /** A hash of what the steps returned. */
+  readonly results: string;
 }
 
 export class VersionedLog extends ChangeLog<StateChange> {
@@ -26,6 +28,8 @@ export class VersionedLog extends ChangeLog<StateChange> {
   hasFailed = false;
   /** As of the last rebuild. */
   isPartial = false;
+  /** Likewise. Empty if no step has had a part in the tree. */
+  results = '';
   readonly #version: number;
   /** By history: the entries of the last rebuild. */
   #rebuilt = new Map<string, Entry<StateChange>>();
@@ -60,9 +64,10 @@ export class VersionedLog extends ChangeLog<StateChange> {
   }
 
   /** Continues the chain from a rebuild, and settles if that reaches its end. @returns the end of the rebuild */
-  resumeFrom({ history, snapshot, tail, isPartial }: Rebuilt): Entry<StateChange> {
+  resumeFrom({ history, snapshot, tail, isPartial, results }: Rebuilt): Entry<StateChange> {
     let end: Entry<StateChange> = { history, snapshot };
     this.isPartial = isPartial;
+    this.results = results;
     this.#rebuilt = new Map([[history, end]]);
     for (const change of tail) {
       end = link(end, change);

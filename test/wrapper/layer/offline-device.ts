@@ -30,6 +30,7 @@ export class OfflineDevice {
   nowMs = 0;
   /** Ends a slice of long work. */
   pause = (): Promise<void> => Promise.resolve();
+  onEvent = (): void => undefined;
   readonly #unlogged: (readonly [readonly LogCall[], (error?: Error) => void])[] = [];
   readonly #form: Form;
   readonly #clock: number;
@@ -61,8 +62,10 @@ export class OfflineDevice {
       send: (calls, done) => void this.#unlogged.push([calls, done]),
       refuse: (event) => void this.events.push({ name: 'call-rejected', ...event }),
       report: (event, key) => {
-        if (key === undefined || !told.has(event.name + key)) this.events.push(event);
+        if (key !== undefined && told.has(event.name + key)) return;
         told.add(event.name + key);
+        this.events.push(event);
+        this.onEvent();
       },
       schedule: () => undefined,
       read: (key) => disk.values.get(key),

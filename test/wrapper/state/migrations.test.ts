@@ -166,7 +166,79 @@ test('a burst of late edits costs one sliced rebuild, during which the store tak
   expect([shown.length > 3, new Set(shown), runs]).toEqual([true, new Set([0]), 2]);
   expect(ann.value.cards).toMatchObject([{ likes: 300 + shown.length }, { likes: 20 }]);
   ann.disk.checkpoint = undefined;
-  expect([restart(ann, { ...options, held: EMPTY }).value, runs]).toEqual([ann.value, 2]);
+  // A start runs the step once, to see whether it was corrected. A rebuild would run it twice more.
+  expect([restart(ann, { ...options, held: EMPTY }).value, runs]).toEqual([ann.value, 3]);
+});
+
+test('an edit that a late removal takes away is reported with the state that lacks it', async () => {
+  const { ann, cat } = pair();
+  ann.edit((s) => (s.cards[0].note = 'Ferry at nine'));
+  const shownWithEvent: string[] = [];
+  // A session emits an event after the update that it schedules for the next microtask.
+  ann.onEvent = () => queueMicrotask(() => (ann.replica.update(), shownWithEvent.push(names(ann))));
+  await meet(
+    ann,
+    cat.edit((s) => s.cards.shift()),
+  );
+  expect([shownWithEvent, names(ann)]).toEqual([['B'], 'B']);
+  expect(ann.events).toMatchObject([{ name: 'call-rejected', reason: 'gone', value: 'Ferry at nine' }]);
+});
+
+describe('a corrected step whose text is the same', () => {
+  const times = (factor: number): Migration => each((one) => ({ ...one, likes: one.likes * factor }));
+  const likes = ({ value }: StoreDevice): number[] => value.cards.map((one: Loose) => one.likes);
+
+  test.each<[string, (ann: StoreDevice) => unknown]>([
+    ['a saved rebuild', () => undefined],
+    ['a checkpoint', (ann) => ann.checkpoint()],
+    ['a checkpoint without a saved rebuild', (ann) => ann.checkpoint().disk.values.delete('rebuilt')],
+  ])('takes effect despite %s', async (_, prepare) => {
+    const { ann } = pair({ migrations: [times(1), times(10)] }, [card('a', { likes: 12 })]);
+    prepare(ann.edit((s) => s.cards.push(card('b', { likes: 250 }))));
+    const corrected = { migrations: [times(1), times(100)] };
+    const newcomer = await new StoreDevice('dan', EMPTY, corrected).take(ann.disk.log).rebuilt();
+    const updated = restart(ann, corrected);
+    expect([likes(updated), likes(newcomer), likes(restart(updated, corrected))]).toEqual(Array(3).fill([1200, 250]));
+    expect(restart(updated.checkpoint(), corrected).replayed).toBe(0);
+  });
+
+  test('is not reported as a replaced state', () => {
+    const { ann } = pair({ migrations: [times(10)] }, [card('a', { likes: 12 })]);
+    expect(restart(ann, { migrations: [times(100)] }).events).toEqual([]);
+  });
+});
+
+describe('two items with one id', () => {
+  const NAMESAKES = [
+    { id: 1, title: 'Milk' },
+    { id: 1, title: 'Nails' },
+  ];
+  const keyedBy = (keyOf: (one: Loose, idOf: (part: object) => string) => unknown): Options => ({
+    migrations: [
+      { up: ({ cards }, idOf) => ({ cards: Object.fromEntries(cards.map((one: Loose) => [keyOf(one, idOf), one])) }) },
+    ],
+  });
+
+  test('a step that drops one is reported at each start, until a release corrects it', () => {
+    const byId = keyedBy(({ id }) => id);
+    const { ann } = pair(byId, NAMESAKES);
+    const event = {
+      name: 'migration-failed',
+      reason: 'duplicate-id',
+      path: 'cards.*.id',
+      error: { field: 'migrations.0' },
+    };
+    for (const one of [ann, restart(ann.checkpoint(), byId)]) expect(one.events).toMatchObject([event]);
+    const mended = restart(
+      ann,
+      keyedBy((one, idOf) => idOf(one)),
+    );
+    expect([Object.values(mended.value.cards), mended.events]).toEqual([NAMESAKES, []]);
+  });
+
+  test('a step that keeps both is not reported', () => {
+    expect(pair(V1, NAMESAKES).ann.told('migration-failed')).toEqual([]);
+  });
 });
 
 describe('a step that fails', () => {

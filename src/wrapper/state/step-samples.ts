@@ -1,0 +1,28 @@
+/**
+ * Notices a corrected step by its result, since a function's text does not show what it closes over or calls. A rebuild
+ * saves each step's input, and the next start runs the step on it once. That costs the data's size, not the log's.
+ */
+import { hash, Invalid, textOf } from '../layer/values.ts';
+import type { Versions } from './migrations.ts';
+import { decodeTree, encodeTree } from './tree-codec.ts';
+import type { Tree } from './tree.ts';
+
+/** A step's number, the tree that it got, and a hash of what it returned. */
+export type StepSample = readonly [from: number, tree: Uint8Array, result: string];
+
+export function sampleOf(from: number, tree: Tree, value: unknown): StepSample {
+  return [from, encodeTree(tree), hash(textOf(value))];
+}
+
+export function hasSameResult(versions: Versions, [from, tree, result]: StepSample): boolean {
+  try {
+    return hash(textOf(versions.resultOf(decodeTree(tree), from))) === result;
+  } catch (error) {
+    if (error instanceof Invalid) return false;
+    throw error;
+  }
+}
+
+export function resultsOf(samples: readonly StepSample[]): string {
+  return hash(samples.map(([, , result]) => result).join());
+}
