@@ -5,7 +5,6 @@ import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globa
 import { HearsayError } from '../../src/base/errors.ts';
 import { lateTexts } from '../../src/integrations/share/page/late-texts.ts';
 import { reloadPage, takeLink } from '../../src/integrations/share/page/page-address.ts';
-import { StorageWatch } from '../../src/integrations/share/page/storage-watch.ts';
 import { StoreDefaults } from '../../src/integrations/share/page/store-defaults.ts';
 import { textOfError } from '../../src/integrations/share/texts.ts';
 
@@ -104,32 +103,13 @@ describe('the state after signing out', () => {
   });
 });
 
-describe("the browser's storage", () => {
-  const failure = (name: string, code: HearsayError['code'] = 'HEARSAY_STORE_FAILED'): HearsayError =>
-    new HearsayError(code, { field: 'dir', message: 'Failed.', cause: new Error('Failed.', { cause: { name } }) });
-  afterEach(() => void jest.useRealTimers());
-
-  test.each([
-    ['browserFull', failure('QuotaExceededError')],
-    ['storageBlocked', failure('SecurityError')],
-    ['errorUnreachable', failure('SecurityError', 'HEARSAY_UNREACHABLE')],
-    ['errorOther', failure('UnknownError')],
-  ])('gives the text %s', (key, error) => {
-    expect(textOfError(error, true)).toBe(key);
-  });
-
-  test('is full until the changes are on disk', async () => {
-    jest.useFakeTimers();
-    const saved = jest.fn(() => Promise.resolve()).mockRejectedValueOnce(failure('QuotaExceededError'));
-    const watch = new StorageWatch(saved, () => undefined, { aborted: false });
-    watch.failed(failure('QuotaExceededError'));
-    const seen = [];
-    while (jest.getTimerCount() > 0) {
-      await jest.advanceTimersToNextTimerAsync();
-      seen.push(watch.trouble);
-    }
-    expect(seen).toEqual(['browserFull', undefined]);
-  });
+test.each([
+  ['browserFull', 'QuotaExceededError'],
+  ['storageBlocked', 'SecurityError'],
+])('the bar has the text %s for a database that fails with a %s', (key, name) => {
+  const cause = Object.assign(new Error('Failed.'), { name });
+  const error = new HearsayError('HEARSAY_STORE_FAILED', { field: 'dir', message: 'Failed.', cause });
+  expect(textOfError(error, true)).toBe(key);
 });
 
 describe('the texts that came too late for a fresh start', () => {

@@ -1,5 +1,6 @@
 /** The texts of the bar. They speak to people who do not program. */
 import { expect } from '../../base/errors.ts';
+import { storageFaultOf } from '../../node/tabs/setback.ts';
 
 const TEXTS = {
   sharing: 'Sharing',
@@ -28,7 +29,8 @@ const TEXTS = {
   notSaving: 'Your changes are not being saved',
   browserFull:
     'This device has no room left, so your changes are not saved yet. Free some space, but do not clear this site’s data.',
-  storageBlocked: 'This browser does not let the page save anything. Allow cookies and site data for it, and reload.',
+  storageBlocked:
+    'This browser does not let the page save anything. Allow cookies and site data for it. Then reload, or open your link again.',
   notCleared:
     'Nothing was deleted: this app cannot clear shared things all at once. Remove them one by one, or sign out to erase only this browser.',
   lostChange: 'A change of yours was not kept. Somebody may have removed what you changed: see Changes.',
@@ -310,18 +312,8 @@ export const LOSS_TEXTS = {
   copy: 'leavesCopy',
 } as const;
 
-export type StorageTrouble = 'browserFull' | 'storageBlocked';
-
-/** Looks for the browser's own error among the causes. */
-export function storageTroubleOf(error: unknown): StorageTrouble | undefined {
-  const causes = new Set<{ readonly name?: unknown; readonly code?: unknown; readonly cause?: unknown }>([
-    Object(error),
-  ]);
-  for (const { cause } of causes) if (Object(cause) === cause) causes.add(cause as object);
-  const has = (kind: string): boolean => [...causes].some(({ name, code }) => name === kind || code === kind);
-  if (has('QuotaExceededError')) return 'browserFull';
-  // A browser refuses a socket with the same error.
-  return has('SecurityError') && has('HEARSAY_STORE_FAILED') ? 'storageBlocked' : undefined;
+export function storageText(fault: ReturnType<typeof storageFaultOf>): TextKey | undefined {
+  return (fault.isStorageFull && 'browserFull') ?? (fault.isStorageBlocked && 'storageBlocked');
 }
 
 export function textOfError(error: unknown, isOnline: boolean): TextKey {
@@ -330,6 +322,6 @@ export function textOfError(error: unknown, isOnline: boolean): TextKey {
   if (field === 'joined') return 'errorJoined';
   if (code === 'HEARSAY_OVERLOADED' && field === 'link') return 'errorWorn';
   if (code === 'HEARSAY_BAD_CONFIG' && (field === 'name' || field === 'for')) return 'errorName';
-  const key = storageTroubleOf(error) ?? BY_CODE[code] ?? 'errorOther';
+  const key = storageText(storageFaultOf(error)) ?? BY_CODE[code] ?? 'errorOther';
   return key === 'errorUnreachable' && !isOnline ? 'offline' : key;
 }

@@ -1,6 +1,6 @@
 /** Chooses the words of the bar for an app's status. Sans-I/O. */
 import type { TabStatus } from '../../../node/tabs/tab-types.ts';
-import type { Say } from '../texts.ts';
+import { storageText, type Say } from '../texts.ts';
 
 export interface Situation {
   readonly status: TabStatus;
@@ -52,7 +52,7 @@ export function barStatus(say: Say, situation: Situation): BarStatus {
   const { status, names, isShared, isOffline } = situation;
   const detail = pendingWork(say, situation);
   if (status.isRemoved) return { tone: 'bad', text: say(situation.isSignedOut ? 'signedOut' : 'removed') };
-  if (status.needsReload || situation.hasFailed) return { tone: 'bad', text: say('notSaving') };
+  if (status.needsReload || storageText(status) || situation.hasFailed) return { tone: 'bad', text: say('notSaving') };
   if (situation.isJoining) return { tone: 'quiet', text: say('joining') };
   if (!situation.isReady) return { tone: 'quiet', text: say('loading') };
   if (situation.oustedBy !== undefined) return { tone: 'warn', text: say('ousted', { name: situation.oustedBy }) };

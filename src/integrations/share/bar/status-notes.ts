@@ -1,6 +1,6 @@
 /** Chooses the notes of the bar that follow from an app's status. Sans-I/O. */
 import type { TabStatus } from '../../../node/tabs/tab-types.ts';
-import type { TextKey } from '../texts.ts';
+import { storageText, type TextKey } from '../texts.ts';
 
 /** Whether a fresh start would help, and would lose nothing that an update can show. */
 export function offersFreshStart(status: TabStatus): boolean {
@@ -24,6 +24,7 @@ export function statusNotes(status: TabStatus, hasRefusedChange: boolean, awaits
   if (status.isRemoved) return ['removedBody'];
   const isMoved = status.movedBy !== undefined;
   const notes: (TextKey | false | undefined)[] = [
+    storageText(status),
     status.isReadOnly && 'readOnly',
     awaitsUpdate ? 'updateToSwitch' : status.isOutdated && 'outdated',
     status.isIncomplete && 'incompleteBody',
