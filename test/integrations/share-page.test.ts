@@ -27,7 +27,7 @@ describe("a page's address", () => {
 
   test.each(['https://a.example/?q', 'https://a.example//'])('%s is loaded anew without its link', (address) => {
     const page = pageAt(`${address}#/${LINK}`);
-    const keep = jest.fn(() => true);
+    const keep = jest.fn((_link: string) => true);
     takeLink(keep, page);
     expect(keep).toHaveBeenCalledWith(`/${LINK}`);
     expect(page.calls).toEqual([`from ${address}`, `load ${address}`]);
