@@ -1,4 +1,4 @@
-/** A family's list under `share`, as a persisted store, one that is `?self-loading` or, with `?keys`, as a key of `localStorage`. */
+/** A family's list under `share`: a persisted store, one that is `?self-loading`, or `?keys` of `localStorage`. */
 import type { SharedPage } from '../../src/integrations/share/index.ts';
 import type { Chromium, Tab } from './chromium.ts';
 import { bundlePage, find, openSite, press, ROOT, type Site } from './shared-page.ts';
