@@ -5,8 +5,9 @@ import { notes } from './notes.ts';
 test.each(PLACES)('%s, a late burst beneath checkpoints costs one rebuild, and the next start none', async (place) => {
   const { world, ann, bob, run } = await pairIn(place);
   const wasCaughtUp: boolean[] = [];
-  const migrations = [{ up: (data: object): object => (wasCaughtUp.push(app.status.isCaughtUp), data) }];
+  const migrations = [{ up: (data: object): object => (wasCaughtUp.push(isCaughtUp()), data) }];
   const [hers, his, again] = [notes({ migrations }), notes({}), notes({ migrations })];
+  let isCaughtUp = (): boolean => app.status.isCaughtUp;
   await ann.stop();
   await run(bob, his.agent);
   his.type('larger than a payload '.repeat(10_000));
@@ -22,6 +23,8 @@ test.each(PLACES)('%s, a late burst beneath checkpoints costs one rebuild, and t
   expect([app.status.isCaughtUp, old.status.isOutdated]).toEqual([true, true]);
   expect(wasCaughtUp.splice(0)).toEqual([false, false]);
   await ann.stop();
+  isCaughtUp = () => false;
   await run(await ann.start(), again.agent);
-  expect([again.now(), wasCaughtUp]).toEqual([hers.now(), []]);
+  // One run compares the step's result with the saved one. A rebuild would take two more.
+  expect([again.now(), wasCaughtUp.length]).toEqual([hers.now(), 1]);
 });
