@@ -86,7 +86,7 @@ export class Rebuilder {
     if (log.needsRebuild) this.#take(atOnce(this.#rebuild()), hasOwnCopy);
   }
 
-  /** Goes on from the last rebuild of an earlier run, if it was whole and the steps still give its results. Acts only once. */
+  /** Goes on from an earlier run's rebuild, if it was whole and the steps still give its results. Acts only once. */
   restore(): void {
     if (this.#hasRestored) return;
     this.#hasRestored = true;
