@@ -4,7 +4,7 @@
  * members use, and only a sealed box can bring it that secret through a keeper. Three rules give all devices the same
  * secrets, and so the same store, however long they were offline:
  *
- *   - The device that creates an epoch secret sends it to every device.
+ *   - The device that creates an epoch secret sends it to every device, also to those that it finds in the old store.
  *   - A device that may have missed a sealed box asks every device for the secrets.
  *   - If a received box does not contain all current secrets, its receiver sends all of them back to the box's sender.
  *
@@ -73,6 +73,8 @@ export class MailboxKeyDistribution {
   #served: readonly string[];
   /** The hashes of the secrets that this run has last written to all. */
   #written: string | undefined;
+  /** The receivers at the last {@link serveLatecomers}. `undefined` if it had no reason to look for new ones. */
+  #known: ReadonlySet<PeerId> | undefined;
 
   constructor(port: KeyDistributionPort, saved: ReadonlyMap<string, unknown>) {
     this.#port = port;
@@ -131,6 +133,23 @@ export class MailboxKeyDistribution {
     return this.#served[0] === this.#port.members.secrets.join() ? this.#served.slice(1) : [];
   }
 
+  get #mayHaveRotated(): boolean {
+    const nowMs = this.#port.now();
+    return this.#outbox.some(({ to, atMs }) => to === undefined && atMs + MAILBOX_TTL_MS > nowMs);
+  }
+
+  /**
+   * The boxes of a rotation are posted before the earlier store is read, which may name further devices. This sends
+   * those the secrets, too. Call it when the members may have changed.
+   */
+  serveLatecomers(isReadingEarlierStore: boolean): void {
+    const { our, members } = this.#port;
+    const known = this.#known;
+    const isDue = isReadingEarlierStore && this.#mayHaveRotated && members.mayRead(our);
+    this.#known = isDue ? new Set(this.receivers(undefined).map(([device]) => device)) : undefined;
+    if (known !== undefined) for (const device of this.#known ?? []) if (!known.has(device)) this.writeSecrets(device);
+  }
+
   /**
    * A personal link cannot ask for secrets, and a rotation may not have known of it. So its maker sends it each key, as
    * does a device that has lately written to all. Call it after each event.
@@ -139,8 +158,7 @@ export class MailboxKeyDistribution {
     const { our, members, ring } = this.#port;
     const links = openLinksIn(members);
     if (links.length === 0 || ring.current === undefined || !members.mayRead(our)) return;
-    const nowMs = this.#port.now();
-    const mayHaveRotated = this.#outbox.some(({ to, atMs }) => to === undefined && atMs + MAILBOX_TTL_MS > nowMs);
+    const mayHaveRotated = this.#mayHaveRotated;
     const served = this.#servedNow;
     for (const { device, under } of links)
       if ((mayHaveRotated || under!.device === our) && !served.includes(device) && members.sealedBoxKey(device))

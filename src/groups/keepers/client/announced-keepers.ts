@@ -70,6 +70,14 @@ export class AnnouncedKeepers {
     return replica && [...replica.writersOf(ANNOUNCED_KEEPERS + keeper), ...replica.writersOf(USED_KEEPERS + keeper)];
   }
 
+  /** The keepers that a device has said that it uses, without publishing their addresses. */
+  usedBy(device: PeerId): readonly PeerId[] {
+    return [...(this.#map()?.values.keys() ?? [])].flatMap((key) => {
+      const keeper = key.slice(USED_KEEPERS.length);
+      return key.startsWith(USED_KEEPERS) && isPeerId(keeper) && this.usersOf(keeper)?.includes(device) ? keeper : [];
+    });
+  }
+
   noteUse(our: PeerId, keeper: PeerId): void {
     if (this.usersOf(keeper)?.includes(our) === false) this.#map()?.noteOwn(USED_KEEPERS + keeper, true);
   }

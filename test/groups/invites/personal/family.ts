@@ -89,12 +89,12 @@ export class Storage {
     [this.#family, this.#options, this.#start] = [family, options, start];
   }
 
-  async start(): Promise<this> {
+  async start(once: Partial<NodeOptions> = {}): Promise<this> {
     const [{ time, network }, { identity, store }] = [this.#family, this];
     await loadAll();
     const place = { identity, store, clock: time.clockOf(0), transports: [network.transport(identity.id)] };
     const asTab = { listen: false, direct: false, keep: false, keepers: [RELAY] } as const;
-    this.node = await this.#start({ ...place, ...asTab, ...this.#options });
+    this.node = await this.#start({ ...place, ...asTab, ...this.#options, ...once });
     running.add(this);
     return this;
   }

@@ -34,6 +34,8 @@ const MAX_RETIRED = 128;
 const MAX_PINNED = 4;
 /** The most untrusted stores at one keeper (our choice). A removed member must not push the others off the list. */
 const MAX_UNTRUSTED = 4;
+/** The most stores at a keeper that this device does not ask (our choice). The app may have dropped it for good. */
+const MAX_UNASKED = 4;
 
 export class RetiredStores {
   readonly #port: RetiredStoresPort;
@@ -81,6 +83,10 @@ export class RetiredStores {
   add(keeper: PeerId, { id, key }: KeeperStoreKeys): void {
     const store: Retired = [keeper, id, key, null, this.#port.version];
     if (!this.#has(id)) this.#set([...this.#all, store].slice(-MAX_RETIRED));
+  }
+
+  addUnasked(keeper: PeerId, store: KeeperStoreKeys): void {
+    if (this.at(keeper).length < MAX_UNASKED && this.#all.length < MAX_RETIRED) this.add(keeper, store);
   }
 
   addUntrusted(keeper: PeerId, { id, key }: KeeperStoreKeys): void {
