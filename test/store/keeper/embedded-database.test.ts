@@ -51,6 +51,24 @@ test('a stop does not wait for a purge, and the next start makes up for it', asy
   expect(hasSecret(dir)).toBe(false);
 });
 
+test('a stop waits only for the compaction in progress, and leaves the other requests for the next start', async () => {
+  const dir = newDir();
+  const { database, store, clock, close } = await openEmbedded({ dir });
+  // Overlapping ranges share no compaction.
+  for (const purges of [under('x/'), under('x/1')]) await database.commit({ ...ALWAYS, purges });
+  const compacting = new Promise((resolve) => store.direct.db.once('write', resolve));
+  clock.advance(PURGE_DELAY_MS);
+  await compacting;
+  await close();
+  expect(await (await openEmbedded({ dir })).database.range(...under('~'))).toHaveLength(1);
+});
+
+test('a database that cannot be compacted saves no request for a purge', async () => {
+  const { database } = await openEmbedded({ level: new MemoryLevel() });
+  await database.commit({ ...ALWAYS, puts: [['x/1', SECRET]], purges: under('x/') });
+  expect(await database.range(...under('~'))).toEqual([]);
+});
+
 test('a purge removes a value that shares its table with its replacement, and leaves distant tables alone', async () => {
   const dir = newDir();
   const opened = await openEmbedded({ dir });
