@@ -12,7 +12,7 @@ export interface Server {
 }
 
 export const PASSWORD: string;
-export function startPostgres(tls?: { cert: string; key: string }): Promise<Server>;
+export function startPostgres(tls?: { cert: string; key: string }, hba?: readonly string[]): Promise<Server>;
 /** In transaction mode. */
 export function startPgBouncer(before: Server): Promise<Server>;
 export function freePort(): Promise<number>;

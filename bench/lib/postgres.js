@@ -17,8 +17,11 @@ const env = { PATH: [process.env['PATH'], ...versions, '/usr/sbin'].join(delimit
 /** Both servers refuse to run as root. */
 const owner = process.getuid?.() === 0 ? { uid: idOfNobody('-u'), gid: idOfNobody('-g') } : undefined;
 
-/** @param {{ cert: string, key: string }} [tls] */
-export async function startPostgres(tls) {
+/**
+ * @param {{ cert: string, key: string }} [tls]
+ * @param {readonly string[]} [hba] lines of pg_hba.conf, ahead of the one that asks everybody for SCRAM
+ */
+export async function startPostgres(tls, hba = []) {
   const port = await freePort();
   const cwd = folderWith({ password: PASSWORD, ...tls });
   const init = [
@@ -32,6 +35,7 @@ export async function startPostgres(tls) {
   await promisify(execFile)('initdb', init, { cwd, env, ...owner }).catch((cause) => {
     throw new Error('initdb failed. Install PostgreSQL: see test/README.md.', { cause });
   });
+  writeFileSync(join(cwd, 'data', 'pg_hba.conf'), [...hba, 'host all all all scram-sha-256\n'].join('\n'));
   const secure = tls ? ['--ssl=on', '--ssl_cert_file=../cert', '--ssl_key_file=../key'] : [];
   const args = ['-D', 'data', '-h', '127.0.0.1', '-p', String(port), '-k', '', ...secure];
   return startServer('postgres', args, { cwd, port, ready: /ready to accept connections/, signal: 'SIGQUIT' });

@@ -4,11 +4,14 @@ import pg from 'pg';
 import { startPostgres, type Server } from '../../bench/lib/postgres.js';
 import { CERT, KEY } from '../tools/cli/certificate.ts';
 
+/** For roles that a test may create. */
+const HBA = ['hostnossl all tls_only all reject', 'host all trusted all trust', 'host all cleartext all password'];
+
 export let postgres: Server;
 let databases = 0;
 
 beforeAll(async () => {
-  postgres = await startPostgres({ cert: CERT, key: KEY });
+  postgres = await startPostgres({ cert: CERT, key: KEY }, HBA);
 });
 afterAll(() => postgres.stop());
 

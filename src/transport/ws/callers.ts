@@ -46,7 +46,8 @@ export class Callers {
   }
 
   #isProxy(host: string): boolean {
-    const ip = parseIp(host);
+    // Node appends the zone to a link-local IPv6 address.
+    const ip = parseIp(host.replace(/%.*/, ''));
     return ip !== undefined && this.#proxies.some((range) => isInRange(ip, range.ip, range.bits));
   }
 }

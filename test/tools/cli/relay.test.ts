@@ -59,6 +59,7 @@ test.each([
   ['--proxy', '10.0.0.0/33'],
   ['--port', '65536'],
   ['--max-users', '0'],
+  ['--pool-size', '0'],
   ['--store', '2000000'],
   ['--store', '999KB'],
   ['--store', '9999999TB'],
@@ -71,6 +72,7 @@ test.each([
 test.each([
   [['--store', '1GB'], '--dir'],
   [['--quota', '1MB'], '--store'],
+  [['--pool-size', '4'], '--database'],
   [['--store-days', '100'], '--store'],
   [['--store', '1MB', '--store-days', '29'], '--store-days'],
   [['--store', '1MB', '--store-days', '90.5'], '--store-days'],

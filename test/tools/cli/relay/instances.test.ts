@@ -5,7 +5,7 @@ import { freePort, PASSWORD, startPgBouncer } from '../../../../bench/lib/postgr
 import { startRoundRobin } from '../../../../bench/lib/round-robin.js';
 import { readPages } from '../../../support/markdown.ts';
 import { next } from '../../../support/nodes.ts';
-import { newDatabase, postgres, through } from '../../../support/postgres.ts';
+import { newDatabase, postgres, sql, through } from '../../../support/postgres.ts';
 import { run } from '../command.ts';
 import { complains, end, newDir } from '../processes.ts';
 import { SEED, spawnRelay, startRelay, type Relay } from '../relay-process.ts';
@@ -93,6 +93,20 @@ test('behind PgBouncer in transaction mode it works, and warns that no notificat
   expect([await visit(ann, 3), await visit(bob, 2), await visit(ann, 0)]).toEqual([0, 3, 5]);
   await complains(a, /pooler in transaction mode/);
   await end(a, b);
+});
+
+test('at a connection limit below --pool-size it serves its users, and names the flag', async () => {
+  const url = await newDatabase();
+  await sql(
+    url,
+    `create role small login password '${PASSWORD}' connection limit 1; grant all on schema public to small`,
+  );
+  const relay = await instance(url.replace('relay:', 'small:'), '--pool-size', '2');
+  const [ann, bob] = await pair({ keepers: [relay.url] });
+  expect([await visit(ann, 3), await visit(bob, 0)]).toEqual([0, 3]);
+  await complains(relay, /lower --pool-size/);
+  expect(relay.errors).not.toContain('The store cannot');
+  await end(relay);
 });
 
 test('a directory moves to the database once, so a forgotten device stays forgotten', async () => {

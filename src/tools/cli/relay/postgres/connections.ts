@@ -3,17 +3,28 @@
  * they also work through a pooler in transaction mode.
  */
 import { Socket } from 'node:net';
-import type { Client, ClientConfig, default as Pg, Pool } from 'pg';
+import type { Client, ClientConfig, Connection, default as Pg, QueryArrayResult } from 'pg';
 import { HearsayError } from '../../../../base/errors.ts';
+import { failure, TOO_MANY_CONNECTIONS } from './failure.ts';
+import { logIn, type LoginRules } from './login.ts';
+import { Pool } from './pool.ts';
+import { LIMIT_STATEMENT, STATEMENT_TIMEOUT_MS } from './sql.ts';
+import { settingsIn } from './url.ts';
 
 const POOL_SIZE = 8;
 /** Queries that may wait for a connection (our choice: two for each user of a full relay). */
 export const MAX_QUEUED = 4_096;
-/** Covers both the wait for a pooled connection and the opening of a new one. */
 const CONNECT_TIMEOUT_MS = 5_000;
-const QUERY_TIMEOUT_MS = 10_000;
-/** Each of these in a URL overrides the option `ssl`. */
-const TLS_PARAMETERS = /(?<=[?&])ssl(mode|cert|key|rootcert|negotiation)?=[^&]*/g;
+/** Later than the server's limit: a session that the client abandons runs on until its statement ends. */
+const QUERY_TIMEOUT_MS = STATEMENT_TIMEOUT_MS + 1_000;
+/** The codes of a statement and of a lock that timed out. After any other error, the primary may have moved. */
+const TIMED_OUT = ['57014', '55P03'];
+
+export interface ConnectionOptions {
+  readonly poolSize?: number | undefined;
+  /** Called when the server refuses a connection for its limit. */
+  readonly onLimit?: () => void;
+}
 
 /** @throws HearsayError `HEARSAY_NOT_SUPPORTED` */
 export async function loadPg(): Promise<typeof Pg> {
@@ -26,61 +37,105 @@ export async function loadPg(): Promise<typeof Pg> {
 }
 
 export class Connections {
+  isClosed = false;
   readonly #pg: typeof Pg;
   readonly #config: ClientConfig;
+  readonly #rules: LoginRules;
   readonly #pool: Pool;
+  readonly #onLimit: (() => void) | undefined;
   readonly #sockets = new Set<Socket>();
-  /** Rejects each unanswered query. A pool that ends leaves those in its queue pending. */
-  readonly #unanswered = new Set<(error: Error) => void>();
 
-  constructor(pg: typeof Pg, url: string) {
+  /** @throws HearsayError `HEARSAY_STORE_FAILED` */
+  constructor(pg: typeof Pg, url: string, { poolSize = POOL_SIZE, onLimit }: ConnectionOptions) {
     this.#pg = pg;
-    this.#config = {
-      ...withCertificatesRead(pg, url),
-      fallback_application_name: 'hearsay',
-      connectionTimeoutMillis: CONNECT_TIMEOUT_MS,
-      query_timeout: QUERY_TIMEOUT_MS,
-      stream: () => this.#newSocket(),
-    };
-    this.#pool = new pg.Pool({ ...this.#config, max: POOL_SIZE });
-    // The pool drops an idle connection that breaks, and the next query reports the cause.
-    this.#pool.on('error', () => undefined);
+    this.#onLimit = onLimit;
+    try {
+      const { config, rules } = settingsIn(pg, url);
+      this.#rules = rules;
+      this.#config = {
+        ...config,
+        fallback_application_name: 'hearsay',
+        connectionTimeoutMillis: CONNECT_TIMEOUT_MS,
+        query_timeout: QUERY_TIMEOUT_MS,
+        stream: () => this.#newSocket(),
+      };
+    } catch (error) {
+      throw failure(error as Error);
+    }
+    this.#pool = new Pool(() => this.#connect(), poolSize);
   }
 
   get queued(): number {
-    return this.#pool.waitingCount;
-  }
-
-  get isClosed(): boolean {
-    return this.#pool.ending;
+    return this.#pool.waiting;
   }
 
   /** @throws HearsayError `HEARSAY_STORE_FAILED`. The statement may have been applied nevertheless. */
   async query<Row extends unknown[]>(text: string, ...values: unknown[]): Promise<Row[]> {
     if (this.queued >= MAX_QUEUED) throw failure(new Error(`it is too slow, and ${MAX_QUEUED} queries wait`));
+    let client: Client | undefined;
     try {
-      return await new Promise((resolve, reject) => {
-        const result = this.#pool.query<Row>({ text, values, rowMode: 'array' });
-        this.#unanswered.add(reject);
-        void result.then(({ rows }) => resolve(rows), reject).finally(() => this.#unanswered.delete(reject));
-      });
+      client = await this.#pool.acquire();
+      const rows = await this.#runLimited<Row>(client, text, values);
+      this.#pool.release(client);
+      return rows;
     } catch (error) {
-      throw failure(error as Error);
+      if (client !== undefined && TIMED_OUT.includes(codeOf(error))) this.#pool.release(client);
+      else if (client !== undefined) this.#pool.discard(client);
+      throw failure(this.isClosed ? stopping() : (error as Error));
     }
   }
 
-  /** A client outside the pool, not yet connected. */
-  newClient(): Client {
-    return new this.#pg.Client(this.#config);
+  /** Opens a connection outside the pool. At the server's limit, the pool makes room for the next attempt. */
+  async connectAside(): Promise<Client> {
+    try {
+      return await this.#connect();
+    } catch (error) {
+      if (codeOf(error) === TOO_MANY_CONNECTIONS) this.#pool.makeRoom();
+      throw error;
+    }
   }
 
   /** Waits for nothing, since the server may never answer. */
   close(): void {
     if (this.isClosed) return;
-    void this.#pool.end();
-    for (const reject of this.#unanswered) reject(new Error('the relay is stopping'));
+    this.isClosed = true;
+    this.#pool.close(stopping());
     // Idle connections send their Terminate first, or the server would log each as broken.
     setImmediate(() => this.#sockets.forEach((socket) => socket.destroy()));
+  }
+
+  async #connect(): Promise<Client> {
+    const client = new this.#pg.Client(this.#config);
+    // An error without a listener would end the process.
+    client.on('error', () => undefined);
+    try {
+      await logIn(client, this.#rules);
+      return client;
+    } catch (error) {
+      if (codeOf(error) === TOO_MANY_CONNECTIONS) this.#onLimit?.();
+      throw error;
+    }
+  }
+
+  /** Sends the time limit and the statement before one Sync, so that they share a round trip and a transaction. */
+  #runLimited<Row extends unknown[]>(client: Client, text: string, values: unknown[]): Promise<Row[]> {
+    return new Promise((resolve, reject) => {
+      const config = { text, values, rowMode: 'array', queryMode: 'extended' };
+      const query = new this.#pg.Query(config, (error, results) => {
+        if (error) reject(error);
+        else resolve((results as unknown as [unknown, QueryArrayResult<Row>])[1].rows);
+      });
+      const submit = query.submit.bind(query);
+      query.submit = (connection: Connection): void => {
+        connection.stream.cork();
+        connection.parse({ name: '', text: LIMIT_STATEMENT, types: [] }, true);
+        connection.bind({}, true);
+        connection.execute({}, true);
+        submit(connection);
+        connection.stream.uncork();
+      };
+      client.query(query);
+    });
   }
 
   #newSocket(): Socket {
@@ -90,25 +145,10 @@ export class Connections {
   }
 }
 
-/**
- * `pg` reads the files that a URL names for each new connection. If that fails, as it does without a free file
- * descriptor, the pool throws where nobody can catch it.
- */
-function withCertificatesRead(pg: typeof Pg, url: string): ClientConfig {
-  try {
-    const { ssl } = new pg.Client(url);
-    return { ssl, connectionString: url.replace(/\?.*/, (query) => query.replace(TLS_PARAMETERS, '')) };
-  } catch (error) {
-    throw failure(error as Error);
-  }
+function codeOf(error: unknown): string {
+  return (error as NodeJS.ErrnoException).code ?? '';
 }
 
-/** Takes only the text of the cause: `pg` may attach its client, with the password, to an error. */
-function failure({ message, code }: NodeJS.ErrnoException): HearsayError {
-  return new HearsayError('HEARSAY_STORE_FAILED', {
-    field: '--database',
-    // For a host with several addresses, Node throws an AggregateError without a message.
-    message: `The PostgreSQL of --database failed: ${message || code}.`,
-    value: code,
-  });
+function stopping(): Error {
+  return new Error('the relay is stopping');
 }

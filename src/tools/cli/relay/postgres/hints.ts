@@ -24,6 +24,8 @@ export class Hints {
   readonly #onHint: (key: string) => void;
   readonly #onDeaf: () => void;
   readonly #id = randomUUID();
+  /** Only probes go here. A pooler in transaction mode strands a LISTEN, and warns of each notification for it. */
+  readonly #ownChannel = `${CHANNEL}_${this.#id.replaceAll('-', '')}`;
   readonly #unsent = new Set<string>();
   #isSending = false;
   #client: Client | undefined;
@@ -61,7 +63,7 @@ export class Hints {
   async #sendAll(): Promise<void> {
     this.#isSending = true;
     await sleep(BATCH_MS);
-    while (this.#unsent.size > 0) await this.#notify(this.#takeBatch()).catch(() => this.#unsent.clear());
+    while (this.#unsent.size > 0) await this.#notify(CHANNEL, this.#takeBatch()).catch(() => this.#unsent.clear());
     this.#isSending = false;
   }
 
@@ -77,15 +79,16 @@ export class Hints {
     return keys;
   }
 
-  #notify(keys: readonly string[]): Promise<unknown> {
-    return this.#connections.query('select pg_notify($1, $2)', CHANNEL, JSON.stringify([this.#id, ...keys]));
+  #notify(channel: string, keys: readonly string[]): Promise<unknown> {
+    return this.#connections.query('select pg_notify($1, $2)', channel, JSON.stringify([this.#id, ...keys]));
   }
 
   /** Listens until the connection breaks or falls silent. @returns whether it never heard its own probe */
   async #listenOnce(): Promise<boolean> {
-    const client = this.#connections.newClient();
+    const client = await this.#connections.connectAside();
     const broken = new AbortController();
     let hasEchoed: boolean;
+    let subscribed: Promise<unknown> | undefined;
     this.#client = client;
     client.on('error', () => broken.abort());
     client.on('end', () => broken.abort());
@@ -93,16 +96,18 @@ export class Hints {
       const [sender, ...keys] = stringsIn(payload);
       if (sender !== this.#id) return keys.forEach((key) => this.#onHint(key));
       hasEchoed = true;
-      this.isListening = true;
+      subscribed ??= client.query(`listen ${CHANNEL}`).then(
+        () => (this.isListening = this.#client === client),
+        () => broken.abort(),
+      );
     });
-    await client.connect();
-    await client.query(`listen ${CHANNEL}`);
+    await client.query(`listen ${this.#ownChannel}`);
     do {
       hasEchoed = false;
-      await this.#notify([]);
+      await this.#notify(this.#ownChannel, []);
       await sleep(PROBE_MS, undefined, { ref: false, signal: broken.signal });
     } while (hasEchoed);
-    return !this.isListening;
+    return subscribed === undefined;
   }
 }
 

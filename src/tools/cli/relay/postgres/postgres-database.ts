@@ -7,11 +7,11 @@ import {
   type Entry,
   type KeeperDatabase,
 } from '../../../../store/keeper/keeper-database.ts';
-import { Connections, loadPg } from './connections.ts';
+import { Connections, loadPg, type ConnectionOptions } from './connections.ts';
 import { Hints } from './hints.ts';
 import { COMMIT, CREATE_SCHEMA, GET, RANGE, READ_VERSION, SCHEMA_VERSION } from './sql.ts';
 
-export interface PostgresOptions {
+export interface PostgresOptions extends ConnectionOptions {
   /** Closes the database, also while it opens. */
   readonly signal?: AbortSignal;
   /** Called if LISTEN succeeds and yet no hints arrive, as behind a pooler in transaction mode. */
@@ -28,9 +28,9 @@ export class PostgresDatabase implements KeeperDatabase {
   /** @throws HearsayError `HEARSAY_NOT_SUPPORTED` without `pg`, `HEARSAY_STORE_FAILED`, `HEARSAY_NEWER_SCHEMA` */
   static async open(
     url: string,
-    { signal, onDeaf, mustExist = false }: PostgresOptions = {},
+    { signal, onDeaf, mustExist = false, ...options }: PostgresOptions = {},
   ): Promise<PostgresDatabase> {
-    const database = new PostgresDatabase(new Connections(await loadPg(), url), () => onDeaf?.());
+    const database = new PostgresDatabase(new Connections(await loadPg(), url, options), () => onDeaf?.());
     signal?.addEventListener('abort', () => void database.close());
     try {
       signal?.throwIfAborted();

@@ -48,6 +48,15 @@ begin
   end if;
 end $create$`;
 
+export const STATEMENT_TIMEOUT_MS = 9_000;
+/**
+ * Makes the server cancel the next statement of this transaction in time, unless its own limit is lower. It yields no
+ * row. A statement cannot limit itself, since it waits for the lock on its table before it runs.
+ */
+export const LIMIT_STATEMENT: string = `
+select where case when current_setting('statement_timeout')::interval not between '1ms' and '${STATEMENT_TIMEOUT_MS}ms'
+  then set_config('statement_timeout', '${STATEMENT_TIMEOUT_MS}', true) is null end`;
+
 export const READ_VERSION = 'select version from hearsay_relay_schema';
 export const GET = 'select key, value from hearsay_relay where key = any($1)';
 export const COMMIT = 'select hearsay_relay_commit($1, $2, $3, $4, $5, $6, $7, $8)';
