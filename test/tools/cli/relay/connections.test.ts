@@ -37,15 +37,10 @@ async function pooled(): Promise<string> {
   return through(pooler, await newDatabase());
 }
 
-/** Queries until the pool has used this many sessions at once. @returns their process ids */
-async function sessionsOf(connections: Connections, count: number): Promise<ReadonlySet<unknown>> {
-  const sessions = new Set<unknown>();
-  await eventually(async () => {
-    const answers = Array.from({ length: 200 }, () => connections.query('select pg_backend_pid()'));
-    for (const [pid] of (await Promise.all(answers)).flat()) sessions.add(pid);
-    return sessions.size >= count;
-  });
-  return sessions;
+/** The process ids of the sessions that answer four simultaneous queries. */
+async function sessionsOf(connections: Connections): Promise<ReadonlySet<unknown>> {
+  const answers = Array.from({ length: 4 }, () => connections.query('select pg_backend_pid()'));
+  return new Set((await Promise.all(answers)).flat(2));
 }
 
 test('a read of a locked table no longer waits at the server once it has failed', async () => {
@@ -62,11 +57,11 @@ test('a read of a locked table no longer waits at the server once it has failed'
 
 test('a session is used again after a cancelled statement, but not after another error', async () => {
   const connections = connect(postgres.url, { poolSize: 1 });
-  const [first] = await sessionsOf(connections, 1);
+  const [first] = await sessionsOf(connections);
   await expect(connections.query('do $$ begin raise query_canceled; end $$')).rejects.toThrow(/query_canceled/);
-  expect(await sessionsOf(connections, 1)).toEqual(new Set([first]));
+  expect(await sessionsOf(connections)).toEqual(new Set([first]));
   await expect(connections.query('do $$ begin raise read_only_sql_transaction; end $$')).rejects.toThrow(/read_only/);
-  expect(await sessionsOf(connections, 1)).not.toContain(first);
+  expect(await sessionsOf(connections)).not.toContain(first);
 });
 
 test("a lower statement_timeout stays, and the relay's own reaches no other client of a pooler", async () => {
@@ -80,7 +75,7 @@ test("a lower statement_timeout stays, and the relay's own reaches no other clie
 test('at a connection limit, queries share the sessions that there are, and one is given up to listen', async () => {
   let refusals = 0;
   const connections = connect(await limitedRole('three', 3), { onLimit: () => (refusals += 1) });
-  await eventually(async () => (await sessionsOf(connections, 1)).size === 3 && refusals > 0);
+  await eventually(async () => (await sessionsOf(connections)).size === 3 && refusals > 0);
   await expect(connections.connectAside()).rejects.toThrow(/too many connections/);
   await eventually(() => connections.connectAside().then(Boolean, () => false));
   expect(await connections.query('select 1')).toEqual([[1]]);
