@@ -66,6 +66,19 @@ export class HandlerWarnings {
     } else if (mark === running.mark && !running.hasSentItsEvent) this.#sentAgain(running, name);
   }
 
+  /**
+   * A handler on the result itself would hide an unhandled rejection. So the caller gets a derived promise, which only
+   * an `async` function's caller cannot tell from the original.
+   */
+  returned(name: string, method: Method, result: unknown): unknown {
+    if (method.constructor.name !== 'AsyncFunction' || !hasMethods(result, 'catch')) return result;
+    return (result as Promise<unknown>).catch((error: unknown) => {
+      const reason = `A call of \`${name}\` was shared before its promise rejected. If the method can refuse a call, write \`{ send: '${name}', ifResolved: true }\`.`;
+      this.#warn({ name: 'rejected-call-shared', method: name, reason });
+      throw error;
+    });
+  }
+
   #sentAgain(running: Running, name: string): void {
     running.hasSentItsEvent = true;
     const rounds = (this.#rounds.get(running.mark) ?? 0) + 1;
@@ -78,7 +91,7 @@ export class HandlerWarnings {
 
 function bypassOf(object: object, name: string): string | undefined {
   if (metadataKeysOf(Reflect.get(object, name) as Method).length > 0)
-    return `\`${name}\` has decorators. A framework that took it before \`node.run\`, or takes it from the prototype, shares nothing. Share a method of a plain service, which \`${name}\` calls.`;
+    return `\`${name}\` has decorators. A framework that took it before \`node.run\`, or takes it from the prototype, shares nothing. Share a method of a plain service that it calls, or call \`node.run\` before the framework registers its routes.`;
   const isField = !isPlain(object) && Object.hasOwn(object, name);
   if (!isField && !isBoundByItsClass(object, name)) return undefined;
   return `\`${name}\` is bound to its object. A listener that got it before \`node.run\` shares nothing. Register \`(...given) => this.${name}(...given)\` instead.`;

@@ -58,13 +58,15 @@ function routesOf(object: object, methods: object): ReadonlyMap<Mark, Route> {
 
 function routeOf(object: object, field: string, given: unknown): Route {
   const fields = typeof given === 'string' ? { send: given, receive: given } : (Object(given) as Partial<Route>);
-  const { send, receive, sender = true, ...others }: Partial<Route> = fields;
+  const { send, receive, sender = true, ifResolved = false, ...others }: Partial<Route> = fields;
   const isValid = (send ?? receive) !== undefined && typeof sender === 'boolean' && Object.keys(others).length === 0;
   expect(isValid, field, 'to be the name of a method, or `{ send, receive, sender }`', given);
+  const fits = typeof ifResolved === 'boolean' && (!ifResolved || send !== undefined);
+  expect(fits, `${field}.ifResolved`, 'to be true or false, beside `send`', ifResolved);
   for (const name of [send, receive]) {
     const isMethod = typeof name === 'string' && typeof Reflect.get(object, name) === 'function';
     expect(name === undefined || isMethod, field, 'to name a method of the object', name);
   }
   if (send !== undefined) expectReplaceable(object, send, field);
-  return { send, receive, sender };
+  return { send, receive, sender, ifResolved };
 }

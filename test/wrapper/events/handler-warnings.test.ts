@@ -5,7 +5,7 @@ import { describe, expect, test } from '@jest/globals';
 import { handlers } from '../../../src/index.ts';
 import { row, share } from './rooms.ts';
 
-const WARNINGS = ['nested-call', 'echo-loop', 'may-bypass'];
+const WARNINGS = ['nested-call', 'echo-loop', 'may-bypass', 'rejected-call-shared'];
 
 /** Ann and Bob, who each share an object. */
 async function two<T extends object>(make: () => T, methods: Record<string, unknown>) {
@@ -143,5 +143,31 @@ describe('a method that somebody may call past its stub', () => {
     decorated.call(ann, 3);
     await settle();
     expect([warnings(), bob.lines]).toEqual([[], [0, 1, 2, 3]]);
+  });
+});
+
+describe('an asynchronous method that refuses a call', () => {
+  class Door {
+    readonly entered: number[] = [];
+    async enter(code: number): Promise<string> {
+      await Promise.resolve();
+      if (code !== 7) throw new Error('wrong code');
+      return 'welcome';
+    }
+    onEnter(code: number): void {
+      this.entered.push(code);
+    }
+  }
+
+  test.each([
+    [false, ['rejected-call-shared enter'], [1, 2, 7]],
+    [true, [], [7]],
+  ])('with `ifResolved: %s` gives the warnings %j, and shares %j', async (ifResolved, expected, shared) => {
+    const route = { send: 'enter', receive: 'onEnter', ifResolved };
+    const { settle, ann, bob, warnings } = await two(() => new Door(), { enter: route });
+    for (const code of [1, 2]) await expect(bob.enter(code)).rejects.toThrow('wrong code');
+    expect(await bob.enter(7)).toBe('welcome');
+    await settle();
+    expect([warnings(), ann.entered]).toEqual([expected, shared]);
   });
 });

@@ -54,6 +54,14 @@ test('calls travel in the order in which they began, without those that throw', 
   expect(reported('argument-dropped')).toHaveLength(1);
 });
 
+test('`ifResolved` shares a call that returns no promise at once, and its result stays as it is', async () => {
+  const { nodes, settle } = await row(2);
+  const [{ chat }, bob] = [await chatAt(nodes[0], { chat: { send: 'send', ifResolved: true } }), await room(nodes[1])];
+  expect(chat.send('hi')).toBe(1);
+  await settle();
+  expect(bob.got).toEqual(['hi']);
+});
+
 test('friends get the arguments as they were before the method changed them', async () => {
   const { nodes, settle } = await row(2);
   const options = { events: { chat: z.array(z.string()) } };
@@ -123,6 +131,8 @@ test.each<[string, unknown, unknown, unknown?]>([
   ['to name a method of the object', new Chat(), { chat: { receive: 'calls' } }],
   ['{ send, receive, sender }', new Chat(), { chat: { send: 'send', recieve: 'onMessage' } }],
   ['{ send, receive, sender }', new Chat(), { chat: {} }],
+  ['beside `send`', new Chat(), { chat: { receive: 'onMessage', ifResolved: true } }],
+  ['beside `send`', new Chat(), { chat: { send: 'send', ifResolved: 'yes' } }],
   ['frozen', Object.freeze(new Chat()), METHODS],
   ['frozen', Object.freeze({ send() {} }), { chat: 'send' }],
   ['of its own', new Chat(), { chat: 'send', move: 'send' }],
