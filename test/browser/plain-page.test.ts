@@ -212,6 +212,8 @@ const settled = (tab: Tab, status: string): Promise<unknown> =>
     await item(ann, 'eggs');
     await add(ann, 'tea');
     await ann.load("localStorage.setItem('shopping', '[]'), document.body.remove(), location.reload()");
+    // The bar stands outside the body, so the old page still has it.
+    await find(ann, 'main');
     await find(ann, '.bar .summary');
     expect([await removed(), await items(ann)]).toEqual([true, []]);
     await ann.close();
