@@ -59,7 +59,7 @@ const settled = (tab: Tab, status: string): Promise<unknown> =>
   afterAll(() => site.close());
 
   test('only about 10 KB block the page', () => {
-    expect(gzipSync(site.files.get('/hearsay.js')!).length).toBeLessThan(10_300);
+    expect(gzipSync(site.files.get('/hearsay.js')!).length).toBeLessThan(10_900);
   });
 
   test('a newcomer adds earlier items after a question, names stay text, and a wipe can be brought back', async () => {

@@ -29,7 +29,7 @@ export function groupOptionsOf<Options extends GroupOptions>(given: Options | un
 }
 
 const KNOWN_OPTIONS: Readonly<Record<string, readonly string[]>> = {
-  options: ['schema', 'retention', 'keep', 'latest', 'files', 'claim', 'create', 'as', 'wait'],
+  options: ['schema', 'retention', 'keep', 'latest', 'files', 'claim', 'create', 'as', 'wait', 'mustSend'],
   retention: ['messages', 'bytes'],
   keep: ['messages', 'bytes'],
   files: ['load', 'quota', 'keep'],
