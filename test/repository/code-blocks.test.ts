@@ -51,7 +51,7 @@ const CONTEXT = `
     "import('hearsay').GossipStore": 'shared',
     string: 'link relay',
     // These belong to the reader's own app, or to an editor.
-    any: 'test expect emitter bus io bot database store machine feed tips films methods show showNames showQuestions user element editor schema EditorState EditorView CollaborationPlugin useCreateBlockNote',
+    any: 'test expect emitter bus io bot service database store machine feed tips films methods show showNames showQuestions user element editor schema EditorState EditorView CollaborationPlugin useCreateBlockNote',
   })
     .flatMap(([type, names]) => names.split(' ').map((name) => `declare const ${name}: ${type};`))
     .join('\n')}
