@@ -39,6 +39,8 @@ export class ConnectionDriver {
   /** The conditions of pending {@link until} calls, checked after each input. */
   readonly #waiting = new Set<() => void>();
   readonly #inputs: ConnectionInput[] = [];
+  /** The targets of the searches that wait for {@link resume}, oldest first. */
+  #held: string[] | undefined;
   #isStepping = false;
   #isClosed = false;
   #cancelTimer: () => void = () => undefined;
@@ -61,6 +63,17 @@ export class ConnectionDriver {
       this.#isStepping = false;
     }
     for (const check of this.#waiting) check();
+  }
+
+  /** Postpones all searches until {@link resume}, which starts them in their order. */
+  hold(): void {
+    this.#held ??= [];
+  }
+
+  resume(): void {
+    const held = this.#held ?? [];
+    this.#held = undefined;
+    for (const target of held) void this.#search(target);
   }
 
   /** A relay answered a reservation request. `refused`: the reason, if it refused. */
@@ -108,7 +121,7 @@ export class ConnectionDriver {
     const port = this.#port;
     switch (effect.type) {
       case 'Search':
-        return void this.#search(effect.target);
+        return void (this.#held === undefined ? this.#search(effect.target) : this.#held.push(effect.target));
       case 'Found':
         // Deferred, because the user may have named the address just now, and gets no event before that call returns.
         return void nextTurn(() => port.links.isUp(effect.peer) && port.found(effect.peer, effect.address));
