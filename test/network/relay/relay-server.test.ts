@@ -3,6 +3,8 @@ import { afterEach, describe, expect, test } from '@jest/globals';
 import { reservationIdOf, KEEPALIVE_MS } from '../../../src/network/relay/relay-protocol.ts';
 import { RelayServer, type Carry } from '../../../src/network/relay/relay-server.ts';
 import { relayListenAddress, withRelayClient } from '../../../src/network/relay/relay-client.ts';
+import { encodeQuery } from '../../../src/network/relay/presence/presence-codec.ts';
+import { MAX_QUERIES } from '../../../src/network/relay/presence/presence-connection.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
 import { nodeLimits, type NodeLimits } from '../../../src/base/limits.ts';
 import { hostPrefix } from '../../../src/transport/address/address.ts';
@@ -311,5 +313,80 @@ describe('the end', () => {
     await turns();
     world.clock.advance(3 * KEEPALIVE_MS);
     expect(world.relay.reserve(idOf(2), reservationIdOf(secretOf(2)), true)).toBeUndefined();
+  });
+});
+
+describe('presence queries', () => {
+  const queryFor = (...digits: number[]): Uint8Array =>
+    encodeQuery(digits.map((digit) => reservationIdOf(secretOf(digit))));
+
+  /** Connects, and asks for reservation 1. `heard` has the answers, and `closed` at the end. */
+  async function asker({ network }: World, host = 'asker') {
+    const connection = await network.transport(host).dial('memory://ann/wait', new AbortController().signal);
+    const heard: string[] = [];
+    connection.listen({ onMessage: (message) => heard.push(message.join('')), onClose: () => heard.push('closed') });
+    const send = async (...messages: Uint8Array[]): Promise<string | undefined> => {
+      for (const message of messages) connection.send(message);
+      await turns();
+      return heard.at(-1);
+    };
+    await send(queryFor(1));
+    return { heard, send };
+  }
+
+  test('the relay says what a dial would find, and rings nobody', async () => {
+    const world = new World();
+    const [present, left] = [await world.friend(1), await world.friend(2)];
+    await left.reservation.close();
+    world.relay.reserve(idOf(3), reservationIdOf(secretOf(3)), true);
+    const { send } = await asker(world);
+    expect(await send(queryFor(1, 2, 3, 4))).toBe('1010');
+    await world.friend(4);
+    expect(await send(queryFor(4, 2))).toBe('10');
+    expect(present.calls).toEqual([]);
+  });
+
+  test('a reservation at another instance is present, and only one query may wait for the database', async () => {
+    const world = new World();
+    await world.friend(1);
+    const { send } = await asker(world);
+    let elsewhere = Promise.resolve([reservationIdOf(secretOf(2))]);
+    world.relay.cluster = { claim: async () => true, forward: () => undefined, elsewhere: () => elsewhere };
+    expect(await send(queryFor(1, 2, 3))).toBe('110');
+    elsewhere = new Promise(() => undefined);
+    expect(await send(queryFor(2), queryFor(2))).toBe('closed');
+  });
+
+  test('a malformed query ends the connection', async () => {
+    const { send } = await asker(new World());
+    expect(await send(secretOf(1))).toBe('closed');
+  });
+
+  test('the queries of one round are bounded, and a round without any ends the connection', async () => {
+    const world = new World();
+    const [hasty, idle] = [await asker(world), await asker(world)];
+    world.clock.advance(KEEPALIVE_MS);
+    for (let sent = 0; sent < MAX_QUERIES; sent += 1) expect(await hasty.send(queryFor(1))).toBe('0');
+    expect([await hasty.send(queryFor(1)), await idle.send()]).toEqual(['closed', '0']);
+    world.clock.advance(KEEPALIVE_MS);
+    expect([await idle.send(), world.clock.timers]).toEqual(['closed', 0]);
+  });
+
+  test('a caller that reads no answers is cut off', async () => {
+    const world = new World();
+    const { send } = await asker(world);
+    world.network.stall('asker');
+    for (let sent = 0; sent < 3; sent += 1) await send(queryFor(...Array<number>(256).fill(1)));
+    world.network.unstall('asker');
+    expect(await send()).toBe('closed');
+  });
+
+  test('the connections are bounded, shared between address ranges, and end with the relay', async () => {
+    const world = new World('pals', { maxHalfOpen: 4 });
+    const askers = [];
+    for (const host of ['eve', 'eve', 'eve', 'eve', 'eve', 'bob']) askers.push(await asker(world, host));
+    expect(askers.map(({ heard }) => heard.join())).toEqual(['0', '0', '0', '0,closed', 'closed', '0']);
+    world.relay.close();
+    expect([await askers[0]?.send(), world.clock.timers]).toEqual(['closed', 0]);
   });
 });

@@ -1,47 +1,55 @@
 /** The dials of a node whose friends can be reached only at the app's relay. */
 import { expect, test } from '@jest/globals';
-import type { HearsayNode, Transport } from '../../../src/index.ts';
-import { befriend, newRemains, next, TestNetwork, type Remains, type TestOptions } from '../../support/nodes.ts';
+import { ManualClock } from '../../support/clock.ts';
+import { TestNetwork } from '../../support/nodes.ts';
+import { afterMeeting, until } from './visits.ts';
 
-/** Ann and her friends have met at a relay, and all have left. */
-async function stage(count: number) {
+const FRIENDS = 4;
+
+async function stage() {
   const network = new TestNetwork();
-  const { listen: url } = (await network.node('relay', { relay: 'anybody' })).remains;
-  const dials: string[] = [];
-  const visit = async (name: string, remains: Remains = newRemains(name), options: TestOptions = {}) => {
-    const inner = network.memory.transport(name);
-    const dial: Transport['dial'] = (address, ...others) => {
-      if (name === 'ann') dials.push(address.slice(url.length));
-      return inner.dial(address, ...others);
-    };
-    const transports = [{ ...inner, dial }];
-    const node = await network.node(
-      name,
-      { listen: false, direct: false, bootstrap: [url], transports, ...options },
-      remains,
-    );
-    await until(node, () => node.addresses.length > 0);
-    return node;
-  };
-  const ann = await visit('ann');
-  const friends: Remains[] = [];
-  while (friends.length < count) {
-    const friend = await visit('friend');
-    await befriend(friend, ann);
-    await friend.close();
-    friends.push(friend.remains);
-  }
-  await ann.close();
-  dials.length = 0;
-  return { visit, dials, ann: ann.remains, friends };
+  const relay = await network.node('relay', { relay: 'anybody' });
+  return { network, relay, ...(await afterMeeting(network, relay.remains.listen, FRIENDS)) };
 }
 
-async function until(node: HearsayNode, holds: () => boolean): Promise<void> {
-  while (!holds()) await next(node.events$);
-}
+const circuitsIn = (dials: readonly string[]): number => dials.filter((path) => path.startsWith('/to/')).length;
 
-test.each([256, 4])('a node dials its relay before its friends, with room for %i links', async (maxLinks) => {
-  const { visit, dials, ann } = await stage(4);
+test.each([256, FRIENDS])('a node dials its relay before its friends, with room for %i links', async (maxLinks) => {
+  const { visit, dials, ann } = await stage();
   await visit('ann', ann, { limits: { maxLinks } });
   expect(dials[0]).toBe('');
+});
+
+test('absent friends cost one dial together, also when they are redialled', async () => {
+  const { visit, dials, ann } = await stage();
+  const clock = new ManualClock(Date.now());
+  const node = await visit('ann', ann, { clock });
+  await until(node, () => node.metrics().failedDials === FRIENDS);
+  await new Promise(setImmediate);
+  clock.advance(200);
+  await until(node, () => node.metrics().failedDials === 2 * FRIENDS);
+  expect(circuitsIn(dials)).toBe(1);
+});
+
+test('the later of two friends finds the earlier at once, without a redial by either', async () => {
+  const { visit, dials, ann, friends } = await stage();
+  const clock = new ManualClock(Date.now());
+  const early = [await visit('bob', friends[1], { clock }), await visit('cat', friends[2], { clock })];
+  const node = await visit('ann', ann, { clock });
+  await until(node, () => early.every(({ id }) => node.peers.includes(id)));
+  expect(circuitsIn(dials)).toBeLessThan(FRIENDS);
+  const late = await visit('dan', friends[3], { clock });
+  await until(node, () => node.peers.includes(late.id));
+});
+
+test('friends find each other again after a restart of the relay', async () => {
+  const { network, relay, visit, ann, friends } = await stage();
+  const bob = await visit('bob', friends[2]);
+  const node = await visit('ann', ann);
+  await until(node, () => node.peers.includes(bob.id));
+  await relay.close();
+  await until(node, () => node.peers.length === 0);
+  await network.node('relay', { relay: 'anybody' }, relay.remains);
+  await until(node, () => node.peers.includes(bob.id));
+  expect(node.peers).toContain(bob.id);
 });

@@ -33,6 +33,11 @@ export class BootstrapFailures {
     return [...this.#errors.values()].some((error) => error !== undefined);
   }
 
+  /** Whether this is the URL of a node of `bootstrap` whose last dial, if any, succeeded. */
+  isWorking(url: string): boolean {
+    return this.#errors.has(url) && this.#errors.get(url) === undefined;
+  }
+
   dialled(address: string, error?: HearsayError): void {
     const { url } = parseAddress(address);
     if (this.#errors.has(url)) this.#errors.set(url, error);

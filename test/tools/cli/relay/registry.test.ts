@@ -3,6 +3,7 @@ import { afterEach, expect, test } from '@jest/globals';
 import type { PeerId } from '../../../../src/base/ids.ts';
 import { nodeLimits } from '../../../../src/base/limits.ts';
 import { RelayServer } from '../../../../src/network/relay/relay-server.ts';
+import { Cluster, MAX_PENDING_QUERIES } from '../../../../src/tools/cli/relay/cluster/cluster.ts';
 import { DEAD_ROUNDS, Registry } from '../../../../src/tools/cli/relay/cluster/registry.ts';
 import { PostgresDatabase } from '../../../../src/tools/cli/relay/postgres/postgres-database.ts';
 import { ManualClock } from '../../../support/clock.ts';
@@ -54,6 +55,25 @@ test('another peer cannot take a reservation by asking another instance', async 
   expect(await b.reserve(EVE)).toBe(false);
   await a.round();
   expect([a.server.load.reservations, b.server.load.reservations]).toEqual([1, 0]);
+});
+
+test('a presence query finds the reservations that a dial would be forwarded to', async () => {
+  const { a, b } = await twoInstances();
+  const calls = ['d'.repeat(32), CALL];
+  await a.reserve(ANN);
+  expect([await a.elsewhere(calls), await b.elsewhere(calls)]).toEqual([[], [CALL]]);
+  await a.leave();
+  expect(await b.elsewhere(calls)).toEqual([]);
+});
+
+test('a presence query calls nobody absent if the database is busy or fails', async () => {
+  const cluster = new Cluster((await twoInstances()).a, nodeLimits({}), () => undefined);
+  const found = await Promise.all(Array.from({ length: MAX_PENDING_QUERIES + 1 }, () => cluster.elsewhere([CALL])));
+  const afterwards = await cluster.elsewhere([CALL]);
+  await Promise.all(opened.splice(0).map((database) => database.close()));
+  const failed = await cluster.elsewhere([CALL]);
+  await cluster.leave();
+  expect([found.flat(), afterwards, failed]).toEqual([[CALL], [], [CALL]]);
 });
 
 test('an instance that has left is no home', async () => {

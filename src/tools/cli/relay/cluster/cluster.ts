@@ -11,11 +11,14 @@ import type { Registry } from './registry.ts';
 const ROUND_MS = 5_000;
 /** After this, a reservation is granted without its record: a refused client would stay away for half an hour. */
 const CLAIM_TIMEOUT_MS = 2_000;
+/** The most presence queries that wait for the database (our choice). The callers of further ones dial instead. */
+export const MAX_PENDING_QUERIES = 64;
 
 export class Cluster implements RelayCluster {
   readonly registry: Registry;
   readonly forwarder: Forwarder;
   readonly #closed = new AbortController();
+  #pendingQueries = 0;
 
   constructor(registry: Registry, limits: NodeLimits, refused: ForwarderPort['refused']) {
     this.registry = registry;
@@ -36,6 +39,14 @@ export class Cluster implements RelayCluster {
   forward(call: string, visitor: Visitor, secret?: Uint8Array): void {
     if (this.#closed.signal.aborted) visitor.refuse();
     else void this.forwarder.forward(call, visitor, secret);
+  }
+
+  async elsewhere(calls: readonly string[]): Promise<readonly string[]> {
+    if (calls.length === 0 || this.#pendingQueries >= MAX_PENDING_QUERIES) return calls;
+    this.#pendingQueries += 1;
+    const found = await this.registry.elsewhere(calls).catch(() => calls);
+    this.#pendingQueries -= 1;
+    return found;
   }
 
   async leave(): Promise<void> {

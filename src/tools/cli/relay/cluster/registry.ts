@@ -78,7 +78,18 @@ export class Registry {
 
   /** The other instance at which a reservation lives, if it has registered an address. */
   async homeOf(call: string): Promise<Home | undefined> {
-    const [token] = fieldsOf(await this.#read(RESERVATIONS + call));
+    return this.#homeAt(fieldsOf(await this.#read(RESERVATIONS + call))[0]);
+  }
+
+  /** Those of the reservations that have a {@link homeOf}, with one read for all, and one for each instance. */
+  async elsewhere(calls: readonly string[]): Promise<readonly string[]> {
+    const records = await this.#database.get(calls.map((call) => RESERVATIONS + call));
+    const tokens = records.map((record) => fieldsOf(record)[0]);
+    const homes = await Promise.all([...new Set(tokens)].map((token) => this.#homeAt(token)));
+    return calls.filter((_, at) => homes.some((home) => home !== undefined && home.token === tokens[at]));
+  }
+
+  async #homeAt(token: string): Promise<Home | undefined> {
     if (token === '' || token === this.#self.token) return undefined;
     const [url] = fieldsOf(await this.#read(INSTANCES + token));
     // A record with this instance's own URL is that of its predecessor.
