@@ -3,9 +3,9 @@
  *
  *     node bench/visit.js [--baseline <a built checkout>] [--friends 150] [--seconds 30]
  *
- * Each build runs its own node and `hearsay relay`. With a baseline, this build's node also visits the baseline's relay.
- * A TCP proxy in front of the relay counts: payload includes HTTP and WebSocket framing, but no TLS, TCP or IP. On
- * Linux, the last column has all bytes on loopback, halved because of the proxy. It needs a network namespace of its own:
+ * Each build runs its own node and `hearsay relay`. This build's node also visits the baseline's relay. A TCP proxy in
+ * front of the relay counts: payload includes HTTP and WebSocket framing, but no TLS, TCP or IP. On Linux, the last
+ * column has all bytes on loopback, halved because of the proxy. It needs a network namespace of its own:
  *
  *     unshare -n sh -c 'ip link set lo up && node bench/visit.js'
  */
