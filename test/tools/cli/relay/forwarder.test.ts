@@ -27,7 +27,11 @@ async function instance(homeOf: () => Promise<Home>, limits: Partial<NodeLimits>
   const visitors: Visitor[] = [];
   const server = new RelayServer('anybody', clock, nodeLimits(limits));
   const forwarder = new Forwarder({ homeOf, refused: (reason) => refusals.push(reason) }, clock, nodeLimits(limits));
-  server.cluster = { claim: async () => false, forward: (...dial) => void forwarder.forward(...dial) };
+  server.cluster = {
+    claim: async () => false,
+    forward: (...dial) => void forwarder.forward(...dial),
+    elsewhere: async (calls) => calls,
+  };
   const visited = (visitor: Visitor): void => {
     visitors.push(visitor);
     server.visited(visitor);
