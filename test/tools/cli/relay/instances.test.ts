@@ -3,8 +3,11 @@ import { execFileSync } from 'node:child_process';
 import { afterEach, expect, test } from '@jest/globals';
 import { freePort, PASSWORD, startPgBouncer } from '../../../../bench/lib/postgres.js';
 import { startRoundRobin } from '../../../../bench/lib/round-robin.js';
+import { wsTransport } from '../../../../src/index.ts';
+import { until } from '../../../network/relay/visits.ts';
+import { ManualClock } from '../../../support/clock.ts';
 import { readPages } from '../../../support/markdown.ts';
-import { next } from '../../../support/nodes.ts';
+import { befriend, next, TestNetwork, type Remains } from '../../../support/nodes.ts';
 import { newDatabase, postgres, sql, through } from '../../../support/postgres.ts';
 import { run } from '../command.ts';
 import { complains, end, newDir } from '../processes.ts';
@@ -43,6 +46,28 @@ test('one-time invites work under round robin, and confirmed changes outlive eac
   balancer.targets = [c.port];
   expect(await visit(bob, 0)).toBe(3);
   await end(c);
+});
+
+test('a node finds its friends at both instances without a redial', async () => {
+  const database = await newDatabase();
+  const balancer = await balance(...(await Promise.all([instance(database), instance(database)])));
+  const clock = new ManualClock(Date.now());
+  const online = async (relays: readonly number[], remains?: Remains) => {
+    balancer.targets = [...relays];
+    const options = { listen: false, direct: false, transports: [wsTransport()], clock, ...balancer.options } as const;
+    const node = await new TestNetwork().node('user', options, remains);
+    await until(node, () => node.addresses.length > 0);
+    return node;
+  };
+  const both = balancer.targets;
+  const first = await online(both);
+  const friends = [];
+  for (const port of [...both, ...both]) friends.push(await online([port]));
+  for (const friend of friends) await befriend(friend, first);
+  await first.close();
+  const node = await online(both, first.remains);
+  await until(node, () => node.peers.length > friends.length);
+  expect(node.peers).toEqual(expect.arrayContaining(friends.map(({ id }) => id)));
 });
 
 test('an instance announces only --url, and prints the port at which it listens', async () => {
