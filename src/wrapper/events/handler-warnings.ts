@@ -40,8 +40,8 @@ export class HandlerWarnings {
     if (reason !== undefined) this.#warn({ name: 'may-bypass', method: name, reason });
   }
 
-  deliver(delivery: Delivery, handle: () => unknown): unknown {
-    const running: Running = { ...delivery, isPending: false, hasSentItsEvent: false };
+  deliver({ mark, name, method, isShared }: Delivery, handle: () => unknown): unknown {
+    const running: Running = { mark, name, method, isShared, isPending: false, hasSentItsEvent: false };
     this.#running = running;
     const end = (): void => {
       if (this.#running === running) this.#running = undefined;
@@ -49,7 +49,7 @@ export class HandlerWarnings {
     };
     try {
       const result = handle();
-      running.isPending = hasMethods(result, 'then');
+      running.isPending = result !== undefined && hasMethods(result, 'then');
       return running.isPending ? Promise.resolve(result).finally(end) : result;
     } finally {
       if (!running.isPending) end();
