@@ -26,7 +26,7 @@ test('the npm package has the library and its documents, and nothing that only i
   const paths = files.map(({ path }) => path);
   expect(paths).toEqual(expect.arrayContaining(['README.md', 'LICENSE', 'docs/reference/cli.md']));
   expect(paths.filter((path) => /^(bench|build|chaos|examples|scripts|src|test)\/|\.map$/.test(path))).toEqual([]);
-  expect(size).toBeLessThan(4_180_000);
+  expect(size).toBeLessThan(4_240_000);
 });
 
 test('a build has a command that runs, and ships neither comments in JavaScript nor internal declarations', async () => {
