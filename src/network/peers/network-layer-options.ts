@@ -1,4 +1,4 @@
-/** What the network layer is made from. */
+/** The configuration and dependencies of the network layer. */
 import type { Clock } from '../../base/clock.ts';
 import type { NodeLimits } from '../../base/limits.ts';
 import type { Random } from '../../base/random.ts';

@@ -54,7 +54,7 @@ export class MigrationFailed extends HearsayError {
 export interface StepListener {
   /** Each result of `idOf`. */
   readonly id?: (id: string) => void;
-  /** What `up` has returned for a tree. */
+  /** Each result of `up`, with the tree that it got. */
   readonly result?: (from: number, tree: Tree, value: unknown) => void;
 }
 
@@ -103,7 +103,7 @@ export class Versions {
     }
   }
 
-  /** What a step returns for a tree, unchecked. `undefined` if it throws. */
+  /** The unchecked result of a step for a tree. `undefined` if it throws. */
   resultOf({ root }: Tree, from: number): unknown {
     const step = this.#steps[from];
     try {
