@@ -69,6 +69,13 @@ export interface PeerExplanation {
  * - `passing`: with the `pass` option, a message waits for a random delay, or for its proxy. In the state `sent`, this
  *   reason means that the peer is the proxy.
  *
+ * In the state `away`, with the option `outbox`:
+ * - `at-keeper`: the message waits for the peer at the relay.
+ * - `no-outbox`: it is there, but the peer has not shown that it uses the option with a relay of this node.
+ * - `keeper-away`: no relay has taken it yet.
+ * - `keeper-full`: the relay has no room for it.
+ * - `keeper-outdated`: the relay serves no outboxes.
+ *
  * In the state `refused`:
  * - `no-hops`: the message has no hops left.
  * - `silent`: this node's `hops` is 0, so it sends nothing.
@@ -93,4 +100,9 @@ export type WhyNot =
   | 'blocked'
   | 'not-listening'
   | 'offline'
+  | 'at-keeper'
+  | 'no-outbox'
+  | 'keeper-away'
+  | 'keeper-full'
+  | 'keeper-outdated'
   | 'came-later';

@@ -1,12 +1,23 @@
 /** The contract between the exchange and a logged object, whose call log takes the place of the seen-set. */
 import type { PeerId } from './ids.ts';
 
+export interface LogOffer {
+  readonly id: string;
+  readonly body: Uint8Array;
+  /** The hops that the call has left at the peer. */
+  readonly hops: number;
+}
+
 /** Ids are the first half of a rumor's id, in hex. */
 export interface ObjectLog<Task> {
   /** The hops that a call has left; -1 if the log lacks it; `undefined` leaves the answer to the seen-set. */
   hopsOf(id: string): number | undefined;
   /** The hops, at most `hops`, with which a rumor from before a peer's subscription may leave for that peer. */
   reachFor(peer: PeerId, id: string, hops: number, isHandled: boolean): number;
+  /** All calls that a new subscriber would be offered, page by page. @throws HearsayError if the log is unreadable */
+  offersTo(peer: PeerId): Iterable<readonly LogOffer[]>;
+  /** Whether a subscriber has acknowledged every page of the log. */
+  isServed(subscriber: PeerId): boolean;
   /**
    * Copies with more hops have come.
    * @param areAnnounced whether the exchange tells the subscribers of them all

@@ -5,5 +5,5 @@
 
 /** Whether the name is neither that of a group's topic nor of a part of the node that may hold much data. */
 export function mayBeApp(name: string): boolean {
-  return !/^(group\/[0-9a-f]{48}|hearsay\/(me|kept|kept-for-members))$/.test(name);
+  return !/^(group\/[0-9a-f]{48}|hearsay\/(me|kept|kept-for-members|outbox|lasting-pokes\/.*))$/.test(name);
 }

@@ -27,6 +27,7 @@ export class CatchUpTracker {
   readonly #port: CatchUpPort;
   readonly #subscriptions = new Map<object, Subscription>();
   #hasCaughtUp = false;
+  #isSettling = false;
 
   constructor(object: ObjectProgress<unknown>, exchange: ExchangeProgress, port: CatchUpPort) {
     [this.#object, this.#exchange, this.#port] = [object, exchange, port];
@@ -34,6 +35,7 @@ export class CatchUpTracker {
 
   get isCaughtUp(): boolean {
     if (this.#object.isLacking || this.#exchange.isStuck) return false;
+    if (this.#exchange.outbox?.flags.needsMeeting === true) return false;
     const areApplied = [...this.#subscriptions.values()].every(({ stage }) => stage === 'applied');
     return areApplied && (this.#hasCaughtUp || this.#object.hearsNobody);
   }
@@ -41,6 +43,7 @@ export class CatchUpTracker {
   review(): void {
     const { senders } = this.#exchange;
     if (this.#object.isLacking) this.#hasCaughtUp = false;
+    else this.#reviewOutboxes();
     for (const [token, { sender, heardBefore, stage }] of this.#subscriptions) {
       if (senders.get(sender) === token) continue;
       this.#subscriptions.delete(token);
@@ -50,6 +53,21 @@ export class CatchUpTracker {
       const subscription = this.#subscriptions.get(token) ?? this.#begin(sender, token);
       if (subscription.stage === 'receiving' || subscription.stage === 'received') this.#advance(subscription);
     }
+  }
+
+  get #hasReadOutboxes(): boolean {
+    return this.#exchange.outbox?.hasRead === true && this.#exchange.isHanded && this.#object.isInOrder;
+  }
+
+  /** The outboxes of friends count as one more sender. */
+  #reviewOutboxes(): void {
+    if (this.#hasCaughtUp || this.#isSettling || !this.#hasReadOutboxes) return;
+    this.#isSettling = true;
+    this.#port.settle(() => {
+      this.#isSettling = false;
+      this.#hasCaughtUp ||= this.#hasReadOutboxes;
+      this.#port.review();
+    });
   }
 
   /** The object learns of a subscription in an event, and until then speaks of the one before. */

@@ -42,7 +42,19 @@ export class ConfirmationTracker {
       fence.next = this.#exchange.firstUnacknowledged(subscriber, fence.next);
       if (fence.next <= fence.last) continue;
       this.#fences.delete(token);
-      this.saving = this.#save(fence, subscriber);
+      this.saving = this.#save(this.#ifServed(fence, subscriber));
+      return;
+    }
+    this.#reviewOutbox();
+  }
+
+  /** A relay's copy confirms the calls for a pal as that pal's Ack would. */
+  #reviewOutbox(): void {
+    const served = this.#object.awaitsAcks ? (this.#exchange.outbox?.served ?? []) : [];
+    for (const pal of served) {
+      const confirm = this.#object.confirmationBy(pal, this.#exchange.sinceOf(pal), this.#port.isHolding());
+      if (confirm === undefined) continue;
+      this.saving = this.#save(confirm(0));
       return;
     }
   }
@@ -54,13 +66,17 @@ export class ConfirmationTracker {
     return this.#fences.get(token);
   }
 
-  async #save({ confirm }: Fence, subscriber: Peer): Promise<void> {
+  /** An event ahead of this task may find that the exchange has dropped rumors for the subscriber. */
+  #ifServed({ confirm }: Fence, subscriber: Peer): ObjectTask {
     const task = confirm(this.#exchange.takeLostCount(subscriber));
+    return (bowl) => (this.#object.isServed(subscriber.id as PeerId) ? task(bowl) : []);
+  }
+
+  async #save(task: ObjectTask): Promise<void> {
     const outcome = { isDone: false };
     await this.#port.run((bowl) => {
       outcome.isDone = true;
-      // An event ahead of this one may have found that the exchange dropped rumors for the subscriber.
-      return this.#object.isServed(subscriber.id as PeerId) ? task(bowl) : [];
+      return task(bowl);
     });
     this.saving = undefined;
     if (outcome.isDone) this.review();

@@ -9,7 +9,7 @@ import { HOLDING_PEEK } from '../../wrapper/saved/peek-paths.ts';
 import type { AppEvents } from '../app-events.ts';
 import { CatchUpTracker, type CatchUpPort } from './catch-up-tracker.ts';
 import { ConfirmationTracker } from './confirmation-tracker.ts';
-import { StatusStream, type AppStatus, type OnlineStatus } from './status-stream.ts';
+import { StatusStream, type AppStatus, type GossipStatus } from './status-stream.ts';
 
 export interface FriendsStatusPort extends Pick<CatchUpPort, 'barrier'> {
   readonly our: PeerId;
@@ -25,7 +25,7 @@ interface Trackers {
 }
 
 export class FriendsStatus {
-  readonly stream: StatusStream<OnlineStatus | AppStatus> = new StatusStream(() => this.#read());
+  readonly stream: StatusStream<GossipStatus | AppStatus> = new StatusStream(() => this.#read());
   readonly #app: string;
   readonly #wrapped: WrappedObject | undefined;
   readonly #exchange: ExchangeProgress;
@@ -61,7 +61,7 @@ export class FriendsStatus {
     this.stream.end();
   }
 
-  #read(): OnlineStatus | AppStatus {
+  #read(): GossipStatus | AppStatus {
     const [port, names] = [this.#port, new Map<PeerId, string | undefined>()];
     for (const device of new Set(this.#exchange.online)) {
       const person = port.personOf(device);
@@ -69,7 +69,12 @@ export class FriendsStatus {
     }
     names.delete(port.personOf(port.our));
     const online = [...names].map(([id, name = id.slice(0, 8)]) => ({ id, name }));
-    if (this.#trackers === undefined) return { online };
+    const flags = this.#exchange.outbox?.flags;
+    if (this.#trackers === undefined) {
+      // The wrapper does not say whose rumors wait for a proxy, so they count as one.
+      const held = this.#port.host.peek(this.#app, HOLDING_PEEK) === true ? 1 : 0;
+      return { online, unconfirmed: this.#exchange.unconfirmed + held, ...flags };
+    }
     const [{ unconfirmed, pages }, { isCaughtUp }] = [this.#trackers.object, this.#trackers.catchUp];
     return {
       online,
@@ -77,6 +82,7 @@ export class FriendsStatus {
       isCaughtUp,
       ...(pages !== undefined && !isCaughtUp && { progress: pages }),
       ...this.#events.status,
+      ...flags,
     };
   }
 

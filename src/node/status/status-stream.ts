@@ -3,16 +3,28 @@ import { distinctUntilChanged, map, merge, of, Subject, type Observable } from '
 import type { PeerId } from '../../base/ids.ts';
 import type { Attachment } from '../../groups/files/attachment.ts';
 
-/** The part of the status that every app under `withGossip` has. */
+/** The part of an app's status that names people. */
 export interface OnlineStatus {
   /** The other people who are online, sorted by id. Nobody verifies a name. */
   readonly online: readonly { readonly id: PeerId; readonly name: string }[];
 }
 
-/** The status of a wrapped object, and of any app in a group. */
-export interface AppStatus extends OnlineStatus {
-  /** This device's stored calls and their files, of which no other device or keeper has confirmed a copy. */
+/** The status of any app under `withGossip`. */
+export interface GossipStatus extends OnlineStatus {
+  /** This device's messages, calls and files, of which no other device or keeper has confirmed a copy. */
   readonly unconfirmed: number;
+  /** Present while the app's group or the outbox needs the node's `keepers`, and none of them serves it. */
+  readonly isKeeperAway?: true;
+  /** Present while a keeper has no room for the history of the app's group, or for the outbox. */
+  readonly isKeeperFull?: true;
+  /** Present while the group or the outbox has used 80 % of its room at a keeper, and that keeper is not full yet. */
+  readonly isKeeperNearlyFull?: true;
+  /** Present while a friend has more for this device than its outbox could take. The rest comes when both are online. */
+  readonly needsMeeting?: true;
+}
+
+/** The status of a wrapped object, and of any app in a group. */
+export interface AppStatus extends GossipStatus {
   /** In a group: files that only this device has, and that exceed the keepers' limits. `unconfirmed` omits them. */
   readonly notKept?: readonly Attachment[];
   /** Since its start, the app has applied all that some peer had for it, and it knows of nothing that it lacks. */
@@ -23,10 +35,6 @@ export interface AppStatus extends OnlineStatus {
   readonly isRemoved?: true;
   /** Present while the user is a reader in the app's group. Changes are refused. */
   readonly isReadOnly?: true;
-  /** Present while the app's group needs the node's `keepers`, and none of them is connected. */
-  readonly isKeeperAway?: true;
-  /** Present while a keeper of the app's group has no room for its history. */
-  readonly isKeeperFull?: true;
   /** Present from 80 % of the log's quota on: the group's for its apps, or among friends `limits.maxLogBytes`. */
   readonly isLogNearlyFull?: true;
   /** In a group: present once that quota has refused a member's change, while this device's would refuse it, too. */
@@ -37,8 +45,6 @@ export interface AppStatus extends OnlineStatus {
   readonly isFileQuotaFull?: true;
   /** In a group: the member who has called `group.moveTo`, and can give a link to the new group. */
   readonly movedBy?: { readonly id: PeerId; readonly name: string; readonly me: boolean };
-  /** Present while the group has used 80 % of its room at a keeper, and that keeper is not full yet. */
-  readonly isKeeperNearlyFull?: true;
   /** Present while this device knows of entries that it lacks, and that no connected keeper has. */
   readonly isIncomplete?: true;
   /** Present once the app has emitted `outdated`: this device has changes that only a newer version can read. */

@@ -27,7 +27,7 @@ export function routeOf(slot: number, rumors: RumorTable<unknown>, peers: TopicP
   const stops =
     rumors.hold[slot] === Hold.stays ? 'invalid' : reach === 0 ? 'no-hops' : isSilent ? 'silent' : undefined;
   const found: PeerExplanation[] = [];
-  for (const peer of peers.all()) {
+  for (const peer of peers.devices()) {
     const state = stateAt(peer, slot, rumors) ?? next(peer, slot, rumors, stops);
     if (state !== undefined) found.push({ peer: peer.id as PeerId, ...state });
   }
@@ -46,7 +46,7 @@ export function routeOf(slot: number, rumors: RumorTable<unknown>, peers: TopicP
  * subscribers, and the offline pals for whom this node retains rumors.
  */
 export function waitingFor(peers: TopicPeers): readonly PeerExplanation[] {
-  const listeners = [...peers.all()].filter(({ isSubscriber: isTold, isDurable: isOwed }) => isTold || isOwed);
+  const listeners = peers.devices().filter(({ isSubscriber: isTold, isDurable: isOwed }) => isTold || isOwed);
   return listeners.map(({ id, isSubscriber: isTold }) => ({
     peer: id as PeerId,
     state: isTold ? 'waiting' : 'away',
@@ -56,7 +56,7 @@ export function waitingFor(peers: TopicPeers): readonly PeerExplanation[] {
 
 /** The traffic counters of each peer. */
 export function metricsOf(peers: TopicPeers): readonly PeerMetrics[] {
-  return [...peers.all()].map((peer) => {
+  return peers.devices().map((peer) => {
     const { id, told, heard, copies, spared } = peer;
     // A pal who has never subscribed may never run the app.
     const waiting = peer.isAwaited ? 0 : peers.waitingFor(peer);

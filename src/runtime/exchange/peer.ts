@@ -143,9 +143,9 @@ export class Peer {
     return this.sent - this.acked < MAX_IN_FLIGHT && !this.isStalled;
   }
 
-  /** Whether the cursor has moved far enough to be saved. */
-  hasMoved(cursor: number): boolean {
-    return this.isDurable && cursor >= this.savedCursor + SAVE_CURSOR_AT;
+  /** Whether the cursor has moved far enough to be saved. @param isUrgent any step counts */
+  hasMoved(cursor: number, isUrgent: boolean): boolean {
+    return this.isDurable && cursor >= this.savedCursor + (isUrgent ? 1 : SAVE_CURSOR_AT);
   }
 
   /**

@@ -41,7 +41,7 @@ export interface AppLog {
   /** The hops with which the app has stored a rumor; -1 if it has not; `undefined` if the seen-set must decide. */
   hopsOf(bytes: Uint8Array, idAt: number): number | undefined;
   /** Limits the reach of a rumor from before a subscription, since trust may have changed. 0 withholds it. */
-  reachFor(to: Peer, id: Uint8Array, reach: number, number: number): number;
+  reachFor(to: Pick<Peer, 'id'>, id: Uint8Array, reach: number, number: number): number;
   /** @param isAnnounced whether the exchange offers the longer reach to the subscribers */
   raise(id: Uint8Array, reach: number, isAnnounced: boolean): void;
 }

@@ -10,10 +10,15 @@ export const FRIEND = 0xfffe;
 /** An anonymous `source` of a rumor: a peer that is no pal, or no longer known. */
 export const STRANGER = 0xffff;
 
+/** The id of the peer that stands for this node's outbox. It is no valid key. */
+export const OUTBOX: string = 'f'.repeat(64);
+
 /** A rumor is retained for offline pals for seven days. */
 const RETENTION_SECONDS = 7 * 24 * 3_600;
 
 export class TopicPeers {
+  /** Whether a pal reads this node's outbox, and so finds its own gaps there. */
+  readsOutbox: (id: string) => boolean = () => false;
   readonly #rumors: RumorTable<unknown>;
   /** Peers by column. A pal retains its column while it is offline. */
   readonly #byColumn: (Peer | undefined)[] = [];
@@ -34,6 +39,11 @@ export class TopicPeers {
 
   all(): Iterable<Peer> {
     return this.#byId.values();
+  }
+
+  /** All but the outbox. */
+  devices(): readonly Peer[] {
+    return [...this.all()].filter(({ id }) => id !== OUTBOX);
   }
 
   get(id: string): Peer | undefined {
@@ -90,7 +100,7 @@ export class TopicPeers {
 
   longestAway(): Peer | undefined {
     let longest: Peer | undefined;
-    for (const peer of this.all())
+    for (const peer of this.devices())
       if (!peer.isSubscriber && !peer.isSubscribedTo && peer.awaySinceMs < (longest?.awaySinceMs ?? Infinity))
         longest = peer;
     return longest;
@@ -112,7 +122,9 @@ export class TopicPeers {
 
   /** Counts the rumor in that slot as lost for each pal that is missing it. */
   dropped(slot: number): void {
-    for (const peer of this.all()) if (this.#lacks(peer, slot)) peer.lost += 1;
+    const isInOutbox = this.#rumors.numbers[slot]! <= (this.get(OUTBOX)?.cursor ?? 0);
+    for (const peer of this.all())
+      if (this.#lacks(peer, slot) && !(isInOutbox && this.readsOutbox(peer.id))) peer.lost += 1;
   }
 
   /** Counts a duplicate from the peer, once for each rumor. */

@@ -6,6 +6,7 @@ import type { PeerId } from '../../base/ids.ts';
 import type { NodeLimits } from '../../base/limits.ts';
 import type { Random } from '../../base/random.ts';
 import type { Store } from '../../store/store.ts';
+import type { AppOutbox } from './rumors/app-outbox.ts';
 
 /** Read access to the friend graph: the peers that the user added, and those that added the user. */
 export interface PalsLookup {
@@ -30,6 +31,8 @@ export interface HostPort {
   pals(): PalsLookup;
   /** The peers that the user has blocked, and the labels that the user gave peers. If absent, there are none. */
   readonly trust?: Trust;
+  /** The node's outbox, once it is open. */
+  outbox?(): HostOutbox | undefined;
   /** The peers that `tell` of a reported gossip config admits, by the friend graph as it is now. */
   audienceOf?(config: unknown): (peer: PeerId) => boolean;
   /** Reports that `count` rumors were evicted from a topic's log before the pal `peer` received them. */
@@ -40,6 +43,14 @@ export interface HostPort {
   app?(agent: string): { readonly isFollowed: boolean; changed(): void } | undefined;
   /** An agent could not restart after a failure of the disk, and has stopped. `Host.run` can start it again. */
   stopped?(agent: string, error: HearsayError): void;
+}
+
+export interface HostOutbox {
+  /** An agent has started that retains rumors for its pals. */
+  attach(agent: string): AppOutbox;
+  trustChanged(): void;
+  /** The database was wiped. */
+  emptied(): void;
 }
 
 /**

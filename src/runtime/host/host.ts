@@ -27,8 +27,7 @@ import { Subscriber } from './subscriptions/incoming-subscriptions.ts';
 import type { Watch, WatchName } from './subscriptions/outgoing-subscriptions.ts';
 import { TurnScheduler } from './turn-scheduler.ts';
 
-/** The exchange loads on demand, because only agents that gossip need it. */
-const loadRumors = /* @__PURE__ */ lazily(() => import('./rumors/agent-rumors.ts'));
+const loadRumors = /* @__PURE__ */ lazily(() => import('./rumors/gossip-chunk.ts'));
 
 export class Host {
   readonly #port: HostPort;
@@ -53,6 +52,7 @@ export class Host {
     port.store.emptied = () => {
       for (const agent of this.#running.values()) agent.emptied();
       for (const values of this.#broadcasts.values) values.saveAll();
+      port.outbox?.()?.emptied();
     };
   }
 
@@ -72,6 +72,7 @@ export class Host {
     this.#agentHost = {
       peers,
       overlays,
+      followLinks: (onChange) => this.followLinks(onChange),
       scheduleTurn: (agent) => this.#turns.schedule(agent),
       perform: (from, effect, answering) => this.#perform(from, effect, answering),
       gaveUp: (agent, error) => {
@@ -111,8 +112,8 @@ export class Host {
       const { store } = this.#port;
       const code = agent.onRumor === undefined ? undefined : await loadRumors();
       const state = visibleState(agent, await store.readAgent(name, 'stubs'));
-      const hosted = new HostedAgent(name, agent, open, state, this.#port, this.#agentHost, code?.AgentRumors);
-      await hosted.rumors?.load(name, state);
+      const hosted = new HostedAgent(name, agent, open, state, this.#port, this.#agentHost, code);
+      await Promise.all([hosted.rumors?.load(name, state), hosted.lasting?.load()]);
       if (this.#starting.get(name) !== start) throw notRunning(name);
       running = hosted;
       this.#running.set(name, running);
@@ -216,6 +217,11 @@ export class Host {
     return this.#running.get(name)?.rumors;
   }
 
+  /** For the outbox, which reads and feeds a running agent. */
+  agent(name: string): HostedAgent | undefined {
+    return this.#running.get(name);
+  }
+
   listeners(name: string): RumorSubscriberTracker | undefined {
     return this.#running.get(name)?.subscriberTracker;
   }
@@ -233,6 +239,15 @@ export class Host {
     });
     this.#watchLocal(name, subscriber, (refused, error) => on.acked(refused, error));
     return () => subscriber.end();
+  }
+
+  /** Names each linked peer, and then each change. @returns a function that stops it */
+  followLinks(onChange: (peer: PeerId, isUp: boolean) => void): () => void {
+    const fact = (_mark: string, data: unknown): void => {
+      const { type, peer } = data as { readonly type: 'up' | 'down'; readonly peer: PeerId };
+      onChange(peer, type === 'up');
+    };
+    return this.watch('links', '/peers', { acked: () => undefined, fact, kicked: () => undefined });
   }
 
   /** Routes a peer's watch to a broadcast or an agent. `topic` is its hashed name, as used on the wire. */
@@ -286,10 +301,12 @@ export class Host {
     for (const { rumors } of this.#running.values()) rumors?.setPal(peer, this.#port.pals().isPal(peer));
     for (const running of this.#running.values()) running.reviewBacklogs(peer);
     this.#broadcasts.palChanged(peer);
+    this.#port.outbox?.()?.trustChanged();
   }
 
   /** Makes each gossiping agent review its peers after a change of blocks or labels, before any subsequent event. */
   trustChanged(): void {
+    this.#port.outbox?.()?.trustChanged();
     for (const running of this.#running.values()) running.reviewBacklogs();
     for (const running of this.#running.values())
       if (running.rumors !== undefined)

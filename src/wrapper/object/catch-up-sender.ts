@@ -1,6 +1,7 @@
 /** Offers an object's call log to each subscriber, paced by the exchange's Acks, or sends it in whole pages. */
 import { poke, wait, type Bowl, type Effect, type ObjectExchange, type Wire } from '../../base/agent.ts';
-import type { PeerId } from '../../base/ids.ts';
+import type { PeerId, RumorId } from '../../base/ids.ts';
+import type { LogOffer } from '../../base/object-exchange.ts';
 import { CATCH_UP_WIRE } from '../../marks/reserved-paths.ts';
 import { encodeRumor } from '../../marks/rumor-format.ts';
 import type { GossipCore } from '../core/gossip-core.ts';
@@ -13,7 +14,7 @@ import { OfferPolicy } from './offer-policy.ts';
 import { PageSender } from './page-sender.ts';
 import { quarantinedOffers } from './quarantined-calls.ts';
 import type { Segment } from './segments.ts';
-import { digestOf } from './stored-calls.ts';
+import { digestOf, type LoggedCall } from './stored-calls.ts';
 
 /** A page has about this many bytes of calls, and leaves when at most as many are unacknowledged (our choice). */
 const WINDOW_BYTES: number = 512 * 1024;
@@ -78,6 +79,16 @@ export class CatchUpSender {
     this.#sessions.set(peer, session);
     const isShort = this.#log.segments.length === 0 && this.#log.size <= SHORT_LOG;
     return isShort ? this.#advance(session, bowl) : [poke(wire, peer, bowl.agent, CURSOR, null)];
+  }
+
+  /** The pages for a pal who is away. Each follows the trust of the moment at which it is made. */
+  *offersTo(peer: PeerId, bowl: Bowl): Iterable<readonly LogOffer[]> {
+    for (const pager = new LogPager(this.#log, ''); ;) {
+      const policy = this.policyFor(peer, bowl);
+      const page = pager.page(policy, WINDOW_BYTES, () => quarantinedOffers(this.#core, this.#code, policy, bowl));
+      if (page === undefined) return;
+      yield page.map(offerOf);
+    }
   }
 
   close(peer: PeerId): void {
@@ -174,13 +185,7 @@ export class CatchUpSender {
     const offers = (page ?? []).filter(
       ({ call, hops }) => isFirst || !this.#exchange.hasConfirmed(peer, call.id, hops),
     );
-    return offers.map(({ call: { id, method, payload }, hops }) => ({
-      type: 'answer',
-      to: peer,
-      id,
-      body: encodeRumor(method, payload).bytes,
-      hops: hops - 1,
-    }));
+    return offers.map((offer) => ({ type: 'answer', to: peer, ...offerOf(offer) }));
   }
 
   #wait(session: Session, bytes: number): void {
@@ -198,6 +203,10 @@ export class CatchUpSender {
     session.sent = cursor;
     return [poke(`${CATCH_UP_WIRE}/end`, peer, agent, CURSOR, { round, cursor } satisfies Position)];
   }
+}
+
+function offerOf({ call: { id, method, payload }, hops }: LoggedCall): LogOffer & { readonly id: RumorId } {
+  return { id, body: encodeRumor(method, payload).bytes, hops: hops - 1 };
 }
 
 function pageWire({ wire }: Session): Wire {

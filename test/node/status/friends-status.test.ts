@@ -105,11 +105,14 @@ test('with `replay: false`, a friend confirms only the calls since its subscript
   await people.reaches(app, { unconfirmed: 1 });
 });
 
-test('the status of an agent among friends says only who is online', async () => {
+test('the status of an agent among friends says who is online and what is unconfirmed', async () => {
   const { ann, bob } = await friends();
   const feed = withGossip({}, { marks: defineMarks({ note: String }) });
   const [app] = [await ann.run('feed', feed), await bob.run('feed', feed)];
-  expect(await next(app.status$, ({ online }) => online.length > 0)).toEqual({ online: [{ id: bob.id, name: 'Bob' }] });
+  expect(await next(app.status$, ({ online }) => online.length > 0)).toEqual({
+    online: [{ id: bob.id, name: 'Bob' }],
+    unconfirmed: 0,
+  });
 });
 
 test('a friend whose log is full confirms no call that its object lacks', async () => {

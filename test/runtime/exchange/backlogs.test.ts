@@ -69,7 +69,8 @@ test('a pal gets the longer reach of a rumor in its backlog after the journal ha
   for (let round = 0; round < 3; round += 1) settle(bob, dan, eve);
   bob.exchange.markCursorsUnsaved();
   bob.turn();
-  bob.keepParts(2);
+  // The rumor, the cursor that confirmed it, and the cursors that were just saved.
+  bob.keepParts(3);
   bob.restart();
   say(bob, 'new', 2);
   bob.link(dan);

@@ -26,7 +26,13 @@ interface Routes {
   waitingFor(): readonly PeerExplanation[];
 }
 
-export function explain(id: string, rumors: Routes, port: ExplainPort): Explanation | undefined {
+/** @param whereabouts the outbox's reasons, for the pals whose copy it has or will take */
+export function explain(
+  id: string,
+  rumors: Routes,
+  port: ExplainPort,
+  whereabouts?: ReadonlyMap<PeerId, WhyNot>,
+): Explanation | undefined {
   const { our, held, peers, refusal } = port;
   const route = rumors.routeOf(id);
   const waits = route === undefined ? held(id) : undefined;
@@ -37,6 +43,11 @@ export function explain(id: string, rumors: Routes, port: ExplainPort): Explanat
     found.set(peer, refused(peer, route?.stops ?? refusal(peer) ?? (isLinked ? 'not-listening' : 'offline')));
   for (const each of route?.peers ?? rumors.waitingFor())
     found.set(each.peer, each.state === 'away' ? ofAway(each, port) : each);
+  for (const [peer, reason] of whereabouts ?? []) {
+    const known = found.get(peer);
+    const isAway = known === undefined || known.state === 'away' || known.reason === 'offline';
+    if (isAway) found.set(peer, { peer, state: 'away', reason });
+  }
   if (waits?.proxy !== undefined) found.set(waits.proxy, { peer: waits.proxy, state: 'sent', reason: 'passing' });
   const { hops, from } = route ?? waits!;
   return { from: route?.isOurs === true ? our : from, at: route?.at, hops, peers: [...found.values()] };

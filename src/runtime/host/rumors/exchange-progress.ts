@@ -1,15 +1,43 @@
 /** A view of an agent's exchange, from which the node derives `app.status`. */
 import type { PeerId } from '../../../base/ids.ts';
 import type { Peer } from '../../exchange/peer.ts';
+import type { LastingPokes } from '../lasting/lasting-pokes.ts';
+import type { AppOutbox } from './app-outbox.ts';
 import type { ExchangeIoAdapter } from './exchange-io-adapter.ts';
 
 export class ExchangeProgress {
   /** Called at the end of each turn in which the agent or its exchange had work. */
   onTurn: (() => void) | undefined;
   readonly #io: ExchangeIoAdapter;
+  readonly #lasting: LastingPokes;
 
-  constructor(io: ExchangeIoAdapter) {
+  constructor(io: ExchangeIoAdapter, lasting: LastingPokes) {
     this.#io = io;
+    this.#lasting = lasting;
+  }
+
+  get outbox(): AppOutbox | undefined {
+    return this.#io.outbox;
+  }
+
+  /** The own rumors and lasting pokes that wait for a peer, and of which no other device or relay has a copy. */
+  get unconfirmed(): number {
+    return this.#io.exchange.unconfirmed.count() + this.#lasting.unconfirmed + (this.outbox?.unconfirmed ?? 0);
+  }
+
+  /** Whether the agent has handled all rumors in the log. */
+  get isHanded(): boolean {
+    return this.#io.exchange.isHanded(this.last);
+  }
+
+  /** The rumor number after which a pal's backlog began. */
+  sinceOf(id: PeerId): number {
+    return this.#io.exchange.known(id)?.since ?? this.last;
+  }
+
+  isOnline(id: PeerId): boolean {
+    const peer = this.#io.exchange.known(id);
+    return peer !== undefined && (peer.isSubscriber || peer.isSubscribedTo);
   }
 
   /** The peers that this node is subscribed to, each with a token for that subscription. */
@@ -38,7 +66,7 @@ export class ExchangeProgress {
 
   /** Whether the agent has handled all that a sender has sent or offered. */
   hasHandled(sender: Peer): boolean {
-    return sender.openCount === 0 && this.#io.exchange.isHanded(this.last);
+    return sender.openCount === 0 && this.isHanded;
   }
 
   /** The rumors that were dropped for a subscriber since the last call. */

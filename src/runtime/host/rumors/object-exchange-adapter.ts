@@ -42,8 +42,13 @@ export class ObjectExchangeAdapter implements ObjectExchange {
     this.#exchange = exchange;
   }
 
+  /** `undefined` for an object without a log. */
+  get log(): ObjectLog<ObjectTask> | undefined {
+    return this.#log;
+  }
+
   get newestSubscription(): number {
-    const subscribers = [...this.#exchange.peers.all()].filter((peer) => peer.isSubscriber || peer.isDurable);
+    const subscribers = this.#exchange.peers.devices().filter((peer) => peer.isSubscriber || peer.isDurable);
     return Math.max(-1, ...subscribers.map(({ since }) => since));
   }
 

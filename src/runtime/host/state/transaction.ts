@@ -1,5 +1,5 @@
 /** Splits the effects of one event into the changes to commit, and the messages to send after the commit. */
-import type { CountReport, Effect, FactEffect, PublishEffect } from '../../../base/agent.ts';
+import type { CountReport, Effect, FactEffect, LastingPokeEffect, PublishEffect } from '../../../base/agent.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { isReserved } from '../../../marks/reserved-paths.ts';
 import { encodePayload } from '../../../marks/payload-cbor-codec.ts';
@@ -15,6 +15,7 @@ export interface Transaction {
   readonly timers: readonly TimerChange[];
   readonly remember: readonly Remembered[];
   readonly publish: readonly PublishEffect[];
+  readonly lasting: readonly LastingPokeEffect[];
   readonly later: readonly LaterEffect[];
   readonly counted: readonly CountReport[];
   /** The reason, if the agent refused the poke or watch. Then the event has no other effects. */
@@ -33,6 +34,7 @@ export const NOTHING: Transaction = Object.freeze({
   timers: NONE,
   remember: NONE,
   publish: NONE,
+  lasting: NONE,
   later: NONE,
   counted: NONE,
   refused: undefined,
@@ -70,6 +72,7 @@ export function transaction(effects: readonly Effect[], clock: Pick<Clock, 'now'
   let timers: readonly TimerChange[] = NONE;
   let remember: readonly Remembered[] = NONE;
   let publish: readonly PublishEffect[] = NONE;
+  let lasting: readonly LastingPokeEffect[] = NONE;
   let later: readonly LaterEffect[] = NONE;
   let counted: readonly CountReport[] = NONE;
   let reply: unknown;
@@ -98,6 +101,10 @@ export function transaction(effects: readonly Effect[], clock: Pick<Clock, 'now'
         if (effect.had)
           remember = appended(remember, { id: effect.id, hops: effect.hops + 1, delivered: true, relayed: true });
         break;
+      case 'poke':
+        if (effect.lastsUntilMs === undefined) later = appended(later, effect);
+        else lasting = appended(lasting, effect as LastingPokeEffect);
+        break;
       case 'reply':
         reply = effect.value;
         break;
@@ -111,7 +118,7 @@ export function transaction(effects: readonly Effect[], clock: Pick<Clock, 'now'
         later = appended(later, effect);
     }
   }
-  return { saves, timers, remember, publish, later, counted, refused: undefined, reply };
+  return { saves, timers, remember, publish, lasting, later, counted, refused: undefined, reply };
 }
 
 /**

@@ -104,11 +104,12 @@ export class TurnCommitBatcher {
     if (event.handler === 'onRumor') batch.remember.push(heardOf(event));
   }
 
-  #isChange({ event: { handler }, result: { saves, timers, remember }, refused }: EndedEvent): boolean {
+  #isChange({ event: { handler }, result: { saves, timers, lasting, remember }, refused }: EndedEvent): boolean {
     // Even without changes, `onInit` must be recorded so that the next start calls `onLoad`, and `onWake` must delete
     // its timer.
     if (handler === 'onWake' || (handler === 'onInit' && refused === undefined)) return true;
-    return saves.length + timers.length > 0 || (this.#keepsRumors && (handler === 'onRumor' || remember.length > 0));
+    if (saves.length + timers.length + lasting.length > 0) return true;
+    return this.#keepsRumors && (handler === 'onRumor' || remember.length > 0);
   }
 
   /** Appends the open batch to the store. */

@@ -27,6 +27,11 @@ const REASONS: Readonly<Record<WhyNot, string>> = {
   blocked: 'you have blocked it',
   'not-listening': 'it does not run the app, or chooses not to hear you',
   offline: 'it is offline',
+  'at-keeper': 'the message waits for it at the relay',
+  'no-outbox': 'the message is at the relay, but it has not shown that it reads outboxes there',
+  'keeper-away': 'no relay has taken the message yet',
+  'keeper-full': 'the relay has no room for the message',
+  'keeper-outdated': 'the relay serves no outboxes',
   'came-later': 'it came after the message',
 };
 

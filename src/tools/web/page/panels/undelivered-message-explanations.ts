@@ -13,7 +13,18 @@ export interface DeliveryReason {
 
 type Why = NonNullable<DeliveryView['reason']>;
 
+const ON_MEETING: DeliveryReason = {
+  one: 'gets it when you are both online',
+  several: 'get it when you are online together',
+  isWaiting: true,
+};
+
 const REASONS: Readonly<Record<Why, DeliveryReason>> = {
+  'at-keeper': { one: 'finds it at the relay', several: 'find it at the relay', isWaiting: true },
+  'no-outbox': ON_MEETING,
+  'keeper-away': ON_MEETING,
+  'keeper-full': ON_MEETING,
+  'keeper-outdated': ON_MEETING,
   'no-room': {
     one: 'reads slowly, and gets it in a moment',
     several: 'read slowly, and get it in a moment',

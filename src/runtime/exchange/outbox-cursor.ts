@@ -1,0 +1,172 @@
+/**
+ * The outbox's cursor in a topic's log. The outbox is one more durable peer, so the log retains rumors for it, saves its
+ * position, and rewinds it for a longer reach or the end of a delay. Sans-I/O.
+ */
+import type { Exchange, RelayTerms } from './exchange.ts';
+import type { Peer } from './peer.ts';
+import { HEAD_BYTES } from './rumor-frame-format.ts';
+import { Hold } from './rumor-table.ts';
+import { FRIEND, OUTBOX } from './topic-peers.ts';
+
+/** A rumor on its way into the outbox. */
+export interface TakenRumor {
+  readonly id: Uint8Array;
+  readonly body: Uint8Array;
+  /** Whether it counts as unconfirmed until a relay has it. */
+  readonly isOwn: boolean;
+  /** Its readers, by the hops that it has left at them. */
+  readonly readers: ReadonlyMap<number, readonly string[]>;
+}
+
+export interface Taking {
+  readonly rumors: readonly TakenRumor[];
+  /** The pals whose backlog began after a rumor that is due. A link would bring it with their next first answers. */
+  readonly late: ReadonlySet<string>;
+  /** How many rumors left the log before they were taken. */
+  readonly lost: number;
+  /** Call it once, before the next taking. */
+  end(isSaved: boolean): void;
+}
+
+export interface TakingTerms {
+  /** The pals that `tell` admits now. */
+  readonly admitted: readonly string[];
+  readonly maxBytes: number;
+  /** A new cursor leaves out the rumors from before this time, in ms since 1970. */
+  readonly oldestMs: number;
+  /** A rumor from after this time waits for the Acks, if only subscribers lack it. */
+  readonly recentMs: number;
+}
+
+type Parts = Exchange<RelayTerms>['parts'];
+
+export class OutboxCursor {
+  /** Whether the outbox had no cursor in this log before. */
+  readonly isNew: boolean;
+  readonly #parts: Parts;
+  readonly #own: Peer;
+
+  constructor(parts: Parts) {
+    const { peers, log } = parts;
+    const restored = peers.get(OUTBOX);
+    this.isNew = restored === undefined;
+    this.#parts = parts;
+    this.#own = restored ?? peers.add(OUTBOX);
+    if (restored === undefined) this.#own.beginAfter(0);
+    this.#own.isPal = true;
+    this.#own.isDurable = true;
+    // Otherwise a longer reach of one earlier rumor would bring all later ones again.
+    const { rumors } = log;
+    const last = Math.min(this.#own.cursor, rumors.last);
+    for (let number = rumors.from(1); number <= last; number = rumors.from(number + 1))
+      rumors.settle(rumors.slotOf(number), this.#own.column, rumors.reach[rumors.slotOf(number)]!);
+  }
+
+  /** Whether the log has rumors on disk that were not looked at. */
+  get isDue(): boolean {
+    return this.#own.next <= this.#parts.log.written || this.#own.lost > 0;
+  }
+
+  /** Whether every rumor has been taken, or needs no outbox. */
+  get isAtEnd(): boolean {
+    return this.#own.cursor >= this.#parts.log.rumors.last;
+  }
+
+  /** The pals for whom a rumor will be taken. */
+  readersToCome(id: Uint8Array, admitted: readonly string[]): readonly string[] {
+    const { rumors } = this.#parts.log;
+    const slot = rumors.find(id, 0);
+    if (slot < 0 || rumors.numbers[slot]! <= this.#own.cursor || !this.#isDue(slot)) return [];
+    return admitted.filter((pal) => this.#reachFor(pal, slot) > 0);
+  }
+
+  /** A rumor's body. `undefined` while it is read from the journal, and `null` if it is gone or must not leave. */
+  bodyOf(id: Uint8Array): Uint8Array | null | undefined {
+    const { log } = this.#parts;
+    const slot = log.rumors.find(id, 0);
+    const record = slot < 0 || log.rumors.hold[slot] === Hold.stays ? null : log.read(slot);
+    return record && new Uint8Array(record.subarray(HEAD_BYTES));
+  }
+
+  /** Takes the next rumors. It stops early at one that is being read from the journal, or that waits for Acks. */
+  take(terms: TakingTerms): Taking {
+    const { log } = this.#parts;
+    const { rumors } = log;
+    const own = this.#own;
+    const taken: TakenRumor[] = [];
+    const marks: (readonly [number: number, reach: number])[] = [];
+    const late = new Set<string>();
+    const first = own.next;
+    for (let bytes = 0; bytes < terms.maxBytes; own.next += 1) {
+      own.next = Math.min(rumors.from(own.next), log.written + 1);
+      if (own.next > log.written) break;
+      const slot = rumors.slotOf(own.next);
+      if (!this.#isDue(slot)) continue;
+      const rumor = this.#look(slot, terms, late);
+      if (rumor === 'wait') break;
+      marks.push([own.next, rumors.reach[slot]!]);
+      if (rumor !== 'skip') taken.push(rumor);
+      bytes += rumor === 'skip' ? 0 : rumors.sizes[slot]!;
+    }
+    const { lost } = own;
+    return { rumors: taken, late, lost, end: (isSaved) => (isSaved ? this.#settle(marks, lost) : own.goBack(first)) };
+  }
+
+  #isDue(slot: number): boolean {
+    const { rumors } = this.#parts.log;
+    return rumors.hold[slot] === Hold.none && rumors.toldOf(slot, this.#own.column) < rumors.reach[slot]!;
+  }
+
+  #look(slot: number, terms: TakingTerms, late: Set<string>): TakenRumor | 'skip' | 'wait' {
+    const { log, peers, sender } = this.#parts;
+    const { seconds, source } = log.rumors;
+    const arrivedMs = 1_000 * seconds[slot]!;
+    const readers = new Map<number, string[]>();
+    const lacking: string[] = [];
+    for (const pal of terms.admitted) {
+      const reach = this.#reachFor(pal, slot);
+      if (reach === 0 && sender.appLog === undefined) late.add(pal);
+      if (reach === 0) continue;
+      if (readers.get(reach - 1)?.push(pal) === undefined) readers.set(reach - 1, [pal]);
+      if (this.#lacks(pal, slot)) lacking.push(pal);
+    }
+    if (lacking.length === 0 || (this.isNew && arrivedMs < terms.oldestMs)) return 'skip';
+    if (arrivedMs > terms.recentMs && lacking.every((pal) => peers.get(pal)?.isSubscriber === true)) return 'wait';
+    const record = log.read(slot);
+    if (record === undefined) return 'wait';
+    if (record === null) this.#own.lost += 1;
+    if (record === null) return 'skip';
+    const isOwn = source[slot] === 0 || source[slot] === FRIEND;
+    return { id: log.rumors.idOf(slot).slice(), body: new Uint8Array(record.subarray(HEAD_BYTES)), isOwn, readers };
+  }
+
+  /** The reach that a link would give this pal: by its backlog, or by an object's log. */
+  #reachFor(id: string, slot: number): number {
+    const { log, peers, sender } = this.#parts;
+    const number = log.rumors.numbers[slot]!;
+    const reach = log.rumors.reach[slot]!;
+    if (sender.appLog !== undefined) return sender.appLog.reachFor({ id }, log.rumors.idOf(slot), reach, number);
+    const pal = peers.get(id);
+    return pal?.isDurable === true && pal.since < number ? reach : 0;
+  }
+
+  #lacks(id: string, slot: number): boolean {
+    const { rumors } = this.#parts.log;
+    const pal = this.#parts.peers.get(id);
+    if (pal === undefined) return true;
+    const number = rumors.numbers[slot]!;
+    if (pal.isDurable && pal.since < number && number <= pal.cursor) return false;
+    return !rumors.isSettled(slot, pal.column) || rumors.toldOf(slot, pal.column) < rumors.reach[slot]!;
+  }
+
+  #settle(marks: readonly (readonly [number: number, reach: number])[], lost: number): void {
+    const { rumors } = this.#parts.log;
+    const own = this.#own;
+    for (const [number, reach] of marks)
+      if (rumors.slotOf(number) >= 0) rumors.settle(rumors.slotOf(number), own.column, reach);
+    own.lost -= lost;
+    let number = rumors.from(own.cursor + 1);
+    while (number < own.next && rumors.hold[rumors.slotOf(number)] !== Hold.waits) number = rumors.from(number + 1);
+    own.cursor = Math.max(own.cursor, Math.min(number, own.next) - 1);
+  }
+}

@@ -1,0 +1,117 @@
+/** The lasting pokes of one agent that some peer has yet to take over a link, indexed by peer. Sans-I/O. */
+import type { PeerId } from '../../../base/ids.ts';
+
+export interface LastingPoke {
+  readonly key: string;
+  readonly agent: string;
+  readonly mark: string;
+  readonly payload: Uint8Array;
+  readonly untilMs: number;
+  readonly deliveries: Set<Delivery>;
+}
+
+/** `posted`: the outbox has a copy on this device. `left`: a relay has that copy. */
+export type DeliveryState = 'waiting' | 'posted' | 'left';
+
+export interface Delivery {
+  readonly poke: LastingPoke;
+  readonly peer: PeerId;
+  readonly wire: string;
+  state: DeliveryState;
+  /** The agent knows that it has left. Only this is saved: after a restart, any other delivery is posted again. */
+  isKnownToHaveLeft: boolean;
+}
+
+type SavedDelivery = readonly [peer: PeerId, wire: string, isKnownToHaveLeft: boolean];
+export type SavedPoke = readonly [agent: string, mark: string, payload: Uint8Array, untilMs: number, SavedDelivery[]];
+
+/** With its mark, a poke of this size fits an envelope. */
+export const MAX_LASTING_BYTES: number = 12 * 1024;
+/** What may wait for one peer (our choice: the tombstones of 10,000 items). */
+export const MAX_BYTES_PER_PEER: number = 4 * 1024 * 1024;
+/** Charged for each delivery beside its payload. */
+const OVERHEAD_BYTES = 128;
+
+interface Queue {
+  /** Oldest first. */
+  readonly deliveries: Set<Delivery>;
+  bytes: number;
+}
+
+export function restoredPoke(key: string, [agent, mark, payload, untilMs, to]: SavedPoke): LastingPoke {
+  const poke: LastingPoke = { key, agent, mark, payload, untilMs, deliveries: new Set() };
+  for (const delivery of to) addDelivery(poke, delivery);
+  return poke;
+}
+
+export function addDelivery(poke: LastingPoke, [peer, wire, isKnownToHaveLeft]: SavedDelivery): void {
+  poke.deliveries.add({ poke, peer, wire, state: isKnownToHaveLeft ? 'left' : 'waiting', isKnownToHaveLeft });
+}
+
+export function savedPoke({ agent, mark, payload, untilMs, deliveries }: LastingPoke): SavedPoke | undefined {
+  const to = [...deliveries].map((one): SavedDelivery => [one.peer, one.wire, one.isKnownToHaveLeft]);
+  return to.length === 0 ? undefined : [agent, mark, payload, untilMs, to];
+}
+
+export class LastingPokeTable {
+  readonly #queues = new Map<PeerId, Queue>();
+  readonly #unsent = { waiting: new Set<Delivery>(), posted: new Set<Delivery>() };
+
+  get peers(): Iterable<PeerId> {
+    return this.#queues.keys();
+  }
+
+  /** The number of pokes that have not left for some peer. */
+  get unconfirmed(): number {
+    const { waiting, posted } = this.#unsent;
+    return new Set([...waiting, ...posted].map(({ poke }) => poke)).size;
+  }
+
+  inState(state: 'waiting' | 'posted'): readonly Delivery[] {
+    return [...this.#unsent[state]];
+  }
+
+  of(peer: PeerId): Iterable<Delivery> {
+    return this.#queues.get(peer)?.deliveries ?? [];
+  }
+
+  has(delivery: Delivery): boolean {
+    return this.#queues.get(delivery.peer)?.deliveries.has(delivery) === true;
+  }
+
+  /** @returns the deliveries that do not fit: first the oldest that have left, and then this one */
+  add(delivery: Delivery): readonly Delivery[] {
+    const queue = this.#queues.get(delivery.peer) ?? { deliveries: new Set(), bytes: 0 };
+    this.#queues.set(delivery.peer, queue);
+    queue.deliveries.add(delivery);
+    queue.bytes += bytesOf(delivery);
+    this.setState(delivery, delivery.state);
+    const surplus: Delivery[] = [];
+    for (const oldest of queue.deliveries) {
+      if (queue.bytes <= MAX_BYTES_PER_PEER) break;
+      const gone = oldest.state === 'left' ? oldest : delivery;
+      this.remove(gone);
+      surplus.push(gone);
+    }
+    return surplus;
+  }
+
+  setState(delivery: Delivery, state: DeliveryState): void {
+    if (delivery.state !== 'left') this.#unsent[delivery.state].delete(delivery);
+    delivery.state = state;
+    if (state !== 'left' && this.has(delivery)) this.#unsent[state].add(delivery);
+  }
+
+  /** The delivery stays in its poke, and so on disk, until the agent has been told. */
+  remove(delivery: Delivery): void {
+    const queue = this.#queues.get(delivery.peer);
+    if (queue?.deliveries.delete(delivery) !== true) return;
+    queue.bytes -= bytesOf(delivery);
+    if (queue.deliveries.size === 0) this.#queues.delete(delivery.peer);
+    if (delivery.state !== 'left') this.#unsent[delivery.state].delete(delivery);
+  }
+}
+
+function bytesOf({ poke }: Delivery): number {
+  return poke.payload.length + OVERHEAD_BYTES;
+}

@@ -1,0 +1,228 @@
+/**
+ * The lasting pokes of one agent: saved with the event that made them, and delivered over a link or through the outbox
+ * until they expire. docs/protocol/outboxes.md has the rules. I/O adapter.
+ */
+import type { LastingPokeEffect } from '../../../base/agent.ts';
+import { primitives } from '../../../base/crypto/index.ts';
+import type { PeerId } from '../../../base/ids.ts';
+import { Alarm } from '../../../base/util/alarm.ts';
+import type { Store } from '../../../store/store.ts';
+import { readRecords, SavedRecords } from '../state/saved-records.ts';
+import { OutgoingFact } from '../subscriptions/outgoing-fact.ts';
+import { LastingPokeSender, type SenderPort } from './lasting-poke-sender.ts';
+import {
+  addDelivery,
+  LastingPokeTable,
+  MAX_LASTING_BYTES,
+  restoredPoke,
+  savedPoke,
+  type Delivery,
+  type LastingPoke,
+  type SavedPoke,
+} from './lasting-poke-table.ts';
+
+export interface LastingPokesPort extends Pick<SenderPort, 'clock' | 'runsAgent' | 'poke'> {
+  readonly store: Store;
+  isPal(peer: PeerId): boolean;
+  /** Whether the peer is blocked, or a removed device. */
+  isShutOut(peer: PeerId): boolean;
+  /** Names each linked peer, and then each change. @returns a function that stops it */
+  followLinks(onChange: (peer: PeerId, isUp: boolean) => void): () => void;
+  /** Gives the agent a `poke-ack`. */
+  acknowledge(delivery: Delivery, refused: string | undefined, done: (isHandled: boolean) => void): void;
+  scheduleTurn(): void;
+}
+
+/** Expired pokes are swept this often at most, since a sweep reads them all (our choice). */
+const SWEEP_MS = 60_000;
+
+export class LastingPokes {
+  readonly #name: string;
+  readonly #port: LastingPokesPort;
+  readonly #records: SavedRecords;
+  readonly #table = new LastingPokeTable();
+  readonly #sender: LastingPokeSender;
+  readonly #sweep: Alarm;
+  readonly #linked = new Set<PeerId>();
+  /** The pokes of this turn's events. They count only if those events reach the disk. */
+  #staged: LastingPoke[] = [];
+  #restored: LastingPoke[] = [];
+  #nextKey = 0;
+  #unfollowLinks: (() => void) | undefined;
+  #isStopped = false;
+
+  constructor(agent: string, port: LastingPokesPort) {
+    this.#name = `hearsay/lasting-pokes/${agent}`;
+    this.#port = port;
+    this.#records = new SavedRecords(port.store, port.clock, this.#name);
+    this.#sweep = new Alarm(port.clock, () => this.review());
+    this.#sender = new LastingPokeSender(this.#table, {
+      ...port,
+      isWorthTrying: (peer) => !this.#isStopped && (this.#linked.has(peer) || !port.isPal(peer)),
+      ended: (delivery, refused) => this.#end(delivery, refused),
+    });
+  }
+
+  get unconfirmed(): number {
+    return this.#table.unconfirmed;
+  }
+
+  async load(): Promise<void> {
+    const saved = [...(await readRecords(this.#port.store, this.#name))];
+    saved.sort(([a], [b]) => Number(a) - Number(b));
+    this.#restored = saved.map(([key, poke]) => restoredPoke(key, poke as SavedPoke));
+    this.#nextKey = Number(saved.at(-1)?.[0] ?? -1) + 1;
+  }
+
+  /** The agent can take answers from now on. */
+  started(): void {
+    this.#admit(this.#restored.splice(0));
+  }
+
+  /** Takes the lasting pokes of one event. Equal ones become one record. */
+  stage(effects: readonly LastingPokeEffect[]): void {
+    const byContent = new Map<string, LastingPoke>();
+    for (const { wire, peer, agent, mark, data, lastsUntilMs } of effects) {
+      // An empty payload is no CBOR, and stands for one that cannot be sent.
+      const payload = new OutgoingFact({ mark, data }, MAX_LASTING_BYTES).payload?.slice() ?? new Uint8Array(0);
+      const content = [agent, mark, lastsUntilMs, primitives().sha256Hex(payload)].join('\0');
+      const poke =
+        byContent.get(content) ?? restoredPoke(String(this.#nextKey++), [agent, mark, payload, lastsUntilMs, []]);
+      byContent.set(content, poke);
+      addDelivery(poke, [peer, wire, false]);
+    }
+    for (const poke of byContent.values()) this.#staged.push(poke);
+    this.#port.scheduleTurn();
+  }
+
+  /** Call it right after the agent's own write, so that both are in one commit. */
+  write(): void {
+    if (this.#staged.length === 0) return this.#records.write();
+    const staged = this.#staged.splice(0);
+    for (const poke of staged) this.#save(poke);
+    this.#records.write((isSaved) => {
+      if (isSaved) this.#admit(staged);
+      else for (const { deliveries } of staged) deliveries.clear();
+    });
+  }
+
+  /** Ends the pokes that have expired, and those for peers who are shut out. */
+  review(): void {
+    const nowMs = this.#port.clock.now();
+    for (const peer of [...this.#table.peers]) {
+      const isShutOut = this.#port.isShutOut(peer);
+      for (const delivery of [...this.#table.of(peer)]) {
+        if (isShutOut || delivery.poke.untilMs <= nowMs) this.#abandon(delivery, isShutOut ? 'blocked' : 'expired');
+        else this.#sweep.set(Math.max(delivery.poke.untilMs, nowMs + SWEEP_MS));
+      }
+      this.#sender.send(peer);
+    }
+  }
+
+  /** A subscription has shown that the peer runs the agent. */
+  peerStarted(peer: PeerId): void {
+    if (this.#unfollowLinks !== undefined) this.#sender.sendNow(peer);
+  }
+
+  /** The deliveries of which the outbox has no copy. */
+  get unposted(): readonly Delivery[] {
+    return this.#table.inState('waiting');
+  }
+
+  /** The outbox has saved copies. */
+  posted(deliveries: readonly Delivery[]): void {
+    for (const delivery of deliveries) this.#table.setState(delivery, 'posted');
+  }
+
+  /** A relay has all copies that were posted. */
+  postedHaveLeft(): void {
+    for (const delivery of this.#table.inState('posted')) {
+      this.#table.setState(delivery, 'left');
+      this.#tell(delivery, undefined, () => this.#noteLeft(delivery));
+    }
+  }
+
+  /** Saves all pokes again, after the database was wiped. */
+  emptied(): void {
+    for (const peer of this.#table.peers) for (const { poke } of this.#table.of(peer)) this.#save(poke);
+    this.#port.scheduleTurn();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.write();
+    this.#records.close();
+    this.#sweep.stop();
+    this.#sender.stop();
+    this.#unfollowLinks?.();
+  }
+
+  #admit(pokes: readonly LastingPoke[]): void {
+    if (pokes.length === 0 || this.#isStopped) return;
+    this.#unfollowLinks ??= this.#port.followLinks((peer, isUp) => this.#linkChanged(peer, isUp));
+    const nowMs = this.#port.clock.now();
+    const peers = new Set<PeerId>();
+    for (const delivery of pokes.flatMap(({ deliveries }) => [...deliveries])) {
+      const { peer, poke } = delivery;
+      const hindrance = this.#hindranceOf(delivery, nowMs);
+      if (hindrance !== undefined) this.#giveUp(delivery, hindrance);
+      else for (const surplus of this.#table.add(delivery)) this.#giveUp(surplus, 'full');
+      this.#sweep.set(Math.max(poke.untilMs, nowMs + SWEEP_MS));
+      peers.add(peer);
+    }
+    for (const peer of peers) this.#sender.send(peer);
+    this.#port.scheduleTurn();
+  }
+
+  #hindranceOf({ peer, poke }: Delivery, nowMs: number): string | undefined {
+    if (poke.payload.length === 0) return 'failed';
+    if (poke.untilMs <= nowMs) return 'expired';
+    return this.#port.isShutOut(peer) ? 'blocked' : undefined;
+  }
+
+  #linkChanged(peer: PeerId, isUp: boolean): void {
+    if (!isUp) return void this.#linked.delete(peer);
+    this.#linked.add(peer);
+    // A peer who is no pal is linked because of a poke, so sending at once could be a busy loop.
+    if (this.#port.isPal(peer)) this.#sender.sendNow(peer);
+  }
+
+  #end(delivery: Delivery, refused: string | undefined): void {
+    if (!this.#table.has(delivery)) return;
+    this.#table.remove(delivery);
+    if (delivery.state === 'left' && refused === undefined) this.#forget(delivery);
+    else this.#tell(delivery, refused, () => this.#forget(delivery));
+  }
+
+  #abandon(delivery: Delivery, reason: string): void {
+    this.#table.remove(delivery);
+    this.#giveUp(delivery, reason);
+  }
+
+  /** A poke that has left may well have arrived, so the agent is not told otherwise. */
+  #giveUp(delivery: Delivery, reason: string): void {
+    if (delivery.state === 'left') this.#forget(delivery);
+    else this.#tell(delivery, reason, () => this.#forget(delivery));
+  }
+
+  /** The record changes only after the agent's event, so a crash repeats the answer and never loses it. */
+  #tell(delivery: Delivery, refused: string | undefined, then: () => void): void {
+    this.#port.acknowledge(delivery, refused, (isHandled) => isHandled && then());
+  }
+
+  #noteLeft(delivery: Delivery): void {
+    delivery.isKnownToHaveLeft = true;
+    this.#save(delivery.poke);
+    this.#port.scheduleTurn();
+  }
+
+  #forget(delivery: Delivery): void {
+    delivery.poke.deliveries.delete(delivery);
+    this.#save(delivery.poke);
+    this.#port.scheduleTurn();
+  }
+
+  #save(poke: LastingPoke): void {
+    this.#records.change(poke.key, () => savedPoke(poke));
+  }
+}

@@ -1,0 +1,31 @@
+/** One agent's share of the node's outbox, as the runtime and `app.status` see it. Types only. */
+import type { WhyNot } from '../../../base/delivery-trace-types.ts';
+import type { PeerId } from '../../../base/ids.ts';
+
+/** The flags that the outbox adds to `app.status`. */
+export interface OutboxFlags {
+  readonly isKeeperAway?: true;
+  readonly isKeeperFull?: true;
+  readonly isKeeperNearlyFull?: true;
+  readonly needsMeeting?: true;
+}
+
+export interface AppOutbox {
+  /** The own rumors that the outbox has taken from the log, and that no relay has yet. */
+  readonly unconfirmed: number;
+  /** The pals for whom a relay has all that the agent has had for them so far. */
+  readonly served: readonly PeerId[];
+  /** Whether the log has all that some friend's outbox had for the agent, and no outbox is known to have more. */
+  readonly hasRead: boolean;
+  readonly flags: OutboxFlags;
+  /** Called at the end of each of the agent's turns. */
+  turn(): void;
+  trustChanged(): void;
+  /** Takes a copy of a first answer. @returns `false` unless the outbox is greeting this pal */
+  answer(to: PeerId, id: string, body: Uint8Array, hops: number): boolean;
+  /** The rumor is over, and its body leaves the relay. */
+  retract(id: string): void;
+  /** For `app.explain`: where a rumor is on its way to each pal who does not have it. */
+  whereabouts(id: string): ReadonlyMap<PeerId, WhyNot>;
+  detach(): void;
+}
