@@ -24,8 +24,8 @@ import { startRoundRobin } from './lib/round-robin.js';
 const internal = (path) => import(`../dist/${path}.js`);
 /** @type {typeof import('../src/base/util/public-api-facade.ts')} */
 const { implementationOf } = await internal('base/util/public-api-facade');
-/** @type {typeof import('../src/groups/keepers/client/keeper-store-client.ts')} */
-const { KeeperStoreClient } = await internal('groups/keepers/client/keeper-store-client');
+/** @type {typeof import('../src/keepers/keeper-store-client.ts')} */
+const { KeeperStoreClient } = await internal('keepers/keeper-store-client');
 /** @type {typeof import('../src/groups/keepers/server/item-hash.ts')} */
 const { hashOfItem } = await internal('groups/keepers/server/item-hash');
 /** @type {typeof import('../src/runtime/host/broadcast-registry.ts')} */

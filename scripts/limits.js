@@ -169,7 +169,7 @@ const ELSEWHERE = {
     'Age up to which `notKept` lists those with a second copy': 'groups/attachments/keeper-files.ts RECENT_MS',
     'Sealed boxes that wait for one device': 'groups/keepers/server/mailboxes.ts MAILBOX_LIMITS.maxWaiting',
     'Sealed boxes of one writer': 'groups/keepers/server/mailboxes.ts MAILBOX_LIMITS.maxWritten',
-    'One sealed box. Larger content is split.': 'groups/keepers/server/wire.ts MAX_MAILBOX_ITEM_BYTES',
+    'One sealed box. Larger content is split.': 'keepers/wire.ts MAX_MAILBOX_ITEM_BYTES',
     'Default quota at a keeper for anybody, at most': 'node/options.ts DEFAULT_QUOTA_BYTES',
     'Share of that quota up to which it takes files': 'groups/keepers/server/open/evictions.ts FILE_SHARE',
     'Quotas of one device in all': 'groups/keepers/server/open/evictions.ts MAX_QUOTAS',

@@ -36,6 +36,26 @@ export interface NodeMetrics {
   readonly seen: number;
   /** The metrics of each topic, each open group, and each running app that gossips outside a group. */
   readonly apps: readonly AppMetrics[];
+  /** Present with the option `outbox`. */
+  readonly outbox?: OutboxMetrics;
+}
+
+export interface OutboxMetrics {
+  /** Each of `keepers`. `connecting` lasts until the first dial has an outcome. `outdated` serves no outboxes. */
+  readonly keepers: readonly {
+    readonly address: string;
+    readonly state: 'connecting' | 'ready' | 'away' | 'outdated';
+  }[];
+  /** The envelopes of all apps, and their size at a relay. */
+  readonly envelopes: number;
+  readonly bytes: number;
+  /** The large messages that this device has uploaded. */
+  readonly bodies: number;
+  /** The devices that the user has added, and those of them that have said that they read this outbox. */
+  readonly pals: number;
+  readonly readers: number;
+  /** Whether a relay had no room for the last upload. */
+  readonly isFull: boolean;
 }
 
 export interface AppMetrics {

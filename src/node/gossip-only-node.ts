@@ -19,7 +19,6 @@ const GROUPS_OPTIONS: Readonly<Record<GroupsOption, true>> = {
   storeForFriends: true,
   keep: true,
   storeForAnybody: true,
-  keepers: true,
   groupProtocol: true,
 };
 

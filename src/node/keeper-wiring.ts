@@ -4,7 +4,7 @@ import type { PeerId } from '../base/ids.ts';
 import { lazily } from '../base/util/lazy-import.ts';
 import type { KeeperRegistry } from '../groups/keepers/client/keeper-registry.ts';
 import type { MemberHostedStores } from '../groups/keepers/server/member-hosted-stores.ts';
-import { KEEPER, MEMBERS } from '../groups/keepers/server/wire.ts';
+import { KEEPER, MEMBERS } from '../keepers/wire.ts';
 import type { CorePort } from './groups-part.ts';
 import { followNamedKeepers } from './named-keepers.ts';
 import type { KeeperHosting, RunningKeeper } from './open-keeper-chunk.ts';

@@ -45,6 +45,16 @@ export class ShutdownDrain {
     for (const [name, left] of await this.flushAll([...apps.keys()]))
       for (const [peer, count] of left)
         apps.get(name)?.report({ type: 'event', event: { name: 'undelivered', peer, count, reason } });
+    await this.#saveConfirmations(apps);
+  }
+
+  /** Waits until the relays have what is due, and the apps have saved that. */
+  async flushOutbox(outbox: { flush(done: () => void): void }, apps: ReadonlyMap<string, RunningApp>): Promise<void> {
+    await this.atMost((done) => outbox.flush(() => this.#host.barrier(() => this.#host.barrier(done))));
+    await this.#saveConfirmations(apps);
+  }
+
+  async #saveConfirmations(apps: ReadonlyMap<string, RunningApp>): Promise<void> {
     const statuses = [...apps.values()].flatMap(({ friendsStatus }) => friendsStatus ?? []);
     await Promise.all(statuses.map((status) => this.atMost((done) => status.afterSaving(done))));
   }

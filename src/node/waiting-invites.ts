@@ -6,7 +6,8 @@ import type { PeerId } from '../base/ids.ts';
 import type { WaitingJoin } from '../groups/group-manager.ts';
 import { dataIn, encodePayload } from '../marks/payload-cbor-codec.ts';
 import type { NodeEvents } from '../network/peers/node-events.ts';
-import { isDeviceLink, parseInvite } from '../pals/invite-link.ts';
+import type { MailboxRedemption } from '../outbox/outbox-port.ts';
+import { isDeviceLink, parseInvite, type Invite } from '../pals/invite-link.ts';
 import { tokenHash } from '../pals/invite-table.ts';
 import type { Store } from '../store/store.ts';
 
@@ -31,9 +32,12 @@ interface Wait {
   readonly callers: ((error?: HearsayError) => void)[];
   /** Ends the current pause. */
   wake(): void;
+  byMailbox?: MailboxRedemption | undefined;
 }
 
 export class WaitingInvites {
+  /** Set with the option `outbox`. `settle` gets the inviter's refusal, or nothing once the two are mutuals. */
+  redeemByMailbox: ((invite: Invite, settle: (error?: Error) => void) => MailboxRedemption | undefined) | undefined;
   readonly #store: Store;
   readonly #clock: Clock;
   readonly #events: NodeEvents;
@@ -102,10 +106,16 @@ export class WaitingInvites {
       const message = `${MAX_WAITING} invites are waiting already. End one with \`pals.uninvite(link)\`.`;
       throw new HearsayError('HEARSAY_OVERLOADED', { field: 'link', message });
     }
-    const { inviter, isPersonal = false } = parseInvite(invite.link, 0);
+    const parsed = parseInvite(invite.link, 0);
+    const { inviter, isPersonal = false, hasPurpose } = parsed;
     const wait: Wait = { invite, inviter, isPersonal, callers: [], wake() {} };
-    this.#waits.set(keyOf(invite), wait);
-    void this.#retry(keyOf(invite), wait);
+    const key = keyOf(invite);
+    this.#waits.set(key, wait);
+    if (invite.group === undefined && hasPurpose === undefined)
+      wait.byMailbox = this.redeemByMailbox?.(parsed, (error) =>
+        this.#settle(key, wait, error as HearsayError | undefined),
+      );
+    void this.#retry(key, wait);
     return wait;
   }
 
@@ -117,12 +127,11 @@ export class WaitingInvites {
         (thrown: HearsayError) => thrown,
       );
       if (isOver()) return;
-      if (error?.code !== 'HEARSAY_UNREACHABLE' && error?.code !== 'HEARSAY_TIMEOUT') {
-        // In a later turn, so that the caller of `createNode` can subscribe first.
-        if (error !== undefined)
-          nextTurn(() => this.#events.emit({ type: 'invite-failed', peer: wait.inviter, error }));
-        return this.#end(key, error);
-      }
+      // Only the inviter's clock decides on a redemption that is in its mailbox, and a refusal has its reason as `value`.
+      const hasExpiredHere = error?.code === 'HEARSAY_INVITE_EXPIRED' && error.value !== 'invite-expired';
+      if (hasExpiredHere && wait.byMailbox?.isPosted() === true) return;
+      if (error?.code !== 'HEARSAY_UNREACHABLE' && error?.code !== 'HEARSAY_TIMEOUT')
+        return this.#settle(key, wait, error);
       const pauseMs = Math.min(Math.max(waitedMs / 10, MIN_PAUSE_MS), MAX_PAUSE_MS);
       waitedMs += pauseMs;
       await new Promise<void>((resolve) => {
@@ -132,12 +141,20 @@ export class WaitingInvites {
     }
   }
 
+  #settle(key: string, wait: Wait, error: HearsayError | undefined): void {
+    if (this.#isClosed || this.#waits.get(key) !== wait) return;
+    // In a later turn, so that the caller of `createNode` can subscribe first.
+    if (error !== undefined) nextTurn(() => this.#events.emit({ type: 'invite-failed', peer: wait.inviter, error }));
+    this.#end(key, error);
+  }
+
   #end(key: string, error?: HearsayError): void {
     const wait = this.#waits.get(key);
     if (wait === undefined) return;
     this.#waits.delete(key);
     this.#save();
     wait.wake();
+    wait.byMailbox?.end(error !== undefined);
     for (const caller of wait.callers) caller(error);
   }
 

@@ -80,7 +80,8 @@ const NO_ANSWER: readonly string[] = ['unreachable', 'overloaded'];
  * `peek` reads sorted arrays from `/targets`, `/targets/<list>`, `/leeches`, `/mutuals`, `/mutuals/<list>`, `/lists`,
  * `/labels/<peer>` and `/blocked`, a boolean from `/blocked/<peer>`, this node's invites from `/invites`, and one of
  * them from `/invite/<token in hex>`. `/receipts` has a map from each peer that has answered this node's `hey` to
- * whether it acknowledged (`true`) or refused (`false`) it. `/name/<peer>` has the name that a pal has sent.
+ * whether it acknowledged (`true`) or refused (`false`) it. `/name/<peer>` has the name that a pal has sent, and
+ * `/unanswered` a map from each peer to the gesture that it has not acknowledged.
  */
 export class PalsAgent implements Agent {
   readonly open: Required<Agent>['open'] = { pokes: [GESTURE, HELLO, NAME, REDEEM] };
@@ -181,6 +182,10 @@ export class PalsAgent implements Agent {
         return nameIn(bowl.saved, list as PeerId);
       case 'receipts':
         return core.friends.receipts();
+      case 'unanswered':
+        return new Map(
+          core.friends.unanswered().map(([peer, mine]) => [peer, { ...mine, incarnation: this.#options.incarnation }]),
+        );
       case 'invites':
         return [...invitesIn(bowl.saved).values()];
       case 'invite':

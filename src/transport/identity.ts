@@ -23,6 +23,7 @@ export interface Identity {
 }
 
 const SEED_BYTES = 32;
+const seeds = /* @__PURE__ */ new WeakMap<Identity, Uint8Array>();
 
 /** Makes a new identity, in memory only. */
 export function createIdentity(): Identity {
@@ -63,6 +64,11 @@ export function verify(peer: PeerId, message: Uint8Array, signature: Uint8Array)
   return primitives().ed25519Verify(Buffer.from(peer, 'hex'), message, signature);
 }
 
+/** For the pair keys of the outbox. No public name exposes it. `undefined` for an identity of the app's own making. */
+export function seedOf(identity: Identity): Uint8Array | undefined {
+  return seeds.get(identity);
+}
+
 /** The id of a public key of 32 bytes. */
 export function peerIdOf(publicKey: Uint8Array): PeerId {
   return readHex(publicKey, 0) as PeerId;
@@ -75,6 +81,7 @@ class Ed25519Identity implements Identity {
 
   constructor(seed: Uint8Array) {
     this.#seed = seed;
+    seeds.set(this, seed);
     this.publicKey = primitives().ed25519PublicKey(seed);
     this.id = peerIdOf(this.publicKey);
   }

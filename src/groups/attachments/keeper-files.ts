@@ -12,7 +12,7 @@ import type { Attachment } from '../files/attachment.ts';
 import { readHex, type PeerId } from '../../base/ids.ts';
 import type { SharedKeeperConnections } from '../keepers/client/shared-keeper-connections.ts';
 import { hashOfItem } from '../keepers/server/item-hash.ts';
-import { FILE_CHAIN, PART_BYTES, type KeeperStoreState } from '../keepers/server/wire.ts';
+import { FILE_CHAIN, PART_BYTES, type KeeperStoreState } from '../../keepers/wire.ts';
 import type { Keeper } from '../group-types.ts';
 
 /** The bytes of a person's latest files that go to a keeper (our choice: a quarter of a keeper's whole quota). */

@@ -12,7 +12,7 @@
  * This file queues the boxes in an outbox, and `mailbox-poster.ts` posts them.
  */
 import type { PeerId } from '../../base/ids.ts';
-import { MAX_MAILBOX_ITEM_BYTES } from '../keepers/server/wire.ts';
+import { MAX_MAILBOX_ITEM_BYTES } from '../../keepers/wire.ts';
 import { encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { BOX_OVERHEAD_BYTES } from './sealed-box.ts';
 import type { MembershipLog } from '../membership/membership-log.ts';

@@ -51,8 +51,11 @@ export type NodeEvent =
   | { readonly type: 'ignored'; readonly peer: PeerId; readonly reason: string; readonly count: number }
   /** Rumors that a pal missed while offline were dropped before it got them. */
   | { readonly type: 'dropped'; readonly peer: PeerId; readonly reason: string; readonly count: number }
-  /** A peer of the option `keepers` does not store for this node (`forbidden`), or has no room for it (`full`). */
-  | { readonly type: 'keeper-refused'; readonly peer: PeerId; readonly reason: 'forbidden' | 'full' }
+  /**
+   * A peer of the option `keepers` does not store for this node (`forbidden`), has no room for it (`full`), or serves no
+   * outboxes (`no-outboxes`).
+   */
+  | { readonly type: 'keeper-refused'; readonly peer: PeerId; readonly reason: 'forbidden' | 'full' | 'no-outboxes' }
   /** The node has stopped waiting for an inviter, for another reason than that it is away. */
   | { readonly type: 'invite-failed'; readonly peer: PeerId; readonly error: HearsayError }
   /** The node could not open its control socket, so the `hearsay` command cannot reach it. */

@@ -1,12 +1,13 @@
 /** The table of the friend graph: one record for each peer, with queries and dirty tracking. Sans-I/O. */
 import type { PeerId } from '../../base/ids.ts';
+import type { Gesture } from './friend-messages.ts';
 import { hasAddedUs, oldestEvictable, STRANGER } from './pal-record-predicates.ts';
 import type { PalRecord } from './types.ts';
 
 /** A read-only view of the friend graph. All arrays are sorted. */
 export type Friends = Pick<
   PalTable,
-  'added' | 'addedUs' | 'mutuals' | 'isAdded' | 'isMutual' | 'labelsOf' | 'lists' | 'receipts'
+  'added' | 'addedUs' | 'mutuals' | 'isAdded' | 'isMutual' | 'labelsOf' | 'lists' | 'receipts' | 'unanswered'
 >;
 
 /** The table is bounded in people. Its records, one for each device, at this many times that (our choice). */
@@ -61,6 +62,13 @@ export class PalTable {
   receipts(): Map<PeerId, boolean> {
     return new Map(
       [...this.#records].flatMap(([peer, { receipt }]) => (receipt === null ? [] : [[peer, receipt] as const])),
+    );
+  }
+
+  /** The gestures that their peers have not acknowledged. */
+  unanswered(): (readonly [PeerId, Gesture])[] {
+    return [...this.#records].flatMap(([peer, { mine }]) =>
+      mine === null || mine.acked ? [] : [[peer, { kind: mine.kind, seq: mine.seq }] as const],
     );
   }
 

@@ -24,7 +24,9 @@ export interface Taking {
   readonly late: ReadonlySet<string>;
   /** How many rumors left the log before they were taken. */
   readonly lost: number;
-  /** Call it once, before the next taking. */
+  /** Why it ends before the log does: a rumor is being read from the journal, waits for Acks, or would be too much. */
+  readonly stop: 'loading' | 'acks' | 'bytes' | undefined;
+  /** Call it once. Several takings that are open must end alike. */
   end(isSaved: boolean): void;
 }
 
@@ -88,7 +90,6 @@ export class OutboxCursor {
     return record && new Uint8Array(record.subarray(HEAD_BYTES));
   }
 
-  /** Takes the next rumors. It stops early at one that is being read from the journal, or that waits for Acks. */
   take(terms: TakingTerms): Taking {
     const { log } = this.#parts;
     const { rumors } = log;
@@ -97,19 +98,25 @@ export class OutboxCursor {
     const marks: (readonly [number: number, reach: number])[] = [];
     const late = new Set<string>();
     const first = own.next;
-    for (let bytes = 0; bytes < terms.maxBytes; own.next += 1) {
+    let stop: Taking['stop'];
+    for (let bytes = 0; ; own.next += 1) {
       own.next = Math.min(rumors.from(own.next), log.written + 1);
       if (own.next > log.written) break;
       const slot = rumors.slotOf(own.next);
       if (!this.#isDue(slot)) continue;
-      const rumor = this.#look(slot, terms, late);
-      if (rumor === 'wait') break;
+      const rumor = bytes < terms.maxBytes ? this.#look(slot, terms, late) : 'bytes';
+      if (rumor !== 'skip' && typeof rumor === 'string') {
+        stop = rumor;
+        break;
+      }
       marks.push([own.next, rumors.reach[slot]!]);
       if (rumor !== 'skip') taken.push(rumor);
       bytes += rumor === 'skip' ? 0 : rumors.sizes[slot]!;
     }
     const { lost } = own;
-    return { rumors: taken, late, lost, end: (isSaved) => (isSaved ? this.#settle(marks, lost) : own.goBack(first)) };
+    own.lost = 0;
+    const end = (isSaved: boolean): void => (isSaved ? this.#settle(marks) : this.#undo(first, lost));
+    return { rumors: taken, late, lost, stop, end };
   }
 
   #isDue(slot: number): boolean {
@@ -117,7 +124,7 @@ export class OutboxCursor {
     return rumors.hold[slot] === Hold.none && rumors.toldOf(slot, this.#own.column) < rumors.reach[slot]!;
   }
 
-  #look(slot: number, terms: TakingTerms, late: Set<string>): TakenRumor | 'skip' | 'wait' {
+  #look(slot: number, terms: TakingTerms, late: Set<string>): TakenRumor | 'skip' | 'loading' | 'acks' {
     const { log, peers, sender } = this.#parts;
     const { seconds, source } = log.rumors;
     const arrivedMs = 1_000 * seconds[slot]!;
@@ -131,9 +138,9 @@ export class OutboxCursor {
       if (this.#lacks(pal, slot)) lacking.push(pal);
     }
     if (lacking.length === 0 || (this.isNew && arrivedMs < terms.oldestMs)) return 'skip';
-    if (arrivedMs > terms.recentMs && lacking.every((pal) => peers.get(pal)?.isSubscriber === true)) return 'wait';
+    if (arrivedMs > terms.recentMs && lacking.every((pal) => peers.get(pal)?.isSubscriber === true)) return 'acks';
     const record = log.read(slot);
-    if (record === undefined) return 'wait';
+    if (record === undefined) return 'loading';
     if (record === null) this.#own.lost += 1;
     if (record === null) return 'skip';
     const isOwn = source[slot] === 0 || source[slot] === FRIEND;
@@ -159,12 +166,16 @@ export class OutboxCursor {
     return !rumors.isSettled(slot, pal.column) || rumors.toldOf(slot, pal.column) < rumors.reach[slot]!;
   }
 
-  #settle(marks: readonly (readonly [number: number, reach: number])[], lost: number): void {
+  #undo(first: number, lost: number): void {
+    this.#own.goBack(first);
+    this.#own.lost += lost;
+  }
+
+  #settle(marks: readonly (readonly [number: number, reach: number])[]): void {
     const { rumors } = this.#parts.log;
     const own = this.#own;
     for (const [number, reach] of marks)
       if (rumors.slotOf(number) >= 0) rumors.settle(rumors.slotOf(number), own.column, reach);
-    own.lost -= lost;
     let number = rumors.from(own.cursor + 1);
     while (number < own.next && rumors.hold[rumors.slotOf(number)] !== Hold.waits) number = rumors.from(number + 1);
     own.cursor = Math.max(own.cursor, Math.min(number, own.next) - 1);

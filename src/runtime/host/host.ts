@@ -237,8 +237,21 @@ export class Host {
       fact: ({ mark, data }) => void on.fact(mark, data),
       kicked: (reason) => on.kicked(reason),
     });
-    this.#watchLocal(name, subscriber, (refused, error) => on.acked(refused, error));
+    this.watchLocal(name, subscriber, (refused, error) => on.acked(refused, error));
     return () => subscriber.end();
+  }
+
+  /** Like {@link watch}, in the name of the subscriber's peer. No rumor is sent to it. */
+  watchLocal(name: string, subscriber: Subscriber, answer: EventCallback): void {
+    const running = this.#running.get(name);
+    if (running === undefined) return answer('no-such-agent');
+    this.#enqueueWatch(running, subscriber, (refused, error) => {
+      // The subscriber left, or was kicked, before the agent's answer to its watch was committed, so it gets no answer.
+      if (subscriber.ended) return;
+      answer(refused, error);
+      if (refused === undefined) subscriber.open();
+      else subscriber.refuse();
+    });
   }
 
   /** Names each linked peer, and then each change. @returns a function that stops it */
@@ -517,18 +530,6 @@ export class Host {
     const running = this.#running.get(name);
     if (running === undefined) return answer('no-such-agent', notRunning(name));
     running.runner.enqueue({ handler: 'onPoke', command: { mark, data }, bytes: 0, src: this.#port.our, answer });
-  }
-
-  #watchLocal(name: string, subscriber: Subscriber, answer: EventCallback): void {
-    const running = this.#running.get(name);
-    if (running === undefined) return answer('no-such-agent');
-    this.#enqueueWatch(running, subscriber, (refused, error) => {
-      // The subscriber left, or was kicked, before the agent's answer to its watch was committed, so it gets no answer.
-      if (subscriber.ended) return;
-      answer(refused, error);
-      if (refused === undefined) subscriber.open();
-      else subscriber.refuse();
-    });
   }
 
   /**

@@ -27,6 +27,7 @@ export class ProxyPassing<Body> {
   readonly #limits: HeldLimits;
   readonly #held: HeldRumors<Body>;
   readonly proxies: ProxySelector<Body>;
+  #hasSaidUnhidden = false;
 
   constructor(context: GossipContext<Body>, limits: HeldLimits, restored: readonly RestoredRumor<Body>[]) {
     this.#context = context;
@@ -189,7 +190,15 @@ export class ProxyPassing<Body> {
     if (leftMs > 0 && leftMs <= EMBARGO_MAX_MS) return this.#setEmbargo(id, rumor.deadlineMs);
     if (tellers.some((peer) => peer !== rumor.successor)) return this.#arrived(rumor);
     if (rumor.successor !== undefined && tellers.length === 0) this.proxies.failed(rumor.successor);
+    if (rumor.successor === undefined && rumor.from === this.#context.our) this.#sayUnhidden();
     this.#release(rumor);
+  }
+
+  #sayUnhidden(): void {
+    if (this.#hasSaidUnhidden) return;
+    this.#hasSaidUnhidden = true;
+    const reason = 'no proxy was online, so this node has published a message itself';
+    this.#context.notice({ name: 'pass-hides-nothing', reason });
   }
 
   /** Stops holding a rumor that other peers have, and credits its proxy. */

@@ -6,7 +6,7 @@ import { boxPublicKeyOf } from '../../../src/groups/keys/sealed-box.ts';
 import type { MembershipLog } from '../../../src/groups/membership/membership-log.ts';
 import { Keyring, shortHash } from '../../../src/groups/keys/keyring.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
-import type { Post } from '../../../src/groups/keepers/server/wire.ts';
+import type { Post } from '../../../src/keepers/wire.ts';
 
 const [ANN, BOB, CAT] = ['a', 'b', 'c'].map((digit) => digit.repeat(64) as PeerId) as [PeerId, PeerId, PeerId];
 const AT_CAT = { keeping: [CAT], answering: [CAT], isClosed: false };

@@ -3,7 +3,7 @@ import type { GroupCore } from '../../../src/groups/core/group-core.ts';
 import type { KeeperRequest } from '../../../src/groups/keepers/client/keeper-ports.ts';
 import type { KeeperSync } from '../../../src/groups/keepers/client/keeper-sync.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
-import { MAX_MAILBOX_ITEM_BYTES } from '../../../src/groups/keepers/server/wire.ts';
+import { MAX_MAILBOX_ITEM_BYTES } from '../../../src/keepers/wire.ts';
 import { hashOfItem } from '../../../src/groups/keepers/server/item-hash.ts';
 import { KeeperNetwork, HonestKeeper, type KeeperCodec } from '../../../src/tools/sim/keepers/keeper-network.ts';
 import type { Member } from './circle.ts';

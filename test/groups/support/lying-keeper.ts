@@ -1,6 +1,6 @@
 /** A friend who claims to be a keeper, and misbehaves at random. */
 import type { PeerId } from '../../../src/base/ids.ts';
-import { isKeeperStoreState, type Put, type KeeperStoreState } from '../../../src/groups/keepers/server/wire.ts';
+import { isKeeperStoreState, type Put, type KeeperStoreState } from '../../../src/keepers/wire.ts';
 import type { Random } from '../../../src/base/random.ts';
 import type { HonestKeeper, KeeperEndpoint } from '../../../src/tools/sim/keepers/keeper-network.ts';
 

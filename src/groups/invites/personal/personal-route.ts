@@ -14,7 +14,7 @@ import type { GroupCore } from '../../core/group-core.ts';
 import type { GroupShell, GroupShellPort } from '../../core/group-shell.ts';
 import { admitOffline, membersOf } from '../offline-device-admission.ts';
 import { isFull, isReadOut } from '../../keepers/client/remote-store-state.ts';
-import { UNUSED_STORE_MS, type MailboxItem } from '../../keepers/server/wire.ts';
+import { UNUSED_STORE_MS, type MailboxItem } from '../../../keepers/wire.ts';
 import { idOfGroup, topicOf } from '../../keys/group-credentials.ts';
 import { SECRET_BYTES } from '../../keys/keyring.ts';
 import type { RunningGroups } from '../../lifecycle/running-groups.ts';

@@ -1,7 +1,7 @@
 /** Uploads a delta to a chain at a keeper, one encrypted item at a time, for `keeper-sync.ts`. Sans-I/O. */
 import { concat } from '../../../base/util/concat.ts';
 import type { Replica } from '../../sync/anti-entropy.ts';
-import { MAX_SUMMARY_BYTES, PART_BYTES } from '../server/wire.ts';
+import { MAX_SUMMARY_BYTES, PART_BYTES } from '../../../keepers/wire.ts';
 import { writeItem } from './chain-format.ts';
 import type { KeeperSyncPort } from './keeper-sync-port.ts';
 import {

@@ -6,7 +6,7 @@
  * the group. It uploads nothing there. Sans-I/O.
  */
 import type { PeerId } from '../../../base/ids.ts';
-import { UNUSED_STORE_MS } from '../server/wire.ts';
+import { UNUSED_STORE_MS } from '../../../keepers/wire.ts';
 import { MAX_ANNOUNCED } from './announced-keepers.ts';
 
 type Addresses = readonly string[];

@@ -11,7 +11,7 @@ import type { MembershipLog } from '../../membership/membership-log.ts';
 import type { AntiEntropy } from '../../sync/anti-entropy.ts';
 import type { Redacted, Redaction } from '../redaction/uploads.ts';
 import type { MemberHostedStores } from '../server/member-hosted-stores.ts';
-import type { Post, Put, Supersession } from '../server/wire.ts';
+import type { Post, Put, Supersession } from '../../../keepers/wire.ts';
 import type { AnnouncedKeepers } from './announced-keepers.ts';
 import type { KeeperRegistry } from './keeper-registry.ts';
 import type { KeeperSync } from './keeper-sync.ts';

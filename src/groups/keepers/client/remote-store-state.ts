@@ -2,7 +2,7 @@
 import { backoff } from '../../../base/util/backoff.ts';
 import { concat } from '../../../base/util/concat.ts';
 import type { PeerId } from '../../../base/ids.ts';
-import { PART_BYTES, type ChainState, type StoreReport } from '../server/wire.ts';
+import { PART_BYTES, type ChainState, type StoreReport } from '../../../keepers/wire.ts';
 import type { ChainItem } from './chain-format.ts';
 import type { PartialReplica, Replica } from '../../sync/anti-entropy.ts';
 

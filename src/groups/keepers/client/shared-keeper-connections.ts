@@ -6,11 +6,10 @@
 import type { PeerId } from '../../../base/ids.ts';
 import { keepNewest } from '../../../base/util/fifo-eviction.ts';
 import { isPersonName } from '../../../marks/name-validation.ts';
-import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';
 import type { RemoteWatch } from '../../../runtime/broadcast/remote-agent-interfaces.ts';
 import type { KeeperConnections, KeeperRegistry, MailboxReader } from './keeper-registry.ts';
-import { KeeperStoreClient, type KeeperStoreEvents } from './keeper-store-client.ts';
-import { isMailboxItem, POST, RELEASE, TOOK, type Post, type Put } from '../server/wire.ts';
+import { KeeperStoreClient, type KeeperStoreEvents } from '../../../keepers/keeper-store-client.ts';
+import { POST, RELEASE, TOOK, type MailboxItem, type Post, type Put } from '../../../keepers/wire.ts';
 
 /** The most items from one keeper that no open group could decrypt: as many as one mailbox holds. */
 const MAX_UNOPENED = 64;
@@ -86,9 +85,9 @@ export class SharedKeeperConnections extends KeeperStoreClient implements Keeper
           events.receivedState(state);
         },
         lost: () => events.lost(),
-        refused: () => {
+        refused: (reason) => {
           this.#report(keeper, 'forbidden');
-          events.refused();
+          events.refused(reason);
         },
         linked: () => {
           events.linked();
@@ -151,10 +150,6 @@ export class SharedKeeperConnections extends KeeperStoreClient implements Keeper
     this.poke(keeper, RELEASE, storeId, done);
   }
 
-  poke(keeper: PeerId, mark: string, data: unknown, done: (refused: string | undefined) => void): void {
-    this.peers.poke(keeper, this.topic, mark, encodePayload(data), done);
-  }
-
   offerUnopened(reads: MailboxReader): void {
     for (const [keeper, items] of this.#unopened)
       for (const [number, bytes] of [...items]) if (reads(bytes, this.#took(keeper, number))) items.delete(number);
@@ -163,20 +158,12 @@ export class SharedKeeperConnections extends KeeperStoreClient implements Keeper
   #watchMailbox(keeper: PeerId): RemoteWatch {
     const items = new Map<number, Uint8Array>();
     this.#unopened.set(keeper, items);
-    return this.peers.watch(keeper, this.topic, `/letters/${this.#registry.our}`, {
-      acked: () => items.clear(),
-      fact: (_mark, payload) => {
-        const item = dataIn(payload);
-        if (!isMailboxItem(item)) return;
-        const { number, bytes } = item;
-        for (const reads of [...this.#registry.readers]) if (reads(bytes, this.#took(keeper, number))) return;
-        items.set(number, bytes);
-        keepNewest(items, MAX_UNOPENED);
-      },
-      rumors: () => undefined,
-      lost: () => undefined,
-      kicked: () => undefined,
-    });
+    const received = ({ number, bytes }: MailboxItem): void => {
+      for (const reads of [...this.#registry.readers]) if (reads(bytes, this.#took(keeper, number))) return;
+      items.set(number, bytes);
+      keepNewest(items, MAX_UNOPENED);
+    };
+    return this.followMailbox(keeper, this.#registry.our, () => items.clear(), received);
   }
 
   #took(keeper: PeerId, number: number): () => void {

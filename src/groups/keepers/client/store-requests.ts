@@ -3,7 +3,7 @@
  * back as events of the core. I/O adapter.
  */
 import type { KeeperAdapterPort, StoreRequest } from './keeper-ports.ts';
-import type { KeeperStoreClient } from './keeper-store-client.ts';
+import type { KeeperStoreClient } from '../../../keepers/keeper-store-client.ts';
 
 export class StoreRequests {
   readonly #port: KeeperAdapterPort;

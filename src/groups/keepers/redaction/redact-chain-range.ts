@@ -5,7 +5,7 @@
 import { concat } from '../../../base/util/concat.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import type { SharedKeeperConnections } from '../client/shared-keeper-connections.ts';
-import { REPLACE } from '../server/wire.ts';
+import { REPLACE } from '../../../keepers/wire.ts';
 import { readItem } from '../client/chain-format.ts';
 import { chainWith } from '../../keys/keeper-store-keys.ts';
 import { blanked } from './erasable-content.ts';

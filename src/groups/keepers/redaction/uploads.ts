@@ -12,7 +12,7 @@ import { TokenBucket } from '../../../base/util/token-bucket.ts';
 import { idOf } from '../../messages/message-log.ts';
 import { UNREDACTED } from '../../core/group-storage.ts';
 import type { Upload } from '../client/remote-store-state.ts';
-import { UNUSED_STORE_MS } from '../server/wire.ts';
+import { UNUSED_STORE_MS } from '../../../keepers/wire.ts';
 import { erasableIn } from './erasable-content.ts';
 import { sealOwn } from './replaceable-item-encryption.ts';
 

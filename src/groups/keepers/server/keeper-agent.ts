@@ -34,7 +34,7 @@ import {
   type Put,
   type Replacement,
   type KeeperStoreState,
-} from './wire.ts';
+} from '../../../keepers/wire.ts';
 
 /** The storage for data that a keeper holds for others, separate from the node's own data. */
 export interface KeeperDisk {

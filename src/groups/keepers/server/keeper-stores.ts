@@ -16,7 +16,7 @@ import {
   stateOfChain,
   type ChainPosition,
 } from './store-rules.ts';
-import { FILE_CHAIN, type Put, type KeeperStoreState } from './wire.ts';
+import { FILE_CHAIN, type Put, type KeeperStoreState } from '../../../keepers/wire.ts';
 
 export interface KeeperStoreLimits {
   /** The quota of all stores. Past it, the person who uses most loses the oldest files, then the oldest messages. */

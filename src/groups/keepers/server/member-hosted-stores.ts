@@ -5,7 +5,7 @@
 import { HearsayError } from '../../../base/errors.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import type { RemoteAgents, Watcher } from '../../../runtime/broadcast/remote-agent-interfaces.ts';
-import { DROP, MEMBERS } from './wire.ts';
+import { DROP, MEMBERS } from '../../../keepers/wire.ts';
 
 /** Access to the agents of this node. */
 export interface OwnAgents {

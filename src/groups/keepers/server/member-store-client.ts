@@ -5,9 +5,9 @@
 import type { PeerId } from '../../../base/ids.ts';
 import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';
 import type { RemoteAgents } from '../../../runtime/broadcast/remote-agent-interfaces.ts';
-import { KeeperStoreClient } from '../client/keeper-store-client.ts';
+import { KeeperStoreClient } from '../../../keepers/keeper-store-client.ts';
 import type { MemberHostedStores, OwnAgents } from './member-hosted-stores.ts';
-import { MEMBERS } from './wire.ts';
+import { MEMBERS } from '../../../keepers/wire.ts';
 
 export function memberStoreClient({ our, own, peers, topic }: MemberHostedStores): KeeperStoreClient {
   return new KeeperStoreClient(withOwn(our, own, peers), topic);

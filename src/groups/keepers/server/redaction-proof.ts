@@ -6,7 +6,7 @@
 import { primitives } from '../../../base/crypto/index.ts';
 import type { PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
-import type { Replacement } from './wire.ts';
+import type { Replacement } from '../../../keepers/wire.ts';
 
 const NONCE_BYTES = 12;
 

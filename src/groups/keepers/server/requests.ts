@@ -2,6 +2,21 @@
 import * as z from 'zod/mini';
 import { isPeerId, type PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
+import { tupleOf } from '../../../base/util/zod-tuple.ts';
+import {
+  FOLLOW,
+  FOLLOW_BYTES,
+  INTRODUCE,
+  introducing,
+  MAX_FOLLOWED,
+  MAX_WRITE_BYTES,
+  MAX_WRITE_ITEMS,
+  OUTBOXES_PATH,
+  TOOK_INTRODUCTIONS,
+  WRITE,
+  type Introduction,
+  type OutboxWrite,
+} from '../../../keepers/outbox-wire.ts';
 import { stubbedLength } from '../../../store/cold-values.ts';
 import { MAILBOX_LIMITS } from './mailboxes.ts';
 import {
@@ -20,7 +35,7 @@ import {
   type Put,
   type Replacement,
   type Supersession,
-} from './wire.ts';
+} from '../../../keepers/wire.ts';
 
 export type KeeperRequest =
   | { readonly mark: typeof PUT; readonly data: Put }
@@ -29,6 +44,13 @@ export type KeeperRequest =
   | { readonly mark: typeof REPLACE; readonly data: Replacement }
   | { readonly mark: typeof POST; readonly data: Post }
   | { readonly mark: typeof TOOK; readonly data: readonly number[] };
+
+/** Only a keeper for anybody takes these. */
+export type OutboxRequest =
+  | { readonly mark: typeof WRITE; readonly data: OutboxWrite }
+  | { readonly mark: typeof FOLLOW; readonly data: Uint8Array }
+  | { readonly mark: typeof INTRODUCE; readonly data: Introduction }
+  | { readonly mark: typeof TOOK_INTRODUCTIONS; readonly data: readonly number[] };
 
 export type WatchTarget =
   | { readonly kind: 'mailbox' }
@@ -80,10 +102,46 @@ const FORMS = new Map<string, z.ZodMiniType>([
   [TOOK, numbers],
 ]);
 
+type Items = OutboxWrite['items'];
+const isAscending = (items: Items): boolean => items.every(([number], at) => number > (items[at - 1]?.[0] ?? 0));
+const isSmall = (items: Items): boolean => items.reduce((sum, [, { length }]) => sum + length, 0) <= MAX_WRITE_BYTES;
+const write = z.object({
+  shelf: id,
+  proof: z.optional(upTo(32)),
+  chain: chainId,
+  after: z.nullable(put.shape.mark),
+  mark: put.shape.mark,
+  items: z
+    .array(tupleOf(z.int(), rawUpTo(MAX_ITEM_BYTES)))
+    .check(z.maxLength(MAX_WRITE_ITEMS), z.refine(isAscending), z.refine(isSmall)),
+  last: z.optional(put.shape.whole),
+}) satisfies z.ZodMiniType<OutboxWrite, unknown>;
+
+const OUTBOX_FORMS = new Map<string, z.ZodMiniType>([
+  [WRITE, write],
+  [FOLLOW, upTo(MAX_FOLLOWED * FOLLOW_BYTES).check(z.refine(({ length }) => length % FOLLOW_BYTES === 0))],
+  [INTRODUCE, z.object({ to: post.shape.to, bytes: rawUpTo(MAX_MAILBOX_ITEM_BYTES) })],
+  [TOOK_INTRODUCTIONS, numbers],
+]);
+
 export function requestIn(mark: string, data: unknown): KeeperRequest | 'forbidden' | 'bad-form' {
-  const parsed = FORMS.get(mark)?.safeParse(data);
-  if (parsed === undefined) return 'forbidden';
-  return parsed.success ? ({ mark, data: parsed.data } as KeeperRequest) : 'bad-form';
+  return parsed(FORMS, mark, data) as KeeperRequest | 'forbidden' | 'bad-form';
+}
+
+/** `undefined` for a mark that has nothing to do with outboxes. */
+export function outboxRequestIn(mark: string, data: unknown): OutboxRequest | 'bad-form' | undefined {
+  return OUTBOX_FORMS.has(mark) ? (parsed(OUTBOX_FORMS, mark, data) as OutboxRequest | 'bad-form') : undefined;
+}
+
+function parsed(forms: ReadonlyMap<string, z.ZodMiniType>, mark: string, data: unknown): object | string {
+  const result = forms.get(mark)?.safeParse(data);
+  if (result === undefined) return 'forbidden';
+  return result.success ? { mark, data: result.data } : 'bad-form';
+}
+
+export function outboxTargetIn(path: string, src: PeerId): WatchTarget | { readonly kind: 'outboxes' } | undefined {
+  if (path === OUTBOXES_PATH) return { kind: 'outboxes' };
+  return path === `/letters/${introducing(src)}` ? { kind: 'mailbox' } : undefined;
 }
 
 export function targetIn(path: string, src: PeerId): WatchTarget | 'forbidden' | 'no-such-path' {

@@ -1,6 +1,6 @@
 /** The rules of a store that hold at every keeper, whomever it serves and wherever it has its index. Sans-I/O. */
 import type { PeerId } from '../../../base/ids.ts';
-import type { ChainState, Put } from './wire.ts';
+import type { ChainState, Put } from '../../../keepers/wire.ts';
 
 export const DAY_MS: number = 24 * 60 * 60 * 1000;
 /** A store's subscribers get the list of all its chains, and the list must fit in one message. */

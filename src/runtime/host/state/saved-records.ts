@@ -21,16 +21,14 @@ export class SavedRecords {
   readonly #name: string;
   readonly #retry: Alarm;
   #changed = new Map<string, Snapshot>();
+  /** The number of appends that have not ended. */
+  #writing = 0;
 
   constructor(store: Store, clock: Clock, name: string) {
     this.#store = store;
     this.#clock = clock;
     this.#name = name;
     this.#retry = new Alarm(clock, () => this.write());
-  }
-
-  get isChanged(): boolean {
-    return this.#changed.size > 0;
   }
 
   change(key: string, snapshot: Snapshot): void {
@@ -43,13 +41,21 @@ export class SavedRecords {
     if (changed.size === 0 && done === undefined) return;
     this.#changed = new Map();
     const saves = [...changed].map(([key, snapshot]) => ({ key, value: encoded(snapshot()) }));
+    this.#writing += 1;
     this.#store.append({ agent: this.#name, saves }, (error) => {
+      this.#writing -= 1;
       if (error !== undefined) {
         this.#changed = new Map([...changed, ...this.#changed]);
         this.#retry.set(this.#clock.now() + RETRY_MS);
       }
       done?.(error === undefined);
     });
+  }
+
+  /** Writes the changes. @returns whether all so far are on disk */
+  saved(): Promise<boolean> {
+    if (this.#changed.size === 0 && this.#writing === 0) return Promise.resolve(true);
+    return new Promise((resolve) => this.write(resolve));
   }
 
   close(): void {

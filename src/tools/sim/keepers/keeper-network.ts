@@ -12,7 +12,7 @@ import {
   type KeeperWrite,
   type KeeperStoreLimits,
 } from '../../../groups/keepers/server/keeper-stores.ts';
-import type { Put, KeeperStoreState } from '../../../groups/keepers/server/wire.ts';
+import type { Put, KeeperStoreState } from '../../../keepers/wire.ts';
 
 /** The encryption, hashing and serialisation that keeper clients use. */
 export interface KeeperCodec {

@@ -1,6 +1,6 @@
 /** A device downloads a replica from one store at a time. An abandoned download must not block the next one. */
 import { afterEach, expect, jest, test } from '@jest/globals';
-import { KeeperStoreClient } from '../../../../src/groups/keepers/client/keeper-store-client.ts';
+import { KeeperStoreClient } from '../../../../src/keepers/keeper-store-client.ts';
 import type { Replica } from '../../../../src/groups/sync/anti-entropy.ts';
 import { openDoc } from '../../../../src/integrations/yjs/index.ts';
 import { Timed, type Device } from '../../support/timed.ts';

@@ -1,6 +1,6 @@
 /** A group gets a new store at a keeper while the keeper's only friend in the group is offline. */
 import { afterEach, expect, jest, test } from '@jest/globals';
-import { KeeperStoreClient } from '../../../../src/groups/keepers/client/keeper-store-client.ts';
+import { KeeperStoreClient } from '../../../../src/keepers/keeper-store-client.ts';
 import { Timed, type Device } from '../../support/timed.ts';
 
 afterEach(() => void jest.restoreAllMocks());

@@ -1,7 +1,7 @@
 /** Friends who keep for a group, on real nodes. */
 import { describe, expect, jest, test } from '@jest/globals';
 import type { Group } from '../../../../src/index.ts';
-import { KeeperStoreClient } from '../../../../src/groups/keepers/client/keeper-store-client.ts';
+import { KeeperStoreClient } from '../../../../src/keepers/keeper-store-client.ts';
 import { openDoc } from '../../../../src/integrations/yjs/index.ts';
 import { befriend, next } from '../../../support/nodes.ts';
 import { Friends, history, type Friend } from '../../support/friends.ts';

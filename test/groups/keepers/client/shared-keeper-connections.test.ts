@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import type { PeerId } from '../../../../src/base/ids.ts';
 import { KeeperRegistry } from '../../../../src/groups/keepers/client/keeper-registry.ts';
 import { connectionsOf } from '../../../../src/groups/keepers/client/shared-keeper-connections.ts';
-import type { KeeperStoreEvents } from '../../../../src/groups/keepers/client/keeper-store-client.ts';
+import type { KeeperStoreEvents } from '../../../../src/keepers/keeper-store-client.ts';
 import { encodePayload } from '../../../../src/marks/payload-cbor-codec.ts';
 import type { RemoteAgents, Watcher } from '../../../../src/runtime/broadcast/remote-agent-interfaces.ts';
 

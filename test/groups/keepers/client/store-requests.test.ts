@@ -3,10 +3,7 @@ import { expect, test } from '@jest/globals';
 import { StoreRequests } from '../../../../src/groups/keepers/client/store-requests.ts';
 import type { KeeperAdapterPort } from '../../../../src/groups/keepers/client/keeper-ports.ts';
 import type { PeerId } from '../../../../src/base/ids.ts';
-import type {
-  KeeperStoreClient,
-  KeeperStoreEvents,
-} from '../../../../src/groups/keepers/client/keeper-store-client.ts';
+import type { KeeperStoreClient, KeeperStoreEvents } from '../../../../src/keepers/keeper-store-client.ts';
 
 const [ANN, CAT, DAN] = ['a', 'c', 'd'].map((digit) => digit.repeat(64) as PeerId) as [PeerId, PeerId, PeerId];
 

@@ -9,7 +9,7 @@ import { Uploads, type Redaction } from '../../../../src/groups/keepers/redactio
 import { UNREDACTED } from '../../../../src/groups/core/group-storage.ts';
 import { AUTHOR_BYTES, signed } from '../../../../src/groups/keys/keyring.ts';
 import { storeKeysAt } from '../../../../src/groups/keys/keeper-store-keys.ts';
-import type { Replacement } from '../../../../src/groups/keepers/server/wire.ts';
+import type { Replacement } from '../../../../src/keepers/wire.ts';
 import { encodePayload } from '../../../../src/marks/payload-cbor-codec.ts';
 import { idOf } from '../../support/members.ts';
 

@@ -11,7 +11,7 @@ import { keeperDisk, keeperForMembers } from '../../../../src/groups/keepers/ser
 import type { KeeperStoreLimits } from '../../../../src/groups/keepers/server/keeper-stores.ts';
 import { hashOfItem } from '../../../../src/groups/keepers/server/item-hash.ts';
 import { nonceOf } from '../../../../src/groups/keepers/server/redaction-proof.ts';
-import type { MailboxItem, Put, KeeperStoreState } from '../../../../src/groups/keepers/server/wire.ts';
+import type { MailboxItem, Put, KeeperStoreState } from '../../../../src/keepers/wire.ts';
 import { nodeLimits } from '../../../../src/base/limits.ts';
 import { openStore } from '../../../../src/store/open-store.ts';
 import type { Store } from '../../../../src/store/store.ts';

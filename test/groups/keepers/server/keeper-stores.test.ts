@@ -8,7 +8,7 @@ import {
   type KeeperRecord,
   type KeeperStoreLimits,
 } from '../../../../src/groups/keepers/server/keeper-stores.ts';
-import { FILE_CHAIN } from '../../../../src/groups/keepers/server/wire.ts';
+import { FILE_CHAIN } from '../../../../src/keepers/wire.ts';
 
 test('all devices of a person have one share of the quota', () => {
   const stores = new KeeperStores({ ...KEEPER_STORE_LIMITS, maxBytes: 12_000 }, [], (device) =>

@@ -3,7 +3,7 @@
  * taken their place. The list is saved, since filling the successor can take many visits. Sans-I/O.
  */
 import type { PeerId } from '../../../../base/ids.ts';
-import type { Supersession } from '../../server/wire.ts';
+import type { Supersession } from '../../../../keepers/wire.ts';
 
 /** `isAllRead` is false if the store has data that this device did not take, such as an unopened document. */
 type Held = readonly [keeper: PeerId, storeId: string, isAllRead: boolean];

@@ -2,7 +2,7 @@
  * Applies a device's quota to an upload, and chooses which of its own stores make way. None does unless that makes the
  * upload fit. Sans-I/O.
  */
-import { FILE_CHAIN } from '../wire.ts';
+import { FILE_CHAIN } from '../../../../keepers/wire.ts';
 import type { OpenKeeperOptions } from './options.ts';
 import { sum, type StoreHead } from './records.ts';
 

@@ -2,7 +2,7 @@
 import { OutgoingFact } from '../../../../runtime/host/subscriptions/outgoing-fact.ts';
 import type { KeeperDatabase } from '../../../../store/keeper/keeper-database.ts';
 import { firstToRead, stateOfChain } from '../store-rules.ts';
-import type { ChainState, KeeperStoreState } from '../wire.ts';
+import type { ChainState, KeeperStoreState } from '../../../../keepers/wire.ts';
 import {
   asMailbox,
   asStore,
@@ -66,7 +66,7 @@ export async function newsIn(
   if (boxes.length === 0) return [];
   const contents = await database.get(boxes.map(({ number }) => boxKey(path, number)));
   return boxes.flatMap(({ number, by }, i) =>
-    contents[i] ? factOf('letter', { number, by, bytes: contents[i] }) : [],
+    contents[i] ? factOf('letter', { number, by: by.replace(/^o/, ''), bytes: contents[i] }) : [],
   );
 }
 

@@ -9,6 +9,7 @@ import { KeyedMutex } from '../../../../base/util/keyed-mutex.ts';
 import type { Subscriber } from '../../../../runtime/host/subscriptions/incoming-subscriptions.ts';
 import { countIn, textOf, type KeeperDatabase } from '../../../../store/keeper/keeper-database.ts';
 import { newsIn } from './facts.ts';
+import { OutboxFollowers } from './outbox-followers.ts';
 import { commitOf, growthOf, headIn, sum, totalKeys, TOTALS, type Change, type Head, type Total } from './records.ts';
 
 /** A change, the reason for a refusal, or nothing to do. */
@@ -29,13 +30,15 @@ const HEADS_PER_READ = 256;
 
 export class Heads {
   /** Those of the last {@link recount}, with this instance's changes since. */
-  readonly totals: Record<Total, number> = { bytes: 0, stores: 0, boxes: 0 };
+  readonly totals: Record<Total, number> = { bytes: 0, stores: 0, boxes: 0, outboxes: 0, outboxBytes: 0 };
   readonly database: KeeperDatabase;
+  readonly outboxes: OutboxFollowers;
   readonly #mutex = new KeyedMutex();
   readonly #followed = new Map<string, Followed>();
 
   constructor(database: KeeperDatabase) {
     this.database = database;
+    this.outboxes = new OutboxFollowers(database);
   }
 
   get followed(): readonly string[] {
@@ -55,6 +58,7 @@ export class Heads {
         const growth = growthOf(head, change.head);
         for (const total of TOTALS) this.totals[total] += growth[total];
         await this.#tell(path, change.head);
+        await this.outboxes.check([path]);
         return undefined;
       }
       return 'overloaded';
@@ -82,6 +86,7 @@ export class Heads {
 
   /** Tells subscribers of another instance's change. At most one refresh waits for each head. */
   async refresh(path: string): Promise<void> {
+    await this.outboxes.check([path]);
     const followed = this.#followed.get(path);
     if (followed === undefined || followed.isRefreshDue) return;
     followed.isRefreshDue = true;
@@ -94,6 +99,7 @@ export class Heads {
 
   /** Makes up for lost hints. */
   async refreshAll(): Promise<void> {
+    await this.outboxes.check();
     const all = [...this.#followed];
     while (all.length > 0) {
       const some = all.splice(0, HEADS_PER_READ);

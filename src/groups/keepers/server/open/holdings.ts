@@ -1,6 +1,6 @@
 /** Reads a device's stores from its index. One page of each kind bounds the work that an upload causes. */
 import { countIn, under, type KeeperDatabase, type KeyRange } from '../../../../store/keeper/keeper-database.ts';
-import { UNUSED_STORE_MS } from '../wire.ts';
+import { UNUSED_STORE_MS } from '../../../../keepers/wire.ts';
 import type { Holdings, Spare } from './evictions.ts';
 import { headIn, lastPartOf, ownerIndex, padded, sizeOf, storePath, sum } from './records.ts';
 

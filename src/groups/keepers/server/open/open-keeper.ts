@@ -9,9 +9,9 @@ import { dataIn } from '../../../../marks/payload-cbor-codec.ts';
 import type { Subscriber } from '../../../../runtime/host/subscriptions/incoming-subscriptions.ts';
 import type { OutgoingFact } from '../../../../runtime/host/subscriptions/outgoing-fact.ts';
 import type { KeeperDatabase } from '../../../../store/keeper/keeper-database.ts';
-import { requestIn, targetIn, type WatchTarget } from '../requests.ts';
+import { outboxRequestIn, outboxTargetIn, requestIn, targetIn, type WatchTarget } from '../requests.ts';
 import { DAY_MS } from '../store-rules.ts';
-import type { KeeperStoreState, KeeperUsage } from '../wire.ts';
+import type { KeeperStoreState, KeeperUsage } from '../../../../keepers/wire.ts';
 import { Availability, type AvailabilityPort } from './availability.ts';
 import { used } from './changes.ts';
 import { cleanUp } from './cleanup.ts';
@@ -29,10 +29,12 @@ export interface OpenKeeperPort extends WritesPort, AvailabilityPort {
 }
 
 export interface KeeperGauges {
-  /** These three cover all instances. */
+  /** These five cover all instances. `bytes` and `stores` include outboxes and their bodies. */
   readonly bytes: number;
   readonly stores: number;
   readonly boxes: number;
+  readonly outboxes: number;
+  readonly outboxBytes: number;
   readonly maxBytes: number;
   /** Above this, each address range may add one quota a day. */
   readonly rationedFromBytes: number;
@@ -120,7 +122,8 @@ export class OpenKeeper {
   }
 
   poked(_topic: string | undefined, src: PeerId, mark: string, payload: Uint8Array, answer: Answer): void {
-    const request = requestIn(mark, dataIn(payload));
+    const data = dataIn(payload);
+    const request = outboxRequestIn(mark, data) ?? requestIn(mark, data);
     if (typeof request === 'string') return answer(request);
     const { clock } = this.#port;
     const sinceMs = clock.now();
@@ -130,9 +133,12 @@ export class OpenKeeper {
   }
 
   watched(_topic: string | undefined, subscriber: Subscriber, answer: Answer): void {
-    const target = targetIn(subscriber.path, subscriber.peer);
+    const target = outboxTargetIn(subscriber.path, subscriber.peer) ?? targetIn(subscriber.path, subscriber.peer);
     if (typeof target === 'string') return answer(target);
-    const serve = (): Promise<string | undefined> => this.#serve(subscriber, target, answer);
+    const serve = (): Promise<string | undefined> =>
+      target.kind === 'outboxes'
+        ? this.#heads.outboxes.subscribe(subscriber, answer)
+        : this.#serve(subscriber, target, answer);
     // A client takes a refusal as final. So it waits while the database is away, and hears nothing of a stop.
     void this.#peers.run(subscriber.peer, async () => {
       const refusal = await this.#availability.persist(serve, () => !subscriber.ended);

@@ -12,6 +12,8 @@
  *     o/<device>/<kind>/<last use>/<id>    indexes those stores. The value is what evicting one frees, in bytes
  *     t/<total>/<hex digit>                counts a sixteenth of a total, so that commits rarely wait for one row
  *     w/<sender>/<number>/<device>         indexes the boxes of a sender
+ *
+ * Introductions are boxes whose sender and recipient have an `o` before their ids.
  */
 import type { PeerId } from '../../../../base/ids.ts';
 import {
@@ -24,7 +26,7 @@ import {
   type KeyRange,
 } from '../../../../store/keeper/keeper-database.ts';
 import type { ChainPosition } from '../store-rules.ts';
-import { FILE_CHAIN } from '../wire.ts';
+import { FILE_CHAIN } from '../../../../keepers/wire.ts';
 
 export interface Chain extends Readonly<ChainPosition> {
   /** The items from this number to `last` are there. */
@@ -42,6 +44,8 @@ export interface StoreHead {
   readonly by: string;
   readonly usedMs: number;
   readonly isClosed: boolean;
+  /** Set for an outbox or a body. */
+  readonly isOwned?: true;
   /** A closed store is `held` until it has a successor, and `continued` while that lacks some of its data. */
   readonly hold?: 'held' | 'continued' | undefined;
   /** The head of such a store outlasts its items, so that a device with its key learns that there is a newer one. */
@@ -78,7 +82,7 @@ export interface Change extends Pick<Commit, 'clears' | 'puts'> {
 export const OVERHEAD_BYTES = 512;
 /** The same for an item: its key of 74 bytes, and about as much for the database's own bookkeeping. */
 export const ITEM_BYTES = 128;
-export const TOTALS = ['bytes', 'stores', 'boxes'] as const;
+export const TOTALS = ['bytes', 'stores', 'boxes', 'outboxes', 'outboxBytes'] as const;
 export type Total = (typeof TOTALS)[number];
 export const HEADS: KeyRange = under('/');
 export const OWNERS = 'n/';
@@ -128,10 +132,19 @@ export function sizeOf(head: Head | undefined): number {
 
 /** How much each total grows when one head replaces another. */
 export function growthOf(before: Head | undefined, after: Head | undefined): Record<Total, number> {
+  const [was, is] = [totalsOf(before), totalsOf(after)];
+  return Object.fromEntries(TOTALS.map((total) => [total, is[total] - was[total]])) as Record<Total, number>;
+}
+
+function totalsOf(head: Head | undefined): Record<Total, number> {
+  const store = asStore(head);
+  const bytes = sizeOf(head);
   return {
-    bytes: sizeOf(after) - sizeOf(before),
-    stores: Number(asStore(after) !== undefined) - Number(asStore(before) !== undefined),
-    boxes: asMailbox(after).boxes.length - asMailbox(before).boxes.length,
+    bytes,
+    stores: Number(store !== undefined),
+    boxes: asMailbox(head).boxes.length,
+    outboxes: Number(store?.isOwned === true && kindOf(store) !== 'file'),
+    outboxBytes: store?.isOwned === true ? bytes : 0,
   };
 }
 

@@ -3,7 +3,7 @@ import { expect } from '@jest/globals';
 import type { PeerId } from '../../../../../src/base/ids.ts';
 import { hashOfItem } from '../../../../../src/groups/keepers/server/item-hash.ts';
 import { OpenKeeper } from '../../../../../src/groups/keepers/server/open/open-keeper.ts';
-import { FILE_CHAIN, type Put } from '../../../../../src/groups/keepers/server/wire.ts';
+import { FILE_CHAIN, type Put } from '../../../../../src/keepers/wire.ts';
 import { dataIn, encodePayload } from '../../../../../src/marks/payload-cbor-codec.ts';
 import { Subscriber } from '../../../../../src/runtime/host/subscriptions/incoming-subscriptions.ts';
 import { countIn, type KeeperDatabase } from '../../../../../src/store/keeper/keeper-database.ts';

@@ -4,7 +4,7 @@ import { hashOfItem } from '../../../../../src/groups/keepers/server/item-hash.t
 import { copyDatabase } from '../../../../../src/groups/keepers/server/open/copy-database.ts';
 import { claim } from '../../../../../src/groups/keepers/server/open/header.ts';
 import { nonceOf } from '../../../../../src/groups/keepers/server/redaction-proof.ts';
-import { FILE_CHAIN, type KeeperStoreState } from '../../../../../src/groups/keepers/server/wire.ts';
+import { FILE_CHAIN, type KeeperStoreState } from '../../../../../src/keepers/wire.ts';
 import { bytesOf, textOf, under, type KeeperDatabase } from '../../../../../src/store/keeper/keeper-database.ts';
 import { ALWAYS, entriesUnder, type CreateDatabase } from '../../../../store/keeper/compliance.ts';
 import { openEmbedded, viewOf } from '../../../../store/keeper/embedded.ts';

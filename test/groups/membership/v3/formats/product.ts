@@ -24,7 +24,7 @@ import { hashOfMessage, Keyring, signed, type EnvelopeUse } from '../../../../..
 import { topicOf as wireTopicOf } from '../../../../../src/runtime/host/broadcast-registry.ts';
 import type { PeerId } from '../../../../../src/base/ids.ts';
 import { hashOfItem } from '../../../../../src/groups/keepers/server/item-hash.ts';
-import type { Put } from '../../../../../src/groups/keepers/server/wire.ts';
+import type { Put } from '../../../../../src/keepers/wire.ts';
 import { DEFAULT_NODE_LIMITS } from '../../../../../src/base/limits.ts';
 import { dataIn, encodePayload } from '../../../../../src/marks/payload-cbor-codec.ts';
 import { payloadOf } from '../../../../../src/groups/devices/backup/backup-content.ts';

@@ -1,30 +1,34 @@
 /**
- * The client side of the keeper protocol: the requests that subscribe to an encrypted store at a keeper, download its
- * items, upload new ones, and make it read-only. I/O adapter.
+ * The client side of the keeper protocol, for groups and outboxes: the requests that subscribe to an encrypted store or
+ * a mailbox at a keeper, download items, upload new ones, and make a store read-only. I/O adapter.
  */
-import type { PeerId } from '../../../base/ids.ts';
-import { isBytes } from '../../../base/util/is-bytes.ts';
-import { dataIn, encodePayload } from '../../../marks/payload-cbor-codec.ts';
-import type { RemoteAgents } from '../../../runtime/broadcast/remote-agent-interfaces.ts';
+import type { PeerId } from '../base/ids.ts';
+import { isBytes } from '../base/util/is-bytes.ts';
+import { dataIn, encodePayload } from '../marks/payload-cbor-codec.ts';
+import type { RemoteAgents, RemoteWatch } from '../runtime/broadcast/remote-agent-interfaces.ts';
 import {
   CLOSE,
   HOLD,
   isKeeperStoreState,
+  isMailboxItem,
   PUT,
   SUPERSEDE,
+  type MailboxItem,
   type Put,
   type KeeperStoreState,
   type Supersession,
-} from '../server/wire.ts';
+} from './wire.ts';
 
-/** The events of a subscription to an encrypted store. */
-export interface KeeperStoreEvents {
-  /** Called each time a link to the keeper is established. The keeper then sends the store's full state. */
+/** The events of a subscription at a keeper. */
+export interface KeeperEvents {
+  /** Called each time a link to the keeper is established. The keeper then sends the full state. */
   linked(): void;
-  receivedState(state: KeeperStoreState): void;
   lost(): void;
-  /** Called when the keeper refuses to let this device subscribe to the state of the encrypted store. */
-  refused(): void;
+  refused(reason: string): void;
+}
+
+export interface KeeperStoreEvents extends KeeperEvents {
+  receivedState(state: KeeperStoreState): void;
 }
 
 /** The most bytes buffered for one read: twice the 1 MiB after which a correct keeper ends its answer. */
@@ -46,17 +50,30 @@ export class KeeperStoreClient {
    * @returns a function that unsubscribes
    */
   follow(keeper: PeerId, storeId: string, events: KeeperStoreEvents): () => void {
-    const watch = this.peers.watch(keeper, this.topic, `/shelf/${storeId}`, {
-      acked: (refused) => (refused === undefined ? events.linked() : events.refused()),
-      fact: (_mark, payload) => {
-        const state = dataIn(payload);
-        if (isKeeperStoreState(state)) events.receivedState(state);
-      },
+    const watch = this.watch(keeper, `/shelf/${storeId}`, events, (_mark, state) => {
+      if (isKeeperStoreState(state)) events.receivedState(state);
+    });
+    return () => watch.end();
+  }
+
+  /** Subscribes to the boxes that wait in a mailbox of this device, and to each new one. */
+  followMailbox(keeper: PeerId, name: string, linked: () => void, received: (item: MailboxItem) => void): RemoteWatch {
+    const events = { linked, lost: () => undefined, refused: () => undefined };
+    return this.watch(keeper, `/letters/${name}`, events, (_mark, item) => isMailboxItem(item) && received(item));
+  }
+
+  watch(keeper: PeerId, path: string, events: KeeperEvents, fact: (mark: string, data: unknown) => void): RemoteWatch {
+    return this.peers.watch(keeper, this.topic, path, {
+      acked: (refused) => (refused === undefined ? events.linked() : events.refused(refused)),
+      fact: (mark, payload) => fact(mark, dataIn(payload)),
       rumors: () => undefined,
       lost: () => events.lost(),
       kicked: () => events.lost(),
     });
-    return () => watch.end();
+  }
+
+  poke(keeper: PeerId, mark: string, data: unknown, done: (refused: string | undefined) => void): void {
+    this.peers.poke(keeper, this.topic, mark, encodePayload(data), done);
   }
 
   /** Requests the encrypted summary of a chain. @returns a function that cancels the request */
@@ -89,21 +106,21 @@ export class KeeperStoreClient {
   }
 
   put(keeper: PeerId, put: Put, done: (refused: string | undefined) => void): void {
-    this.peers.poke(keeper, this.topic, PUT, encodePayload(put), done);
+    this.poke(keeper, PUT, put, done);
   }
 
   /** Closes a store, and has the keeper hold it. A keeper that holds no stores only closes it. */
   hold(keeper: PeerId, storeId: string): void {
-    this.peers.poke(keeper, this.topic, HOLD, encodePayload(storeId), () => undefined);
+    this.poke(keeper, HOLD, storeId, () => undefined);
     this.close(keeper, storeId);
   }
 
   supersede(keeper: PeerId, supersession: Supersession, done: (refused: string | undefined) => void): void {
-    this.peers.poke(keeper, this.topic, SUPERSEDE, encodePayload(supersession), done);
+    this.poke(keeper, SUPERSEDE, supersession, done);
   }
 
   close(keeper: PeerId, storeId: string): void {
-    this.peers.poke(keeper, this.topic, CLOSE, encodePayload(storeId), () => undefined);
+    this.poke(keeper, CLOSE, storeId, () => undefined);
   }
 
   /**

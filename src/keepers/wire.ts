@@ -11,8 +11,8 @@
  *   - `/letters/<peer>`: each waiting {@link MailboxItem}, then each new one. Only that peer may watch it.
  */
 
-import { isPeerId, type PeerId } from '../../../base/ids.ts';
-import { isBytes } from '../../../base/util/is-bytes.ts';
+import { isPeerId, type PeerId } from '../base/ids.ts';
+import { isBytes } from '../base/util/is-bytes.ts';
 
 /** Every node runs it by default. The prefix avoids a clash with an app's agent called `keeper`. */
 export const KEEPER = 'hearsay/keeper';

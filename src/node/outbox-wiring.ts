@@ -1,0 +1,72 @@
+/** Implements the option `outbox`: opens the node's outbox, or erases the one that it had. */
+import type { Trust } from '../base/agent.ts';
+import type { PeerId } from '../base/ids.ts';
+import { lazily } from '../base/util/lazy-import.ts';
+import { encodePayload } from '../marks/payload-cbor-codec.ts';
+import type { OutboxEraser } from '../outbox/outbox-eraser.ts';
+import type { StandingPoke } from '../outbox/outbox-port.ts';
+import { OUTBOX_RECORDS } from '../outbox/outbox-records-name.ts';
+import type { Outbox } from '../outbox/outbox.ts';
+import type { SentGesture } from '../pals/core/friend-messages.ts';
+import { GESTURE, NAME, PALS } from '../pals/messages.ts';
+import type { PalsHandle } from '../pals/pals-handle.ts';
+import { readRecords } from '../runtime/host/state/saved-records.ts';
+import { seedOf } from '../transport/identity.ts';
+import type { CorePort, GroupsPart } from './groups-part.ts';
+
+const loadOutbox = /* @__PURE__ */ lazily(() => import('../outbox/outbox-chunk.ts'));
+
+/** A node without groups has a stand-in of this name, which refuses device lists. */
+const ME = 'hearsay/me';
+
+export interface OpenedOutbox {
+  readonly outbox?: Outbox;
+  /** The outbox, or its eraser. */
+  readonly closing?: Outbox | OutboxEraser;
+}
+
+/**
+ * Call it once trust is loaded, and before the node dials. A start without `keepers`, as that of a command, leaves the
+ * outbox as it is.
+ */
+export async function openOutbox(
+  core: CorePort,
+  part: GroupsPart,
+  pals: PalsHandle,
+  trust: Trust,
+): Promise<OpenedOutbox> {
+  const { identity, options, clock, store, events, host, networkLayer } = core;
+  const seed = seedOf(identity);
+  if (options.keepers.length === 0 || seed === undefined) return {};
+  const saved = await readRecords(store, OUTBOX_RECORDS);
+  if (!options.outbox && saved.size === 0) return {};
+  const code = await loadOutbox();
+  const { network, keepers: addresses } = options;
+  const port = { our: identity.id, seed, network, addresses, clock, store, events, peers: networkLayer.router };
+  if (!options.outbox) return { closing: new code.OutboxEraser(port, saved) };
+  const standingPokes = (inviters: readonly PeerId[]): readonly StandingPoke[] => [
+    { agent: PALS, mark: GESTURE, payloads: gestures(core) },
+    {
+      agent: PALS,
+      mark: NAME,
+      payloads: names(
+        core,
+        [...pals.mutuals(), ...inviters].filter((peer) => !trust.isBlocked(peer)),
+      ),
+    },
+    ...(part.standingPokes?.() ?? []),
+  ];
+  const [meet, drop] = [(peer: PeerId) => pals.meet(peer), (peer: PeerId) => pals.part(peer)];
+  const outbox = new code.Outbox({ ...port, host, trust, builtIn: [PALS, ME], standingPokes, meet, part: drop }, saved);
+  return { outbox, closing: outbox };
+}
+
+function gestures({ host }: CorePort): StandingPoke['payloads'] {
+  const unanswered = host.peek(PALS, '/unanswered') as ReadonlyMap<PeerId, SentGesture> | undefined;
+  return unanswered && new Map([...unanswered].map(([peer, gesture]) => [peer, encodePayload(gesture)]));
+}
+
+function names({ givenName }: CorePort, friends: readonly PeerId[]): StandingPoke['payloads'] {
+  const name = givenName();
+  return new Map(name === undefined ? [] : friends.map((peer) => [peer, encodePayload({ name })]));
+}

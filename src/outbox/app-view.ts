@@ -1,0 +1,152 @@
+/** What the runtime, `app.status` and `app.explain` see of one app's share of the outbox. */
+import type { WhyNot } from '../base/delivery-trace-types.ts';
+import { HALF_ID_BYTES, type PeerId } from '../base/ids.ts';
+import type { AppOutbox, OutboxFlags } from '../runtime/host/rumors/app-outbox.ts';
+import type { AppWriter } from './app-writer.ts';
+import { halfOf, type AttachedApp } from './attached-app.ts';
+import type { Audiences } from './audiences.ts';
+import type { BodyUploads } from './body-uploads.ts';
+import { hexOf, type ReadPosition } from './core/read-position.ts';
+import { entriesIn } from './format/entries.ts';
+import { contextOf } from './format/outbox-keys.ts';
+import type { KeeperLink } from './keeper-link.ts';
+import type { OutboxReader } from './outbox-reader.ts';
+import type { OutboxRecords } from './outbox-records.ts';
+import type { OutboxWriter } from './outbox-writer.ts';
+
+export interface AppViewPort {
+  readonly records: OutboxRecords;
+  readonly audiences: Audiences;
+  readonly links: readonly KeeperLink[];
+  readonly reader: OutboxReader;
+  readonly rounds: OutboxWriter;
+  readonly uploads: BodyUploads;
+  /** `undefined` until the app has reported its config. */
+  writer(): AppWriter | undefined;
+  trustChanged(): void;
+  detached(): void;
+}
+
+export class AppView implements AppOutbox {
+  readonly #app: AttachedApp;
+  readonly #port: AppViewPort;
+  /** The friends whose first answers did not fit their outboxes, as of the last rest of reading. */
+  #toMeet: readonly (readonly [PeerId, ReadPosition])[] = [];
+  #wasTaking = true;
+
+  constructor(app: AttachedApp, port: AppViewPort) {
+    this.#app = app;
+    this.#port = port;
+  }
+
+  get unconfirmed(): number {
+    return (this.#port.writer()?.rumors.unconfirmed ?? 0) + this.#port.uploads.references.unconfirmed;
+  }
+
+  get served(): readonly PeerId[] {
+    return this.#port.writer()?.served ?? [];
+  }
+
+  get hasRead(): boolean {
+    if (this.#port.reader.isBusy || !this.#isServed || !this.#app.isTaking) return false;
+    const positions = this.#heard().map(([, position]) => position);
+    const isWhole = ({ wanted, again }: ReadPosition): boolean => wanted.length === 0 && again?.hasGap !== true;
+    return positions.some((position) => position.serial > 0 && isWhole(position));
+  }
+
+  get flags(): OutboxFlags {
+    const { links, rounds } = this.#port;
+    const isAway = !this.#isServed && links.every(({ state }) => state !== 'connecting');
+    const isNearlyFull = !rounds.isFull && links.some(({ session }) => session?.isNearlyFull === true);
+    return {
+      ...(isAway && { isKeeperAway: true }),
+      ...(rounds.isFull && { isKeeperFull: true }),
+      ...(isNearlyFull && { isKeeperNearlyFull: true }),
+      ...(this.#toMeet.length > 0 && { needsMeeting: true }),
+    };
+  }
+
+  /** Reading has come to rest, or a relay has come or gone. */
+  refresh(): void {
+    this.#toMeet = this.#heard().filter(([, { needsMeeting }]) => needsMeeting === true);
+    this.#app.scheduleTurn();
+  }
+
+  turn(): void {
+    const { rounds, reader } = this.#port;
+    const writer = this.#port.writer();
+    this.#app.turned();
+    writer?.noteServedLinks();
+    if (!rounds.isDue && this.#isServed && writer?.isDue === true) rounds.request();
+    if (this.#app.isTaking && !this.#wasTaking) reader.review();
+    this.#wasTaking = this.#app.isTaking || writer === undefined;
+    if (this.#toMeet.length > 0) this.#noteMeetings();
+  }
+
+  trustChanged(): void {
+    this.#port.trustChanged();
+  }
+
+  answer(to: PeerId, id: string, body: Uint8Array, hops: number): boolean {
+    return this.#app.answered(to, id, body, hops);
+  }
+
+  retract(id: string): void {
+    const { uploads, rounds, records } = this.#port;
+    uploads.retract(id.slice(0, 2 * HALF_ID_BYTES), rounds.isRunning);
+    records.write();
+    if (uploads.references.of(id.slice(0, 2 * HALF_ID_BYTES))?.upload === 'erasing') rounds.request();
+  }
+
+  whereabouts(id: string): ReadonlyMap<PeerId, WhyNot> {
+    const { records, uploads } = this.#port;
+    const writer = this.#port.writer();
+    const half = id.slice(0, 2 * HALF_ID_BYTES);
+    const found = new Map<PeerId, WhyNot>();
+    if (writer === undefined || !writer.app.isTelling) return found;
+    for (const pal of this.#app.cursor.readersToCome(halfOf(half), writer.admitted))
+      found.set(pal as PeerId, this.#hindrance);
+    const { rumors } = writer;
+    for (const letter of rumors.letters) {
+      if (!entriesIn(letter.content).some((entry) => 'id' in entry && hexOf(entry.id) === half)) continue;
+      const isKept = letter.added <= rumors.head.confirmed && uploads.references.of(half)?.upload !== 'due';
+      for (const pal of rumors.readersOf(letter))
+        found.set(pal, isKept ? (records.contacts.of(pal).hasOurs ? 'at-keeper' : 'no-outbox') : this.#hindrance);
+    }
+    return found;
+  }
+
+  detach(): void {
+    this.#app.detach();
+    this.#port.detached();
+  }
+
+  get #isServed(): boolean {
+    return this.#port.links.some(({ state }) => state === 'ready');
+  }
+
+  get #hindrance(): WhyNot {
+    if (this.#isServed) return this.#port.rounds.isFull ? 'keeper-full' : 'keeper-away';
+    return this.#port.links.every(({ state }) => state === 'outdated') ? 'keeper-outdated' : 'keeper-away';
+  }
+
+  #heard(): readonly (readonly [PeerId, ReadPosition])[] {
+    const { records, audiences } = this.#port;
+    const { config, topic } = this.#app;
+    return [...records.writers].flatMap(([peer, { positions }]) => {
+      const position = positions[contextOf('rumors', topic)];
+      return position && config && audiences.hears(config.hear, peer as PeerId)
+        ? [[peer as PeerId, position] as const]
+        : [];
+    });
+  }
+
+  #noteMeetings(): void {
+    for (const [peer, position] of this.#toMeet.filter(([one]) => this.#app.hasMet(one))) {
+      position.needsMeeting = undefined;
+      this.#port.records.writerChanged(peer);
+      this.#port.records.write();
+    }
+    this.#toMeet = this.#toMeet.filter(([, { needsMeeting }]) => needsMeeting === true);
+  }
+}

@@ -1,0 +1,287 @@
+/** Puts one running app's rumors, first answers and lasting pokes into its own chains. I/O adapter. */
+import type { Clock } from '../base/clock.ts';
+import type { PeerId } from '../base/ids.ts';
+import type { TakenRumor, Taking } from '../runtime/exchange/outbox-cursor.ts';
+import type { Delivery } from '../runtime/host/lasting/lasting-poke-table.ts';
+import type { AttachedApp } from './attached-app.ts';
+import { BODY_WIDTH, type BodyUploads } from './body-uploads.ts';
+import { draftsOf, groupBy, sharedDrafts, type Addressed } from './core/drafts.ts';
+import { MAX_CHAIN_BYTES, type OwnChain } from './core/own-chain.ts';
+import { hexOf, RUMOR_LIFE_MS } from './core/read-position.ts';
+import { encodeEntries, entriesIn, type AgainEntry, type ReferenceEntry } from './format/entries.ts';
+import { contextOf } from './format/outbox-keys.ts';
+import { greetingFor, type Greeting } from './greeting.ts';
+import { inParallel } from './in-parallel.ts';
+import type { KeeperSession } from './keeper-session.ts';
+import type { AppRecord, OutboxRecords } from './outbox-records.ts';
+import { listed } from './rumor-lister.ts';
+
+/** How a step has ended. `more`: it has left work for the next round. `full` and `failed` are tried again later. */
+export type Outcome = 'done' | 'more' | 'full' | 'failed';
+
+/** One round takes about this much, so that small messages never wait long behind large ones (our choice). */
+const ROUND_BYTES: number = 1024 * 1024;
+/** A rumor that only subscribers lack waits this long for their Acks, which come within a second (our choice). */
+const ACK_WAIT_MS = 3_000;
+/** A reader's requests are answered this often at most, since each may cost a whole log (our choice). */
+export const AGAIN_MS = 600_000;
+
+export class AppWriter {
+  readonly app: AttachedApp;
+  readonly uploads: BodyUploads;
+  readonly rumors: OwnChain;
+  readonly pokes: OwnChain;
+  readonly #record: AppRecord;
+  readonly #records: OutboxRecords;
+  readonly #clock: Clock;
+  #admitted: ReadonlySet<PeerId> = new Set();
+  #ungreeted: readonly PeerId[] = [];
+  /** The pals who were barred at some time during this round. */
+  readonly #barred = new Set<PeerId>();
+  /** The pals whose first answers did not fit the relay. They are tried again at the next start. */
+  readonly #cutShort = new Set<PeerId>();
+  readonly #answeredMs = new Map<PeerId, number>();
+
+  constructor(app: AttachedApp, uploads: BodyUploads, record: AppRecord, records: OutboxRecords, clock: Clock) {
+    this.app = app;
+    this.uploads = uploads;
+    this.rumors = records.chain(contextOf('rumors', app.topic));
+    this.pokes = records.chain(contextOf('pokes', app.topic));
+    this.#record = record;
+    this.#records = records;
+    this.#clock = clock;
+  }
+
+  get admitted(): readonly PeerId[] {
+    return [...this.#admitted];
+  }
+
+  get isDue(): boolean {
+    if (this.#postable().length > 0) return true;
+    return (
+      this.#mayWrite && (this.app.cursor.isDue || this.#toGreet().length > 0 || this.nextAnswerMs <= this.#clock.now())
+    );
+  }
+
+  /** When the next request of a reader may be answered. */
+  get nextAnswerMs(): number {
+    return Math.min(...Object.keys(this.#record.asked).map((pal) => this.#answerableMs(pal as PeerId)));
+  }
+
+  /** The pals for whom a relay has everything. */
+  get served(): readonly PeerId[] {
+    const isKept = this.app.cursor.isAtEnd && this.rumors.isConfirmed && this.uploads.references.unconfirmed === 0;
+    return isKept && this.app.isTelling ? this.#record.greeted.filter((pal) => !this.#record.partly.includes(pal)) : [];
+  }
+
+  /** @param admitted the pals that `tell` admits now */
+  review(admitted: ReadonlySet<PeerId>): void {
+    for (const pal of this.#admitted) if (!admitted.has(pal)) this.#barred.add(pal);
+    for (const pal of [...this.#cutShort, ...this.#answeredMs.keys()].filter((one) => !admitted.has(one))) {
+      this.#cutShort.delete(pal);
+      this.#answeredMs.delete(pal);
+    }
+    this.#admitted = admitted;
+    this.#setGreeted(this.#record.greeted);
+  }
+
+  /** A link that has brought a pal an object's whole log makes a greeting needless. */
+  noteServedLinks(): void {
+    const { log } = this.app;
+    const served = this.#ungreeted.filter(
+      (pal) => log !== undefined && this.app.isSubscriber(pal) && log.isServed(pal),
+    );
+    if (served.length > 0) this.#setGreeted([...this.#record.greeted, ...served]);
+  }
+
+  asked(reader: PeerId, { hasGap, ids }: AgainEntry): void {
+    if (!this.#admitted.has(reader)) return;
+    this.#record.asked[reader] = { hasGap, ids };
+    this.#records.appChanged(this.app.topic);
+  }
+
+  beginRound(): void {
+    this.#barred.clear();
+  }
+
+  async writePokes(): Promise<Outcome> {
+    const deliveries = this.#postable();
+    const addressed = [...groupBy(deliveries, ({ poke }) => poke)].map(([{ mark, payload, untilMs }, same]) => ({
+      entry: { type: 'poke', mark, payload } as const,
+      to: [...new Set(same.map(({ peer }) => peer))],
+      untilMs,
+    }));
+    for (const draft of draftsOf(addressed)) this.pokes.add(draft, this.#clock.now());
+    if (!(await this.#records.save())) return 'failed';
+    this.app.lasting.posted(deliveries);
+    return 'done';
+  }
+
+  /** @param isClosing nobody waits for Acks any more */
+  async writeRumors(sessions: readonly KeeperSession[], isClosing: boolean): Promise<Outcome> {
+    if (!this.#mayWrite || !this.app.cursor.isDue) return 'done';
+    const takings = await this.#take(isClosing);
+    const rumors = takings.flatMap((taking) => taking.rumors);
+    const outcome = await this.#add(rumors, sessions);
+    const lost = takings.reduce((sum, taking) => sum + taking.lost, 0);
+    if (outcome !== 'failed' && lost > 0) this.reportLoss(lost);
+    const late = new Set(takings.flatMap((taking) => [...taking.late]));
+    if (late.size > 0) this.#setGreeted(this.#record.greeted.filter((pal) => !late.has(pal)));
+    // The letters go to disk before the cursor does.
+    const isSaved = (await this.#records.save()) && outcome !== 'failed';
+    for (const taking of takings) taking.end(isSaved);
+    if (!isSaved) return 'failed';
+    return takings.at(-1)?.stop === undefined ? outcome : 'more';
+  }
+
+  /** Tells all readers that rumors for them are gone. */
+  reportLoss(count: number): void {
+    this.#addAll([{ entry: { type: 'lost', count }, to: this.admitted, untilMs: this.#clock.now() + RUMOR_LIFE_MS }]);
+  }
+
+  /** Lists the rumors again whose bodies a reader could not get, and makes the reader due for first answers. */
+  async answerRequests(sessions: readonly KeeperSession[]): Promise<Outcome> {
+    for (const [key, request] of this.#mayWrite ? Object.entries(this.#record.asked) : []) {
+      const reader = key as PeerId;
+      if (this.#answerableMs(reader) > this.#clock.now()) continue;
+      for (const id of request.ids) this.uploads.doubt(hexOf(id), sessions);
+      const rumors = await this.#listedFor(reader, new Set(request.ids.map(hexOf)));
+      if ((await this.#add(rumors, sessions)) === 'failed') return 'failed';
+      if (this.#record.asked[reader] === request) delete this.#record.asked[reader];
+      this.#answeredMs.set(reader, this.#clock.now());
+      const isAnswered = !request.hasGap && rumors.length === request.ids.length;
+      this.#setGreeted(this.#record.greeted.filter((pal) => isAnswered || pal !== reader));
+      this.#records.appChanged(this.app.topic);
+    }
+    return 'done';
+  }
+
+  async greet(sessions: readonly KeeperSession[]): Promise<Outcome> {
+    const greetings = new Map<PeerId, Greeting>();
+    let outcome: Outcome = 'done';
+    let bytes = 0;
+    for (const pal of this.#mayWrite ? this.#toGreet() : []) {
+      const greeting = bytes < ROUND_BYTES ? await greetingFor(pal, this.app, this.uploads, sessions) : 'more';
+      if (greeting === undefined || greeting === 'more') {
+        outcome = greeting ?? 'failed';
+        break;
+      }
+      greetings.set(pal, greeting);
+      bytes += greeting.bytes;
+    }
+    this.#addGreetings([...greetings].filter(([pal]) => this.#isAdmitted(pal)));
+    return outcome === 'done' && [...greetings.values()].some(({ lacks }) => lacks === 'room') ? 'full' : outcome;
+  }
+
+  get #mayWrite(): boolean {
+    return this.app.isTelling && this.rumors.bytes <= MAX_CHAIN_BYTES;
+  }
+
+  #isAdmitted(pal: PeerId): boolean {
+    return this.#admitted.has(pal) && !this.#barred.has(pal);
+  }
+
+  /** A subscriber is greeted once it has left, since its link may have ended before the first answers did. */
+  #toGreet(): readonly PeerId[] {
+    return this.#ungreeted.filter((pal) => !this.app.isSubscriber(pal) && !this.#cutShort.has(pal));
+  }
+
+  #answerableMs(reader: PeerId): number {
+    return Math.min(this.#answeredMs.get(reader) ?? -Infinity, this.#clock.now()) + AGAIN_MS;
+  }
+
+  /** A stranger would need the outbox's secret, which only friends get. */
+  #postable(): readonly Delivery[] {
+    const { contacts } = this.#records;
+    return this.app.lasting.unposted.filter(
+      ({ peer, poke }) => poke.agent === this.app.name && contacts.of(peer).pal !== undefined,
+    );
+  }
+
+  #setGreeted(greeted: readonly PeerId[]): void {
+    const known = new Set(greeted);
+    this.#ungreeted = this.admitted.filter((pal) => !known.has(pal));
+    if (greeted === this.#record.greeted) return;
+    this.#record.greeted = [...known];
+    this.#record.partly = this.#record.partly.filter((pal) => known.has(pal));
+    this.#records.appChanged(this.app.topic);
+  }
+
+  #addGreetings(greetings: readonly (readonly [PeerId, Greeting])[]): void {
+    if (greetings.length === 0) return;
+    const nowMs = this.#clock.now();
+    const contents = greetings.flatMap(([pal, { entries }]) =>
+      entries.length === 0 ? [] : [[pal, encodeEntries(entries)] as const],
+    );
+    for (const draft of sharedDrafts(new Map(contents), nowMs + RUMOR_LIFE_MS)) this.rumors.add(draft, nowMs);
+    const lacking = (what: Greeting['lacks']): readonly PeerId[] =>
+      greetings.filter(([, { lacks }]) => lacks === what).map(([pal]) => pal);
+    for (const pal of lacking('room')) this.#cutShort.add(pal);
+    this.#record.partly = [...this.#record.partly, ...lacking('size')];
+    this.#setGreeted([...this.#record.greeted, ...lacking(undefined), ...lacking('size')]);
+  }
+
+  async #take(isClosing: boolean): Promise<readonly Taking[]> {
+    const takings: Taking[] = [];
+    for (let maxBytes = ROUND_BYTES; ; await this.app.nextTurn()) {
+      const nowMs = this.#clock.now();
+      const recentMs = isClosing ? Infinity : nowMs - ACK_WAIT_MS;
+      const taking = this.app.cursor.take({
+        admitted: this.admitted,
+        maxBytes,
+        oldestMs: nowMs - RUMOR_LIFE_MS,
+        recentMs,
+      });
+      takings.push(taking);
+      for (const { body } of taking.rumors) maxBytes -= body.length;
+      if (taking.stop !== 'loading' || !this.app.isTelling) return takings;
+    }
+  }
+
+  /** The rumors among these that an envelope lists for this reader, and that the log still has. */
+  async #listedFor(reader: PeerId, ids: ReadonlySet<string>): Promise<readonly TakenRumor[]> {
+    const found = new Map<string, ReferenceEntry>();
+    for (const letter of ids.size === 0 ? [] : this.rumors.letters)
+      for (const entry of this.rumors.readersOf(letter).includes(reader) ? entriesIn(letter.content) : [])
+        if (entry.type === 'reference' && ids.has(hexOf(entry.id))) found.set(hexOf(entry.id), entry);
+    const rumors: TakenRumor[] = [];
+    for (const [name, { id, hops }] of found) {
+      const body = await this.app.bodyOf(name);
+      if (body !== undefined) rumors.push({ id, body, isOwn: false, readers: new Map([[hops, [reader]]]) });
+    }
+    return rumors;
+  }
+
+  async #add(rumors: readonly TakenRumor[], sessions: readonly KeeperSession[]): Promise<Outcome> {
+    const all = await inParallel(rumors, BODY_WIDTH, async (rumor) => {
+      const { id, body, readers } = rumor;
+      return [
+        rumor,
+        await listed({ type: 'rumor', id, body, hops: Math.max(...readers.keys()) }, this.uploads, sessions),
+      ] as const;
+    });
+    if (all.some(([, { state }]) => state === 'failed')) return 'failed';
+    const untilMs = this.#clock.now() + RUMOR_LIFE_MS;
+    const addressed: Addressed[] = [];
+    for (const [{ id, isOwn, readers }, listing] of all) {
+      if (!('entry' in listing)) continue;
+      // A rumor counts once: by its body until a relay has that, or else by its first envelope.
+      if (isOwn && listing.state === 'full') this.uploads.references.update(hexOf(id), { isUnconfirmed: true });
+      for (const [at, [hops, to]] of [...readers].entries())
+        addressed.push({
+          entry: { ...listing.entry, hops },
+          to: to as PeerId[],
+          untilMs,
+          isOwn: isOwn && at === 0 && listing.state === 'stored',
+        });
+    }
+    this.#addAll(addressed);
+    return all.some(([, { state }]) => state === 'full') ? 'full' : 'done';
+  }
+
+  /** Trust may have changed during the uploads. */
+  #addAll(addressed: readonly Addressed[]): void {
+    for (const draft of draftsOf(addressed))
+      this.rumors.add({ ...draft, to: draft.to.filter((pal) => this.#isAdmitted(pal)) }, this.#clock.now());
+  }
+}

@@ -1,0 +1,207 @@
+/** A running agent as the outbox uses it: its log of rumors, its first answers, and its intake. I/O adapter. */
+import type { AgentEvent, ObjectTask } from '../base/agent.ts';
+import { HearsayError } from '../base/errors.ts';
+import { HALF_ID_BYTES, isHalfOf, writeHex, type PeerId } from '../base/ids.ts';
+import type { ObjectLog } from '../base/object-exchange.ts';
+import { concat } from '../base/util/concat.ts';
+import { RUMORS_PATH } from '../marks/reserved-paths.ts';
+import { parseRumor, rumorId } from '../marks/rumor-format.ts';
+import { OutboxCursor } from '../runtime/exchange/outbox-cursor.ts';
+import { HOPS_AT, OFFER, recordOf } from '../runtime/exchange/rumor-frame-format.ts';
+import type { HostedAgent } from '../runtime/host/hosted-agent.ts';
+import type { LastingPokes } from '../runtime/host/lasting/lasting-pokes.ts';
+import type { AgentRumors } from '../runtime/host/rumors/agent-rumors.ts';
+import { Subscriber } from '../runtime/host/subscriptions/incoming-subscriptions.ts';
+import type { GossipConfig } from '../wrapper/config.ts';
+import type { ReferenceEntry, RumorEntry } from './format/entries.ts';
+import type { OutboxPort } from './outbox-port.ts';
+
+type Parts = HostedAgent & { readonly rumors: AgentRumors; readonly lasting: LastingPokes };
+
+const NOTHING = new Uint8Array(0);
+
+export class AttachedApp {
+  readonly name: string;
+  readonly topic: string;
+  readonly cursor: OutboxCursor;
+  readonly lasting: LastingPokes;
+  readonly #agent: Parts;
+  readonly #port: OutboxPort;
+  /** The first answers so far for the pal who is being greeted. */
+  #greeting: { readonly pal: PeerId; readonly answers: RumorEntry[] } | undefined;
+  #afterTurn: (() => void)[] = [];
+  #isDetached = false;
+
+  constructor(agent: HostedAgent, port: OutboxPort) {
+    this.#agent = agent as Parts;
+    this.#port = port;
+    this.name = agent.name;
+    this.topic = agent.topic;
+    this.lasting = this.#agent.lasting;
+    this.cursor = new OutboxCursor(this.#agent.rumors.exchange.parts);
+  }
+
+  /** `undefined` until the wrapper has reported it. */
+  get config(): GossipConfig | undefined {
+    return this.#agent.config as GossipConfig | undefined;
+  }
+
+  /** Set for an object whose log has every call, so that its first answers replace whatever a reader has missed. */
+  get log(): ObjectLog<ObjectTask> | undefined {
+    return this.#agent.rumors.objectExchange?.log;
+  }
+
+  get isTaking(): boolean {
+    return !this.#isDetached && this.config !== undefined && this.#agent.rumors.isTaking;
+  }
+
+  get isTelling(): boolean {
+    return !this.#isDetached && this.config !== undefined && this.config.hops > 0;
+  }
+
+  set readsOutbox(reads: (peer: PeerId) => boolean) {
+    this.#agent.rumors.exchange.peers.readsOutbox = reads as (id: string) => boolean;
+  }
+
+  isSubscriber(pal: PeerId): boolean {
+    return this.#agent.rumors.exchange.known(pal)?.isSubscriber === true;
+  }
+
+  hasBacklog(pal: PeerId): boolean {
+    return this.#agent.rumors.exchange.known(pal)?.isDurable === true;
+  }
+
+  /** Whether a link to this pal brings, or has brought, its first answers. */
+  hasMet(pal: PeerId): boolean {
+    if (this.#agent.rumors.exchange.known(pal)?.isSubscribedTo !== true) return false;
+    return this.log === undefined || this.#agent.runner.agent.wrapped?.progress()?.pagingOf(pal) === 'done';
+  }
+
+  lacks(id: Uint8Array): boolean {
+    return this.#agent.rumors.exchange.lacks(id);
+  }
+
+  isBodyOf(id: Uint8Array, body: Uint8Array): boolean {
+    const rumor = parseRumor(body, Infinity);
+    return typeof rumor !== 'string' && isHalfOf(rumorId(this.name, rumor.mark, rumor.payload), id, 0);
+  }
+
+  report(event: AgentEvent): void {
+    this.#agent.report(event);
+  }
+
+  /** A turn saves the cursor, and reviews `app.status`. */
+  scheduleTurn(): void {
+    if (!this.#isDetached) this.#agent.scheduleTurn();
+  }
+
+  /** Resolves after the agent's next turn, which somebody else has requested or will. */
+  nextTurn(): Promise<void> {
+    return this.#isDetached ? Promise.resolve() : new Promise((resolve) => this.#afterTurn.push(resolve));
+  }
+
+  turned(): void {
+    if (this.#afterTurn.length > 0) for (const resolve of this.#afterTurn.splice(0)) resolve();
+  }
+
+  detach(): void {
+    this.#isDetached = true;
+    this.turned();
+  }
+
+  /** `undefined` if the log no longer has the rumor, or must not send it. */
+  async bodyOf(id: string): Promise<Uint8Array | undefined> {
+    while (!this.#isDetached) {
+      const body = this.cursor.bodyOf(halfOf(id));
+      if (body !== undefined) return body ?? undefined;
+      await this.nextTurn();
+    }
+    return undefined;
+  }
+
+  /**
+   * Gives the exchange rumors from a friend's outbox, as if a link had brought them. A reference can only raise the
+   * hops of a rumor that is known.
+   * @returns whether they are on disk. The agent has then handled them, unless it is a target that waits
+   */
+  async receive(writer: PeerId, entries: readonly (RumorEntry | ReferenceEntry)[]): Promise<boolean> {
+    const { exchange, incoming } = this.#agent.rumors;
+    if (entries.length === 0 || !this.isTaking) return this.isTaking;
+    const outcome = { isTaken: false };
+    const take = (frame: Uint8Array): void => {
+      if (!this.isTaking) return;
+      exchange.receiveStored(this.#agent.rumors.peer(writer), frame, this.#port.clock.now());
+      outcome.isTaken = true;
+    };
+    try {
+      incoming.add(concat(entries.map(recordFor)), take, () => undefined);
+    } catch (error) {
+      // The records are well-formed, so the disk has fallen behind.
+      if (!(error instanceof RangeError)) throw error;
+    }
+    await new Promise<void>((resolve) => incoming.afterAll(resolve));
+    this.scheduleTurn();
+    const { last } = exchange;
+    while (exchange.parts.log.written < last && !this.#isDetached) await this.nextTurn();
+    await new Promise<void>((resolve) => this.#agent.rumors.barrier(resolve));
+    return outcome.isTaken && exchange.parts.log.written >= last;
+  }
+
+  /**
+   * What a pal would get at the start of a subscription, page by page. An agent's `onWatch` and `onLeave` run in the
+   * pal's name. `failed` ends the pages if the agent could not answer, and `unreadable` if the disk could not.
+   */
+  async *firstAnswers(pal: PeerId): AsyncGenerator<readonly RumorEntry[] | 'failed' | 'unreadable'> {
+    const { log } = this;
+    if (log === undefined) return yield await this.#watchAs(pal);
+    try {
+      for (const page of log.offersTo(pal))
+        yield this.isTelling ? page.map(({ id, body, hops }) => rumorEntry(id, body, hops)) : 'failed';
+    } catch (error) {
+      if (!(error instanceof HearsayError)) throw error;
+      yield 'unreadable';
+    }
+  }
+
+  /** @returns whether the answer belongs to a greeting */
+  answered(to: PeerId, id: string, body: Uint8Array, hops: number): boolean {
+    if (this.#greeting?.pal !== to) return false;
+    this.#greeting.answers.push(rumorEntry(id, new Uint8Array(body), hops));
+    return true;
+  }
+
+  async #watchAs(pal: PeerId): Promise<readonly RumorEntry[] | 'failed'> {
+    const { host } = this.#port;
+    const answers: RumorEntry[] = [];
+    const subscriber = new Subscriber(pal, RUMORS_PATH, { fact: () => undefined, kicked: () => undefined });
+    this.#greeting = { pal, answers };
+    const error = await new Promise<Error | undefined>((resolve) => {
+      subscriber.onEnd(() => resolve(undefined));
+      host.watchLocal(this.name, subscriber, (_refused, failure) => resolve(failure));
+    });
+    // The first values of an Observable are events of their own.
+    await new Promise<void>((resolve) => host.afterOwn(this.name, resolve));
+    this.#greeting = undefined;
+    subscriber.end();
+    // A handler that throws would throw again, and is reported.
+    const isPassing = (error as HearsayError | undefined)?.code === 'HEARSAY_STORE_FAILED';
+    return isPassing || !this.isTelling ? 'failed' : answers;
+  }
+}
+
+export function halfOf(id: string): Uint8Array {
+  const half = new Uint8Array(HALF_ID_BYTES);
+  writeHex(id, half, 0, HALF_ID_BYTES);
+  return half;
+}
+
+function rumorEntry(id: string, body: Uint8Array, hops: number): RumorEntry {
+  return { type: 'rumor', id: halfOf(id), hops, body };
+}
+
+function recordFor(entry: RumorEntry | ReferenceEntry): Uint8Array {
+  const record = recordOf(entry.id, entry.type === 'rumor' ? entry.body : NOTHING);
+  if (entry.type === 'reference') record[0] = OFFER;
+  record[HOPS_AT] = entry.hops;
+  return record;
+}

@@ -1,0 +1,62 @@
+/** The outbox's view of trust. The policy is the one that decides on a link. */
+import type { Trust } from '../base/agent.ts';
+import type { PeerId } from '../base/ids.ts';
+import type { Whos } from '../wrapper/config.ts';
+import { HearTellPeerPolicy } from '../wrapper/core/hear-tell-peer-policy.ts';
+
+export class Audiences {
+  readonly #our: PeerId;
+  readonly #trust: Trust;
+  #cached: HearTellPeerPolicy | undefined;
+
+  constructor(our: PeerId, trust: Trust) {
+    this.#our = our;
+    this.#trust = trust;
+  }
+
+  /** The pals in either direction. */
+  get pals(): readonly PeerId[] {
+    return this.#policy.everybody();
+  }
+
+  /** Call it after each change of the friend graph. */
+  changed(): void {
+    this.#cached = undefined;
+  }
+
+  /** As on a link, only those whom the user has added get what they have missed. */
+  admittedBy(tell: Whos): ReadonlySet<PeerId> {
+    return new Set(this.pals.filter((peer) => this.isTarget(peer) && this.#policy.mayTell(tell, peer)));
+  }
+
+  hears(hear: Whos, peer: PeerId): boolean {
+    return this.#policy.mayHear(hear, peer);
+  }
+
+  isTarget(peer: PeerId): boolean {
+    return this.#policy.isPal('targets', peer);
+  }
+
+  isMutual(peer: PeerId): boolean {
+    return this.#policy.isPal('mutuals', peer);
+  }
+
+  /** Whether its owner has removed this device, and the user has not added it again. */
+  isRemoved(peer: PeerId): boolean {
+    return !this.isTarget(peer) && this.#policy.isRemoved(peer);
+  }
+
+  /** Whether the peer is blocked, or a removed device. */
+  isShutOut(peer: PeerId): boolean {
+    return !this.#policy.mayTell('anybody', peer);
+  }
+
+  /** Names the latest unblock of the peer. */
+  unblockOf(peer: PeerId): number | undefined {
+    return this.#trust.unblocked?.(peer);
+  }
+
+  get #policy(): HearTellPeerPolicy {
+    return (this.#cached ??= HearTellPeerPolicy.current(this.#our, this.#trust));
+  }
+}

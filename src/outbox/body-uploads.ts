@@ -1,0 +1,194 @@
+/** Sees to it that the relays have the bodies which one app lists, and no longer those that are over. I/O adapter. */
+import type { Clock } from '../base/clock.ts';
+import { primitives } from '../base/crypto/index.ts';
+import { untilOf, type BodyReference, type BodyReferences } from './core/body-references.ts';
+import { DAY_MS } from './core/read-position.ts';
+import { BODY_KEY_BYTES } from './format/body.ts';
+import { inParallel } from './in-parallel.ts';
+import type { BodyState, KeeperSession } from './keeper-session.ts';
+
+export interface BodyUploadsPort {
+  readonly clock: Clock;
+  /** @returns whether all records are on disk */
+  save(): Promise<boolean>;
+}
+
+/**
+ * `stored`: a relay has the body. `full`: none has room, and the upload is tried again later. `over`: the rumor was
+ * retracted, here or by its uploader. `failed`: no relay has answered.
+ */
+export type Listing =
+  { readonly state: 'stored' | 'full'; readonly key: Uint8Array } | { readonly state: 'over' | 'failed' };
+
+/** The bodies that are checked or uploaded at once (our choice). */
+export const BODY_WIDTH = 8;
+
+export class BodyUploads {
+  readonly references: BodyReferences;
+  readonly #port: BodyUploadsPort;
+  /** The ids of the bodies that each relay is known to have. */
+  readonly #present = new WeakMap<KeeperSession, Set<string>>();
+  /** The last upload to each relay, until its room was checked. */
+  readonly #uploaded = new Map<KeeperSession, Uint8Array>();
+  /** The rumors that were retracted during this round, which may have taken them before. */
+  readonly #retracted = new Set<string>();
+
+  constructor(references: BodyReferences, port: BodyUploadsPort) {
+    this.references = references;
+    this.#port = port;
+  }
+
+  /** A friend has listed a body. @param at the relay from which this device has fetched and checked it */
+  learn(id: string, key: Uint8Array, at?: KeeperSession): void {
+    this.references.learn(id, key, at !== undefined, this.#port.clock.now());
+    if (at !== undefined && this.references.of(id)?.key === key) this.#presentAt(at).add(id);
+  }
+
+  retract(id: string, isRoundRunning: boolean): void {
+    this.references.retract(id);
+    if (isRoundRunning) this.#retracted.add(id);
+  }
+
+  /** A reader could not get the body by the reference that it was given. */
+  doubt(id: string, sessions: readonly KeeperSession[]): void {
+    const known = this.references.of(id);
+    for (const session of sessions) this.#presentAt(session).delete(id);
+    if (known !== undefined && known.upload === undefined && known.isChecked !== true)
+      this.references.set(id, undefined);
+  }
+
+  /** This relay has less than it once had. */
+  doubtAll(session: KeeperSession): void {
+    this.#present.delete(session);
+    this.references.doubt();
+  }
+
+  /** Finds a reference that works, and uploads the body only if there is none. @param hops those left at the reader */
+  async list(id: string, body: Uint8Array, hops: number, sessions: readonly KeeperSession[]): Promise<Listing> {
+    const known = this.references.of(id);
+    if (this.#isOver(id)) return { state: 'over' };
+    const states = known === undefined ? [] : await this.#statesOf(id, known.key, sessions);
+    if (states.includes(undefined)) return { state: 'failed' };
+    if (this.#isOver(id) || (known?.isChecked === true && states.includes('gone'))) return { state: 'over' };
+    const isKept = known !== undefined && (known.upload !== undefined || states.every((state) => state === 'whole'));
+    const key = isKept ? known.key : primitives().randomBytes(BODY_KEY_BYTES);
+    const lacking = isKept ? sessions.filter((_, at) => states[at] !== 'whole') : sessions;
+    const untilMs = untilOf(hops, this.#port.clock.now());
+    if (lacking.length === 0) {
+      if (known !== undefined && known.untilMs < untilMs - DAY_MS) this.references.update(id, { untilMs });
+      return { state: 'stored', key };
+    }
+    const earlier = isKept ? known : undefined;
+    this.references.set(id, { ...earlier, key, upload: 'due', untilMs: Math.max(untilMs, earlier?.untilMs ?? 0) });
+    // Only a body with a record is ever erased.
+    if (!(await this.#port.save())) return { state: 'failed' };
+    const state = await this.#upload(id, key, body, lacking, lacking.length < sessions.length);
+    return this.#isOver(id) ? { state: 'over' } : state === 'failed' ? { state } : { state, key };
+  }
+
+  /** Erases and releases own bodies. @returns whether all relays have done so */
+  async erase(sessions: readonly KeeperSession[]): Promise<boolean> {
+    const { references } = this;
+    const old = new Set(references.expire(this.#port.clock.now()));
+    const erasing = references.unsettled.filter((id) => references.of(id)?.upload === 'erasing');
+    const results = await inParallel([...new Set([...erasing, ...old])], BODY_WIDTH, async (id) => {
+      const key = references.of(id)?.key;
+      if (key === undefined) return true;
+      const erase = (session: KeeperSession) => (old.has(id) ? session.releaseBody(key) : session.eraseBody(key));
+      const refusals = await Promise.all(sessions.map(erase));
+      // A relay without room for the marker has no body either.
+      if (!refusals.every((refused) => refused === undefined || refused === 'full' || refused === 'not-yours'))
+        return false;
+      for (const session of sessions) this.#presentAt(session).delete(id);
+      if (old.has(id)) references.set(id, undefined);
+      else references.update(id, { upload: 'gone' });
+      return true;
+    });
+    return !results.includes(false);
+  }
+
+  /**
+   * Uploads the own bodies that a relay has refused, or may have lost.
+   * @param bodyOf gives `undefined` for a rumor that the log no longer has
+   */
+  async repeat(
+    sessions: readonly KeeperSession[],
+    bodyOf: (id: string) => Promise<Uint8Array | undefined>,
+  ): Promise<'stored' | 'full' | 'failed'> {
+    const outcome: { state: 'stored' | 'full' | 'failed' } = { state: 'stored' };
+    const due = this.references.unsettled.filter((id) => this.references.of(id)?.upload === 'due');
+    await inParallel(due, BODY_WIDTH, async (id) => {
+      const known = this.references.of(id);
+      const state = outcome.state === 'stored' && known ? await this.#repeat(id, known, sessions, bodyOf) : undefined;
+      if (state !== undefined && state !== 'stored') outcome.state = state;
+    });
+    return outcome.state;
+  }
+
+  async endRound(): Promise<void> {
+    this.#retracted.clear();
+    const uploaded = [...this.#uploaded];
+    this.#uploaded.clear();
+    await Promise.all(uploaded.map(([session, key]) => session.checkRoom(key)));
+  }
+
+  async #repeat(
+    id: string,
+    { key }: BodyReference,
+    sessions: readonly KeeperSession[],
+    bodyOf: (id: string) => Promise<Uint8Array | undefined>,
+  ): Promise<'stored' | 'full' | 'failed'> {
+    const states = await this.#statesOf(id, key, sessions);
+    if (states.includes(undefined)) return 'failed';
+    const lacking = sessions.filter((_, at) => states[at] !== 'whole');
+    const body = lacking.length === 0 ? undefined : await bodyOf(id);
+    if (this.#isOver(id)) return 'stored';
+    if (body !== undefined) return this.#upload(id, key, body, lacking, lacking.length < sessions.length);
+    // If the log has lost it, a reader asks for it, and first answers may bring it again.
+    this.#settle(id);
+    return 'stored';
+  }
+
+  /** @param isElsewhere whether another relay has the body */
+  async #upload(
+    id: string,
+    key: Uint8Array,
+    body: Uint8Array,
+    lacking: readonly KeeperSession[],
+    isElsewhere: boolean,
+  ): Promise<'stored' | 'full' | 'failed'> {
+    const refusals = await Promise.all(lacking.map((session) => session.storeBody(key, body)));
+    for (const session of lacking.filter((_, at) => refusals[at] === undefined)) {
+      this.#presentAt(session).add(id);
+      this.#uploaded.set(session, key);
+    }
+    if (!isElsewhere && !refusals.includes(undefined)) return refusals.includes('full') ? 'full' : 'failed';
+    this.#settle(id);
+    return 'stored';
+  }
+
+  #settle(id: string): void {
+    if (this.references.of(id)?.upload === 'due')
+      this.references.update(id, { upload: 'stored', isUnconfirmed: false });
+  }
+
+  #statesOf(id: string, key: Uint8Array, sessions: readonly KeeperSession[]): Promise<(BodyState | undefined)[]> {
+    const stateAt = async (session: KeeperSession): Promise<BodyState | undefined> => {
+      const state = this.#presentAt(session).has(id) ? 'whole' : await session.bodyState(key);
+      if (state === 'whole') this.#presentAt(session).add(id);
+      return state;
+    };
+    return Promise.all(sessions.map(stateAt));
+  }
+
+  #isOver(id: string): boolean {
+    const upload = this.references.of(id)?.upload;
+    return this.#retracted.has(id) || upload === 'erasing' || upload === 'gone';
+  }
+
+  #presentAt(session: KeeperSession): Set<string> {
+    const present = this.#present.get(session) ?? new Set<string>();
+    this.#present.set(session, present);
+    return present;
+  }
+}

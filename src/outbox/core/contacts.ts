@@ -1,0 +1,116 @@
+/**
+ * The exchange of outbox secrets and redemptions with each peer. A device posts its introduction until the peer says
+ * that it has the secret, and once more whenever it has news or is asked. So any introduction may be lost. Sans-I/O.
+ */
+import { primitives } from '../../base/crypto/index.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { MAX_FOLLOWED } from '../../keepers/outbox-wire.ts';
+import { MAX_TOKENS, type IntroductionContent, type RedemptionAnswer } from '../format/introduction.ts';
+import { STANDING_MS } from './drafts.ts';
+
+export interface Contact {
+  /** The secret of the peer's outbox. */
+  readonly secret?: Uint8Array | undefined;
+  /** The peer has said that it has this device's secret. */
+  readonly hasOurs: boolean;
+  /** The introduction has news, or the peer has asked for it. */
+  readonly isDue: boolean;
+  /** `now` while the peer is a pal in either direction, or else when that ended. Absent for a stranger. */
+  readonly pal?: 'now' | number | undefined;
+  /** The answers to the peer's redemptions that have yet to be posted. */
+  readonly answers: readonly RedemptionAnswer[];
+  /** The hashes of the tokens for which the peer was added ahead of its answer. */
+  readonly redeemed: readonly string[];
+  /** The peer is a target only because of those, so a refusal drops it again. */
+  readonly isProvisional: boolean;
+}
+
+/** The most strangers whose secrets are held until a device list or an invite makes them pals (our choice). */
+export const MAX_STRANGERS = 256;
+const UNKNOWN: Contact = { hasOurs: false, isDue: false, answers: [], redeemed: [], isProvisional: false };
+
+export class Contacts {
+  readonly #contacts: Map<PeerId, Contact>;
+  readonly #changed: (peer: PeerId) => void;
+
+  constructor(saved: Iterable<readonly [PeerId, Contact]>, changed: (peer: PeerId) => void) {
+    this.#contacts = new Map(saved);
+    this.#changed = changed;
+  }
+
+  get all(): ReadonlyMap<PeerId, Contact> {
+    return this.#contacts;
+  }
+
+  /** The secrets of pals, and then of former pals, whose tombstones may still come. */
+  get followed(): ReadonlyMap<PeerId, Uint8Array> {
+    const known = [...this.#contacts].flatMap(([peer, { secret, pal }]) =>
+      secret === undefined || pal === undefined ? [] : { peer, secret, isFormer: pal !== 'now' },
+    );
+    known.sort((a, b) => Number(a.isFormer) - Number(b.isFormer));
+    return new Map(known.slice(0, MAX_FOLLOWED).map(({ peer, secret }) => [peer, secret]));
+  }
+
+  of(peer: PeerId): Contact {
+    return this.#contacts.get(peer) ?? UNKNOWN;
+  }
+
+  update(peer: PeerId, change: Partial<Contact>): void {
+    this.#contacts.set(peer, { ...this.of(peer), ...change });
+    this.#changed(peer);
+  }
+
+  /** @returns the peers that are forgotten */
+  review(pals: ReadonlySet<PeerId>, nowMs: number): readonly PeerId[] {
+    for (const peer of pals) if (this.of(peer).pal !== 'now') this.update(peer, { pal: 'now' });
+    for (const [peer, { pal }] of this.#contacts)
+      if (pal === 'now' && !pals.has(peer)) this.update(peer, { pal: nowMs });
+    const old = [...this.#contacts].filter(([, { pal }]) => typeof pal === 'number' && pal + STANDING_MS < nowMs);
+    for (const [peer] of old) this.#forget(peer);
+    return old.map(([peer]) => peer);
+  }
+
+  /** @param answers to the tokens of this introduction */
+  received(from: PeerId, { secret, has, knows }: IntroductionContent, answers: readonly RedemptionAnswer[]): void {
+    if (secret === undefined) return;
+    const before = this.of(from);
+    const isNew = before.secret === undefined || !primitives().isSame(before.secret, secret);
+    const earlier = before.answers.filter(({ hash }) => answers.every((answer) => answer.hash !== hash));
+    this.update(from, {
+      secret,
+      hasOurs: has,
+      isDue: before.isDue || isNew || !knows || answers.length > 0,
+      answers: [...earlier, ...answers].slice(-MAX_TOKENS),
+    });
+    const strangers = [...this.#contacts].filter(([, { pal, redeemed }]) => pal === undefined && redeemed.length === 0);
+    for (const [peer] of strangers.slice(0, -MAX_STRANGERS)) this.#forget(peer);
+  }
+
+  /**
+   * @param secret this device's, if the peer may have it
+   * @param isAtRelay whether an earlier introduction waits at the relay, or was posted during this visit
+   * @returns `undefined` if there is nothing to post
+   */
+  introductionFor(
+    peer: PeerId,
+    secret: Uint8Array | undefined,
+    tokens: readonly Uint8Array[],
+    isAtRelay: boolean,
+  ): IntroductionContent | undefined {
+    const { hasOurs, isDue, answers, ...known } = this.of(peer);
+    const isUnanswered = !isAtRelay && (!hasOurs || tokens.length > 0);
+    if (answers.length === 0 && (secret === undefined || !(isDue || isUnanswered))) return undefined;
+    return { secret, has: known.secret !== undefined, knows: hasOurs, tokens, answers };
+  }
+
+  /** @param posted the contact from which the introduction was made. A later change is due again */
+  posted(peer: PeerId, posted: Contact, hadSecret: boolean): void {
+    if (this.of(peer) !== posted || (!posted.isDue && posted.answers.length === 0)) return;
+    this.update(peer, { isDue: posted.isDue && !hadSecret, answers: [] });
+  }
+
+  #forget(peer: PeerId): void {
+    this.#contacts.delete(peer);
+    this.#changed(peer);
+  }
+}

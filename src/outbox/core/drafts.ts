@@ -1,0 +1,68 @@
+/** Packs entries into as few envelopes as their audiences allow, since each envelope pays for all its slots. Sans-I/O. */
+import { primitives } from '../../base/crypto/index.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { bytesOf, divided, encodeEntries, type Entry } from '../format/entries.ts';
+import { MAX_CONTENT_BYTES, type Draft, type OwnChain } from './own-chain.ts';
+import { DAY_MS } from './read-position.ts';
+
+export interface Addressed {
+  readonly entry: Entry;
+  readonly to: readonly PeerId[];
+  readonly untilMs: number;
+  readonly isOwn?: boolean;
+}
+
+/** How long an envelope on a subject stays: as long as a relay retains an outbox by default. */
+export const STANDING_MS: number = 400 * DAY_MS;
+/** An array's head in CBOR. */
+const LIST_BYTES = 3;
+
+/** Entries with one audience stay in order. */
+export function draftsOf(all: readonly Addressed[]): readonly Draft[] {
+  const byAudience = groupBy(all, ({ to }) => to.join());
+  return [...byAudience.values()].flatMap((same) =>
+    divided(same, ({ entry }) => bytesOf(entry), MAX_CONTENT_BYTES - LIST_BYTES).map((some) => ({
+      to: some[0]?.to ?? [],
+      content: encodeEntries(some.map(({ entry }) => entry)),
+      untilMs: Math.max(...some.map(({ untilMs }) => untilMs)),
+      own: some.filter(({ isOwn }) => isOwn === true).length,
+    })),
+  );
+}
+
+/** Readers who get equal content share an envelope. */
+export function sharedDrafts(contents: ReadonlyMap<PeerId, Uint8Array>, untilMs: number): readonly Draft[] {
+  const byContent = groupBy([...contents], ([, content]) => primitives().sha256Hex(content));
+  return [...byContent.values()].flatMap((same) =>
+    same[0] === undefined ? [] : { to: same.map(([reader]) => reader), content: same[0][1], untilMs },
+  );
+}
+
+/**
+ * Makes each reader's envelope on a subject say this, and takes the envelopes of other readers back. Only a chain of
+ * pokes may have subjects, since its readers look for no gaps. An entry that fits no envelope waits for a link.
+ */
+export function stand(chain: OwnChain, subject: string, entries: ReadonlyMap<PeerId, Entry>, nowMs: number): void {
+  const contents = new Map([...entries].map(([reader, entry]) => [reader, encodeEntries([entry])]));
+  for (const [reader, { length }] of contents) if (length > MAX_CONTENT_BYTES) contents.delete(reader);
+  for (const letter of [...chain.letters].filter((one) => one.subject === subject))
+    chain.keepReaders(letter, (_index, reader) => {
+      const content = reader && contents.get(reader);
+      return content !== undefined && primitives().isSame(content, letter.content) && contents.delete(reader as PeerId);
+    });
+  for (const draft of sharedDrafts(contents, nowMs + STANDING_MS)) chain.add({ ...draft, subject }, nowMs);
+}
+
+/** An empty envelope shows its readers that earlier ones are missing. */
+export function revealGap(chain: OwnChain, readers: readonly PeerId[], nowMs: number): void {
+  chain.add(
+    { to: [...new Set(readers)], content: encodeEntries([]), untilMs: nowMs + STANDING_MS, subject: 'gap' },
+    nowMs,
+  );
+}
+
+export function groupBy<One, Key>(all: Iterable<One>, keyOf: (one: One) => Key): ReadonlyMap<Key, One[]> {
+  const groups = new Map<Key, One[]>();
+  for (const one of all) if (groups.get(keyOf(one))?.push(one) === undefined) groups.set(keyOf(one), [one]);
+  return groups;
+}

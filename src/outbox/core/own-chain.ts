@@ -1,0 +1,225 @@
+/**
+ * A device's own copy of one chain of its outbox: the content and the audience of each envelope. Each change gets a
+ * revision, by which chain-mirror.ts makes a relay's chain equal to this one. Sans-I/O.
+ */
+import type { PeerId } from '../../base/ids.ts';
+import { envelopeBytes } from '../format/envelope.ts';
+import { FRESH } from './read-position.ts';
+
+/** With both limits, an envelope fits one item at the relay. */
+export const MAX_CONTENT_BYTES: number = 24 * 1024;
+export const MAX_READERS = 208;
+/** A larger chain gives up its oldest envelopes early (our choice: a month of text at somebody with 1,000 friends). */
+export const MAX_CHAIN_BYTES: number = 16 * 1024 * 1024;
+
+export interface Draft {
+  readonly to: readonly PeerId[];
+  readonly content: Uint8Array;
+  readonly untilMs: number;
+  /** How many own rumors it has. */
+  readonly own?: number | undefined;
+  /** Each reader has one envelope on a subject, which a newer one replaces. */
+  readonly subject?: string | undefined;
+}
+
+export interface Letter extends Omit<Draft, 'to'> {
+  readonly serial: number;
+  /** The revisions that added it, and that last changed it. */
+  readonly added: number;
+  readonly revision: number;
+  /** Each reader's index in {@link ChainHead.readers}, and its count. Without any, the envelope is deleted. */
+  readonly slots: readonly (readonly [reader: number, count: number])[];
+}
+
+/** `isListed` is false once the reader was taken out of all envelopes. Its count goes on. */
+type Reader = [id: PeerId, count: number, isListed: boolean];
+
+export interface ChainHead {
+  /** Random. It changes when this device finds that it has forgotten revisions, which it would then number again. */
+  epoch: string;
+  serial: number;
+  revision: number;
+  /** The highest revisions that may have left this device, and that a relay has confirmed with all before it. */
+  sent: number;
+  confirmed: number;
+  /** The highest revision of a deletion that has no record any more. A relay that lacks it must be emptied. */
+  forgotten: number;
+  readonly readers: Reader[];
+}
+
+const NOTHING = new Uint8Array(0);
+
+export function newHead(epoch: string): ChainHead {
+  return { epoch, serial: 0, revision: 0, sent: 0, confirmed: 0, forgotten: 0, readers: [] };
+}
+
+export class OwnChain {
+  readonly head: ChainHead;
+  /** By ascending serial. */
+  readonly #letters = new Map<number, Letter>();
+  readonly #deletions = new Set<Letter>();
+  readonly #indexes: Map<PeerId, number>;
+  readonly #changed: (serial?: number) => void;
+  #bytes = 0;
+  #expiresMs = Infinity;
+
+  /** @param changed names a letter to save, or else the head */
+  constructor(head: ChainHead, letters: readonly Letter[], changed: (serial?: number) => void) {
+    this.head = head;
+    this.#indexes = new Map(head.readers.map(([id], index) => [id, index]));
+    this.#changed = changed;
+    for (const letter of letters.toSorted((a, b) => a.serial - b.serial)) this.#set(letter);
+  }
+
+  get letters(): Iterable<Letter> {
+    return this.#letters.values();
+  }
+
+  /** The size of the sealed envelopes. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** No envelope expires before this time. */
+  get expiresMs(): number {
+    return this.#expiresMs;
+  }
+
+  get hasDeletions(): boolean {
+    return this.#deletions.size > 0;
+  }
+
+  get isConfirmed(): boolean {
+    return this.head.confirmed >= this.head.revision;
+  }
+
+  /** The own rumors that no relay has had. */
+  get unconfirmed(): number {
+    if (this.isConfirmed) return 0;
+    return [...this.letters].reduce((sum, { added, own = 0 }) => sum + (added > this.head.confirmed ? own : 0), 0);
+  }
+
+  letter(serial: number): Letter | undefined {
+    return this.#letters.get(serial);
+  }
+
+  slotsOf({ slots }: Letter): readonly (readonly [reader: PeerId, count: number])[] {
+    return slots.flatMap(([index, count]) => {
+      const reader = this.head.readers[index];
+      return reader === undefined ? [] : [[reader[0], count] as const];
+    });
+  }
+
+  readersOf(letter: Letter): readonly PeerId[] {
+    return this.slotsOf(letter).map(([reader]) => reader);
+  }
+
+  add({ to, ...draft }: Draft, nowMs: number): void {
+    for (let at = 0; at < to.length; at += MAX_READERS) {
+      const { head } = this;
+      head.serial = Math.max(head.serial + 1, Math.floor(nowMs));
+      const slots = to.slice(at, at + MAX_READERS).map((reader) => this.#nextSlot(reader));
+      this.#revise({ ...draft, own: at === 0 ? draft.own : 0, serial: head.serial, added: head.revision + 1, slots });
+    }
+  }
+
+  /** Takes all envelopes back from the readers that are no longer admitted. They will find no gap. */
+  bar(admits: (reader: PeerId) => boolean): void {
+    const barred = new Set<number>();
+    for (const [index, reader] of this.head.readers.entries()) {
+      if (!reader[2] || admits(reader[0])) continue;
+      reader[2] = false;
+      barred.add(index);
+    }
+    if (barred.size === 0) return;
+    this.#changed();
+    for (const letter of [...this.letters]) this.keepReaders(letter, (index) => !barred.has(index));
+  }
+
+  /** @param stays gets the reader's index and id */
+  keepReaders(letter: Letter, stays: (index: number, reader: PeerId | undefined) => boolean): void {
+    const slots = letter.slots.filter(([index]) => stays(index, this.head.readers[index]?.[0]));
+    if (slots.length === letter.slots.length) return;
+    this.#revise(slots.length > 0 ? { ...letter, slots } : { ...letter, slots, content: NOTHING, own: 0 });
+  }
+
+  /** @returns the readers who have lost their newest envelope, and so would not notice a gap */
+  expire(nowMs: number): readonly PeerId[] {
+    if (nowMs < this.#expiresMs) return [];
+    const all = [...this.letters].filter(({ slots }) => slots.length > 0);
+    this.#expiresMs = all.reduce(
+      (first, { untilMs }) => (untilMs > nowMs ? Math.min(first, untilMs) : first),
+      Infinity,
+    );
+    return this.#delete(all.filter(({ untilMs }) => untilMs <= nowMs));
+  }
+
+  /** Gives up the oldest confirmed envelopes, at least this many bytes if it can. @returns as {@link expire} */
+  shed(bytes: number): readonly PeerId[] {
+    const oldest: Letter[] = [];
+    let left = bytes;
+    for (const letter of this.letters) {
+      if (left <= 0 || letter.added > this.head.confirmed) break;
+      if (letter.slots.length === 0 || letter.subject !== undefined) continue;
+      oldest.push(letter);
+      left -= sizeOf(letter);
+    }
+    return this.#delete(oldest);
+  }
+
+  /** Drops the records of the deletions up to this revision. */
+  forgetDeletions(revision: number): void {
+    for (const letter of this.#deletions) {
+      if (letter.revision > revision) continue;
+      this.#deletions.delete(letter);
+      this.#letters.delete(letter.serial);
+      this.#changed(letter.serial);
+      this.update({ forgotten: Math.max(this.head.forgotten, letter.revision) });
+    }
+  }
+
+  update(change: Partial<Omit<ChainHead, 'readers'>>): void {
+    Object.assign(this.head, change);
+    this.#changed();
+  }
+
+  /** Leaves out counts that this device may have used before it returned to a backup. */
+  skipCounts(skipped: number): void {
+    for (const reader of this.head.readers) reader[1] = (reader[1] + skipped) % FRESH;
+    this.#changed();
+  }
+
+  #delete(letters: readonly Letter[]): readonly PeerId[] {
+    const isNewest = ([index, count]: Letter['slots'][number]): boolean =>
+      this.head.readers[index]?.[1] === count % FRESH;
+    const readers = letters.flatMap((letter) => this.readersOf({ ...letter, slots: letter.slots.filter(isNewest) }));
+    for (const letter of letters) this.keepReaders(letter, () => false);
+    return readers;
+  }
+
+  #nextSlot(id: PeerId): Letter['slots'][number] {
+    const index = this.#indexes.get(id) ?? this.head.readers.length;
+    const [, before = 0, isListed = false] = this.head.readers[index] ?? [];
+    const count = (before + 1) % FRESH;
+    this.head.readers[index] = [id, count, true];
+    this.#indexes.set(id, index);
+    return [index, isListed ? count : FRESH + count];
+  }
+
+  #revise(letter: Omit<Letter, 'revision'>): void {
+    this.update({ revision: this.head.revision + 1 });
+    this.#set({ ...letter, revision: this.head.revision });
+    this.#changed(letter.serial);
+  }
+
+  #set(letter: Letter): void {
+    this.#bytes += sizeOf(letter) - sizeOf(this.#letters.get(letter.serial));
+    this.#letters.set(letter.serial, letter);
+    if (letter.slots.length === 0) this.#deletions.add(letter);
+    else this.#expiresMs = Math.min(this.#expiresMs, letter.untilMs);
+  }
+}
+
+export function sizeOf(letter: Letter | undefined): number {
+  return letter?.slots.length ? envelopeBytes(letter.slots.length, letter.content.length) : 0;
+}

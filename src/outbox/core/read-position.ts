@@ -1,0 +1,78 @@
+/** A reader's position in one chain of a friend's outbox, whatever relay serves it. Sans-I/O. */
+import { readHex } from '../../base/ids.ts';
+import { MAX_ASKED, type AgainEntry, type ReferenceEntry } from '../format/entries.ts';
+import type { Opened } from '../format/envelope.ts';
+
+export const DAY_MS = 86_400_000;
+/** How long a rumor stays in an outbox (our choice: a long holiday). */
+export const RUMOR_LIFE_MS: number = 30 * DAY_MS;
+/** Set in the `count` of a reader's first envelope, and of the first after the writer took earlier ones back. */
+export const FRESH: number = 2 ** 31;
+/** The most absent bodies that a reader waits for in one chain (our choice). */
+export const MAX_WANTED = 4_096;
+
+/** A listed body that no relay had. */
+export interface Wanted {
+  readonly reference: ReferenceEntry;
+  readonly untilMs: number;
+}
+
+export interface ReadPosition {
+  /** Of the newest envelope for this reader. Both are authentic, so no relay can replay an earlier one. */
+  serial: number;
+  count: number;
+  /** The latest unblock of the writer, after which the chain was skipped to its end. */
+  unblock?: number | undefined;
+  needsMeeting?: true | undefined;
+  wanted: readonly Wanted[];
+  /** The latest request to the writer. It stays in this device's outbox until a newer one replaces it. */
+  again?: AgainEntry | undefined;
+}
+
+export function newPosition(): ReadPosition {
+  return { serial: 0, count: 0, wanted: [] };
+}
+
+/** How many envelopes for this reader are missing before this one. */
+export function gapBefore({ count }: ReadPosition, opened: Opened): number {
+  if (opened.count >= FRESH) return 0;
+  // A lower count comes from a writer that has returned to a backup, and may have lost any number.
+  return opened.count > count ? opened.count - count - 1 : 1;
+}
+
+export function advance(position: ReadPosition, { serial, count }: Opened): void {
+  position.serial = serial;
+  position.count = count % FRESH;
+}
+
+/**
+ * Waits for absent bodies. The writer is asked once for each, since it would otherwise list a body that it cannot
+ * upload over and over.
+ * @returns how many waits were given up to make room
+ */
+export function want(position: ReadPosition, absent: readonly ReferenceEntry[], nowMs: number): number {
+  const byId = new Map(position.wanted.map((one) => [hexOf(one.reference.id), one]));
+  const isNews = absent.some(({ id }) => !byId.has(hexOf(id)));
+  for (const reference of absent) {
+    const untilMs = byId.get(hexOf(reference.id))?.untilMs ?? nowMs + RUMOR_LIFE_MS;
+    byId.set(hexOf(reference.id), { reference, untilMs });
+  }
+  position.wanted = [...byId.values()].slice(-MAX_WANTED);
+  if (isNews) askAgain(position, false, nowMs);
+  return byId.size - position.wanted.length;
+}
+
+/** The new request includes the last one, which the writer may not have read. */
+export function askAgain(position: ReadPosition, hasGap: boolean, nowMs: number): void {
+  const { again, wanted } = position;
+  position.again = {
+    type: 'again',
+    atMs: Math.max(Math.floor(nowMs), (again?.atMs ?? 0) + 1),
+    hasGap: hasGap || again?.hasGap === true || wanted.length > MAX_ASKED,
+    ids: wanted.slice(-MAX_ASKED).map(({ reference }) => reference.id),
+  };
+}
+
+export function hexOf(id: Uint8Array): string {
+  return readHex(id, 0, id.length);
+}

@@ -1,0 +1,115 @@
+/** Posts this device's introductions, and takes those of others from its mailbox. I/O adapter. */
+import { primitives } from '../base/crypto/index.ts';
+import type { PeerId } from '../base/ids.ts';
+import { INTRODUCE, MAX_INTRODUCTIONS, TOOK_INTRODUCTIONS } from '../keepers/outbox-wire.ts';
+import type { MailboxItem } from '../keepers/wire.ts';
+import { encodePayload } from '../marks/payload-cbor-codec.ts';
+import { tokenHash } from '../pals/invite-table.ts';
+import { PALS, REDEEM } from '../pals/messages.ts';
+import { topicOf } from '../runtime/host/broadcast-registry.ts';
+import type { Outcome } from './app-writer.ts';
+import type { Audiences } from './audiences.ts';
+import { open, seal } from './format/envelope.ts';
+import {
+  encodeIntroduction,
+  INTRODUCTION_CONTEXT,
+  introductionIn,
+  type IntroductionContent,
+  type RedemptionAnswer,
+} from './format/introduction.ts';
+import { kindIn, type OutboxKeys } from './format/outbox-keys.ts';
+import { inParallel } from './in-parallel.ts';
+import type { KeeperSession } from './keeper-session.ts';
+import type { OutboxPort } from './outbox-port.ts';
+import type { OutboxRecords } from './outbox-records.ts';
+import type { Redemptions } from './redemptions.ts';
+
+export interface IntroductionsPort extends Pick<OutboxPort, 'host' | 'network' | 'clock'> {
+  readonly records: OutboxRecords;
+  readonly keys: OutboxKeys;
+  readonly audiences: Audiences;
+  readonly redemptions: Redemptions;
+  /** A contact has changed. */
+  changed(): void;
+}
+
+const WIDTH = 16;
+/** The refusals of the pals agent that say nothing about the invite. */
+const NO_ANSWER: readonly unknown[] = ['overloaded', 'failed', 'forbidden'];
+
+export class Introductions {
+  readonly #port: IntroductionsPort;
+
+  constructor(port: IntroductionsPort) {
+    this.#port = port;
+  }
+
+  /** The secret is known when this returns. The relay deletes the introduction once its effects are on disk. */
+  async receive(session: KeeperSession, { number, by, bytes }: MailboxItem): Promise<void> {
+    const { records, keys, redemptions } = this.#port;
+    const key = keys.pairWith(by)?.read;
+    const opened = key && open(key, INTRODUCTION_CONTEXT, bytes);
+    const content = opened && introductionIn(opened.content);
+    if (content !== undefined) {
+      records.contacts.received(by, content, []);
+      redemptions.answered(by, content.answers);
+      this.#port.changed();
+      const answers = await Promise.all(content.tokens.map((token) => this.#redeem(by, token)));
+      if (answers.some(({ refused }) => NO_ANSWER.includes(refused))) return;
+      if (answers.length > 0) records.contacts.received(by, content, answers);
+      if (answers.length > 0) this.#port.changed();
+    }
+    if (await records.save()) await session.poke(TOOK_INTRODUCTIONS, [number]);
+  }
+
+  async post(sessions: readonly KeeperSession[]): Promise<Outcome> {
+    const { contacts } = this.#port.records;
+    let readers: ReadonlySet<PeerId> | undefined;
+    const hasPokes = (peer: PeerId): boolean => (readers ??= this.#readersOfPokes()).has(peer);
+    const results = await inParallel([...contacts.all.keys()], WIDTH, async (peer) => {
+      const contact = contacts.of(peer);
+      if (contact.hasOurs && !contact.isDue && contact.redeemed.length === 0) return true;
+      // A former pal needs the secret to learn that it was dropped, and to get its tombstones.
+      const isFriend = this.#port.audiences.isTarget(peer) || (contact.pal !== undefined && hasPokes(peer));
+      const secret = isFriend && !this.#port.audiences.isRemoved(peer) ? this.#port.keys.secret : undefined;
+      const refusals = await Promise.all(sessions.map((session) => this.#postTo(session, peer, secret)));
+      if (refusals.every((refused) => refused === undefined)) contacts.posted(peer, contact, secret !== undefined);
+      return refusals.every((refused) => refused === undefined || refused === 'full');
+    });
+    return results.includes(false) ? 'failed' : 'done';
+  }
+
+  async #postTo(session: KeeperSession, to: PeerId, secret: Uint8Array | undefined): Promise<string | undefined> {
+    const { records, redemptions } = this.#port;
+    const content = records.contacts.introductionFor(to, secret, redemptions.tokensFor(to), session.hasIntroduced(to));
+    // Anybody can make this device post a refusal, so refusals leave half of the allowance to friends.
+    const isSpared = secret === undefined && session.introducedCount >= MAX_INTRODUCTIONS / 2;
+    const bytes = content === undefined || isSpared ? undefined : this.#sealed(to, content);
+    if (bytes === undefined) return undefined;
+    const refused = await session.poke(INTRODUCE, { to, bytes });
+    if (refused === undefined || refused === 'full') session.noteIntroduced(to);
+    return refused;
+  }
+
+  #sealed(to: PeerId, introduction: IntroductionContent): Uint8Array | undefined {
+    const key = this.#port.keys.pairWith(to)?.write;
+    const content = encodeIntroduction(introduction);
+    const sealing = { context: INTRODUCTION_CONTEXT, serial: Math.floor(this.#port.clock.now()), content };
+    return key && seal({ ...sealing, slots: [{ key, count: 0 }] }, primitives().randomBytes);
+  }
+
+  /** The pals agent decides, as it does for a redemption over a link. */
+  #redeem(guest: PeerId, token: Uint8Array): Promise<RedemptionAnswer> {
+    const { host, network } = this.#port;
+    return new Promise((resolve) =>
+      host.poked(topicOf(network, PALS), guest, REDEEM, encodePayload({ token }), (refused) =>
+        resolve({ hash: tokenHash(token), refused: refused ?? null }),
+      ),
+    );
+  }
+
+  #readersOfPokes(): ReadonlySet<PeerId> {
+    const chains = [...this.#port.records.chains].filter(([context]) => kindIn(context) === 'pokes');
+    return new Set(chains.flatMap(([, chain]) => [...chain.letters].flatMap((letter) => chain.readersOf(letter))));
+  }
+}

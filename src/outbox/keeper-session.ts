@@ -1,0 +1,199 @@
+/** The requests of the outbox to one relay during one link. Each settles, at the latest when the link ends. I/O adapter. */
+import type { Clock } from '../base/clock.ts';
+import { readHex, writeHex, type PeerId } from '../base/ids.ts';
+import type { KeeperStoreClient } from '../keepers/keeper-store-client.ts';
+import {
+  bodyIdOf,
+  DIGEST_BYTES,
+  digestOf,
+  FOLLOW,
+  FOLLOW_BYTES,
+  STORE_ID_BYTES,
+  WAITING_ID_BYTES,
+  WRITE,
+  type ChainEnds,
+  type OutboxWrite,
+} from '../keepers/outbox-wire.ts';
+import { FILE_CHAIN, RELEASE, type KeeperStoreState } from '../keepers/wire.ts';
+import type { RelayedChain } from './core/chain-mirror.ts';
+import { bodyIn, GONE, lacksParts, MARKER, partsOf, WHOLE } from './format/body.ts';
+
+export interface Page {
+  readonly items: readonly Uint8Array[];
+  /** The number of the last item, by the relay's word. */
+  readonly last: number;
+}
+
+export type BodyState = 'whole' | 'gone' | 'absent';
+
+/** A page of 1 MiB may take this long (our choice). A relay that takes longer gets a new session. */
+const READ_TIMEOUT_MS = 120_000;
+const NO_CHAIN: RelayedChain = { last: 0, mark: '' };
+
+export class KeeperSession {
+  readonly keeper: PeerId;
+  /** Whether an upload has used 80 % of a limit. */
+  isNearlyFull = false;
+  readonly #client: KeeperStoreClient;
+  readonly #clock: Clock;
+  readonly #onStall: () => void;
+  readonly #chains = new Map<string, RelayedChain>();
+  /** The starts of the ids for which an introduction waits at the relay, or was posted in this session. */
+  readonly #introduced = new Set<string>();
+  /** Each ends a request that is under way. */
+  readonly #pending = new Set<() => void>();
+  #isOver = false;
+
+  constructor(keeper: PeerId, client: KeeperStoreClient, clock: Clock, onStall: () => void) {
+    this.keeper = keeper;
+    this.#client = client;
+    this.#clock = clock;
+    this.#onStall = onStall;
+  }
+
+  get isOver(): boolean {
+    return this.#isOver;
+  }
+
+  /** The names of the own outbox's chains at this relay. */
+  get chainNames(): readonly string[] {
+    return [...this.#chains].filter(([, { mark }]) => mark !== '').map(([name]) => name);
+  }
+
+  chain(name: string): RelayedChain {
+    return this.#chains.get(name) ?? NO_CHAIN;
+  }
+
+  /** Takes a state of the own outbox. */
+  receivedState({ chains, nearLimit }: KeeperStoreState): void {
+    for (const [name, [last, , mark]] of Object.entries(chains)) this.#chains.set(name, { last, mark });
+    if (nearLimit !== undefined) this.isNearlyFull = true;
+  }
+
+  receivedWaiting(ids: Uint8Array): void {
+    for (let at = 0; at + WAITING_ID_BYTES <= ids.length; at += WAITING_ID_BYTES)
+      this.#introduced.add(readHex(ids, at, WAITING_ID_BYTES));
+  }
+
+  get introducedCount(): number {
+    return this.#introduced.size;
+  }
+
+  hasIntroduced(peer: PeerId): boolean {
+    return this.#introduced.has(peer.slice(0, 2 * WAITING_ID_BYTES));
+  }
+
+  noteIntroduced(peer: PeerId): void {
+    this.#introduced.add(peer.slice(0, 2 * WAITING_ID_BYTES));
+  }
+
+  end(): void {
+    this.#isOver = true;
+    for (const end of [...this.#pending]) end();
+  }
+
+  /** @returns the reason for a refusal */
+  poke(mark: string, data: unknown): Promise<string | undefined> {
+    return this.#request<string | undefined>('unreachable', (done) => this.#client.poke(this.keeper, mark, data, done));
+  }
+
+  write(write: OutboxWrite): Promise<string | undefined> {
+    return this.poke(WRITE, write);
+  }
+
+  /** Resolves once the relay has sent each state that differs from the given one. */
+  follow(known: ReadonlyMap<string, ChainEnds>): Promise<string | undefined> {
+    const entries = new Uint8Array(known.size * FOLLOW_BYTES);
+    for (const [at, [id, chains]] of [...known].entries()) {
+      writeHex(id, entries, at * FOLLOW_BYTES, STORE_ID_BYTES);
+      writeHex(digestOf(chains), entries, at * FOLLOW_BYTES + STORE_ID_BYTES, DIGEST_BYTES);
+    }
+    return this.poke(FOLLOW, entries);
+  }
+
+  /** `undefined`, here and below, if the relay is out of reach. */
+  read(storeId: string, chain: string, after: number): Promise<Page | undefined> {
+    return this.#request<Page | undefined>(undefined, (done) =>
+      this.#client.read(this.keeper, storeId, chain, after, (items, last) => done({ items, last })),
+    );
+  }
+
+  async fetchBody(key: Uint8Array): Promise<Uint8Array | 'gone' | 'absent' | undefined> {
+    const parts: Uint8Array[] = [];
+    for (let isMore = true; isMore;) {
+      const page = await this.read(bodyIdOf(key), FILE_CHAIN, parts.length);
+      if (page === undefined) return undefined;
+      for (const part of page.items) parts.push(part);
+      isMore = page.items.length > 0 && lacksParts(parts);
+    }
+    return bodyIn(key, parts);
+  }
+
+  /** This counts as a use, which keeps a body from making way for newer ones. */
+  async bodyState(key: Uint8Array): Promise<BodyState | undefined> {
+    const state = await this.#request<KeeperStoreState | undefined>(undefined, (done) => {
+      const fail = (): void => done(undefined);
+      const events = { linked: () => undefined, receivedState: done, lost: fail, refused: fail };
+      return this.#client.follow(this.keeper, bodyIdOf(key), events);
+    });
+    if (state === undefined) return undefined;
+    const mark = state.chains[FILE_CHAIN]?.[2];
+    return mark === WHOLE || mark === GONE ? mark : 'absent';
+  }
+
+  /** Learns from a body that was just uploaded whether the room for bodies is nearly used up. */
+  async checkRoom(key: Uint8Array): Promise<void> {
+    await this.#request<undefined>(undefined, (done) => {
+      const over = (): void => done(undefined);
+      const receivedState = ({ nearLimit }: KeeperStoreState): void => {
+        this.isNearlyFull = nearLimit !== undefined;
+        over();
+      };
+      return this.#client.follow(this.keeper, bodyIdOf(key), { linked() {}, receivedState, lost: over, refused: over });
+    });
+  }
+
+  async storeBody(key: Uint8Array, body: Uint8Array): Promise<string | undefined> {
+    const parts = partsOf(key, body);
+    for (const [at, part] of parts.entries()) {
+      const mark = at === parts.length - 1 ? WHOLE : String(at + 1);
+      const after = at === 0 ? null : String(at);
+      const refused = await this.write({
+        shelf: bodyIdOf(key),
+        chain: FILE_CHAIN,
+        after,
+        mark,
+        items: [[at + 1, part]],
+      });
+      // The first parts would take room for nothing.
+      if (refused === 'full' && at > 0) await this.releaseBody(key);
+      if (refused !== undefined) return refused;
+    }
+    return undefined;
+  }
+
+  eraseBody(key: Uint8Array): Promise<string | undefined> {
+    return this.write({ shelf: bodyIdOf(key), chain: FILE_CHAIN, after: null, mark: GONE, items: [[1, MARKER]] });
+  }
+
+  releaseBody(key: Uint8Array): Promise<string | undefined> {
+    return this.poke(RELEASE, bodyIdOf(key));
+  }
+
+  /** @param begin may return a function that cancels the request */
+  #request<T>(failed: T, begin: (done: (result: T) => void) => (() => void) | void): Promise<T> {
+    if (this.#isOver) return Promise.resolve(failed);
+    return new Promise((resolve) => {
+      const cancels = [this.#clock.after(READ_TIMEOUT_MS, this.#onStall)];
+      const finish = (result: T): void => {
+        if (!this.#pending.delete(end)) return;
+        for (const cancel of cancels) cancel();
+        resolve(result);
+      };
+      const end = (): void => finish(failed);
+      this.#pending.add(end);
+      const cancel = begin(finish);
+      if (typeof cancel === 'function') cancels.push(cancel);
+    });
+  }
+}

@@ -1,0 +1,47 @@
+/** The parts of the node that its outbox uses. Types only. */
+import type { Trust } from '../base/agent.ts';
+import type { Clock } from '../base/clock.ts';
+import type { PeerId } from '../base/ids.ts';
+import type { NodeEvents } from '../network/peers/node-events.ts';
+import type { RemoteAgents } from '../runtime/broadcast/remote-agent-interfaces.ts';
+import type { Host } from '../runtime/host/host.ts';
+import type { Store } from '../store/store.ts';
+
+/** A poke of a built-in agent that states a current fact, such as a name. A link repeats it, so none waits for one. */
+export interface StandingPoke {
+  readonly agent: string;
+  readonly mark: string;
+  /** What each peer should be told. `undefined` while that is not known, so earlier pokes stay. */
+  readonly payloads: ReadonlyMap<PeerId, Uint8Array> | undefined;
+}
+
+/** The attempt to redeem an invite through its inviter's mailbox, beside the attempts over a link. */
+export interface MailboxRedemption {
+  /** Whether the inviter may have accepted already, so that the link's expiry no longer counts. */
+  isPosted(): boolean;
+  end(hasFailed: boolean): void;
+}
+
+export interface KeeperPort {
+  readonly our: PeerId;
+  /** The identity's seed. */
+  readonly seed: Uint8Array;
+  readonly network: string;
+  /** Those of the option `keepers`. */
+  readonly addresses: readonly string[];
+  readonly clock: Clock;
+  readonly store: Store;
+  readonly events: NodeEvents;
+  readonly peers: RemoteAgents;
+}
+
+export interface OutboxPort extends KeeperPort {
+  readonly host: Host;
+  readonly trust: Trust;
+  /** The built-in agents whose pokes decide whom the apps hear, in the order in which they are read. */
+  readonly builtIn: readonly string[];
+  /** @param inviters the peers whose answer to a redemption is pending */
+  standingPokes(inviters: readonly PeerId[]): readonly StandingPoke[];
+  meet(peer: PeerId): Promise<void>;
+  part(peer: PeerId): Promise<void>;
+}

@@ -1,0 +1,255 @@
+/** Follows the outboxes of friends at each relay, and reads them in an order that lets trust decide first. I/O adapter. */
+import type { PeerId } from '../base/ids.ts';
+import { Alarm } from '../base/util/alarm.ts';
+import type { OutboxState } from '../keepers/outbox-wire.ts';
+import { topicOf } from '../runtime/host/broadcast-registry.ts';
+import type { AppWriter } from './app-writer.ts';
+import type { Audiences } from './audiences.ts';
+import { isUnread, readChain, type ChainReading } from './chain-reader.ts';
+import { askAgain, newPosition, type ReadPosition } from './core/read-position.ts';
+import type { Entry } from './format/entries.ts';
+import { chainNameOf, contextOf, storeIdOf, type OutboxKeys } from './format/outbox-keys.ts';
+import { inParallel } from './in-parallel.ts';
+import type { KeeperSession } from './keeper-session.ts';
+import type { OutboxPort } from './outbox-port.ts';
+import type { OutboxRecords, OutboxView } from './outbox-records.ts';
+import type { RumorIntake } from './rumor-intake.ts';
+
+export interface ReadingApp {
+  readonly writer: AppWriter;
+  readonly intake: RumorIntake;
+}
+
+export interface OutboxReaderPort extends Pick<OutboxPort, 'host' | 'network' | 'clock' | 'builtIn'> {
+  readonly records: OutboxRecords;
+  readonly keys: OutboxKeys;
+  readonly audiences: Audiences;
+  sessions(): readonly KeeperSession[];
+  apps(): readonly ReadingApp[];
+  /** Reading has come to rest. @param hasAsked whether a request to some writer has changed */
+  rested(hasAsked: boolean): void;
+}
+
+interface Friend {
+  readonly peer: PeerId;
+  readonly secret: Uint8Array;
+  readonly storeId: string;
+  /** By context. */
+  readonly chains: Map<string, string>;
+}
+
+/** The outboxes that are read at once, and the pause after a failure (our choices). */
+const WIDTH = 8;
+const RETRY_MS = 5_000;
+
+export class OutboxReader {
+  readonly #port: OutboxReaderPort;
+  /** By the id of the outbox. */
+  #friends = new Map<string, Friend>();
+  /** The outboxes that each relay was asked to follow, and whether it has answered. */
+  readonly #followed = new WeakMap<KeeperSession, Map<string, boolean>>();
+  readonly #due = new Set<Friend>();
+  readonly #retry: Alarm;
+  #follows = 0;
+  #isReading = false;
+  #hasAsked = false;
+  #isClosed = false;
+
+  constructor(port: OutboxReaderPort) {
+    this.#port = port;
+    this.#retry = new Alarm(port.clock, () => this.review());
+  }
+
+  get isBusy(): boolean {
+    return this.#isReading || this.#follows > 0;
+  }
+
+  /** Call it after a change of contacts, trust, apps or relays. */
+  review(): void {
+    const { records, audiences } = this.#port;
+    const known = new Map([...this.#friends.values()].map((friend) => [friend.peer, friend]));
+    const followed = [...records.contacts.followed].filter(([peer]) => !audiences.isRemoved(peer));
+    const friends = followed.map(([peer, secret]): Friend => {
+      const before = known.get(peer);
+      return before?.secret === secret ? before : { peer, secret, storeId: storeIdOf(peer, secret), chains: new Map() };
+    });
+    this.#friends = new Map(friends.map((friend) => [friend.storeId, friend]));
+    for (const session of this.#port.sessions()) void this.#follow(session);
+    this.#passUnblocksWithoutOutbox();
+    void this.#read(friends);
+  }
+
+  receivedState(session: KeeperSession, { id, chains }: OutboxState): void {
+    const friend = this.#friends.get(id);
+    if (friend === undefined) return;
+    const view = this.#viewOf(friend, session);
+    view.ends = chains;
+    // A chain that is shorter than it was may be filled again.
+    for (const [chain, skipped] of Object.entries(view.skipped))
+      if (skipped > (chains[chain] ?? 0)) delete view.skipped[chain];
+    this.#port.records.writerChanged(friend.peer);
+    void this.#read([friend]);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#retry.stop();
+  }
+
+  async #follow(session: KeeperSession): Promise<void> {
+    const followed = this.#followed.get(session) ?? new Map<string, boolean>();
+    this.#followed.set(session, followed);
+    const friends = [...this.#friends.values()].filter(({ storeId }) => !followed.has(storeId));
+    if (friends.length === 0 || this.#isClosed) return;
+    for (const { storeId } of friends) followed.set(storeId, false);
+    this.#follows += 1;
+    const refused = await session.follow(new Map(friends.map((one) => [one.storeId, this.#viewOf(one, session).ends])));
+    this.#follows -= 1;
+    for (const { storeId } of friends)
+      if (refused === undefined) followed.set(storeId, true);
+      else followed.delete(storeId);
+    if (refused !== undefined) this.#retry.set(this.#port.clock.now() + RETRY_MS);
+    await this.#read(friends);
+  }
+
+  async #read(friends: readonly Friend[]): Promise<void> {
+    for (const friend of friends) this.#due.add(friend);
+    if (this.#isReading) return;
+    this.#isReading = true;
+    while (this.#due.size > 0 && !this.#isClosed) {
+      const due = [...this.#due];
+      this.#due.clear();
+      // A gesture or a device list in one outbox can decide whether the apps hear another.
+      const first = await inParallel(due, WIDTH, (friend) =>
+        this.#readAt(friend, (at) => this.#readBuiltIn(friend, at)),
+      );
+      const then = await inParallel(due, WIDTH, (friend) => this.#readAt(friend, (at) => this.#readApps(friend, at)));
+      if ([...first, ...then].includes(false)) this.#retry.set(this.#port.clock.now() + RETRY_MS);
+    }
+    this.#isReading = false;
+    if (this.#isClosed) return;
+    this.#port.records.write();
+    const hasAsked = this.#hasAsked;
+    this.#hasAsked = false;
+    this.#port.rested(hasAsked);
+  }
+
+  /** This and the methods below return whether they have read all that they may. */
+  async #readAt(friend: Friend, read: (session: KeeperSession) => Promise<boolean>): Promise<boolean> {
+    let isRead = true;
+    for (const session of this.#port.sessions())
+      if (this.#isFollowed(friend) && this.#followed.get(session)?.get(friend.storeId) === true)
+        isRead = (await read(session)) && isRead;
+    return isRead;
+  }
+
+  async #readBuiltIn(friend: Friend, session: KeeperSession): Promise<boolean> {
+    for (const agent of this.#port.builtIn)
+      if (!(await this.#readPokes(friend, session, topicOf(this.#port.network, agent)))) return false;
+    return true;
+  }
+
+  /** An app's pokes are about its rumors, so they come last. */
+  async #readApps(friend: Friend, session: KeeperSession): Promise<boolean> {
+    let isRead = true;
+    for (const app of this.#port.apps().filter(({ writer }) => writer.app.isTaking)) {
+      const hasRumors = await this.#readRumors(friend, session, app);
+      isRead = hasRumors && (await this.#readPokes(friend, session, app.writer.app.topic, app.writer)) && isRead;
+    }
+    return isRead;
+  }
+
+  async #readPokes(friend: Friend, session: KeeperSession, topic: string, writer?: AppWriter): Promise<boolean> {
+    const { host } = this.#port;
+    const mayTake = (): boolean => this.#isFollowed(friend) && writer?.app.isTaking !== false;
+    const take = async (entries: readonly Entry[]): Promise<boolean> => {
+      if (!mayTake()) return false;
+      for (const entry of entries) if (entry.type === 'again') writer?.asked(friend.peer, entry);
+      const pokes = entries.filter((entry) => entry.type === 'poke');
+      const answers = pokes.map(
+        ({ mark, payload }) => new Promise((answer) => host.poked(topic, friend.peer, mark, payload, answer)),
+      );
+      const refusals = await Promise.all(answers);
+      // A failure that the disk has caused also fails this write. A handler that has thrown would throw again.
+      const isPassing = refusals.includes('failed') && !(await this.#port.records.probe());
+      return mayTake() && !isPassing && !refusals.includes('overloaded');
+    };
+    const reading = this.#readingOf(friend, session, contextOf('pokes', topic));
+    return !isUnread(reading) || readChain({ ...reading, take });
+  }
+
+  /** As on a link, what `hear` leaves out waits, and what came during a block is skipped. */
+  async #readRumors(friend: Friend, session: KeeperSession, { writer: { app }, intake }: ReadingApp): Promise<boolean> {
+    const { audiences } = this.#port;
+    const unblock = audiences.unblockOf(friend.peer);
+    const isHeard = (): boolean =>
+      this.#isFollowed(friend) &&
+      app.config !== undefined &&
+      audiences.hears(app.config.hear, friend.peer) &&
+      audiences.unblockOf(friend.peer) === unblock;
+    if (!isHeard()) return true;
+    const reading = this.#readingOf(friend, session, contextOf('rumors', app.topic));
+    const { position } = reading;
+    const { again } = position;
+    const sessions = [session, ...this.#port.sessions().filter((other) => other !== session)];
+    const source = { writer: friend.peer, position, sessions, isHeard };
+    const take: ChainReading['take'] = async (entries, gap) => isHeard() && intake.take(source, entries, gap);
+    const mustSkip = app.log === undefined && unblock !== undefined && unblock !== position.unblock;
+    let isRead = mustSkip ? await this.#skip(reading, unblock) : await readChain({ ...reading, take });
+    if (isRead && position.wanted.length > 0) {
+      isRead = await intake.retry(source);
+      reading.changed();
+    }
+    this.#hasAsked ||= position.again !== again;
+    return isRead;
+  }
+
+  /** The envelopes are opened all the same, so that no relay can replay them. A link would repeat the first answers. */
+  async #skip(reading: Omit<ChainReading, 'take'>, unblock: number): Promise<boolean> {
+    const { position } = reading;
+    const { serial } = position;
+    const isRead = await readChain({ ...reading, take: () => Promise.resolve(true) });
+    position.wanted = [];
+    if (position.serial > serial) askAgain(position, true, this.#port.clock.now());
+    if (isRead) position.unblock = unblock;
+    reading.changed();
+    return isRead;
+  }
+
+  /** A pal without an outbox has nothing to skip, and what it writes once it has one is from after the unblock. */
+  #passUnblocksWithoutOutbox(): void {
+    const { records, audiences } = this.#port;
+    if (this.#port.sessions().length === 0) return;
+    for (const peer of audiences.pals.filter((pal) => records.contacts.of(pal).secret === undefined)) {
+      const unblock = audiences.unblockOf(peer);
+      for (const { writer } of unblock === undefined ? [] : this.#port.apps()) {
+        const { positions } = records.writer(peer);
+        const position = (positions[contextOf('rumors', writer.app.topic)] ??= newPosition());
+        if (position.unblock !== unblock) records.writerChanged(peer);
+        position.unblock = unblock;
+      }
+    }
+  }
+
+  #isFollowed({ peer, storeId }: Friend): boolean {
+    return !this.#isClosed && this.#friends.has(storeId) && !this.#port.audiences.isRemoved(peer);
+  }
+
+  #viewOf({ peer }: Friend, { keeper }: KeeperSession): OutboxView {
+    return (this.#port.records.writer(peer).views[keeper] ??= { ends: {}, skipped: {} });
+  }
+
+  #readingOf(friend: Friend, session: KeeperSession, context: string): Omit<ChainReading, 'take'> {
+    const { records, keys } = this.#port;
+    const { peer, secret, storeId, chains } = friend;
+    const chain = chains.get(context) ?? chainNameOf(secret, context);
+    chains.set(context, chain);
+    const position: ReadPosition = (records.writer(peer).positions[context] ??= newPosition());
+    const changed = (): void => {
+      records.writerChanged(peer);
+      records.write();
+    };
+    const view = this.#viewOf(friend, session);
+    return { session, storeId, chain, context, view, position, key: () => keys.pairWith(peer)?.read, changed };
+  }
+}

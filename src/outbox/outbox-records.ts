@@ -1,0 +1,179 @@
+/**
+ * All that the outbox saves, and its keys in the store. I/O adapter.
+ *
+ *     app/<topic>                    an app's name, its `tell`, and whom it has greeted
+ *     chain/<context>                the head of an own chain
+ *     letter/<context>/<serial>      the content and the audience of an envelope
+ *     body/<topic>/<id>              a reference to a body
+ *     contact/<peer>                 the exchange of secrets with a peer
+ *     writer/<peer>                  this device's positions in that peer's outbox
+ */
+import type { Clock } from '../base/clock.ts';
+import { primitives } from '../base/crypto/index.ts';
+import type { PeerId } from '../base/ids.ts';
+import type { ChainEnds } from '../keepers/outbox-wire.ts';
+import { SavedRecords } from '../runtime/host/state/saved-records.ts';
+import type { Store } from '../store/store.ts';
+import type { Whos } from '../wrapper/config.ts';
+import { BodyReferences, type BodyReference } from './core/body-references.ts';
+import { Contacts, type Contact } from './core/contacts.ts';
+import { groupBy } from './core/drafts.ts';
+import { newHead, OwnChain, type ChainHead, type Letter } from './core/own-chain.ts';
+import { hexOf, type ReadPosition } from './core/read-position.ts';
+import { OUTBOX_RECORDS } from './outbox-records-name.ts';
+
+export interface AppRecord {
+  /** As the app last ran, so that a change of labels bars a pal while it does not run. */
+  tell: Whos;
+  /** The admitted pals whose first answers are in the outbox, or went over a link. */
+  greeted: readonly PeerId[];
+  /** Those among them whose first answers were too long for it. */
+  partly: readonly PeerId[];
+  /** The requests of readers that have yet to be answered: for first answers, and for these rumors. */
+  asked: Record<string, { readonly hasGap: boolean; readonly ids: readonly Uint8Array[] }>;
+}
+
+/** What one relay last said of a friend's outbox. */
+export interface OutboxView {
+  ends: ChainEnds;
+  /** By chain: up to here, the envelopes after this device's position were for others. */
+  skipped: Record<string, number>;
+}
+
+export interface WriterRecord {
+  /** By context. */
+  readonly positions: Record<string, ReadPosition>;
+  /** By relay. */
+  readonly views: Record<string, OutboxView>;
+}
+
+export function newEpoch(): string {
+  return hexOf(primitives().randomBytes(4));
+}
+
+export class OutboxRecords {
+  readonly contacts: Contacts;
+  /** By topic. */
+  readonly apps: Map<string, AppRecord>;
+  readonly #writers: Map<string, WriterRecord>;
+  readonly #chains = new Map<string, OwnChain>();
+  readonly #bodies = new Map<string, BodyReferences>();
+  readonly #saved: SavedRecords;
+
+  constructor(store: Store, clock: Clock, saved: ReadonlyMap<string, unknown>) {
+    this.#saved = new SavedRecords(store, clock, OUTBOX_RECORDS);
+    const byKind = groupBy(saved, ([key]) => key.slice(0, key.indexOf('/')));
+    const all = <T>(kind: string): (readonly [string, T])[] =>
+      (byKind.get(kind) ?? []).map(([key, value]) => [key.slice(kind.length + 1), value as T]);
+    const firstPart = ([key]: readonly [string, unknown]): string => key.slice(0, key.indexOf('/'));
+    this.apps = new Map(all<AppRecord>('app'));
+    this.#writers = new Map(all<WriterRecord>('writer'));
+    this.contacts = new Contacts(all<Contact>('contact') as [PeerId, Contact][], (peer) => this.#contactChanged(peer));
+    const letters = groupBy(all<Letter>('letter'), firstPart);
+    for (const [context, head] of all<ChainHead>('chain'))
+      this.#openChain(context, head, letters.get(context)?.map(([, letter]) => letter) ?? []);
+    for (const [topic, references] of groupBy(all<BodyReference>('body'), firstPart))
+      this.#openBodies(
+        topic,
+        references.map(([key, reference]) => [key.slice(topic.length + 1), reference]),
+      );
+  }
+
+  /** By context. */
+  get chains(): ReadonlyMap<string, OwnChain> {
+    return this.#chains;
+  }
+
+  /** By topic. */
+  get allBodies(): ReadonlyMap<string, BodyReferences> {
+    return this.#bodies;
+  }
+
+  chain(context: string): OwnChain {
+    return this.#chains.get(context) ?? this.#openChain(context, newHead(newEpoch()), []);
+  }
+
+  bodies(topic: string): BodyReferences {
+    return this.#bodies.get(topic) ?? this.#openBodies(topic, []);
+  }
+
+  get writers(): ReadonlyMap<string, WriterRecord> {
+    return this.#writers;
+  }
+
+  writer(peer: PeerId): WriterRecord {
+    const record = this.#writers.get(peer) ?? { positions: {}, views: {} };
+    this.#writers.set(peer, record);
+    return record;
+  }
+
+  writerChanged(peer: string): void {
+    this.#saved.change(`writer/${peer}`, () => this.#writers.get(peer));
+  }
+
+  forgetWriter(peer: PeerId): void {
+    if (this.#writers.delete(peer)) this.writerChanged(peer);
+  }
+
+  appChanged(topic: string): void {
+    this.#saved.change(`app/${topic}`, () => this.apps.get(topic));
+  }
+
+  /** Appends the changes so far. */
+  write(): void {
+    this.#saved.write();
+  }
+
+  /** @returns whether all changes so far are on disk */
+  save(): Promise<boolean> {
+    return this.#saved.saved();
+  }
+
+  /** @returns whether the disk takes a write now */
+  probe(): Promise<boolean> {
+    this.#saved.change('probe', () => undefined);
+    return this.save();
+  }
+
+  /** Writes everything again, after the database was wiped. */
+  emptied(): void {
+    for (const topic of this.apps.keys()) this.appChanged(topic);
+    for (const peer of this.#writers.keys()) this.writerChanged(peer);
+    for (const peer of this.contacts.all.keys()) this.#contactChanged(peer);
+    for (const [topic, { ids }] of this.#bodies) for (const id of ids) this.#bodyChanged(topic, id);
+    for (const [context, { letters }] of this.#chains)
+      for (const serial of [undefined, ...Array.from(letters, (letter) => letter.serial)])
+        this.#chainChanged(context, serial);
+    this.write();
+  }
+
+  close(): void {
+    this.#saved.close();
+  }
+
+  #openChain(context: string, head: ChainHead, letters: readonly Letter[]): OwnChain {
+    const chain = new OwnChain(head, letters, (serial) => this.#chainChanged(context, serial));
+    this.#chains.set(context, chain);
+    return chain;
+  }
+
+  #openBodies(topic: string, saved: readonly (readonly [string, BodyReference])[]): BodyReferences {
+    const references = new BodyReferences(saved, (id) => this.#bodyChanged(topic, id));
+    this.#bodies.set(topic, references);
+    return references;
+  }
+
+  #chainChanged(context: string, serial: number | undefined): void {
+    const chain = this.chain(context);
+    if (serial === undefined) this.#saved.change(`chain/${context}`, () => chain.head);
+    else this.#saved.change(`letter/${context}/${serial}`, () => chain.letter(serial));
+  }
+
+  #bodyChanged(topic: string, id: string): void {
+    this.#saved.change(`body/${topic}/${id}`, () => this.bodies(topic).of(id));
+  }
+
+  #contactChanged(peer: PeerId): void {
+    this.#saved.change(`contact/${peer}`, () => this.contacts.all.get(peer));
+  }
+}

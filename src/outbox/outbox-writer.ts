@@ -1,0 +1,201 @@
+/** Runs the rounds in which the outbox takes what is due, and uploads it. One round runs at a time. I/O adapter. */
+import type { PeerId } from '../base/ids.ts';
+import { Alarm } from '../base/util/alarm.ts';
+import { backoff } from '../base/util/backoff.ts';
+import { topicOf } from '../runtime/host/broadcast-registry.ts';
+import type { AppWriter, Outcome } from './app-writer.ts';
+import type { BodyUploads } from './body-uploads.ts';
+import { ChainUploads } from './chain-uploads.ts';
+import { stand } from './core/drafts.ts';
+import type { Entry } from './format/entries.ts';
+import { contextOf, type OutboxKeys } from './format/outbox-keys.ts';
+import type { Introductions } from './introductions.ts';
+import type { KeeperSession } from './keeper-session.ts';
+import type { OutboxPort } from './outbox-port.ts';
+import type { OutboxRecords } from './outbox-records.ts';
+import type { Redemptions } from './redemptions.ts';
+
+export interface OutboxWriterPort extends Pick<
+  OutboxPort,
+  'our' | 'network' | 'clock' | 'events' | 'builtIn' | 'standingPokes'
+> {
+  readonly records: OutboxRecords;
+  readonly keys: OutboxKeys;
+  readonly introductions: Introductions;
+  readonly redemptions: Redemptions;
+  sessions(): readonly KeeperSession[];
+  apps(): readonly AppWriter[];
+  uploadsOf(topic: string): BodyUploads;
+  isReading(): boolean;
+  /** A blocked peer is asked for nothing. */
+  mayAsk(writer: PeerId): boolean;
+  /** A round has ended. */
+  rested(): void;
+}
+
+/** The pause before a round, in which messages gather for one envelope (our choice). */
+export const PAUSE_MS = 100;
+/** What reading brings is forwarded in one envelope, so a round waits for that, but no longer than this (our choice). */
+const READING_MS = 2_000;
+/** The bounds of the back-off after a refusal (our choice). */
+const FIRST_RETRY_MS = 1_000;
+const MAX_RETRY_MS = 600_000;
+
+export class OutboxWriter {
+  /** Whether the last round, or the last attempt at the bodies that wait, found no room. */
+  isFull = false;
+  isRunning = false;
+  readonly #port: OutboxWriterPort;
+  readonly #chains: ChainUploads;
+  readonly #alarm: Alarm;
+  /** When a round was first asked for that has not begun. */
+  #dueSinceMs: number | undefined;
+  #areStandingDue = true;
+  #failures = 0;
+  /** Bodies that found no room are not uploaded again before this time. */
+  #repeatFromMs = 0;
+  #isClosing = false;
+
+  constructor(port: OutboxWriterPort) {
+    this.#port = port;
+    this.#chains = new ChainUploads(port.our, port.records, port.keys, port.clock);
+    this.#alarm = new Alarm(port.clock, () => void this.#begin());
+  }
+
+  get isDue(): boolean {
+    return this.#dueSinceMs !== undefined;
+  }
+
+  /** @param areStandingDue gestures, names, device lists, requests or introductions may have changed */
+  request(areStandingDue = false): void {
+    this.#areStandingDue ||= areStandingDue;
+    if (this.#dueSinceMs !== undefined || this.#port.sessions().length === 0) return;
+    this.#dueSinceMs = this.#port.clock.now();
+    if (this.#isClosing) queueMicrotask(() => void this.#begin());
+    else this.#alarm.set(this.#dueSinceMs + PAUSE_MS);
+  }
+
+  /** From now on no round waits for a pause, for reading or for Acks. */
+  hurry(): void {
+    this.#isClosing = true;
+    this.#dueSinceMs = undefined;
+    this.request();
+  }
+
+  close(): void {
+    this.#alarm.stop();
+  }
+
+  async #begin(): Promise<void> {
+    const { clock } = this.#port;
+    const sinceMs = (this.#dueSinceMs ??= clock.now());
+    if (this.isRunning) return;
+    if (!this.#isClosing && this.#port.isReading() && Math.abs(clock.now() - sinceMs) < READING_MS)
+      return this.#alarm.set(clock.now() + PAUSE_MS);
+    this.#dueSinceMs = undefined;
+    const sessions = this.#port.sessions();
+    this.isRunning = true;
+    const outcomes = sessions.length === 0 ? [] : await this.#round(sessions);
+    this.isRunning = false;
+    this.#plan(outcomes, sessions);
+    this.#port.rested();
+  }
+
+  #plan(outcomes: readonly Outcome[], sessions: readonly KeeperSession[]): void {
+    const { clock, events } = this.#port;
+    const isFull = outcomes.includes('full');
+    for (const { keeper } of isFull && !this.isFull ? sessions : [])
+      events.emit({ type: 'keeper-refused', peer: keeper, reason: 'full' });
+    if (sessions.length > 0) this.isFull = isFull;
+    if (isFull || outcomes.includes('failed'))
+      this.#alarm.set(clock.now() + backoff(FIRST_RETRY_MS, this.#failures++, MAX_RETRY_MS));
+    else this.#failures = 0;
+    for (const { nextAnswerMs } of sessions.length > 0 ? this.#port.apps() : [])
+      if (nextAnswerMs > clock.now()) this.#alarm.set(nextAnswerMs);
+    const isDue = this.#dueSinceMs !== undefined || outcomes.includes('more');
+    this.#dueSinceMs = undefined;
+    if (isDue) this.request();
+  }
+
+  /** Withdrawals and drops leave first, and first answers last, since they can be long. */
+  async #round(sessions: readonly KeeperSession[]): Promise<readonly Outcome[]> {
+    const apps = this.#port.apps();
+    const outcomes: Outcome[] = [];
+    await this.#port.redemptions.addInviters();
+    const areStandingDue = this.#areStandingDue;
+    this.#areStandingDue = false;
+    this.#prepare(sessions, apps, areStandingDue);
+    for (const app of apps) outcomes.push(await app.writePokes());
+    const beside = Promise.all([
+      this.#chains.upload(sessions),
+      this.#eraseBodies(sessions),
+      this.#port.introductions.post(sessions),
+    ]);
+    for (const app of apps) outcomes.push(await app.writeRumors(sessions, this.#isClosing));
+    await beside.then(([, ...others]) => outcomes.push(...others));
+    await this.#upload(sessions, apps);
+    for (const app of apps) outcomes.push(await app.answerRequests(sessions), await app.greet(sessions));
+    outcomes.push(await this.#upload(sessions, apps), await this.#repeatBodies(sessions, apps));
+    for (const { uploads } of apps) await uploads.endRound();
+    for (const session of sessions) await this.#chains.deleteUnknown(session);
+    this.#port.records.write();
+    return outcomes;
+  }
+
+  #prepare(sessions: readonly KeeperSession[], apps: readonly AppWriter[], areStandingDue: boolean): void {
+    const { records, network, builtIn } = this.#port;
+    for (const agent of builtIn) records.chain(contextOf('pokes', topicOf(network, agent)));
+    for (const app of apps) app.beginRound();
+    const forgotten = this.#chains.reconcile(sessions);
+    for (const app of apps) if (forgotten.has(app.rumors)) app.reportLoss(1);
+    for (const session of sessions.filter((one) => this.#chains.hasFallenBehind(one))) {
+      for (const topic of records.allBodies.keys()) this.#port.uploadsOf(topic).doubtAll(session);
+      this.#repeatFromMs = 0;
+    }
+    this.#alarm.set(this.#chains.trim());
+    if (areStandingDue) this.#standAll();
+  }
+
+  #standAll(): void {
+    const { records, network, clock, redemptions } = this.#port;
+    for (const { agent, mark, payloads } of this.#port.standingPokes(redemptions.inviters)) {
+      const entries = payloads && [...payloads].map(([to, payload]) => [to, { type: 'poke', mark, payload }] as const);
+      if (entries !== undefined)
+        stand(records.chain(contextOf('pokes', topicOf(network, agent))), mark, new Map(entries), clock.now());
+    }
+    for (const topic of records.apps.keys()) {
+      const requests = new Map<PeerId, Entry>();
+      for (const [writer, { positions }] of records.writers) {
+        const again = positions[contextOf('rumors', topic)]?.again;
+        if (again !== undefined && this.#port.mayAsk(writer as PeerId)) requests.set(writer as PeerId, again);
+      }
+      stand(records.chain(contextOf('pokes', topic)), 'again', requests, clock.now());
+    }
+  }
+
+  async #upload(sessions: readonly KeeperSession[], apps: readonly AppWriter[]): Promise<Outcome> {
+    const outcome = await this.#chains.upload(sessions);
+    for (const { app, pokes } of apps) {
+      if (pokes.isConfirmed) app.lasting.postedHaveLeft();
+      app.scheduleTurn();
+    }
+    return outcome;
+  }
+
+  async #eraseBodies(sessions: readonly KeeperSession[]): Promise<Outcome> {
+    const topics = [...this.#port.records.allBodies.keys()];
+    const results = await Promise.all(topics.map((topic) => this.#port.uploadsOf(topic).erase(sessions)));
+    return results.includes(false) ? 'failed' : 'done';
+  }
+
+  /** Small messages must not each cause an attempt at all large ones. */
+  async #repeatBodies(sessions: readonly KeeperSession[], apps: readonly AppWriter[]): Promise<Outcome> {
+    const nowMs = this.#port.clock.now();
+    if (nowMs < this.#repeatFromMs && this.#repeatFromMs <= nowMs + MAX_RETRY_MS) return 'full';
+    const states: string[] = [];
+    for (const { app, uploads } of apps) states.push(await uploads.repeat(sessions, (id) => app.bodyOf(id)));
+    if (!states.includes('full')) return states.includes('failed') ? 'failed' : 'done';
+    this.#repeatFromMs = nowMs + backoff(FIRST_RETRY_MS, this.#failures, MAX_RETRY_MS);
+    return 'full';
+  }
+}

@@ -1,0 +1,254 @@
+/**
+ * Store-and-forward among friends (docs/protocol/outboxes.md). A device writes what it would send to its absent pals
+ * into one store at each relay, and follows the stores of its pals. This file connects the parts. I/O adapter.
+ */
+import { assert } from '../base/errors.ts';
+import type { PeerId } from '../base/ids.ts';
+import type { OutboxMetrics } from '../base/metrics-types.ts';
+import type { Invite } from '../pals/invite-link.ts';
+import type { HostOutbox } from '../runtime/host/host-port.ts';
+import type { AppOutbox } from '../runtime/host/rumors/app-outbox.ts';
+import { AppView } from './app-view.ts';
+import { AppWriter } from './app-writer.ts';
+import { AttachedApp } from './attached-app.ts';
+import { Audiences } from './audiences.ts';
+import { BodyUploads } from './body-uploads.ts';
+import { contextOf, OutboxKeys, storeIdOf } from './format/outbox-keys.ts';
+import { Introductions } from './introductions.ts';
+import { KeeperLink } from './keeper-link.ts';
+import type { KeeperSession } from './keeper-session.ts';
+import type { MailboxRedemption, OutboxPort } from './outbox-port.ts';
+import { OutboxReader, type ReadingApp } from './outbox-reader.ts';
+import { OutboxRecords, type AppRecord } from './outbox-records.ts';
+import { OutboxWriter } from './outbox-writer.ts';
+import { Redemptions } from './redemptions.ts';
+import { RumorIntake } from './rumor-intake.ts';
+
+interface Attached {
+  readonly app: AttachedApp;
+  readonly view: AppView;
+  /** Set once the app has reported its config. */
+  parts?: ReadingApp;
+}
+
+export class Outbox implements HostOutbox {
+  readonly #port: OutboxPort;
+  readonly #records: OutboxRecords;
+  readonly #audiences: Audiences;
+  readonly #redemptions: Redemptions;
+  readonly #reader: OutboxReader;
+  readonly #rounds: OutboxWriter;
+  readonly #links: readonly KeeperLink[];
+  /** Both by topic. */
+  readonly #attached = new Map<string, Attached>();
+  readonly #uploads = new Map<string, BodyUploads>();
+  #sessions: readonly KeeperSession[] = [];
+  #isReviewDue = false;
+  #onFlushed: (() => void) | undefined;
+  #isClosed = false;
+
+  constructor(port: OutboxPort, saved: ReadonlyMap<string, unknown>) {
+    const keys = new OutboxKeys(port.seed, port.network);
+    const records = new OutboxRecords(port.store, port.clock, saved);
+    const audiences = new Audiences(port.our, port.trust);
+    const shared = {
+      ...port,
+      records,
+      keys,
+      audiences,
+      changed: () => this.#reviewSoon(),
+      sessions: () => this.#sessions,
+    };
+    const redemptions = new Redemptions({ ...shared, contacts: records.contacts });
+    const introductions = new Introductions({ ...shared, redemptions });
+    this.#port = port;
+    this.#records = records;
+    this.#audiences = audiences;
+    this.#redemptions = redemptions;
+    this.#reader = new OutboxReader({
+      ...shared,
+      apps: () => this.#apps,
+      rested: (hasAsked) => this.#onRead(hasAsked),
+    });
+    this.#rounds = new OutboxWriter({
+      ...shared,
+      introductions,
+      redemptions,
+      apps: () => this.#apps.map(({ writer }) => writer),
+      uploadsOf: (topic) => this.#uploadsOf(topic),
+      isReading: () => this.#reader.isBusy,
+      mayAsk: (writer) => !audiences.isShutOut(writer),
+      rested: () => this.#onRested(),
+    });
+    this.#links = port.addresses.map(
+      (address) =>
+        new KeeperLink(address, storeIdOf(port.our, keys.secret), port, {
+          changed: () => this.#onLinkChanged(),
+          receivedOutbox: (session, state) => this.#reader.receivedState(session, state),
+          receivedIntroduction: (session, item) => void introductions.receive(session, item),
+        }),
+    );
+    this.#review();
+  }
+
+  get metrics(): OutboxMetrics {
+    const chains = [...this.#records.chains.values()];
+    const letters = chains.flatMap((chain) => [...chain.letters]);
+    const bodies = [...this.#records.allBodies.values()].flatMap(({ own }) => [...own.values()]);
+    const targets = this.#audiences.pals.filter((pal) => this.#audiences.isTarget(pal));
+    return {
+      keepers: this.#links.map(({ address, state }) => ({ address, state })),
+      envelopes: letters.filter(({ slots }) => slots.length > 0).length,
+      bytes: chains.reduce((sum, { bytes }) => sum + bytes, 0),
+      bodies: bodies.filter(({ upload }) => upload === 'stored').length,
+      pals: targets.length,
+      readers: targets.filter((pal) => this.#records.contacts.of(pal).hasOurs).length,
+      isFull: this.#rounds.isFull,
+    };
+  }
+
+  attach(name: string): AppOutbox {
+    const agent = this.#port.host.agent(name);
+    assert(agent !== undefined, 'an agent that has started is running');
+    const app = new AttachedApp(agent, this.#port);
+    app.readsOutbox = (peer) => this.#records.contacts.of(peer).hasOurs;
+    const view = new AppView(app, {
+      records: this.#records,
+      audiences: this.#audiences,
+      links: this.#links,
+      reader: this.#reader,
+      rounds: this.#rounds,
+      uploads: this.#uploadsOf(app.topic),
+      writer: () => attached.parts?.writer,
+      trustChanged: () => this.trustChanged(),
+      detached: () => this.#attached.delete(app.topic),
+    });
+    const attached: Attached = { app, view };
+    this.#attached.set(app.topic, attached);
+    return view;
+  }
+
+  trustChanged(): void {
+    this.#audiences.changed();
+    this.#reviewSoon();
+  }
+
+  /** A gesture, the user's name or the list of the user's devices may have changed. */
+  standingChanged(): void {
+    if (!this.#isClosed) this.#rounds.request(true);
+  }
+
+  redeem(invite: Invite, settle: (error?: Error) => void): MailboxRedemption | undefined {
+    return this.#redemptions.begin(invite, settle);
+  }
+
+  emptied(): void {
+    this.#records.emptied();
+  }
+
+  /** Stops reading, and calls back once the relays have all that is due, or cannot take it. */
+  flush(done: () => void): void {
+    this.#reader.close();
+    this.#onFlushed = done;
+    this.#rounds.hurry();
+    this.#onRested();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#sessions = [];
+    this.#reader.close();
+    this.#rounds.close();
+    for (const link of this.#links) link.close();
+    this.#records.close();
+  }
+
+  get #apps(): readonly ReadingApp[] {
+    return [...this.#attached.values()].flatMap(({ parts }) => parts ?? []);
+  }
+
+  #uploadsOf(topic: string): BodyUploads {
+    const port = { clock: this.#port.clock, save: () => this.#records.save() };
+    const uploads = this.#uploads.get(topic) ?? new BodyUploads(this.#records.bodies(topic), port);
+    this.#uploads.set(topic, uploads);
+    return uploads;
+  }
+
+  #reviewSoon(): void {
+    if (this.#isReviewDue) return;
+    this.#isReviewDue = true;
+    queueMicrotask(() => this.#review());
+  }
+
+  #review(): void {
+    this.#isReviewDue = false;
+    if (this.#isClosed) return;
+    const records = this.#records;
+    for (const peer of records.contacts.review(new Set(this.#audiences.pals), this.#port.clock.now()))
+      records.forgetWriter(peer);
+    for (const attached of this.#attached.values()) this.#takeConfig(attached);
+    for (const [topic, record] of records.apps) this.#applyTrust(topic, record);
+    records.write();
+    this.#redemptions.review();
+    this.#reader.review();
+    this.#rounds.request(true);
+  }
+
+  #takeConfig(attached: Attached): void {
+    const { app } = attached;
+    const { config, topic } = app;
+    if (config === undefined) return;
+    const before = this.#records.apps.get(topic);
+    // An object's earlier subscribers have its log, and the outbox begins with their backlogs.
+    const greeted = (): readonly PeerId[] =>
+      app.log === undefined ? [] : this.#audiences.pals.filter((pal) => app.hasBacklog(pal));
+    const record: AppRecord = before ?? { tell: config.tell, greeted: greeted(), partly: [], asked: {} };
+    if (JSON.stringify(before?.tell) !== JSON.stringify(config.tell)) this.#records.appChanged(topic);
+    this.#records.apps.set(topic, Object.assign(record, { tell: config.tell }));
+    const uploads = this.#uploadsOf(topic);
+    attached.parts ??= {
+      writer: new AppWriter(app, uploads, record, this.#records, this.#port.clock),
+      intake: new RumorIntake(app, uploads, this.#port.clock),
+    };
+  }
+
+  /** A barred pal loses its rumors, as it loses its backlog. Only a blocked or removed one also loses its pokes. */
+  #applyTrust(topic: string, record: AppRecord): void {
+    const admitted = this.#audiences.admittedBy(record.tell);
+    this.#records.chain(contextOf('rumors', topic)).bar((pal) => admitted.has(pal));
+    this.#records.chain(contextOf('pokes', topic)).bar((peer) => !this.#audiences.isShutOut(peer));
+    const isAdmitted = (pal: string): boolean => admitted.has(pal as PeerId);
+    if (![...record.greeted, ...Object.keys(record.asked)].every(isAdmitted)) {
+      record.greeted = record.greeted.filter(isAdmitted);
+      record.partly = record.partly.filter(isAdmitted);
+      record.asked = Object.fromEntries(Object.entries(record.asked).filter(([pal]) => isAdmitted(pal)));
+      this.#records.appChanged(topic);
+    }
+    this.#attached.get(topic)?.parts?.writer.review(admitted);
+  }
+
+  #onLinkChanged(): void {
+    const sessions = this.#links.flatMap(({ session }) => session ?? []);
+    const isSame = sessions.length === this.#sessions.length && sessions.every((one) => this.#sessions.includes(one));
+    this.#sessions = sessions;
+    // A round's own writes change the state, too.
+    if (isSame && this.#rounds.isRunning) return;
+    if (!isSame) this.#reader.review();
+    this.#rounds.request();
+    this.#onRested();
+  }
+
+  #onRead(hasAsked: boolean): void {
+    for (const { view } of this.#attached.values()) view.refresh();
+    if (hasAsked) this.#rounds.request(true);
+  }
+
+  #onRested(): void {
+    for (const { app } of this.#attached.values()) app.scheduleTurn();
+    const isConnecting = this.#sessions.length === 0 && this.#links.some(({ state }) => state === 'connecting');
+    if (this.#onFlushed === undefined || this.#rounds.isRunning || this.#rounds.isDue || isConnecting) return;
+    const done = this.#onFlushed;
+    this.#onFlushed = undefined;
+    done();
+  }
+}

@@ -1,0 +1,123 @@
+/**
+ * The guest's side of an invite that is redeemed through the inviter's mailbox. As on a link, the guest adds the inviter
+ * first, and drops it again after a refusal. I/O adapter.
+ */
+import type { PeerId } from '../base/ids.ts';
+import type { Invite } from '../pals/invite-link.ts';
+import { tokenHash } from '../pals/invite-table.ts';
+import { refusalError } from '../pals/invites.ts';
+import type { Audiences } from './audiences.ts';
+import type { Contacts } from './core/contacts.ts';
+import type { RedemptionAnswer } from './format/introduction.ts';
+import type { MailboxRedemption, OutboxPort } from './outbox-port.ts';
+
+export interface RedemptionsPort extends Pick<OutboxPort, 'our' | 'clock' | 'meet' | 'part'> {
+  readonly contacts: Contacts;
+  readonly audiences: Audiences;
+  /** A contact has changed. */
+  changed(): void;
+}
+
+interface Waiting {
+  readonly inviter: PeerId;
+  readonly token: Uint8Array;
+  readonly hash: string;
+  /** The inviter was no target before. An attempt over a link may add it meanwhile. */
+  readonly isNew: boolean;
+  readonly settle: Parameters<Redemptions['begin']>[1];
+  isAccepted: boolean;
+  hasFailed?: boolean;
+}
+
+export class Redemptions {
+  readonly #port: RedemptionsPort;
+  /** The node waits for at most 16 invites. */
+  readonly #waiting = new Set<Waiting>();
+
+  constructor(port: RedemptionsPort) {
+    this.#port = port;
+  }
+
+  get inviters(): readonly PeerId[] {
+    return [...this.#waiting].filter((one) => this.#isPosted(one)).map(({ inviter }) => inviter);
+  }
+
+  /**
+   * @param settle gets the inviter's refusal, or nothing once the two are mutuals
+   * @returns `undefined` for the user's own link, and for one that had expired before its first use
+   */
+  begin({ inviter, token, expiresMs }: Invite, settle: (error?: Error) => void): MailboxRedemption | undefined {
+    const isNew = !this.#port.audiences.isTarget(inviter);
+    const waiting: Waiting = { inviter, token, hash: tokenHash(token), isNew, settle, isAccepted: false };
+    if (inviter === this.#port.our || (expiresMs <= this.#port.clock.now() && !this.#isPosted(waiting)))
+      return undefined;
+    this.#waiting.add(waiting);
+    this.#port.changed();
+    return { isPosted: () => this.#isPosted(waiting), end: (hasFailed) => this.#end(waiting, hasFailed) };
+  }
+
+  /** Call it while a relay serves outboxes. Without one, the guest adds nobody ahead of a link. */
+  async addInviters(): Promise<void> {
+    const { contacts } = this.#port;
+    for (const waiting of this.#waiting) {
+      const { inviter, hash, isNew } = waiting;
+      if (this.#isPosted(waiting)) continue;
+      try {
+        await this.#port.meet(inviter);
+      } catch (error) {
+        waiting.settle(error as Error);
+        continue;
+      }
+      const { redeemed, isProvisional } = contacts.of(inviter);
+      contacts.update(inviter, { redeemed: [...redeemed, hash], isProvisional: isProvisional || isNew, isDue: true });
+      if (!this.#waiting.has(waiting)) this.#end(waiting, waiting.hasFailed === true);
+    }
+  }
+
+  tokensFor(inviter: PeerId): readonly Uint8Array[] {
+    const open = [...this.#waiting].filter((one) => one.inviter === inviter && !one.isAccepted && this.#isPosted(one));
+    return open.map(({ token }) => token);
+  }
+
+  answered(inviter: PeerId, answers: readonly RedemptionAnswer[]): void {
+    for (const waiting of [...this.#waiting].filter((one) => one.inviter === inviter)) {
+      const refused = answers.find(({ hash }) => hash === waiting.hash)?.refused;
+      if (refused === null) waiting.isAccepted = true;
+      else if (refused !== undefined) waiting.settle(refusalError(refused));
+    }
+  }
+
+  /** The inviter's `hey` stands for an answer that was lost, unless the two were friends before. */
+  review(): void {
+    for (const waiting of [...this.#waiting]) {
+      const { inviter, isAccepted, settle } = waiting;
+      const isAnswered = isAccepted || (this.#isPosted(waiting) && this.#port.contacts.of(inviter).isProvisional);
+      if (isAnswered && this.#port.audiences.isMutual(inviter)) settle();
+    }
+  }
+
+  #isPosted({ inviter, hash }: Waiting): boolean {
+    return this.#port.contacts.of(inviter).redeemed.includes(hash);
+  }
+
+  #end(waiting: Waiting, hasFailed: boolean): void {
+    const { contacts, audiences } = this.#port;
+    const { inviter, hash } = waiting;
+    waiting.hasFailed = hasFailed;
+    this.#waiting.delete(waiting);
+    if (!this.#isPosted(waiting)) return;
+    const contact = contacts.of(inviter);
+    const redeemed = contact.redeemed.filter((other) => other !== hash);
+    const isProvisional = contact.isProvisional && hasFailed;
+    // A new introduction replaces the one with the token, in case that still waits.
+    contacts.update(inviter, {
+      redeemed,
+      isProvisional: isProvisional && redeemed.length > 0,
+      isDue: hasFailed || contact.isDue,
+    });
+    // The node reports a failed disk.
+    if (isProvisional && redeemed.length === 0 && !audiences.isMutual(inviter))
+      this.#port.part(inviter).catch(() => undefined);
+    this.#port.changed();
+  }
+}

@@ -1,0 +1,146 @@
+/** Gives one app the rumors of its friends' envelopes, and fetches the bodies that it lacks. I/O adapter. */
+import type { Clock } from '../base/clock.ts';
+import type { PeerId } from '../base/ids.ts';
+import type { AttachedApp } from './attached-app.ts';
+import { BODY_WIDTH, type BodyUploads } from './body-uploads.ts';
+import { askAgain, hexOf, want, type ReadPosition } from './core/read-position.ts';
+import { divided, entriesIn, type Entry, type ReferenceEntry, type RumorEntry } from './format/entries.ts';
+import type { KeeperSession } from './keeper-session.ts';
+
+/** One friend's chain of rumors, as it is being read. */
+export interface Source {
+  readonly writer: PeerId;
+  readonly position: ReadPosition;
+  /** The relay that has the chain comes first. */
+  readonly sessions: readonly KeeperSession[];
+  /** Whether the app still hears the writer. */
+  isHeard(): boolean;
+}
+
+type Listed = RumorEntry | ReferenceEntry;
+type Fetched = { readonly body: Uint8Array; readonly at: KeeperSession } | 'gone' | 'absent' | 'failed';
+
+/** A frame for the exchange has at most this many small rumors (our choice). */
+const FRAME_RUMORS = 256;
+
+export class RumorIntake {
+  readonly #app: AttachedApp;
+  readonly #uploads: BodyUploads;
+  readonly #clock: Clock;
+  /** By rumor id: resolves once the body that another friend has listed is fetched and taken. */
+  readonly #fetching = new Map<string, Promise<unknown>>();
+
+  constructor(app: AttachedApp, uploads: BodyUploads, clock: Clock) {
+    this.#app = app;
+    this.#uploads = uploads;
+    this.#clock = clock;
+  }
+
+  /** Takes an envelope. @param gap how many are missing before it. @returns `false` if it must be read again */
+  async take(source: Source, entries: readonly Entry[], gap: number): Promise<boolean> {
+    if (!(await this.#takeRumors(source, entries))) return false;
+    const { position } = source;
+    let isWhole = true;
+    for (const entry of entries) {
+      const bundle = entry.type === 'bundle' ? await this.#fetch(source, entry.key, () => true) : undefined;
+      if (
+        bundle === 'failed' ||
+        (typeof bundle === 'object' && !(await this.#takeRumors(source, entriesIn(bundle.body))))
+      )
+        return false;
+      isWhole &&= typeof bundle !== 'string';
+    }
+    const missed = Math.max(gap, ...entries.map((entry) => (entry.type === 'lost' ? entry.count : 0)));
+    const greeted = entries.find((entry) => entry.type === 'greeted');
+    if (missed > 0) this.#report(source, missed, 'its outbox no longer has them');
+    if (greeted !== undefined && isWhole) {
+      position.needsMeeting = greeted.isWhole ? undefined : true;
+      if (position.wanted.length === 0) position.again = undefined;
+    } else if (missed > 0 || !isWhole) askAgain(position, true, this.#clock.now());
+    return true;
+  }
+
+  /** Looks again for the bodies that were absent, and gives up the old ones. */
+  async retry(source: Source): Promise<boolean> {
+    const { position } = source;
+    const open = position.wanted.filter(({ reference }) => this.#app.lacks(reference.id));
+    const absent = await this.#receive(
+      source,
+      position.wanted.map(({ reference }) => reference),
+    );
+    if (absent === undefined) return false;
+    const ids = new Set(absent.map(({ id }) => hexOf(id)));
+    const left = open.filter(({ reference }) => ids.has(hexOf(reference.id)));
+    position.wanted = left.filter(({ untilMs }) => untilMs > this.#clock.now());
+    if (position.wanted.length < left.length) this.#giveUp(source, left.length - position.wanted.length);
+    return true;
+  }
+
+  async #takeRumors(source: Source, entries: readonly Entry[]): Promise<boolean> {
+    const listed = entries.filter((entry) => entry.type === 'rumor' || entry.type === 'reference');
+    const absent = await this.#receive(source, listed);
+    if (absent === undefined) return false;
+    const givenUp = absent.length === 0 ? 0 : want(source.position, absent, this.#clock.now());
+    if (givenUp > 0) this.#giveUp(source, givenUp);
+    return true;
+  }
+
+  /** Hands over rumors in order, with a few bodies in RAM at a time. @returns the references that led nowhere */
+  async #receive(source: Source, listed: readonly Listed[]): Promise<readonly ReferenceEntry[] | undefined> {
+    const absent: ReferenceEntry[] = [];
+    const weightOf = (entry: Listed): number => (this.#needsBody(entry) ? FRAME_RUMORS / BODY_WIDTH : 1);
+    for (const some of divided(listed, weightOf, FRAME_RUMORS)) {
+      const ids = some.filter((entry) => this.#needsBody(entry)).map(({ id }) => hexOf(id));
+      for (let others = this.#othersOf(ids); others.length > 0; others = this.#othersOf(ids)) await Promise.all(others);
+      const taking = this.#receiveSome(source, some, absent);
+      const over = taking.finally(() => ids.forEach((id) => this.#fetching.delete(id)));
+      for (const id of ids) this.#fetching.set(id, over);
+      if (!(await over)) return undefined;
+    }
+    return absent;
+  }
+
+  async #receiveSome(source: Source, listed: readonly Listed[], absent: ReferenceEntry[]): Promise<boolean> {
+    const resolve = async (entry: Listed): Promise<Listed | 'failed'> => {
+      if (entry.type === 'rumor') return entry;
+      const { id, hops, key } = entry;
+      const isBody = (body: Uint8Array): boolean => this.#app.isBodyOf(id, body);
+      const fetched = this.#app.lacks(id) ? await this.#fetch(source, key, isBody) : undefined;
+      if (fetched === 'absent') absent.push(entry);
+      if (typeof fetched === 'string') return fetched === 'failed' ? fetched : entry;
+      this.#uploads.learn(hexOf(id), key, fetched?.at);
+      return fetched === undefined ? entry : { type: 'rumor', id, hops, body: fetched.body };
+    };
+    const resolved = await Promise.all(listed.map(resolve));
+    const entries = resolved.filter((entry) => entry !== 'failed');
+    return entries.length === listed.length && source.isHeard() && this.#app.receive(source.writer, entries);
+  }
+
+  async #fetch({ sessions }: Source, key: Uint8Array, isBody: (body: Uint8Array) => boolean): Promise<Fetched> {
+    for (const [index, at] of sessions.entries()) {
+      const body = await at.fetchBody(key);
+      if (body === undefined && index === 0) return 'failed';
+      if (body === 'gone') return body;
+      if (typeof body === 'object' && isBody(body)) return { body, at };
+    }
+    return 'absent';
+  }
+
+  #needsBody(entry: Listed): boolean {
+    return entry.type === 'reference' && this.#app.lacks(entry.id);
+  }
+
+  #othersOf(ids: readonly string[]): readonly Promise<unknown>[] {
+    return ids.flatMap((id) => this.#fetching.get(id) ?? []);
+  }
+
+  #giveUp(source: Source, count: number): void {
+    this.#report(source, count, 'the relay does not have them');
+    askAgain(source.position, true, this.#clock.now());
+  }
+
+  /** An object with a log misses nothing, since the first answers that it asks for have every call. */
+  #report({ writer }: Source, count: number, reason: string): void {
+    if (this.#app.log === undefined) this.#app.report({ name: 'missed', peer: writer, count, reason });
+  }
+}

@@ -1,0 +1,35 @@
+/** Turns one app's rumors into entries: small ones as they are, and the others as references to bodies. I/O adapter. */
+import { parseRumor } from '../marks/rumor-format.ts';
+import type { BodyUploads } from './body-uploads.ts';
+import { hexOf } from './core/read-position.ts';
+import type { ReferenceEntry, RumorEntry } from './format/entries.ts';
+import type { KeeperSession } from './keeper-session.ts';
+
+/** `full`: the reference is listed, but no relay had room for its body. */
+export type Listed =
+  | { readonly state: 'stored' | 'full'; readonly entry: RumorEntry | ReferenceEntry }
+  | { readonly state: 'over' | 'failed' };
+
+/** From this size, a request for a body costs less than a copy for each reader and forwarder (our choice). */
+export const BODY_FROM_BYTES = 1_024;
+const VERSION_SUFFIX = '~item';
+
+export async function listed(
+  rumor: RumorEntry,
+  uploads: BodyUploads,
+  sessions: readonly KeeperSession[],
+): Promise<Listed> {
+  const { id, hops, body } = rumor;
+  if (!needsBody(body)) return { state: 'stored', entry: rumor };
+  const listing = await uploads.list(hexOf(id), body, hops, sessions);
+  return 'key' in listing
+    ? { state: listing.state, entry: { type: 'reference', id, hops, key: listing.key } }
+    : listing;
+}
+
+/** Each version of an item is a body, so that its uploader can erase it while the forwarders are away. */
+function needsBody(body: Uint8Array): boolean {
+  if (body.length >= BODY_FROM_BYTES) return true;
+  const rumor = parseRumor(body, Infinity);
+  return typeof rumor !== 'string' && rumor.mark.endsWith(VERSION_SUFFIX);
+}
