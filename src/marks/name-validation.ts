@@ -12,6 +12,9 @@ export const GOSSIP_UNKNOWN = 'gossip-unknown';
 /** The mark under which an app in a group learns that a message no longer counts, because its author was removed. */
 export const GOSSIP_REVOKED = 'gossip-revoked';
 
+/** The mark under which an agent learns that an item is gone. */
+export const GOSSIP_ENDED = 'gossip-ended';
+
 /** Whether `name` is 1 to 64 bytes of well-formed text. Fast for input of any length. */
 export function isName(name: unknown): name is string {
   // The check of `length` rejects long input early: text never has more UTF-16 units than UTF-8 bytes.

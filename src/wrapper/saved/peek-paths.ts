@@ -3,7 +3,7 @@
  * file of their own, separate from the other reserved names in reserved-names.ts, because every browser bundle
  * loads these paths, even one without `withGossip`.
  */
-import type { Path } from '../../base/agent.ts';
+import type { Mark, Path } from '../../base/agent.ts';
 import { isPeerId, isRumorId, type PeerId, type RumorId } from '../../base/ids.ts';
 import { CONFIG_PATH } from '../../marks/reserved-paths.ts';
 import { PrefixedNames } from './prefixed-names.ts';
@@ -16,3 +16,9 @@ export const HOLDING_PEEK: Path = '/x/~/gossip/holding';
 export const REFUSAL_PEEKS: PrefixedNames<PeerId> = new PrefixedNames('/x/~/gossip/refusal/', isPeerId);
 /** Peeking here reads the `HeldRoute` of a rumor that is held for proxy passing. */
 export const HELD_PEEKS: PrefixedNames<RumorId> = new PrefixedNames('/x/~/gossip/held/', isRumorId);
+/** Peeking here lists the current items of a mark. */
+export const ITEMS_PEEKS: PrefixedNames<Mark> = new PrefixedNames(
+  '/x/~/gossip/items/',
+  (mark) => typeof mark === 'string',
+);
+export const REPLIES_PEEK: Path = '/x/~/gossip/replies';

@@ -1,0 +1,87 @@
+/** The items of keyed marks and their replies, as an app sees them. All are plain data. Types only. */
+import type { Mark } from '../base/agent.ts';
+import type { PeerId } from '../base/ids.ts';
+import type { MarkOf, MarkOutput, MarkSchemas } from './define-marks.ts';
+
+/** The current version of something that was published under a mark with `key`. */
+export interface Item<Data = unknown, Reply_ = Reply> {
+  /** Names the item at every node, and in all its versions. */
+  readonly address: string;
+  readonly data: Data;
+  /** When this version was published, by its author's clock, in ms since 1970. */
+  readonly publishedAt: number;
+  readonly expiresAt: number;
+  /** Whether one of the user's devices made it, so that this one can replace and withdraw it. */
+  readonly isMine: boolean;
+  /** The device that signed this version, if the mark is `signed`. */
+  readonly by?: PeerId;
+  /** The owner of the device `by`, if that is the user or a friend. */
+  readonly person?: PeerId;
+  /** The neighbour that brought it. Missing for the user's own items, and under `pass`. */
+  readonly via?: PeerId;
+  /** The replies that the user has sent or received about it, oldest first. */
+  readonly replies: readonly Reply_[];
+}
+
+/** `waiting` is saved here. `left`: the next friend or the relay has it, which is no proof of its arrival. */
+export type ReplyState = 'waiting' | 'left' | 'failed';
+
+/** A message that only an item's author and one replier can read. */
+export interface Reply<Mark_ extends Mark = Mark, Data = unknown> {
+  /** Give it to `reply` to answer. */
+  readonly address: string;
+  /** The address of the item that it concerns. */
+  readonly item: string;
+  /** The same for all messages between the author and one replier about this item. */
+  readonly conversation: string;
+  readonly mark: Mark_;
+  readonly data: Data;
+  /** By its sender's clock, in ms since 1970, but always after the conversation's earlier messages that it knew. */
+  readonly sentAt: number;
+  /** Whether one of the user's devices sent it. */
+  readonly isMine: boolean;
+  /** The device that signed it, if its mark is `signed`. `node.pals.block(by)` hides its replies. */
+  readonly by?: PeerId;
+  readonly person?: PeerId;
+  /** Set on the user's own replies. */
+  readonly state?: ReplyState;
+  /** Why it has `failed`. */
+  readonly reason?: string;
+}
+
+/**
+ * Why an item is gone.
+ * - `replaced`: it has a newer version, which has not reached this node.
+ * - `evicted`: the store was full.
+ */
+export type EndReason = 'withdrawn' | 'replaced' | 'expired' | 'evicted';
+
+/** An item that is gone from `items`, other than by this device's own `withdraw` or `remove`. */
+export interface EndedItem<Mark_ extends Mark = Mark> {
+  readonly address: string;
+  readonly mark: Mark_;
+  /** The value of its `key` field. Different authors may use the same. */
+  readonly key: ItemKey;
+  readonly reason: EndReason;
+  readonly isMine: boolean;
+  readonly by?: PeerId;
+}
+
+/** The value of the field that `key` names. */
+export type ItemKey = string | number;
+
+/** The marks that have a `key`. Marks whose types are unknown may all have one. */
+export type KeyedMarkOf<S extends MarkSchemas> =
+  string extends MarkOf<S>
+    ? string
+    : { [M in MarkOf<S>]: S[M] extends { readonly key: string } ? M : never }[MarkOf<S>];
+/** The marks without a `key`, under which an app can reply. */
+export type ReplyMarkOf<S extends MarkSchemas> = string extends MarkOf<S> ? string : Exclude<MarkOf<S>, KeyedMarkOf<S>>;
+/** Any reply of an app: one case for each mark. */
+export type ReplyOf<S extends MarkSchemas> = {
+  [M in ReplyMarkOf<S> & MarkOf<S>]: Reply<M, MarkOutput<S, M>>;
+}[ReplyMarkOf<S> & MarkOf<S>];
+export type ItemOf<S extends MarkSchemas, M extends MarkOf<S>> = Item<MarkOutput<S, M>, ReplyOf<S>>;
+
+/** The extra field of a received message whose mark has a `key`. */
+export type AddressOf<M> = M extends { readonly key: string } ? { readonly address: string } : unknown;
