@@ -4,8 +4,8 @@
  * So one copy of a rumor serves the journal, the topic's log of rumors, and every frame that forwards it.
  *
  * There are four main types of entry. A Rumor entry holds a new rumor. An Offer entry raises the remaining hops of a
- * known rumor. A Cursor entry saves a pal's position in the topic's log. A Number entry states the sequence number of
- * the next rumor in that log. Their fields, by byte offset:
+ * known rumor, or retracts it with 0 hops. A Cursor entry saves a pal's position in the topic's log. A Number entry
+ * states the sequence number of the next rumor in that log. Their fields, by byte offset:
  *
  *     0  u8   the type of entry
  *     1  u8   Rumor and Offer: the hops that the rumor has left at this node, and the flag

@@ -3,7 +3,7 @@
  * direction. Every Rumor and Offer has an implicit sequence number within its subscription. Sans-I/O.
  */
 import { assert } from '../../base/errors.ts';
-import { ACK_AT, ACK_DELAY_MS, ID_AT, keyOf } from './rumor-frame-format.ts';
+import { ACK_AT, ACK_DELAY_MS, keyOf } from './rumor-frame-format.ts';
 
 /**
  * The flow-control window: the most records that may be sent to a peer and not yet acknowledged (our choice). A busy
@@ -24,10 +24,20 @@ const SAVE_CURSOR_AT = 64;
  * A rumor that the app sends to one new subscriber alone, such as its current state. It need not be in the topic's log.
  */
 export interface FirstAnswer {
-  /** The encoded rumor, as a Rumor record of a frame (rumor-frame-format.ts). */
-  readonly record: Uint8Array;
+  /** The first half of its id. `key` is the same as text. */
+  readonly id: Uint8Array;
+  readonly key: string;
+  /** The size of its Rumor record (rumor-frame-format.ts). */
+  readonly size: number;
+  /** Its part of {@link Peer.answerBytes}. */
+  readonly bytes: number;
   readonly hops: number;
+  /** Makes its Rumor record. */
+  readonly record: () => Uint8Array | undefined;
 }
+
+/** Gives the body of a first answer when it is wanted; `undefined` if it is gone. */
+export type LoadBody = () => Uint8Array | undefined;
 
 /** A rumor that the peer offered while this node was missing it. */
 export interface OpenOffer {
@@ -95,6 +105,8 @@ export class Peer {
   readonly answers: FirstAnswer[] = [];
   /** The total size of the {@link FirstAnswer}s that are unsent, or that the peer may still request. */
   answerBytes = 0;
+  /** The last of {@link answers} with each key, unless it is retracted. */
+  readonly #queued = new Map<string, FirstAnswer>();
   /** Offered {@link FirstAnswer}s that may still be requested, by id. `#offeredOrder` has them by sequence number. */
   readonly #offered = new Map<string, FirstAnswer>();
   readonly #offeredOrder: { readonly sequence: number; readonly key: string; readonly bytes: number }[] = [];
@@ -178,6 +190,7 @@ export class Peer {
   forgetAnswers(): void {
     this.asked.length = this.askedIds.length = this.answers.length = this.#offeredOrder.length = 0;
     this.answerBytes = 0;
+    this.#queued.clear();
     this.#offered.clear();
   }
 
@@ -203,11 +216,33 @@ export class Peer {
     this.sent += 1;
   }
 
-  /** Retains an offered answer for the peer's Want. Call it just before {@link addInFlight} numbers the Offer. */
-  offerAnswer(answer: FirstAnswer): void {
-    const key = keyOf(answer.record, ID_AT);
+  queueAnswer(answer: FirstAnswer): void {
+    this.answerBytes += answer.bytes;
+    this.answers.push(answer);
+    this.#queued.set(answer.key, answer);
+  }
+
+  retractAnswer(id: Uint8Array): void {
+    if (this.answerBytes === 0) return;
+    const key = keyOf(id, 0);
+    this.#queued.delete(key);
+    this.#offered.delete(key);
+  }
+
+  /**
+   * Retains a queued answer for the peer's Want. Call it just before {@link addInFlight} numbers the Offer.
+   * @returns `false` if the answer is retracted, and must be skipped
+   */
+  offerAnswer(answer: FirstAnswer): boolean {
+    const { key, bytes } = answer;
+    if (!this.#queued.has(key)) {
+      this.answerBytes -= bytes;
+      return false;
+    }
+    if (this.#queued.get(key) === answer) this.#queued.delete(key);
     this.#offered.set(key, answer);
-    this.#offeredOrder.push({ sequence: this.sent, key, bytes: answer.record.length });
+    this.#offeredOrder.push({ sequence: this.sent, key, bytes });
+    return true;
   }
 
   /** Finds a rumor that the app addressed to this new subscriber alone, if its Offer is not acknowledged yet. */

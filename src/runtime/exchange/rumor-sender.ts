@@ -2,15 +2,16 @@
  * The sending half of the exchange: sends rumors and offers to subscribers within their flow-control windows, serves
  * their Wants, and processes their Acks. Sans-I/O.
  */
+import { HALF_ID_BYTES } from '../../base/ids.ts';
 import type { RumorLog } from './rumor-log.ts';
-import { MAX_IN_FLIGHT, type Peer } from './peer.ts';
+import { MAX_IN_FLIGHT, type FirstAnswer, type LoadBody, type Peer } from './peer.ts';
 import { Hold, type RumorTable } from './rumor-table.ts';
 import {
   ACK,
   RumorFrameReader,
   RumorFrameWriter,
   HEAD_BYTES,
-  ID_AT,
+  keyOf,
   LOST,
   OFFER,
   recordOf,
@@ -64,6 +65,8 @@ export type Tracer = (
  * rumor meanwhile. A rumor below this size is sent in full anyway, because an Offer would cost as much.
  */
 const TINY_BYTES = 64;
+/** The bytes that a first answer counts against `maxAnswerBytes` if the queue does not hold its body (our choice). */
+const UNLOADED_BYTES = 64;
 
 /**
  * On a topic that anybody may subscribe to, a new subscriber also receives the rumors of this recent period (our
@@ -162,16 +165,19 @@ export class RumorSender {
 
   /**
    * Queues a rumor for one new subscriber alone, unless it has the rumor.
+   * @param load with this, the queue does not hold the body
    * @returns `false` if its queue would exceed `maxAnswerBytes`
    */
-  firstAnswer(to: Peer, id: Uint8Array, body: Uint8Array, hops: number): boolean {
+  firstAnswer(to: Peer, id: Uint8Array, body: Uint8Array, hops: number, load?: LoadBody): boolean {
     // An app with a log has asked the subscriber, who may have lost what it once acknowledged.
     const slot = this.appLog === undefined ? this.#rumors.find(id, 0) : -1;
     if (!to.isSubscriber || (slot >= 0 && this.#rumors.toldOf(slot, to.column) > hops)) return true;
-    const record = recordOf(id, body);
-    if (to.answerBytes + record.length > this.#config.maxAnswerBytes) return false;
-    to.answerBytes += record.length;
-    to.answers.push({ record, hops });
+    const size = HEAD_BYTES + body.length;
+    const bytes = load === undefined ? size : Math.min(size, UNLOADED_BYTES);
+    if (to.answerBytes + bytes > this.#config.maxAnswerBytes) return false;
+    const half = id.slice(0, HALF_ID_BYTES);
+    const record = load === undefined ? heldRecord(half, body) : loadedRecord(half, load);
+    to.queueAnswer({ id: half, key: keyOf(half, 0), size, bytes, hops, record });
     return true;
   }
 
@@ -267,11 +273,12 @@ export class RumorSender {
     for (; given < to.asked.length && to.hasRoomForWanted; given += 1) {
       const number = to.asked[given]!;
       const slot = this.#rumors.slotOf(number);
-      const record = slot < 0 ? null : this.#log.read(slot);
+      const isRetracted = slot >= 0 && this.#rumors.hold[slot] === Hold.stays;
+      const record = slot < 0 || isRetracted ? null : this.#log.read(slot);
       if (record === undefined) break;
       // The Ack of an empty record proves nothing.
       if (record === null) to.openedAt = this.#rumors.last;
-      if (record === null && to.isDurable) to.lost += 1;
+      if (record === null && to.isDurable && !isRetracted) to.lost += 1;
       if (record !== null) this.#writeRumor(to, number, slot, record);
       else if (slot >= 0) this.#writeHead(to, number, slot, RUMOR);
     }
@@ -281,9 +288,10 @@ export class RumorSender {
   /** Serves a Want for a rumor outside the log: one addressed to this peer alone, or else an empty Rumor for "gone". */
   #sendWantedAnswer(to: Peer, id: Uint8Array): void {
     const answer = to.offeredAnswer(id);
-    if (!writer.hasRoom(answer?.record.length ?? HEAD_BYTES)) this.#flushFrame(to);
-    if (answer === undefined) writer.head(RUMOR, 0, 0, id);
-    else writer.rumor(answer.record, answer.hops);
+    const record = answer?.record();
+    if (!writer.hasRoom(record?.length ?? HEAD_BYTES)) this.#flushFrame(to);
+    if (answer === undefined || record === undefined) writer.head(RUMOR, 0, 0, id);
+    else writer.rumor(record, answer.hops);
     to.addInFlight(0, 0);
   }
 
@@ -291,11 +299,12 @@ export class RumorSender {
     let told = 0;
     for (; told < to.answers.length && to.hasRoom; told += 1) {
       const answer = to.answers[told]!;
-      const { record, hops } = answer;
-      if (!writer.hasRoom(record.length)) this.#flushFrame(to);
-      if (record.length < TINY_BYTES) writer.rumor(record, hops);
-      else writer.head(OFFER, hops, record.length, record, ID_AT);
-      to.offerAnswer(answer);
+      if (!to.offerAnswer(answer)) continue;
+      const { id, size, hops } = answer;
+      if (!writer.hasRoom(size)) this.#flushFrame(to);
+      const record = size < TINY_BYTES ? answer.record() : undefined;
+      if (record === undefined) writer.head(OFFER, hops, size, id);
+      else writer.rumor(record, hops);
       to.addInFlight(0, 0);
     }
     to.answers.splice(0, told);
@@ -366,4 +375,16 @@ export class RumorSender {
   #isDone({ column }: Peer, slot: number): boolean {
     return this.#rumors.hold[slot] !== Hold.waits && this.#rumors.isSettled(slot, column);
   }
+}
+
+function heldRecord(id: Uint8Array, body: Uint8Array): FirstAnswer['record'] {
+  const record = recordOf(id, body);
+  return () => record;
+}
+
+function loadedRecord(id: Uint8Array, load: LoadBody): FirstAnswer['record'] {
+  return () => {
+    const body = load();
+    return body && recordOf(id, body);
+  };
 }

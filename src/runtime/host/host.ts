@@ -110,6 +110,7 @@ export class Host {
     try {
       const { store } = this.#port;
       const code = agent.onRumor === undefined ? undefined : await loadRumors();
+      if (agent.prepare !== undefined) await agent.prepare();
       const state = visibleState(agent, await store.readAgent(name, 'stubs'));
       const hosted = new HostedAgent(name, agent, open, state, this.#port, this.#agentHost, code?.AgentRumors);
       await hosted.rumors?.load(name, state);
@@ -370,6 +371,8 @@ export class Host {
         return this.#fact(from, effect, answering);
       case 'answer':
         return from.rumors?.answer(effect);
+      case 'retract':
+        return from.rumors?.retract(effect.id);
       case 'relay':
         return from.rumors?.relay(effect);
       case 'kick':

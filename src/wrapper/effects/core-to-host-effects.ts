@@ -124,8 +124,10 @@ function rumorEffect(effect: RumorEffect, { our, seen, isFollowed }: Bowl): Effe
       const publish: Effect = { type: 'publish', id, body: bytesOf(body), hops, had, isHidden };
       return from === our ? publish : { ...publish, from };
     }
-    case 'Answer':
-      return { type: 'answer', to: effect.to, id: effect.id, body: bytesOf(effect.body), hops: effect.hops };
+    case 'Answer': {
+      const { to, id, body, hops } = effect;
+      return { type: 'answer', to, id, body: bytesOf(body), hops, ...(body.load && { load: body.load }) };
+    }
     case 'Deliver': {
       const { id, from, body } = effect;
       return {

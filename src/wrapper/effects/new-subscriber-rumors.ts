@@ -5,12 +5,18 @@
  */
 import type { Bowl, Effect } from '../../base/agent.ts';
 import { HearsayError, type ErrorCode } from '../../base/errors.ts';
-import type { PeerId, RumorId } from '../../base/ids.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { MarkCodec } from '../../marks/define-marks.ts';
 import type { Input } from '../core/inputs-and-effects.ts';
-import type { Body } from '../rumor/decode-body.ts';
+import type { Body, EncodedRumor } from '../rumor/decode-body.ts';
+import { encoderOf } from './encode-again.ts';
 
 /** An upper bound on the bytes that the exchange adds to each rumor that it queues for a new subscriber. */
 const OVERHEAD_BYTES = 32;
+/** The bytes that the exchange counts for a rumor whose body it does not hold. */
+const UNLOADED_BYTES = 64;
+/** Answers wait in encoded form until they take this share of the queue. Further ones are encoded again when wanted. */
+const ENCODED_SHARE = 1 / 2;
 /**
  * Errors that drop only one of the rumors which `onWatch` returns for a new subscriber. Any other error, such as an
  * unknown mark, is a bug and fails the whole event.
@@ -19,6 +25,7 @@ const DATA_ERRORS: readonly ErrorCode[] = ['HEARSAY_TOO_LARGE', 'HEARSAY_BAD_DAT
 
 export class NewSubscriberRumors {
   readonly #to: PeerId;
+  readonly #marks: MarkCodec;
   readonly #bowl: Bowl;
   #bytes = 0;
   #dropped = 0;
@@ -28,8 +35,9 @@ export class NewSubscriberRumors {
    */
   #error: HearsayError | undefined;
 
-  constructor(to: PeerId, bowl: Bowl) {
+  constructor(to: PeerId, marks: MarkCodec, bowl: Bowl) {
     this.#to = to;
+    this.#marks = marks;
     this.#bowl = bowl;
   }
 
@@ -39,14 +47,13 @@ export class NewSubscriberRumors {
    *   forward it
    * @returns `undefined` if the rumor is dropped, because it is too large, invalid, or by a blocked author
    */
-  add(
-    encode: () => { readonly id: RumorId; readonly body: Required<Body> },
-    isLastHop: boolean,
-  ): Input<Body> | undefined {
+  add(encode: () => EncodedRumor, isLastHop: boolean): Input<Body> | undefined {
     try {
-      const { id, body } = encode();
-      if (body.shown.by !== undefined && this.#bowl.trust?.isBlocked(body.shown.by) === true) return undefined;
-      this.#reserve(body.bytes.length + OVERHEAD_BYTES);
+      const rumor = encode();
+      const { by } = rumor.body.shown;
+      if (by !== undefined && this.#bowl.trust?.isBlocked(by) === true) return undefined;
+      const { id } = rumor;
+      const body = this.#queued(rumor);
       return { type: 'FirstAnswerGiven', to: this.#to, id, seen: isLastHop ? undefined : this.#bowl.seen(id), body };
     } catch (error) {
       if (!(error instanceof HearsayError && DATA_ERRORS.includes(error.code))) throw error;
@@ -65,6 +72,13 @@ export class NewSubscriberRumors {
     if (error === undefined) return undefined;
     const event = { name: 'answer-dropped', peer: this.#to, count: this.#dropped, reason: error.message, error };
     return { type: 'report', report: { type: 'event', event } };
+  }
+
+  #queued(rumor: EncodedRumor): Body {
+    const bytes = rumor.body.bytes.length + OVERHEAD_BYTES;
+    const isHeld = bytes <= UNLOADED_BYTES || this.#bytes + bytes <= ENCODED_SHARE * this.#bowl.limits.maxQueuedBytes;
+    this.#reserve(isHeld ? bytes : UNLOADED_BYTES);
+    return isHeld ? rumor.body : { ...rumor.body, load: encoderOf(rumor, this.#marks, this.#bowl) };
   }
 
   /** Enforces `limits.maxQueuedBytes`, beyond which the host would kick the subscriber as a slow reader. */

@@ -5,13 +5,14 @@
  */
 import type { Bowl, Effect, Effects, FactEffect, Path } from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
-import type { PeerId, RumorId } from '../../base/ids.ts';
+import type { PeerId } from '../../base/ids.ts';
 import { CONFIG_PATH, GOSSIP_CONFIG_MARK, SOURCE_PATH, isReserved } from '../../marks/reserved-paths.ts';
 import { encodeRumor, encodeRumorInPlace, rumorId } from '../../marks/rumor-format.ts';
 import { configChange, type GossipConfig } from '../config.ts';
 import type { Input } from '../core/inputs-and-effects.ts';
 import type { Message } from '../intercept/operator-types.ts';
-import type { Body } from '../rumor/decode-body.ts';
+import type { Body, EncodedRumor } from '../rumor/decode-body.ts';
+import { blankAuthor } from './encode-again.ts';
 import { NewSubscriberRumors } from './new-subscriber-rumors.ts';
 import { concat } from '../../base/util/concat.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
@@ -56,7 +57,7 @@ export function routeEffects(
 ): readonly RoutedEffect[] {
   let config = current;
   const routed: RoutedEffect[] = [];
-  const greeting = serving === undefined ? undefined : new NewSubscriberRumors(serving, bowl);
+  const greeting = serving === undefined ? undefined : new NewSubscriberRumors(serving, settings.marks, bowl);
   for (const effect of effects) {
     if (effect.type !== 'fact') {
       const name = namesIn(effect).find(isReserved);
@@ -152,7 +153,7 @@ function ownBody(
   marks: MarkCodec,
   bowl: Bowl,
   encodeBehind?: EncodeWithHeadroom,
-): { readonly id: RumorId; readonly body: Required<Body> } {
+): EncodedRumor {
   const { maxPayloadBytes } = bowl.limits;
   const { bytes, payload } =
     encodeBehind === undefined
@@ -168,15 +169,13 @@ function namesIn(effect: Exclude<Effect, FactEffect>): readonly string[] {
   return 'paths' in effect ? effect.paths : [];
 }
 
-const BLANK_SIGNATURE = new Uint8Array(64);
-
 /** @throws HearsayError `HEARSAY_BAD_DATA` unless the author signed just these data, and those of `marks.encode` */
 function signedAnswer(
   { mark, data, signature }: FactEffect,
   marks: MarkCodec,
   { our, agent, limits }: Bowl,
-): { readonly id: RumorId; readonly body: Required<Body> } {
-  const blank = marks.encode(mark, data, limits.maxPayloadBytes, { our, sign: () => BLANK_SIGNATURE });
+): EncodedRumor {
+  const blank = marks.encode(mark, data, limits.maxPayloadBytes, blankAuthor(our));
   if (isBytes(signature) && signature.length === signatureIn(marks, mark, blank)?.length) {
     const payload = concat([signature, blank.subarray(signature.length)]);
     const found = marks.decode(mark, payload, agent);

@@ -1,6 +1,7 @@
 /** The audiences of `pinAudience`: the people whom `tell` selected when a call was made. Equal ones are saved once. */
 import { save, type Bowl, type Effect } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
+import { isOwnDevice, personOf, type People } from '../../base/own-devices.ts';
 import type { Whos } from '../config.ts';
 import { HearTellPeerPolicy } from '../core/hear-tell-peer-policy.ts';
 import { digestOf } from './stored-calls.ts';
@@ -10,15 +11,6 @@ const AUDIENCES = '/object/audience/';
 export const OWN_DEVICES = 'own';
 
 type Audience = readonly [rule: 'only' | 'except', people: readonly PeerId[]];
-type People = Pick<Bowl, 'our' | 'trust'>;
-
-export function personOf(device: PeerId, { trust }: People): PeerId {
-  return trust?.personOf?.(device) ?? device;
-}
-
-export function isOwnDevice(device: PeerId | undefined, bowl: People): boolean {
-  return device !== undefined && personOf(device, bowl) === personOf(bowl.our, bowl);
-}
 
 function audienceOf(tell: Whos, bowl: Bowl): Audience {
   const devices = tell === 'anybody' ? (bowl.trust?.listed?.('blocked') ?? []) : selected(tell, bowl);

@@ -1,7 +1,8 @@
 /** Decides with how many hops a logged call is offered to one subscriber, under the trust of one moment. */
 import type { Bowl } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { inAudience, isOwnDevice, personOf } from './audience.ts';
+import { isOwnDevice, personOf } from '../../base/own-devices.ts';
+import { inAudience } from './audience.ts';
 import type { Call } from './call-codec.ts';
 import type { Segment } from './segments.ts';
 

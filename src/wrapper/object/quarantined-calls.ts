@@ -8,7 +8,7 @@ import type { Body } from '../rumor/decode-body.ts';
 import { blockedAuthor } from '../rumor/rumor-validator.ts';
 import { readEntry, readQuarantine, type SavedRumor } from '../saved/quarantine-entries.ts';
 import { QUARANTINE_KEYS } from '../saved/reserved-names.ts';
-import { isOwnDevice } from './audience.ts';
+import { isOwnDevice } from '../../base/own-devices.ts';
 import { outdated } from './object-events.ts';
 import type { OfferPolicy } from './offer-policy.ts';
 import type { LoggedCall } from './stored-calls.ts';

@@ -1,7 +1,7 @@
 /** Reserves the end of an object's quota for the user and the user's friends. */
 import type { Bowl } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { isOwnDevice } from './audience.ts';
+import { isOwnDevice } from '../../base/own-devices.ts';
 
 /** Calls from beyond the friends are logged only below this share of `limits.maxLogBytes` (our choice). */
 const STRANGER_SHARE = 0.75;

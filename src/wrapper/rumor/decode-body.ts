@@ -1,7 +1,7 @@
 /** Decodes a rumor's content into the data for the agent. The gossip core treats this content as opaque. */
 import type { MarkedData, Mark } from '../../base/agent.ts';
 import { assert } from '../../base/errors.ts';
-import type { PeerId } from '../../base/ids.ts';
+import type { PeerId, RumorId } from '../../base/ids.ts';
 import { signatureIn, withSignature, type MarkCodec, type MarkVerdict } from '../../marks/define-marks.ts';
 import { GOSSIP_UNKNOWN } from '../../marks/name-validation.ts';
 import type { Verdict } from '../core/inputs-and-effects.ts';
@@ -18,6 +18,14 @@ export interface Body {
   readonly shown: ShownData;
   /** The encoded rumor. Absent for a readable rumor that came over a link, because the exchange stores its bytes. */
   readonly bytes?: Uint8Array;
+  /** For a first answer: gives `bytes` again, so that the subscriber's queue need not hold them. */
+  readonly load?: () => Uint8Array | undefined;
+}
+
+/** A rumor that this node has encoded. */
+export interface EncodedRumor {
+  readonly id: RumorId;
+  readonly body: Body & { readonly bytes: Uint8Array };
 }
 
 export function bytesOf({ bytes }: Body): Uint8Array {

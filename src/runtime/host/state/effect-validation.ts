@@ -92,6 +92,7 @@ const RULES: { readonly [T in Effect['type']]: Readonly<Record<string, FieldRule
   remember: { id, hops, delivered: flag, relayed: flag },
   publish: { id, body: bytes, hops, had: flag, from: peerOrNone, isHidden: flag },
   answer: { id, body: bytes, hops, to: peerOrNone },
+  retract: { id },
   relay: { maxHops: hops, isSilent: flag, isDiscreet: flag, isPublic: flag },
   deliver: { wire: text, sign, src: peer, bytes: count },
   report: { report },

@@ -6,7 +6,8 @@ import { encodePayload } from '../../../marks/payload-cbor-codec.ts';
 import type { Remembered, ValueChange, TimerChange } from '../../../store/store.ts';
 
 export type OutgoingEffect =
-  FactEffect | Extract<Effect, { type: 'answer' | 'kick' | 'poke' | 'watch' | 'leave' | 'reconsider' | 'relay' }>;
+  | FactEffect
+  | Extract<Effect, { type: 'answer' | 'retract' | 'kick' | 'poke' | 'watch' | 'leave' | 'reconsider' | 'relay' }>;
 /** The effects of an agent's handler that are performed only after the state changes of the same event are on disk. */
 export type LaterEffect = OutgoingEffect | Extract<Effect, { type: 'deliver' | 'report' }>;
 
