@@ -1,5 +1,6 @@
 /** The hook through which the node runs a wrapped app in a group, instead of gossiping it among friends. */
 import type { Agent, Bowl, Effects, MarkedData, Path, Sign, Wire } from '../base/agent.ts';
+import type { GossipConfig } from './config.ts';
 import type { StaticSettings } from './effects/route-effects.ts';
 import type { CheckedObject } from './object/options.ts';
 
@@ -8,6 +9,8 @@ import type { CheckedObject } from './object/options.ts';
  * among friends, and the node for an app in a group.
  */
 export interface WrappedRun {
+  /** Missing in a group, whose config cannot change. */
+  readonly config?: GossipConfig;
   start(arm: 'onInit' | 'onLoad', bowl: Bowl): Effects;
   poke(command: MarkedData, bowl: Bowl): Effects;
   watch(path: Path, bowl: Bowl): Effects;

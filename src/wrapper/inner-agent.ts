@@ -1,7 +1,10 @@
 /** The agent inside `withGossip`. Its hooks have symbols, since an app's agent may have methods of any name. */
-import type { Agent, Bowl, Effect, Effects, Sign } from '../base/agent.ts';
+import type { Agent, Bowl, Effect, Effects, MarkedData, Sign } from '../base/agent.ts';
 
-export type Fact = Extract<Sign, { type: 'fact' }>;
+/** The hook of an item or a reply, which is listed only once `incoming` has let it through. */
+export const LET_THROUGH: unique symbol = Symbol('letThrough');
+
+export type Fact = Extract<Sign, { type: 'fact' }> & { readonly [LET_THROUGH]?: (message: MarkedData) => void };
 
 export const ON_PUBLISH: unique symbol = Symbol('onPublish');
 export const ON_MESSAGE: unique symbol = Symbol('onMessage');

@@ -110,7 +110,7 @@ export class Host {
     try {
       const { store } = this.#port;
       const code = agent.onRumor === undefined ? undefined : await loadRumors();
-      if (agent.prepare !== undefined) await agent.prepare();
+      if (agent.loadItems !== undefined) await agent.loadItems();
       const state = visibleState(agent, await store.readAgent(name, 'stubs'));
       const hosted = new HostedAgent(name, agent, open, state, this.#port, this.#agentHost, code?.AgentRumors);
       await hosted.rumors?.load(name, state);

@@ -3,7 +3,7 @@
  * (test/rules.md#what-the-inner-agent-returns). An invalid effect throws here, before any input reaches the core,
  * because changes to the core's state cannot be undone.
  */
-import type { Bowl, Effect, Effects, FactEffect, Path } from '../../base/agent.ts';
+import type { Bowl, Effect, Effects, FactEffect, Mark, Path } from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { CONFIG_PATH, GOSSIP_CONFIG_MARK, SOURCE_PATH, isReserved } from '../../marks/reserved-paths.ts';
@@ -11,15 +11,24 @@ import { encodeRumor, encodeRumorInPlace, rumorId } from '../../marks/rumor-form
 import { configChange, type GossipConfig } from '../config.ts';
 import type { Input } from '../core/inputs-and-effects.ts';
 import type { Message } from '../intercept/operator-types.ts';
+import type { CheckedCommand, ItemHooks } from '../items/item-hooks.ts';
 import type { Body, EncodedRumor } from '../rumor/decode-body.ts';
 import { blankAuthor } from './encode-again.ts';
 import { NewSubscriberRumors } from './new-subscriber-rumors.ts';
 import { concat } from '../../base/util/concat.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
-import { signatureIn, type EncodeWithHeadroom, type MarkCodec } from '../../marks/define-marks.ts';
+import { signatureIn, type EncodeWithHeadroom, type MarkCodec, type RuledMark } from '../../marks/define-marks.ts';
 
-/** An effect of the wrapped agent, by destination: an `effect` for the host, or an `input` for the gossip core. */
-export type RoutedEffect = { readonly effect: Effect } | { readonly input: Input<Body> };
+/** An effect of the wrapped agent, by destination: the host, the gossip core, or the item core. */
+export type RoutedEffect =
+  { readonly effect: Effect } | { readonly input: Input<Body> } | { readonly command: CheckedCommand };
+
+/** The settings of an app that has a mark with `key`. */
+export interface Keyed {
+  readonly rules: ReadonlyMap<Mark, RuledMark>;
+  /** The app has the operator `incoming`. */
+  readonly isFiltered: boolean;
+}
 
 /** The options of `withGossip` that are fixed in code, and never saved. */
 export interface StaticSettings {
@@ -39,6 +48,9 @@ export interface StaticSettings {
    * Proxy passing must then stay off, because it hides a rumor's author.
    */
   readonly needsAuthors: boolean;
+  readonly keyed?: Keyed | undefined;
+  /** Set for each run of an app with {@link keyed}. */
+  readonly items?: ItemHooks | undefined;
 }
 
 /**
@@ -68,6 +80,11 @@ export function routeEffects(
           value: name,
         });
       routed.push({ effect });
+      continue;
+    }
+    const command = settings.items?.check(effect, bowl);
+    if (command !== undefined) {
+      routed.push({ command });
       continue;
     }
     if (effect.paths.length === 0 && greeting !== undefined) {
@@ -126,8 +143,8 @@ function reservedFact(
 }
 
 /** The fast path: whether a handler returned one message to publish and nothing else, which needs no routing. */
-export function isPublication(effects: Effects, { marks }: StaticSettings): effects is FactEffect {
-  if (typeof effects !== 'object' || effects === null) return false;
+export function isPublication(effects: Effects, { marks, items }: StaticSettings): effects is FactEffect {
+  if (typeof effects !== 'object' || effects === null || items !== undefined) return false;
   const { type, paths, mark, hops } = effects as Partial<FactEffect>;
   const isOnlySource = type === 'fact' && Array.isArray(paths) && paths.length === 1 && paths[0] === SOURCE_PATH;
   return isOnlySource && hops === undefined && marks.has(mark!);

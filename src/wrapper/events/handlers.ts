@@ -1,6 +1,7 @@
 /** `handlers`: makes a port of an object whose methods send and receive. */
 import type { Mark } from '../../base/agent.ts';
 import { expect } from '../../base/errors.ts';
+import type { EndedItem } from '../../marks/item-types.ts';
 import { kindOf } from '../../marks/payload-cbor-encoder.ts';
 import type { Message } from '../intercept/operator-types.ts';
 import { expectReplaceable } from '../replace-method.ts';
@@ -11,7 +12,8 @@ import type { HandlerMethods, HandlersPort } from './target-types.ts';
 /**
  * Makes a target for `withGossip` of an object with handler methods. While the app runs, each call of an event's `send`
  * method is shared, and friends' events call its `receive` method, with the sender after the declared arguments.
- * @param methods for each event: `{ send, receive }`, either of these, or the name of one method that does both
+ * @param methods for each event: `{ send, receive }`, either of these, or the name of one method that does both.
+ *   Under `key`, `ended` names the method that learns of withdrawn and expired items
  * @param options with `waits: false`, the next delivery does not wait for a handler's promise
  * @throws HearsayError `HEARSAY_BAD_CONFIG` for a method that is missing, or that cannot be replaced
  * @category Basics
@@ -36,6 +38,7 @@ export function handlers<T extends object, const M extends HandlerMethods<T>>(
     waits,
     subscribe: (share: (event: Message) => void) => wrapped.subscribe(share),
     next: (event: Message) => wrapped.next(event),
+    ended: (item: EndedItem) => wrapped.ended(item),
     [PORT_HOOKS]: wrapped,
   };
   return port;
@@ -58,15 +61,15 @@ function routesOf(object: object, methods: object): ReadonlyMap<Mark, Route> {
 
 function routeOf(object: object, field: string, given: unknown): Route {
   const fields = typeof given === 'string' ? { send: given, receive: given } : (Object(given) as Partial<Route>);
-  const { send, receive, sender = true, ifResolved = false, ...others }: Partial<Route> = fields;
+  const { send, receive, ended, sender = true, ifResolved = false, ...others }: Partial<Route> = fields;
   const isValid = (send ?? receive) !== undefined && typeof sender === 'boolean' && Object.keys(others).length === 0;
   expect(isValid, field, 'to be the name of a method, or `{ send, receive, sender }`', given);
   const fits = typeof ifResolved === 'boolean' && (!ifResolved || send !== undefined);
   expect(fits, `${field}.ifResolved`, 'to be true or false, beside `send`', ifResolved);
-  for (const name of [send, receive]) {
+  for (const name of [send, receive, ended]) {
     const isMethod = typeof name === 'string' && typeof Reflect.get(object, name) === 'function';
     expect(name === undefined || isMethod, field, 'to name a method of the object', name);
   }
   if (send !== undefined) expectReplaceable(object, send, field);
-  return { send, receive, sender, ifResolved };
+  return { send, receive, ended, sender, ifResolved };
 }

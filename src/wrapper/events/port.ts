@@ -1,5 +1,6 @@
 /** The one interface to which each target of the form `events` is adapted. */
 import type { AgentEvent, Mark } from '../../base/agent.ts';
+import type { EndedItem } from '../../marks/item-types.ts';
 import type { Message } from '../intercept/operator-types.ts';
 import type { SharedEvent } from './event-marks.ts';
 
@@ -28,6 +29,7 @@ export interface Port {
   listen(listener: PortListener): () => unknown;
   /** @param note called with an object that the target hands back, before it does */
   dispatch(event: Message, note: (token: object) => void): unknown;
+  ended?(item: EndedItem): unknown;
   /** Whether the app is certain to have no listener for this event. */
   isUnheard?(mark: Mark): boolean;
 }

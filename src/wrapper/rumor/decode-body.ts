@@ -11,6 +11,27 @@ import { KNOWN_KINDS, type WireRumor } from '../../marks/rumor-format.ts';
 export interface ShownData extends MarkedData {
   readonly by?: PeerId;
   readonly signature?: Uint8Array;
+  /** The fields of an item or a reply, as in `Sign`. */
+  readonly address?: string;
+  readonly item?: string;
+  /** Called with the message as `incoming` lets it through. */
+  readonly letThrough?: (message: MarkedData) => void;
+  readonly carried?: Carried;
+}
+
+/** Marks a rumor that goes to the item core, and not to the agent. That core adds what it has parsed. */
+export interface Carried {
+  /** It must not be forwarded. */
+  readonly stays: boolean;
+  /** It is a tombstone or a sealed reply, which neither `accept` nor `relayed$` sees. */
+  readonly isInternal: boolean;
+}
+
+type Addressed = Pick<ShownData, 'address' | 'item'>;
+
+export interface ReadBody {
+  readonly verdict: Verdict;
+  readonly shown: ShownData;
 }
 
 export interface Body {
@@ -33,6 +54,12 @@ export function bytesOf({ bytes }: Body): Uint8Array {
   return bytes;
 }
 
+export interface Codecs {
+  readonly marks: MarkCodec;
+  /** Reads the rumors of items, if a mark has a `key`. It never throws, and changes nothing. */
+  readonly items?: { has(mark: Mark): boolean; read(rumor: WireRumor, from: PeerId | undefined): ReadBody } | undefined;
+}
+
 const VALID: Verdict = Object.freeze({ type: 'valid' });
 const UNKNOWN_MARK: Verdict = Object.freeze({ type: 'unknown', what: 'mark' });
 const UNKNOWN_KIND: Verdict = Object.freeze({ type: 'unknown', what: 'kind' });
@@ -40,20 +67,28 @@ const UNKNOWN_KIND: Verdict = Object.freeze({ type: 'unknown', what: 'kind' });
 /**
  * Checks a rumor against its schema, and decodes it. Never throws.
  * @param agent the name of the app
+ * @param from the sender, if it is known
  */
-export function readBody(
-  marks: MarkCodec,
-  { kind, mark, payload }: WireRumor,
-  agent: string,
-): { readonly verdict: Verdict; readonly shown: ShownData } {
+export function readBody({ marks, items }: Codecs, rumor: WireRumor, agent: string, from?: PeerId): ReadBody {
+  const { kind, mark, payload } = rumor;
   if (!KNOWN_KINDS.includes(kind))
     return { verdict: UNKNOWN_KIND, shown: unknownData(mark, undefined, 'unknown-kind') };
+  if (items?.has(mark) === true) return items.read(rumor, from);
   const found = marks.decode(mark, payload, agent);
   const shown = shownAs(mark, found);
   if (shown.by !== undefined) withSignature(shown, signatureIn(marks, mark, payload));
   if (found.verdict !== 'invalid') return { verdict: found.verdict === 'valid' ? VALID : UNKNOWN_MARK, shown };
   const { reason, error } = found;
   return { verdict: { type: 'invalid', reason, ...(error !== undefined && { error }) }, shown };
+}
+
+/** The fields that name an item or a reply; `undefined` for any other message. */
+export function addressIn({ address, item }: Addressed): Addressed | undefined {
+  return address === undefined ? undefined : { address, ...(item !== undefined && { item }) };
+}
+
+export function invalidBody(mark: Mark, reason: string): ReadBody {
+  return { verdict: { type: 'invalid', reason }, shown: unknownData(mark, undefined, reason) };
 }
 
 function shownAs(mark: Mark, found: MarkVerdict): ShownData {

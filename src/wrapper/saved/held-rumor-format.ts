@@ -3,10 +3,9 @@
  */
 import type { Bowl } from '../../base/agent.ts';
 import { isPeerId } from '../../base/ids.ts';
-import type { MarkCodec } from '../../marks/define-marks.ts';
 import type { GossipEffect } from '../core/inputs-and-effects.ts';
 import type { RestoredRumor } from '../core/proxy-passing.ts';
-import { bytesOf, readBody, type Body } from '../rumor/decode-body.ts';
+import { bytesOf, readBody, type Body, type Codecs } from '../rumor/decode-body.ts';
 import { KNOWN_KINDS } from '../../marks/rumor-format.ts';
 import { parsePassed, passedRumor } from '../rumor/proxy-passing-format.ts';
 import { HELD_KEYS } from './reserved-names.ts';
@@ -23,7 +22,7 @@ export function heldValue({
 
 /** The held rumors, and the keys of entries that are damaged or invalid for this code. */
 export function readHeld(
-  marks: MarkCodec,
+  codecs: Codecs,
   { saved, limits, agent }: Pick<Bowl, 'saved' | 'limits' | 'agent'>,
 ): { readonly entries: readonly RestoredRumor<Body>[]; readonly unreadable: readonly string[] } {
   const entries: RestoredRumor<Body>[] = [];
@@ -31,7 +30,7 @@ export function readHeld(
   for (const key of saved.keys()) {
     const id = HELD_KEYS.subjectOf(key);
     if (id === undefined) continue;
-    const entry = readEntry(marks, saved.get(key), limits.maxPayloadBytes, agent);
+    const entry = readEntry(codecs, saved.get(key), limits.maxPayloadBytes, agent);
     if (entry === undefined) unreadable.push(key);
     else entries.push({ id, ...entry });
   }
@@ -39,7 +38,7 @@ export function readHeld(
 }
 
 function readEntry(
-  marks: MarkCodec,
+  codecs: Codecs,
   value: unknown,
   maxPayloadBytes: number,
   agent: string,
@@ -55,7 +54,7 @@ function readEntry(
   )
     return undefined;
   const { hops, rumor } = passed;
-  const { verdict, shown } = readBody(marks, rumor, agent);
+  const { verdict, shown } = readBody(codecs, rumor, agent);
   if (verdict.type === 'invalid') return undefined;
   const { bytes } = rumor;
   return {

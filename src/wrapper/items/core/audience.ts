@@ -1,0 +1,62 @@
+/**
+ * Remembers whom `tell` has admitted, and when, so that a tombstone can follow its item after the policy has changed.
+ * Time is counted in epochs, each of which ends when a peer is no longer admitted. So an item needs one number, and no
+ * list of peers. Sans-I/O.
+ */
+import type { PeerId } from '../../../base/ids.ts';
+import { SKEW_MS, type ItemContext } from './item-context.ts';
+import { Shares } from './shares.ts';
+
+/** The most former subscribers that are remembered, beside former pals (our choice). */
+const MAX_FORMER_STRANGERS = 1_024;
+const STRANGERS = 'strangers';
+
+export class Audience {
+  epoch = 0;
+  readonly #context: ItemContext;
+  readonly #former = new Shares();
+  /** No version that this node has held so far lasts longer. */
+  #latestMs = 0;
+
+  constructor(context: ItemContext) {
+    this.#context = context;
+    context.entries.follow((_address, entry) => {
+      this.epoch = Math.max(this.epoch, entry?.since ?? 0);
+      this.#latestMs = Math.max(this.#latestMs, entry?.current?.expires ?? 0);
+    });
+    context.standings.follow((peer, standing) => {
+      this.epoch = Math.max(this.epoch, (standing?.lastEpoch ?? -1) + 1);
+      this.#former.set(peer, standing?.isStranger === true && standing.until !== undefined ? STRANGERS : undefined);
+    });
+  }
+
+  /** The peers that were admitted at any time in or after this epoch. */
+  since(epoch: number): readonly PeerId[] {
+    const all = [...this.#context.standings.all()];
+    return all.filter(([, { lastEpoch = Infinity }]) => lastEpoch >= epoch).map(([peer]) => peer as PeerId);
+  }
+
+  reviewAll(): void {
+    const admitted = new Set(this.#context.peers.admitted());
+    for (const peer of admitted) this.admit(peer);
+    for (const peer of this.since(Infinity)) if (!admitted.has(peer)) this.dismiss(peer);
+  }
+
+  admit(peer: PeerId): void {
+    const { standings, peers } = this.#context;
+    const standing = standings.get(peer);
+    const isStranger = !peers.isPal(peer);
+    const isKnown = standing !== undefined && standing.until === undefined && (isStranger || !standing.isStranger);
+    if (!isKnown) standings.set(peer, { isStranger: isStranger && standing?.isStranger !== false });
+  }
+
+  dismiss(peer: PeerId): void {
+    const { standings, nowMs, setup } = this.#context;
+    const standing = standings.get(peer);
+    if (standing === undefined || standing.until !== undefined) return;
+    const until = Math.max(this.#latestMs, nowMs + setup.ttlMs + SKEW_MS);
+    standings.set(peer, { isStranger: standing.isStranger, lastEpoch: this.epoch, until });
+    const oldest = this.#former.oldestOf(STRANGERS);
+    if (oldest !== undefined && this.#former.total > MAX_FORMER_STRANGERS) standings.delete(oldest);
+  }
+}

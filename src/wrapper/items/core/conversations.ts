@@ -1,0 +1,187 @@
+/** The two ends of a conversation: seals the user's replies, opens those for the user, and tracks states. Sans-I/O. */
+import type { Mark } from '../../../base/agent.ts';
+import type { PeerId } from '../../../base/ids.ts';
+import type { Author } from '../../../marks/define-marks.ts';
+import {
+  authorKeys,
+  MAX_TIME,
+  NONCE_BYTES,
+  openReply,
+  replierKeys,
+  sealReply,
+  type ConversationKeys,
+  type SealedReply,
+} from '../format/reply-format.ts';
+import type { DeviceSync } from './device-sync.ts';
+import type { ItemContext } from './item-context.ts';
+import type { Thread } from './records.ts';
+import { RECORD_BYTES, type ReplyRoutes, type Way } from './reply-routes.ts';
+import { Shares } from './shares.ts';
+
+/** All that sealing a reply needs. Making one changes nothing. */
+export interface Addressee {
+  readonly keys: ConversationKeys;
+  readonly to: string;
+  readonly way: Way;
+  /** Set if the user is the replier. */
+  readonly thread?: Thread;
+}
+
+/** The most bytes of received replies that one friend can bring. Beyond it, further ones are refused (our choice). */
+export const MAX_LETTER_BYTES: number = 4 * 1_024 * 1_024;
+/** The reasons with which this node or the peer gives up a poke. With any other, the peer may take no such pokes. */
+export const GIVEN_UP: readonly string[] = ['expired', 'blocked', 'full', 'no-route'];
+const SECRET_BYTES = 32;
+
+export class Conversations {
+  readonly #context: ItemContext;
+  readonly #routes: ReplyRoutes;
+  readonly #sync: DeviceSync;
+  readonly #threadsByItem = new Shares();
+  readonly #lettersByConversation = new Shares();
+  readonly #lettersByFriend = new Shares();
+
+  constructor(context: ItemContext, routes: ReplyRoutes, sync: DeviceSync) {
+    this.#context = context;
+    this.#routes = routes;
+    this.#sync = sync;
+    context.threads.follow((conversation, thread) => this.#threadsByItem.set(conversation, thread?.item));
+    context.letters.follow((id, letter) => {
+      this.#lettersByConversation.set(id, letter?.conversation);
+      this.#lettersByFriend.set(id, letter?.share, RECORD_BYTES + (letter?.payload.length ?? 0));
+    });
+  }
+
+  /** `undefined` unless the address is that of somebody else's item or reply, and has not expired. */
+  addressee(address: string): Addressee | undefined {
+    const { letters, threads, secrets, setup, nowMs } = this.#context;
+    const letter = letters.get(address);
+    if (letter === undefined) return this.#toAuthor(address, this.#threadsByItem.oldestOf(address));
+    if (letter.isMine || letter.until <= nowMs) return undefined;
+    if (threads.has(letter.conversation)) return this.#toAuthor(letter.item, letter.conversation);
+    const secret = secrets.get(letter.item);
+    const keys = secret && authorKeys(setup.scope, letter.item, secret.seed, letter.conversation);
+    return keys && { keys, to: address, way: letter };
+  }
+
+  /** @returns the reply's address */
+  send({ keys, to, way, thread }: Addressee, mark: Mark, payload: Uint8Array, author: Author | undefined): string {
+    const { letters, setup } = this.#context;
+    const { item, conversation } = keys;
+    if (thread !== undefined) this.#keep(conversation, thread);
+    const content = { mark, payload, sentAt: this.#nextTime(conversation), by: author?.our };
+    const reply = sealReply(keys, { to, expires: way.until, nonce: setup.draw(NONCE_BYTES) }, content, author);
+    const ways = this.#routes.carry(reply, setup.our, way, true);
+    const outcome = ways.length > 0 ? { state: 'waiting' as const } : { state: 'failed' as const, reason: 'no-route' };
+    const letter = {
+      ...content,
+      item,
+      conversation,
+      isMine: true,
+      via: this.#context.viaOf(setup.our),
+      until: way.until,
+    };
+    letters.set(reply.id, { ...letter, ...outcome, isShown: true, ways });
+    return reply.id;
+  }
+
+  /** @returns a reason, if the sender must learn that the reply has not arrived */
+  receive(reply: SealedReply, from: PeerId | undefined): string | undefined {
+    const { routes, letters, peers, nowMs, isDiscreet } = this.#context;
+    if (reply.expires <= nowMs || routes.has(reply.id) || letters.has(reply.id)) return undefined;
+    const way = this.#routes.wayTo(reply.to);
+    const keys = this.#keysFor(reply);
+    const content = keys && openReply(keys, reply);
+    if (keys === undefined || content === undefined) {
+      const hasWay = way !== undefined && reply.expires <= way.until;
+      if (hasWay) this.#routes.carry(reply, from, way, false);
+      return hasWay || isDiscreet ? undefined : 'no-route';
+    }
+    const share = this.#context.shareOf(from);
+    const isFull = this.#lettersByFriend.totalOf(share) + RECORD_BYTES + content.payload.length > MAX_LETTER_BYTES;
+    if (isFull && !isDiscreet) return 'full';
+    // Under `pass` the receiver forwards like any holder, so as not to stand out.
+    this.#routes.carry(reply, from, isDiscreet ? way : undefined, true);
+    if (isFull || peers.isBlocked(content.by)) return undefined;
+    const { item, conversation } = keys;
+    const letter = {
+      ...content,
+      item,
+      conversation,
+      isMine: false,
+      via: this.#context.viaOf(from),
+      until: reply.expires,
+    };
+    letters.set(reply.id, { ...letter, share, isShown: false });
+    this.#context.notices.set(reply.id, { type: 'reply' });
+    this.#sync.share('letter', reply.id);
+    return undefined;
+  }
+
+  /** Handles the end of a reply's poke to one peer. A refusal can follow an acknowledgement. */
+  acknowledged(id: string, peer: PeerId, refused: string | undefined): void {
+    const { letters } = this.#context;
+    const hasLeft = refused === undefined || (!GIVEN_UP.includes(refused) && this.#routes.refused(id, peer));
+    const letter = letters.get(id);
+    if (letter?.ways?.includes(peer) !== true) return;
+    const ways = letter.ways.filter((way) => way !== peer);
+    if (!hasLeft) return letters.patch(id, ways.length > 0 ? { ways } : { ways, state: 'failed', reason: refused });
+    if (letter.state === 'left') return;
+    letters.patch(id, { state: 'left' });
+    this.#sync.share('letter', id);
+  }
+
+  /** @returns whether there was such a reply */
+  remove(id: string): boolean {
+    const { letters, notices } = this.#context;
+    if (!letters.has(id)) return false;
+    letters.delete(id);
+    notices.delete(id);
+    return true;
+  }
+
+  sweep(): void {
+    const { letters, nowMs } = this.#context;
+    for (const id of letters.due(nowMs)) this.remove(id);
+  }
+
+  #toAuthor(item: string, conversation: string | undefined): Addressee | undefined {
+    const { entries, threads, secrets, setup, nowMs } = this.#context;
+    const entry = entries.get(item);
+    const known = conversation === undefined ? undefined : threads.get(conversation);
+    const replyKey = known?.replyKey ?? entry?.current?.replyKey;
+    const until = Math.max(known?.until ?? 0, entry?.current?.expires ?? 0);
+    if (replyKey === undefined || secrets.has(item) || until <= nowMs) return undefined;
+    const secret = known?.secret ?? setup.draw(SECRET_BYTES);
+    const thread = { secret, item, replyKey, via: entry?.via ?? known?.via, until };
+    const keys = replierKeys(setup.scope, item, replyKey, secret);
+    return keys && { keys, to: item, way: thread, thread };
+  }
+
+  #keep(conversation: string, thread: Thread): void {
+    const isNews = thread.until > (this.#context.threads.get(conversation)?.until ?? 0);
+    this.#context.threads.set(conversation, thread);
+    if (isNews) this.#sync.share('thread', conversation);
+  }
+
+  /** A reply cannot outlast its item's records, which remember that it has come. */
+  #keysFor({ to, conversation, expires }: SealedReply): ConversationKeys | undefined {
+    const { threads, secrets, setup } = this.#context;
+    const secret = secrets.get(to);
+    if (secret !== undefined)
+      return expires <= secret.until ? authorKeys(setup.scope, to, secret.seed, conversation) : undefined;
+    const thread = threads.get(conversation);
+    if (thread === undefined || expires > thread.until) return undefined;
+    return replierKeys(setup.scope, thread.item, thread.replyKey, thread.secret);
+  }
+
+  /** An answer sorts after its question, whatever the two clocks say. */
+  #nextTime(conversation: string): number {
+    const { letters, nowMs } = this.#context;
+    const times = this.#lettersByConversation.keysOf(conversation).map((id) => letters.get(id)?.sentAt ?? 0);
+    return Math.min(
+      MAX_TIME,
+      times.reduce((latest, sentAt) => Math.max(latest, sentAt + 1), nowMs),
+    );
+  }
+}

@@ -1,0 +1,164 @@
+/** The state that the parts of the item core share, and the effects that wait for the next commit. Sans-I/O. */
+import type { AgentEvent, Effect, Mark, Wire } from '../../../base/agent.ts';
+import type { PeerId, RumorId } from '../../../base/ids.ts';
+import type { GossipConfig } from '../../config.ts';
+import type { Scope } from '../format/item-format.ts';
+import type { Entry, LocalLetter, Notice, Route, Secret, Standing, Thread } from './records.ts';
+import { Table } from './table.ts';
+
+export interface Encoded {
+  readonly id: RumorId;
+  readonly bytes: Uint8Array;
+}
+
+/** The item core's view of the user's trust. All answers are up to date. */
+export interface PeersPort {
+  mayTell(peer: PeerId): boolean;
+  /** The pals whom `tell` admits, and the subscribers. */
+  admitted(): readonly PeerId[];
+  mutuals(): readonly PeerId[];
+  isPal(peer: PeerId): boolean;
+  /** Whether the peer is blocked, or a removed device. */
+  isBarred(peer: PeerId): boolean;
+  isBlocked(peer: PeerId | undefined): boolean;
+  isOwn(peer: PeerId | undefined): boolean;
+  /** The peer and its owner's other devices, without this node. */
+  devicesOf(peer: PeerId): readonly PeerId[];
+  hasLabel(peer: PeerId, label: string): boolean;
+}
+
+/** The item core's view of the gossip below it. */
+export interface GossipPort {
+  readonly config: GossipConfig;
+  readonly maxHops: number;
+  /** The most hops that any copy of a rumor had left here, as far as the node remembers. */
+  reachOf(id: RumorId): number;
+  /** Whether proxy passing holds the rumor. */
+  isPassing(id: RumorId): boolean;
+  /** Makes a rumor of a head, a sealed reply or, under a keyed mark, a version. */
+  encode(mark: Mark, content: Uint8Array): Encoded;
+}
+
+export interface ItemSetup {
+  readonly our: PeerId;
+  readonly scope: Scope;
+  readonly saved: ReadonlyMap<string, unknown>;
+  /** The most bytes of all stored items. */
+  readonly maxBytes: number;
+  /** The longest `ttlMs` of the app's marks. */
+  readonly ttlMs: number;
+  /** The app has the operator `incoming`, so an item is hidden until that has let it through. */
+  readonly isFiltered: boolean;
+  readonly peers: PeersPort;
+  readonly gossip: GossipPort;
+  /** A CSPRNG, except in tests. */
+  readonly draw: (length: number) => Uint8Array;
+}
+
+/** The allowance for clocks that differ. */
+export const SKEW_MS = 86_400_000;
+/** The one share of all peers that are no pals, and under `pass` of all peers. */
+const ANYBODY = '*';
+
+export class ItemContext {
+  readonly setup: ItemSetup;
+  readonly peers: PeersPort;
+  readonly gossip: GossipPort;
+  readonly entries: Table<Entry>;
+  /** The rumor of each stored item's current version. */
+  readonly bodies: Table<Uint8Array>;
+  readonly secrets: Table<Secret>;
+  readonly threads: Table<Thread>;
+  readonly letters: Table<LocalLetter>;
+  readonly routes: Table<Route>;
+  readonly notices: Table<Notice>;
+  readonly standings: Table<Standing>;
+  /** Wall clock of the current event, ms since 1970. */
+  nowMs = 0;
+  #effects: Effect[] = [];
+
+  constructor(setup: ItemSetup) {
+    const { saved } = setup;
+    this.setup = setup;
+    this.peers = setup.peers;
+    this.gossip = setup.gossip;
+    this.entries = new Table<Entry>('entry', saved, dueOf);
+    this.bodies = new Table('body', saved);
+    this.secrets = new Table<Secret>('secret', saved, untilOf);
+    this.threads = new Table<Thread>('thread', saved, untilOf);
+    this.letters = new Table<LocalLetter>('letter', saved, untilOf);
+    this.routes = new Table<Route>('route', saved, untilOf);
+    this.notices = new Table('notice', saved);
+    this.standings = new Table<Standing>('standing', saved, untilOf);
+  }
+
+  get nextDueMs(): number {
+    return Math.min(...this.#tables.map(({ nextDueMs }) => nextDueMs));
+  }
+
+  /** Under `pass`, the disk must not name the sender of anything. */
+  get isDiscreet(): boolean {
+    return this.gossip.config.pass !== false;
+  }
+
+  viaOf(sender: PeerId | undefined): PeerId | undefined {
+    return this.isDiscreet ? undefined : sender;
+  }
+
+  shareOf(sender: PeerId | undefined): string {
+    if (sender === undefined || this.isDiscreet) return ANYBODY;
+    return sender === this.setup.our || this.peers.isPal(sender) ? sender : ANYBODY;
+  }
+
+  emit(effect: Effect): void {
+    this.#effects.push(effect);
+  }
+
+  report(event: AgentEvent): void {
+    this.emit({ type: 'report', report: { type: 'event', event } });
+  }
+
+  /** Sends a lasting poke to each of the peers that is not barred. @returns those peers */
+  poke(peers: Iterable<PeerId>, wire: Wire, mark: Mark, data: unknown, lastsUntilMs: number): readonly PeerId[] {
+    const { our, scope } = this.setup;
+    const reached = [...new Set(peers)].filter((peer) => peer !== our && !this.peers.isBarred(peer));
+    for (const peer of reached) this.emit({ type: 'poke', wire, peer, agent: scope[1], mark, data, lastsUntilMs });
+    return reached;
+  }
+
+  /**
+   * Offers a rumor to one peer, as a first answer.
+   * @returns whether the config allows that
+   */
+  answer(to: PeerId, { id, bytes }: Encoded, reach: number): boolean {
+    const { config, maxHops } = this.gossip;
+    if (reach === 0 || config.hops === 0 || !this.peers.mayTell(to) || this.gossip.isPassing(id)) return false;
+    this.emit({ type: 'answer', to, id, body: bytes, hops: Math.min(reach, maxHops) - 1, load: () => bytes });
+    return true;
+  }
+
+  /** The changes and messages since the last call. */
+  take(): readonly Effect[] {
+    const effects = this.#effects;
+    this.#effects = [];
+    return [...this.#tables.flatMap((table) => table.takeChanges()), ...effects];
+  }
+
+  get #tables(): readonly Pick<Table<unknown>, 'nextDueMs' | 'takeChanges'>[] {
+    const { entries, bodies, secrets, threads, letters, routes, notices, standings } = this;
+    return [entries, bodies, secrets, threads, letters, routes, notices, standings];
+  }
+}
+
+/** When a version stops being shown. */
+export function endOf({ expires, replacedAt = Infinity }: NonNullable<Entry['current']>): number {
+  return Math.min(expires, replacedAt);
+}
+
+function dueOf({ current, until }: Entry): number {
+  return current === undefined ? until : endOf(current);
+}
+
+function untilOf({ until }: { readonly until?: number | undefined }): number | undefined {
+  return until;
+}

@@ -1,0 +1,149 @@
+/**
+ * The state machine of keyed marks, for one run of one app: items, their tombstones and their replies. It follows
+ * docs/protocol/items.md. Its parts change the tables of the context, and {@link ItemCore.take} turns those changes
+ * into effects, which the caller must commit in order. Only a start, a subscription and a change of trust scan a table.
+ * Sans-I/O.
+ */
+import { wait, type Effect } from '../../../base/agent.ts';
+import type { PeerId, RumorId } from '../../../base/ids.ts';
+import { isTrueHead, parseHead } from '../format/item-format.ts';
+import { HEAD_POKE, OWN_POKE, wireOf, type Purpose } from '../format/item-names.ts';
+import { parseReply } from '../format/reply-format.ts';
+import { parseSharedRecords } from '../format/shared-records.ts';
+import { Audience } from './audience.ts';
+import { Conversations, GIVEN_UP } from './conversations.ts';
+import { DeviceSync } from './device-sync.ts';
+import { ItemContext, type ItemSetup } from './item-context.ts';
+import { ItemStore, type Arrival, type Candidate } from './item-store.ts';
+import { Offers } from './offers.ts';
+import { OwnItems } from './own-items.ts';
+import { ReplyRoutes } from './reply-routes.ts';
+import { Room } from './room.ts';
+import { Shares } from './shares.ts';
+
+/** The longest sleep (our choice). A timer does not follow a clock that is set, or a device that was suspended. */
+const MAX_SLEEP_MS = 3_600_000;
+
+export class ItemCore {
+  readonly context: ItemContext;
+  readonly audience: Audience;
+  readonly room: Room;
+  readonly store: ItemStore;
+  readonly own: OwnItems;
+  readonly conversations: Conversations;
+  readonly #offers: Offers;
+  readonly #routes: ReplyRoutes;
+  readonly #sync: DeviceSync;
+  /** The addresses whose heads wait for proxy passing, by the id of the held rumor. */
+  readonly #owed = new Shares();
+  /** When the timer is due. */
+  #wakeMs = Infinity;
+
+  constructor(setup: ItemSetup) {
+    const context = new ItemContext(setup);
+    const audience = new Audience(context);
+    const offers = new Offers(context, audience);
+    const sync = new DeviceSync(context);
+    this.context = context;
+    this.audience = audience;
+    this.room = new Room(context);
+    this.store = new ItemStore(context, audience, offers, this.room);
+    this.own = new OwnItems(context, { audience, offers, store: this.store, sync });
+    this.#offers = offers;
+    this.#routes = new ReplyRoutes(context);
+    this.#sync = sync;
+    this.conversations = new Conversations(context, this.#routes, sync);
+    context.entries.follow((address, entry) => this.#owed.set(address, entry?.owed?.after));
+  }
+
+  /** Begins an event: sets the time, and ends all that has expired. */
+  advance(nowMs: number): void {
+    const { context } = this;
+    context.nowMs = nowMs;
+    if (context.nextDueMs > nowMs) return;
+    this.store.sweep();
+    this.conversations.sweep();
+    for (const table of [context.secrets, context.threads, context.routes, context.standings]) table.deleteDue(nowMs);
+  }
+
+  started(): void {
+    this.audience.reviewAll();
+    this.store.makeRoom();
+    for (const [address] of this.context.entries.all()) this.#offers.release(address);
+  }
+
+  woken(): void {
+    this.#wakeMs = Infinity;
+  }
+
+  /** Gives a subscriber its first answers. */
+  greet(peer: PeerId): void {
+    this.audience.admit(peer);
+    this.#sync.greet(peer);
+    this.#offers.greet(peer);
+    this.#routes.greet(peer);
+  }
+
+  /** A friend who gains a label gets the items that were made for it. */
+  labelsChanged(): void {
+    for (const [address] of this.context.secrets.all()) this.#offers.offerWithinLabels(address);
+  }
+
+  /** Proxy passing no longer holds this rumor. */
+  released(id: RumorId): void {
+    for (const address of this.#owed.keysOf(id)) this.#offers.release(address);
+  }
+
+  received(candidate: Candidate, arrival: Arrival): void {
+    this.store.receive(candidate, arrival);
+    const { address } = candidate.version.head;
+    this.own.merge(address);
+    this.#offers.offerWithinLabels(address);
+  }
+
+  /** @returns a reason to refuse the poke, in which case nothing has changed */
+  poked(mark: string, data: unknown, from: PeerId): string | undefined {
+    const { peers, setup } = this.context;
+    if (from === setup.our || peers.isBarred(from)) return 'forbidden';
+    if (mark === OWN_POKE) return peers.isOwn(from) ? void this.#onOwnRecords(data, from) : 'forbidden';
+    if (mark === HEAD_POKE) return this.#onHead(data, from);
+    const reply = parseReply(data);
+    return reply === undefined ? 'bad-reply' : this.conversations.receive(reply, from);
+  }
+
+  acknowledged(purpose: Purpose, address: string, peer: PeerId, refused: string | undefined): void {
+    if (purpose === 'reply') return this.conversations.acknowledged(address, peer, refused);
+    if (refused === undefined) return;
+    if (purpose === 'own') this.#sync.refused(peer);
+    else if (!GIVEN_UP.includes(refused)) this.#offers.headRefused(address, peer);
+  }
+
+  /** The effects since the last call. */
+  take(): readonly Effect[] {
+    const { nextDueMs, nowMs } = this.context;
+    if (nextDueMs < this.#wakeMs) {
+      const delayMs = Math.max(0, Math.min(nextDueMs - nowMs, MAX_SLEEP_MS));
+      this.#wakeMs = nowMs + delayMs;
+      this.context.emit(wait(wireOf('expiry'), delayMs));
+    }
+    return this.context.take();
+  }
+
+  #onHead(data: unknown, from: PeerId): string | undefined {
+    const head = parseHead(data);
+    if (head !== undefined && !this.store.isNews(head)) return undefined;
+    if (head === undefined || !isTrueHead(this.context.setup.scope, head)) return 'bad-head';
+    this.store.bury(head, from);
+    return undefined;
+  }
+
+  #onOwnRecords(data: unknown, from: PeerId): void {
+    for (const record of parseSharedRecords(data)) {
+      this.#sync.receive(record, from);
+      if (record.type !== 'secret') continue;
+      this.own.merge(record.address);
+      this.#offers.offerWithinLabels(record.address);
+    }
+    this.store.makeRoom();
+  }
+}

@@ -1,0 +1,244 @@
+/** Stores the newest version of each item, and ends it by a newer head, its expiry or a lack of room. Sans-I/O. */
+import type { Mark } from '../../../base/agent.ts';
+import { readHex, type PeerId, type RumorId } from '../../../base/ids.ts';
+import { MAX_TTL_MS } from '../../../marks/keyed-marks.ts';
+import type { EndedItem, EndReason, ItemKey } from '../../../marks/item-types.ts';
+import { FINAL, type Head, type Version } from '../format/item-format.ts';
+import type { Audience } from './audience.ts';
+import { SKEW_MS, type Encoded, type ItemContext } from './item-context.ts';
+import type { Offers } from './offers.ts';
+import type { Current, Entry } from './records.ts';
+import type { Room } from './room.ts';
+
+/** A version whose signatures and data are valid. */
+export interface Candidate {
+  readonly version: Version;
+  readonly rumor: Encoded;
+  readonly mark: Mark;
+  readonly key: ItemKey;
+  readonly by: PeerId | undefined;
+}
+
+export interface Arrival {
+  /** The sender, if it is known, or this node for its own publication. */
+  readonly from: PeerId | undefined;
+  readonly reach: number;
+  /** The audience's epoch when the rumor came. It may have been forwarded long before the agent handles it. */
+  readonly epoch: number;
+  /** Set unless it floods: the peers that get it. */
+  readonly told?: readonly PeerId[] | undefined;
+}
+
+/** A head often overtakes its version. The earlier one is shown this much longer, so an edit shows no gap. */
+const GRACE_MS = 3_000;
+const RANK_BYTES = 16;
+
+export class ItemStore {
+  readonly #context: ItemContext;
+  readonly #audience: Audience;
+  readonly #offers: Offers;
+  readonly #room: Room;
+
+  constructor(context: ItemContext, audience: Audience, offers: Offers, room: Room) {
+    this.#context = context;
+    this.#audience = audience;
+    this.#offers = offers;
+    this.#room = room;
+  }
+
+  /** Whether a version has expired, or this node knows a better one. */
+  isOver({ head, expires, proof }: Version, nowMs: number): boolean {
+    const entry = this.#context.entries.get(head.address);
+    if (expires <= nowMs || head.version < (entry?.version ?? 0)) return true;
+    return entry?.current?.version === head.version && rankOf(proof) < entry.current.rank;
+  }
+
+  isNews({ address, version }: Head): boolean {
+    return version > (this.#context.entries.get(address)?.version ?? 0);
+  }
+
+  receive(candidate: Candidate, arrival: Arrival): void {
+    const { entries, bodies, nowMs } = this.#context;
+    const { address } = candidate.version.head;
+    if (this.isOver(candidate.version, nowMs)) return this.#onOutdated(candidate, arrival);
+    const entry = entries.get(address);
+    if (entry?.current?.id !== candidate.rumor.id || !bodies.has(address)) return this.#store(candidate, arrival);
+    if (arrival.reach > entry.reach) entries.patch(address, { reach: arrival.reach });
+  }
+
+  /**
+   * Takes a verified head without its version.
+   * @param from the sender, if it is known, or this node if it has signed the head
+   * @param rumor the rumor that carries it, if any
+   */
+  bury(head: Head, from: PeerId | undefined, rumor?: RumorId): void {
+    const { entries, nowMs, setup } = this.#context;
+    if (!this.isNews(head)) return;
+    const { address } = head;
+    const { current } = this.#raise(head, from, rumor);
+    if (current === undefined) this.makeRoom();
+    else if (from === setup.our) this.#end(address, undefined);
+    else if (head.version === FINAL) this.#end(address, 'withdrawn');
+    else entries.patch(address, { current: { ...current, replacedAt: current.replacedAt ?? nowMs + GRACE_MS } });
+  }
+
+  /** Notes a version that this node passes on as a proxy, so that its replies and tombstones find their way. */
+  notePassed(head: Head): void {
+    const { entries } = this.#context;
+    if (entries.has(head.address)) return;
+    entries.set(head.address, { ...this.#raise(head, undefined), reach: 1, since: this.#audience.epoch });
+    this.makeRoom();
+  }
+
+  /** @returns whether the item was stored */
+  remove(address: string): boolean {
+    if (!this.#context.bodies.has(address)) return false;
+    this.#unstore(address, undefined);
+    this.#context.entries.patch(address, { isRemoved: true });
+    this.makeRoom();
+    return true;
+  }
+
+  sweep(): void {
+    const { entries, nowMs } = this.#context;
+    for (const address of entries.due(nowMs)) {
+      const current = entries.get(address)?.current;
+      if (current === undefined) entries.delete(address);
+      else if (current.replacedAt !== undefined) this.#end(address, 'replaced');
+      else {
+        this.#context.emit({ type: 'retract', id: current.id });
+        this.#end(address, 'expired');
+      }
+    }
+    this.makeRoom();
+  }
+
+  makeRoom(): void {
+    const evicted: string[] = [];
+    for (let address = this.#room.surplusItem; address !== undefined; address = this.#room.surplusItem) {
+      evicted.push(address);
+      this.#unstore(address, 'evicted');
+    }
+    const reason = 'the items take more than limits.maxSavedBytes';
+    if (evicted.length > 0) this.#context.report({ name: 'evicted', reason, count: evicted.length, detail: evicted });
+    for (let address = this.#room.surplusEntry; address !== undefined; address = this.#room.surplusEntry)
+      this.#context.entries.delete(address);
+  }
+
+  /** The flood may have gone on before this node handled the newer head. The tombstone then follows it. */
+  #onOutdated({ version, rumor }: Candidate, { from, reach, epoch, told }: Arrival): void {
+    const { entries, nowMs } = this.#context;
+    const { address } = version.head;
+    const entry = entries.get(address);
+    this.#context.emit({ type: 'retract', id: rumor.id });
+    if (entry === undefined || entry.version <= version.head.version || version.expires <= nowMs) return;
+    if (version.expires > entry.until) entries.patch(address, { until: version.expires });
+    const reached = reach === 0 ? [] : (told ?? this.#audience.since(epoch));
+    this.#offers.sendHead(address, from === undefined ? reached : [from, ...reached]);
+  }
+
+  #store(candidate: Candidate, { from, reach, epoch, told }: Arrival): void {
+    const context = this.#context;
+    const { head } = candidate.version;
+    const { address } = head;
+    const isLocal = from === context.setup.our;
+    const isNews = this.isNews(head);
+    const entry = (isNews ? undefined : context.entries.get(address)) ?? this.#raise(head, from, candidate.rumor.id);
+    const rival = entry.current?.version === head.version ? entry.current.id : undefined;
+    if (rival !== undefined && rival !== candidate.rumor.id) context.emit({ type: 'retract', id: rival });
+    const isRemoved = entry.isRemoved === true && !isLocal;
+    const hasBegun = entry.since !== undefined;
+    context.entries.set(address, {
+      ...(context.entries.get(address) ?? entry),
+      share: context.shareOf(from),
+      via: context.viaOf(from),
+      current: this.#currentOf(candidate, reach, isLocal),
+      reach: hasBegun ? Math.max(entry.reach, reach) : reach,
+      since: Math.min(entry.since ?? epoch, epoch),
+      told: hasBegun ? entry.told : told,
+      isRemoved: isRemoved || undefined,
+    });
+    if (!isRemoved) context.bodies.set(address, candidate.rumor.bytes);
+    if (isLocal) context.notices.delete(address);
+    else if (!isRemoved) context.notices.set(address, { type: 'version' });
+    this.makeRoom();
+  }
+
+  #currentOf({ version, rumor, mark, key, by }: Candidate, reach: number, isLocal: boolean): Current {
+    const { peers, setup } = this.#context;
+    const { head, replyKey, expires, proof } = version;
+    const isNear = by === undefined ? reach > 0 : peers.isPal(by);
+    const isShown = isLocal || !setup.isFiltered;
+    return {
+      id: rumor.id,
+      mark,
+      key,
+      version: head.version,
+      rank: rankOf(proof),
+      by,
+      replyKey,
+      expires,
+      isNear,
+      isShown,
+    };
+  }
+
+  /** Records a newer head, and sends it after the version that it ends. */
+  #raise(head: Head, from: PeerId | undefined, rumor?: RumorId): Entry {
+    const context = this.#context;
+    const { address, version } = head;
+    const before = context.entries.get(address);
+    const until = Math.max(before?.until ?? 0, Math.min(head.keepUntil, context.nowMs + MAX_TTL_MS + SKEW_MS));
+    const holders = before === undefined ? [] : this.#offers.holdersOf(address, before);
+    const reach = before === undefined ? 0 : this.#offers.reachOf(before);
+    const entry = {
+      share: context.shareOf(from),
+      ...before,
+      head: head.bytes,
+      version,
+      until,
+      reach,
+      since: undefined,
+    };
+    context.entries.set(address, entry);
+    if (before?.current !== undefined && before.current.replacedAt === undefined)
+      context.emit({ type: 'retract', id: before.current.id });
+    const secret = context.secrets.get(address);
+    if (secret !== undefined)
+      context.secrets.patch(address, {
+        version: Math.max(secret.version, version),
+        until: Math.max(secret.until, until),
+      });
+    this.#offers.sendHead(
+      address,
+      holders.filter((peer) => peer !== from),
+      rumor,
+    );
+    return entry;
+  }
+
+  /** @param reason `undefined` if the app itself is the cause */
+  #end(address: string, reason: EndReason | undefined): void {
+    const { entries } = this.#context;
+    const entry = entries.get(address);
+    this.#unstore(address, reason);
+    if (entry !== undefined) entries.patch(address, { current: undefined, reach: this.#offers.reachOf(entry) });
+  }
+
+  #unstore(address: string, reason: EndReason | undefined): void {
+    const { entries, bodies, notices, secrets } = this.#context;
+    const current = entries.get(address)?.current;
+    if (!bodies.has(address)) return;
+    bodies.delete(address);
+    notices.delete(address);
+    if (reason === undefined || current?.isShown !== true) return;
+    const { mark, key, by } = current;
+    const item: EndedItem = { address, mark, key, reason, isMine: secrets.has(address), ...(by && { by }) };
+    notices.set(address, { type: 'ended', item });
+    this.#context.emit({ type: 'report', report: { type: 'ended', item } });
+  }
+}
+
+function rankOf(proof: Uint8Array): string {
+  return readHex(proof, 0, RANK_BYTES);
+}

@@ -1,0 +1,103 @@
+/** Sends heads along the ways that their items took, and offers stored items and tombstones to a peer. Sans-I/O. */
+import type { PeerId, RumorId } from '../../../base/ids.ts';
+import { HEAD_POKE, TOMBSTONE_RUMOR, wireOf } from '../format/item-names.ts';
+import type { Audience } from './audience.ts';
+import type { ItemContext } from './item-context.ts';
+import type { Entry } from './records.ts';
+
+export class Offers {
+  readonly #context: ItemContext;
+  readonly #audience: Audience;
+
+  constructor(context: ItemContext, audience: Audience) {
+    this.#context = context;
+    this.#audience = audience;
+  }
+
+  /** The most hops that the entry's latest version has had here. A later copy may have raised them. */
+  reachOf({ reach, current }: Entry): number {
+    return Math.max(reach, current === undefined ? 0 : this.#context.gossip.reachOf(current.id));
+  }
+
+  /** The peers that may have got the entry's latest version from this node, and no newer head. */
+  holdersOf(address: string, entry: Entry): readonly PeerId[] {
+    const { peers, secrets, setup, isDiscreet } = this.#context;
+    const isOwn = secrets.has(address);
+    const devices = isOwn ? peers.devicesOf(setup.our) : [];
+    // A version that went to a proxy has left, even if no copy has returned with hops.
+    const hasLeft = this.reachOf(entry) > 0 || (isOwn && isDiscreet);
+    if (entry.since === undefined || !hasLeft) return devices;
+    return [...(entry.told ?? this.#audience.since(entry.since)), ...devices];
+  }
+
+  /** @param after the rumor that has brought the head. Pokes would show its origin while proxy passing holds it */
+  sendHead(address: string, peers: readonly PeerId[], after?: RumorId): void {
+    const { entries, gossip } = this.#context;
+    const entry = entries.get(address);
+    if (entry === undefined || peers.length === 0) return;
+    const rumor = after !== undefined && gossip.isPassing(after) ? after : entry.owed?.after;
+    if (rumor === undefined) this.#context.poke(peers, wireOf('head', address), HEAD_POKE, entry.head, entry.until);
+    else
+      entries.patch(address, { owed: { after: rumor, peers: [...new Set([...peers, ...(entry.owed?.peers ?? [])])] } });
+  }
+
+  /** Sends a head that waited, if proxy passing has released its rumor. */
+  release(address: string): void {
+    const { entries, gossip } = this.#context;
+    const owed = entries.get(address)?.owed;
+    if (owed === undefined || gossip.isPassing(owed.after)) return;
+    entries.patch(address, { owed: undefined });
+    this.sendHead(address, owed.peers);
+  }
+
+  /** Gives the head as a rumor to a peer that takes no such pokes, as release 0.6 does. */
+  headRefused(address: string, peer: PeerId): void {
+    const entry = this.#context.entries.get(address);
+    // The earlier version may have had more hops than the entry now has.
+    if (entry !== undefined) this.#offerHead(peer, entry, this.#context.gossip.maxHops);
+  }
+
+  greet(peer: PeerId): void {
+    for (const [address, entry] of this.#context.entries.all()) {
+      if (!this.#mayOffer(address, entry, peer)) continue;
+      const isOver = entry.since === undefined && entry.owed === undefined;
+      if (isOver) this.#offerHead(peer, entry, entry.reach);
+      else this.#offerVersion(address, peer);
+    }
+  }
+
+  /** Offers an own labelled item to the admitted peers that have its labels, and have not been offered it. */
+  offerWithinLabels(address: string): void {
+    const { entries, peers } = this.#context;
+    const entry = entries.get(address);
+    if (entry?.told === undefined) return;
+    for (const peer of peers.admitted())
+      if (!entry.told.includes(peer) && this.#mayOffer(address, entry, peer)) this.#offerVersion(address, peer);
+  }
+
+  #offerVersion(address: string, peer: PeerId): void {
+    const { entries, bodies, peers, nowMs } = this.#context;
+    const entry = entries.get(address);
+    const bytes = bodies.get(address);
+    if (entry?.current === undefined || bytes === undefined) return;
+    const { id, by, expires, replacedAt } = entry.current;
+    if (expires <= nowMs || replacedAt !== undefined || peers.isBlocked(by)) return;
+    const reach = this.reachOf(entry);
+    // The node forgets a rumor's hops long before the item ends.
+    if (reach > entry.reach) entries.patch(address, { reach });
+    if (this.#context.answer(peer, { id, bytes }, reach) && entry.told?.includes(peer) === false)
+      entries.patch(address, { told: [...entry.told, peer] });
+  }
+
+  #offerHead(peer: PeerId, { head }: Entry, reach: number): void {
+    if (reach > 0) this.#context.answer(peer, this.#context.gossip.encode(TOMBSTONE_RUMOR, head), reach);
+  }
+
+  /** A device that has a labelled item of the user, but not yet its labels, offers it to no friend. */
+  #mayOffer(address: string, { told }: Entry, peer: PeerId): boolean {
+    const { secrets, peers } = this.#context;
+    const labels = secrets.get(address)?.labels ?? [];
+    if (labels.length > 0) return labels.every((label) => peers.hasLabel(peer, label));
+    return told === undefined || peers.isOwn(peer);
+  }
+}

@@ -1,0 +1,115 @@
+/** The saved records of items and replies. `until` is always the time at which a record is deleted. Types only. */
+import type { Mark } from '../../../base/agent.ts';
+import type { PeerId, RumorId } from '../../../base/ids.ts';
+import type { EndedItem, ItemKey, ReplyState } from '../../../marks/item-types.ts';
+import type { ReplyContent } from '../format/reply-format.ts';
+
+/** All that a node knows of an address. It outlives the item, so that no earlier version returns. */
+export interface Entry {
+  /** The highest head, and its version. */
+  readonly head: Uint8Array;
+  readonly version: number;
+  readonly until: number;
+  /** The friend whose bound it counts against. */
+  readonly share: string;
+  /** The way back: the peer that brought the latest version, or this node. Missing under `pass`. */
+  readonly via?: PeerId | undefined;
+  /** The latest version that came, until it is over. It stays if the item is evicted or removed. */
+  readonly current?: Current | undefined;
+  /** The most hops that the latest version had left here. At 0, no friend has got it from this node. */
+  readonly reach: number;
+  /** The epoch of the audience from which that version was offered. Missing once a newer head has followed it. */
+  readonly since?: number | undefined;
+  /** Set if the user made the item for a label: the peers to which that version was offered. */
+  readonly told?: readonly PeerId[] | undefined;
+  /** The peers that get the head once proxy passing has released the rumor `after`. */
+  readonly owed?: { readonly after: RumorId; readonly peers: readonly PeerId[] } | undefined;
+  /** The app has removed the item from this node. */
+  readonly isRemoved?: boolean | undefined;
+}
+
+export interface Current {
+  readonly id: RumorId;
+  readonly mark: Mark;
+  readonly key: ItemKey;
+  readonly version: number;
+  /** The start of its signature in hex, which breaks a tie. */
+  readonly rank: string;
+  readonly by?: PeerId | undefined;
+  readonly replyKey: Uint8Array;
+  readonly expires: number;
+  /** Set once a newer head has come without its version. The item is shown until then. */
+  readonly replacedAt?: number | undefined;
+  /** Its author is a friend, or, if it is unsigned, it had hops left. */
+  readonly isNear: boolean;
+  /** Whether `incoming` has let it through. `changed` is the operator's output, if that differs. */
+  readonly isShown: boolean;
+  readonly changed?: Uint8Array | undefined;
+}
+
+/** Makes an item the user's own. The user's devices share it. */
+export interface Secret {
+  readonly seed: Uint8Array;
+  readonly mark: Mark;
+  readonly key: ItemKey;
+  /** The highest version that any of the devices is known to have signed. */
+  readonly version: number;
+  /** The item is offered only to friends who have all of these. */
+  readonly labels: readonly string[];
+  readonly until: number;
+}
+
+/** The replier's side of a conversation, under its public key. The user's devices share it. */
+export interface Thread {
+  readonly secret: Uint8Array;
+  readonly item: string;
+  readonly replyKey: Uint8Array;
+  readonly via?: PeerId | undefined;
+  readonly until: number;
+}
+
+/** An opened reply, or one of the user's own. The user's devices share it. */
+export interface Letter extends ReplyContent {
+  readonly item: string;
+  readonly conversation: string;
+  readonly isMine: boolean;
+  readonly via?: PeerId | undefined;
+  readonly until: number;
+}
+
+/** A letter with the fields that stay on one device. */
+export interface LocalLetter extends Letter {
+  readonly share?: string | undefined;
+  readonly isShown: boolean;
+  readonly changed?: Uint8Array | undefined;
+  readonly state?: ReplyState | undefined;
+  readonly reason?: string | undefined;
+  /** The peers to which it was poked, and which have not refused it. */
+  readonly ways?: readonly PeerId[] | undefined;
+}
+
+/** Remembers a reply that came through this node: it is a duplicate next time, and its answers go to `via`. */
+export interface Route {
+  readonly via?: PeerId | undefined;
+  readonly share: string;
+  /** The sealed reply, if it went on. The peers in `asRumor` have refused its poke, and get it as a rumor. */
+  readonly bytes?: Uint8Array | undefined;
+  readonly asRumor?: readonly PeerId[] | undefined;
+  /** This node has had the reply as a letter, which the app may have removed since. */
+  readonly isOpened?: boolean | undefined;
+  readonly until: number;
+}
+
+/** News under an address that the agent has yet to handle. */
+export type Notice = { readonly type: 'version' | 'reply' } | { readonly type: 'ended'; readonly item: EndedItem };
+
+/** A peer that `tell` admits, or once did. */
+export interface Standing {
+  /** The last epoch in which it was admitted, and the record's end. Both are missing while it is admitted. */
+  readonly lastEpoch?: number | undefined;
+  readonly until?: number | undefined;
+  /** It has never been a pal. */
+  readonly isStranger: boolean;
+  /** It is a device of the user, and all records that the devices share are on their way to it. */
+  readonly isSynced?: boolean | undefined;
+}

@@ -1,0 +1,59 @@
+/** The bounds on stored items and on tombstones, and the choice of what must go. Sans-I/O. */
+import type { ItemContext } from './item-context.ts';
+import { Shares } from './shares.ts';
+
+/** About the bytes of an item's records, beside its rumor. */
+export const ENTRY_BYTES = 512;
+/** The most entries without a stored item that one friend can cause: tombstones and routes (our choice). */
+export const MAX_BARE_ENTRIES = 16_384;
+/** An author who has more than this share of the room loses items first, however near (our choice). */
+const CROWDING_SHARE = 1 / 2;
+const OWN = 'own';
+
+export class Room {
+  readonly #context: ItemContext;
+  readonly #own = new Shares();
+  readonly #near = new Shares();
+  readonly #far = new Shares();
+  readonly #bare = new Shares();
+
+  constructor(context: ItemContext) {
+    this.#context = context;
+    for (const table of [context.entries, context.bodies, context.secrets])
+      table.follow((address) => this.#account(address));
+  }
+
+  get ownBytes(): number {
+    return this.#own.total;
+  }
+
+  /** The address of the next item to evict; `undefined` if all fit, or all are the user's own. */
+  get surplusItem(): string | undefined {
+    const near = this.#near;
+    const far = this.#far;
+    const room = this.#context.setup.maxBytes - this.ownBytes;
+    if (near.total + far.total <= room) return undefined;
+    const most = near.totalOf(near.largest);
+    const isCrowding = most > CROWDING_SHARE * room && most > far.totalOf(far.largest);
+    const tier = far.total === 0 || isCrowding ? near : far;
+    return tier.oldestOf(tier.largest);
+  }
+
+  /** The address of the next entry to forget. */
+  get surplusEntry(): string | undefined {
+    const { largest } = this.#bare;
+    return this.#bare.totalOf(largest) > MAX_BARE_ENTRIES ? this.#bare.oldestOf(largest) : undefined;
+  }
+
+  #account(address: string): void {
+    const { entries, bodies, secrets } = this.#context;
+    const entry = entries.get(address);
+    const body = bodies.get(address);
+    const isOwn = secrets.has(address);
+    const tier = body === undefined ? undefined : isOwn ? this.#own : entry?.current?.isNear ? this.#near : this.#far;
+    const author = isOwn ? OWN : (entry?.current?.by ?? entry?.share);
+    for (const one of [this.#own, this.#near, this.#far])
+      one.set(address, one === tier ? author : undefined, (body?.length ?? 0) + ENTRY_BYTES);
+    this.#bare.set(address, body === undefined && !isOwn ? entry?.share : undefined);
+  }
+}

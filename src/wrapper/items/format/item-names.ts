@@ -1,0 +1,27 @@
+/** The marks and wires of items. Sans-I/O. */
+import type { Mark, Wire } from '../../../base/agent.ts';
+import { ITEMS_PATH } from '../../../marks/reserved-paths.ts';
+
+/** The marks of rumors. Release 0.6 forwards them as unknown, which it would not if they began with `gossip-`. */
+export const TOMBSTONE_RUMOR: Mark = '~tombstone';
+export const REPLY_RUMOR: Mark = '~reply';
+
+/** The marks of lasting pokes. */
+export const HEAD_POKE: Mark = 'gossip-item-head';
+export const REPLY_POKE: Mark = 'gossip-item-reply';
+export const OWN_POKE: Mark = 'gossip-item-own';
+export const ITEM_POKES: readonly Mark[] = [HEAD_POKE, REPLY_POKE, OWN_POKE];
+
+/** `head`, `reply` and `own` label pokes, `notice` the event that tells the agent of news, and `expiry` the timer. */
+export type Purpose = 'head' | 'reply' | 'own' | 'notice' | 'expiry';
+
+export function wireOf(purpose: Purpose, address = ''): Wire {
+  return `${ITEMS_PATH}/${purpose}/${address}`;
+}
+
+/** The inverse of {@link wireOf}. `undefined` for any other wire. */
+export function parseWire(wire: Wire): { readonly purpose: Purpose; readonly address: string } | undefined {
+  if (!wire.startsWith(`${ITEMS_PATH}/`)) return undefined;
+  const [purpose, address = ''] = wire.slice(ITEMS_PATH.length + 1).split('/');
+  return { purpose: purpose as Purpose, address };
+}

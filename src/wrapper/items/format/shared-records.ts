@@ -1,0 +1,46 @@
+/** The records that a user's devices send each other, and their validation. Sans-I/O. */
+import { ID_BYTES, isPeerId, isRumorId } from '../../../base/ids.ts';
+import { isBytes } from '../../../base/util/is-bytes.ts';
+import { isItemKey } from '../../../marks/keyed-marks.ts';
+import { isName } from '../../../marks/name-validation.ts';
+import type { Letter, Secret, Thread } from '../core/records.ts';
+import { addressOf } from './item-format.ts';
+import { isReplyContent } from './reply-format.ts';
+
+export type SharedRecord =
+  | ({ readonly type: 'secret'; readonly address: string } & Secret)
+  | ({ readonly type: 'thread'; readonly address: string } & Thread)
+  | ({ readonly type: 'letter'; readonly address: string } & Letter);
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** Never throws. Leaves out invalid records, and unknown types and fields. */
+export function parseSharedRecords(data: unknown): readonly SharedRecord[] {
+  return Array.isArray(data) ? data.flatMap((one) => parseRecord(Object(one) as Fields) ?? []) : [];
+}
+
+function parseRecord(fields: Fields): SharedRecord | undefined {
+  const { type, address, until, via } = fields;
+  if (!isRumorId(address) || !isCount(until) || (via !== undefined && !isPeerId(via))) return undefined;
+  if (type === 'secret') {
+    const { seed, mark, key, version, labels } = fields;
+    if (!isKey(seed) || !isName(mark) || !isItemKey(key) || !isCount(version)) return undefined;
+    if (!Array.isArray(labels) || !labels.every(isName) || addressOf(seed) !== address) return undefined;
+    return { type, address, seed, mark, key, version, labels, until };
+  }
+  const { item, secret, replyKey, conversation, isMine, mark, payload, sentAt, by } = fields;
+  if (!isRumorId(item)) return undefined;
+  if (type === 'thread')
+    return isKey(secret) && isKey(replyKey) ? { type, address, secret, item, replyKey, via, until } : undefined;
+  const content = { mark, payload, sentAt, by };
+  if (type !== 'letter' || !isRumorId(conversation) || typeof isMine !== 'boolean') return undefined;
+  return isReplyContent(content) ? { type, address, ...content, item, conversation, isMine, via, until } : undefined;
+}
+
+function isKey(value: unknown): value is Uint8Array {
+  return isBytes(value) && value.length === ID_BYTES;
+}
+
+function isCount(value: unknown): value is number {
+  return Number.isSafeInteger(value) && (value as number) > 0;
+}

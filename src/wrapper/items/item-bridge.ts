@@ -1,0 +1,178 @@
+/** Connects the item core to the gossip core: hands it the rumors of items, the agent's facts and changes of trust. */
+import type { Bowl, FactEffect, Mark } from '../../base/agent.ts';
+import { assert, HearsayError } from '../../base/errors.ts';
+import type { PeerId, RumorId } from '../../base/ids.ts';
+import { ITEMS_PATH, SOURCE_PATH } from '../../marks/reserved-paths.ts';
+import type { WireRumor } from '../../marks/rumor-format.ts';
+import type { GossipEffect, Input } from '../core/inputs-and-effects.ts';
+import type { GossipRun } from '../gossip-run.ts';
+import { invalidBody, type Body, type Carried, type ReadBody } from '../rumor/decode-body.ts';
+import type { ItemCore } from './core/item-core.ts';
+import type { Candidate } from './core/item-store.ts';
+import type { ItemCodec, Parsed } from './item-codec.ts';
+import type { ItemCommands } from './item-commands.ts';
+import type { CheckedCommand, ItemHooks } from './item-hooks.ts';
+import type { ItemViews } from './item-views.ts';
+
+/** The parts of a run that exist only after the gossip core does, or that a failed event replaces. */
+export interface BridgePort {
+  readonly gossip: GossipRun;
+  readonly core: ItemCore;
+  readonly commands: ItemCommands;
+  readonly views: ItemViews;
+  nowMs(): number;
+}
+
+interface CarriedItem extends Carried {
+  readonly parsed: Parsed;
+  readonly epoch: number;
+  readonly told: readonly PeerId[] | undefined;
+}
+
+export class ItemBridge implements ItemHooks {
+  readonly #codec: ItemCodec;
+  readonly #port: () => BridgePort | undefined;
+  readonly #startMs: number;
+  #isSilent = false;
+
+  /** @param port `undefined` while the gossip core reads its held rumors */
+  constructor(codec: ItemCodec, port: () => BridgePort | undefined, startMs: number) {
+    this.#codec = codec;
+    this.#port = port;
+    this.#startMs = startMs;
+  }
+
+  has(mark: Mark): boolean {
+    return this.#codec.isOnWire(mark);
+  }
+
+  read(rumor: WireRumor, from: PeerId | undefined): ReadBody {
+    const port = this.#port();
+    const parsed = this.#codec.parse(rumor, port?.nowMs() ?? this.#startMs);
+    if (typeof parsed === 'string') return invalidBody(rumor.mark, parsed);
+    const epoch = port?.core.audience.epoch ?? 0;
+    const verdict = { type: 'valid' } as const;
+    if (parsed.type !== 'version') {
+      // Only under `pass` does a tombstone flood. Pokes take it further, and only to holders.
+      const stays = parsed.type === 'reply' || port?.core.context.isDiscreet !== true;
+      const carried: CarriedItem = { parsed, epoch, told: undefined, stays, isInternal: true };
+      return { verdict, shown: { mark: rumor.mark, data: null, carried } };
+    }
+    const { mark, by, version } = parsed.candidate;
+    const { stays, told } = port === undefined ? FLOODS : spreadOf(parsed.candidate, from, port);
+    const carried: CarriedItem = { parsed, epoch, told, stays, isInternal: false };
+    return { verdict, shown: { mark, data: parsed.data, address: version.head.address, ...(by && { by }), carried } };
+  }
+
+  take(id: RumorId, carried: Carried, hops: number, { src, our }: Bowl): void {
+    const { core } = this.#parts;
+    const { gossip } = core.context;
+    const { parsed, epoch, told, stays } = carried as CarriedItem;
+    const from = src === our ? undefined : src;
+    if (parsed.type === 'head') return core.store.bury(parsed.head, from, id);
+    if (parsed.type === 'reply') return void core.conversations.receive(parsed.reply, from);
+    const reach = Math.max(gossip.reachOf(id), gossip.isPassing(id) ? 0 : hops);
+    core.received(parsed.candidate, { from, reach: stays && told === undefined ? 0 : reach, epoch, told });
+  }
+
+  check(fact: FactEffect, { agent }: Bowl): CheckedCommand | undefined {
+    const { commands } = this.#parts;
+    const { paths, mark } = fact;
+    const isCommand = paths.includes(ITEMS_PATH);
+    if (!isCommand && (!this.#codec.isKeyed(mark) || (paths.length > 0 && !paths.includes(SOURCE_PATH))))
+      return undefined;
+    if (paths.length !== 1) {
+      const rule = 'to be only published, since its mark has a `key`. New subscribers get the items by themselves';
+      throw new HearsayError('HEARSAY_BAD_EFFECT', { field: `${agent}: fact`, rule, value: mark });
+    }
+    const perform = isCommand ? commands.command(fact.data) : commands.publication(fact);
+    return (bowl) => perform(bowl).effects;
+  }
+
+  follow(input: Input<Body>, effects: readonly GossipEffect<Body>[]): void {
+    if (effects.some(({ type }) => type === 'Refuse')) return;
+    this.#followInput(input);
+    for (const effect of effects)
+      if (effect.type === 'ForgetHeld') this.#parts.core.released(effect.id);
+      else if (effect.type === 'Publish' && effect.isHidden) this.#retractIfOver(effect.id, effect.body);
+  }
+
+  #followInput(input: Input<Body>): void {
+    const { core, views } = this.#parts;
+    switch (input.type) {
+      case 'Started':
+        this.#isSilent = core.context.gossip.config.hops === 0;
+        return core.started();
+      case 'WatchAsked':
+        return core.greet(input.peer);
+      case 'SubscriberLeft':
+        return this.#review(input.peer);
+      case 'PalChanged':
+        views.trustChanged();
+        // At a start the lists fill one by one, and an addition can only admit.
+        return this.#review(input.peer, input.change === 'meet' || input.change === 'near');
+      case 'TrustChanged':
+        views.trustChanged();
+        core.audience.reviewAll();
+        return core.labelsChanged();
+      case 'Configured':
+        return this.#onConfigured();
+      case 'RumorPoked':
+        return this.#onPassed(input.body);
+      default:
+        return undefined;
+    }
+  }
+
+  #review(peer: PeerId, onlyAdmits = false): void {
+    const { core, gossip } = this.#parts;
+    const isAdmitted = gossip.core.subscribers.has(peer) || (gossip.core.mayTell(peer) && gossip.core.isTarget(peer));
+    if (isAdmitted) core.audience.admit(peer);
+    else if (!onlyAdmits) core.audience.dismiss(peer);
+  }
+
+  /** Subscribers who came at `hops: 0` have had no answers. */
+  #onConfigured(): void {
+    const { core, gossip } = this.#parts;
+    const wasSilent = this.#isSilent;
+    this.#isSilent = gossip.config.hops === 0;
+    core.audience.reviewAll();
+    if (wasSilent && !this.#isSilent) for (const peer of gossip.core.subscribers.keys()) core.greet(peer);
+  }
+
+  #onPassed({ shown }: Body): void {
+    const parsed = (shown.carried as CarriedItem | undefined)?.parsed;
+    if (parsed?.type === 'version') this.#parts.core.store.notePassed(parsed.candidate.version.head);
+  }
+
+  /** A version can end while proxy passing holds it. */
+  #retractIfOver(id: RumorId, { shown: { address, carried } }: Body): void {
+    const { store, context } = this.#parts.core;
+    const parsed = (carried as CarriedItem | undefined)?.parsed;
+    const isOwnOver = parsed === undefined && address !== undefined && context.entries.get(address)?.current?.id !== id;
+    if (isOwnOver || (parsed?.type === 'version' && store.isOver(parsed.candidate.version, context.nowMs)))
+      context.emit({ type: 'retract', id });
+  }
+
+  get #parts(): BridgePort {
+    const port = this.#port();
+    assert(port !== undefined, 'events follow the start of a run');
+    return port;
+  }
+}
+
+const FLOODS = { stays: false, told: undefined } as const;
+
+/** A version of the user's own labelled item floods only if `tell` is within its labels. */
+function spreadOf(
+  { version, by }: Candidate,
+  from: PeerId | undefined,
+  port: BridgePort,
+): Pick<CarriedItem, 'stays' | 'told'> {
+  const { store, own, context } = port.core;
+  if (store.isOver(version, port.nowMs())) return { stays: true, told: undefined };
+  const secret = context.secrets.get(version.head.address);
+  if (!version.isLabelled || (secret === undefined && !context.peers.isOwn(by ?? from))) return FLOODS;
+  const floods = secret !== undefined && secret.version >= version.head.version && own.mayFlood(secret.labels);
+  return { stays: !floods, told: floods ? context.peers.admitted() : [] };
+}

@@ -1,0 +1,145 @@
+/** Encodes and decodes the app's data inside versions and replies, and the rumors that carry those. */
+import type { Bowl, Mark } from '../../base/agent.ts';
+import { HearsayError } from '../../base/errors.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { defineMarks, prefixBytesOf, type MarkCodec, type RuledMark } from '../../marks/define-marks.ts';
+import type { ItemKey } from '../../marks/item-types.ts';
+import { isItemKey, MAX_KEY_BYTES, VERSION_SUFFIX } from '../../marks/keyed-marks.ts';
+import { viewBytes } from '../../marks/payload-cbor-codec.ts';
+import { kindOf } from '../../marks/payload-cbor-encoder.ts';
+import { encodeRumor, parseRumor, rumorId, type WireRumor } from '../../marks/rumor-format.ts';
+import { SKEW_MS, type Encoded } from './core/item-context.ts';
+import type { Candidate } from './core/item-store.ts';
+import type { Draft } from './core/own-items.ts';
+import { isTrueHead, isTrueVersion, parseHead, parseVersion, VERSION_BYTES } from './format/item-format.ts';
+import type { Head, Scope } from './format/item-format.ts';
+import { REPLY_RUMOR, TOMBSTONE_RUMOR } from './format/item-names.ts';
+import { MAX_REPLY_PAYLOAD_BYTES, parseReply, type SealedReply } from './format/reply-format.ts';
+
+export type Parsed =
+  | { readonly type: 'version'; readonly candidate: Candidate; readonly data: unknown }
+  | { readonly type: 'head'; readonly head: Head }
+  | { readonly type: 'reply'; readonly reply: SealedReply };
+
+/** The longest CBOR head of a byte string. */
+const BYTES_HEAD = 5;
+
+export class ItemCodec {
+  readonly scope: Scope;
+  readonly #rules: ReadonlyMap<Mark, RuledMark>;
+  /** The app's schemas without signatures or nonces. */
+  readonly #plain: MarkCodec;
+  /** Each of these marks carries one byte string. */
+  readonly #wire: MarkCodec;
+  readonly #node: Pick<Bowl, 'our' | 'sign' | 'limits'>;
+
+  constructor(rules: ReadonlyMap<Mark, RuledMark>, { network = '', agent, our, sign, limits }: Bowl) {
+    const schema = (bytes: unknown): unknown => bytes;
+    const keyed = [...rules].filter(([, { key }]) => key !== undefined);
+    const versions = keyed.map(([mark, { signed }]) => [mark + VERSION_SUFFIX, { schema, ...(signed && { signed }) }]);
+    this.scope = [network, agent];
+    this.#rules = rules;
+    this.#plain = defineMarks(Object.fromEntries([...rules].map(([mark, rule]) => [mark, rule.schema])));
+    this.#wire = defineMarks(Object.fromEntries([...versions, [TOMBSTONE_RUMOR, schema], [REPLY_RUMOR, schema]]));
+    this.#node = { our, sign, limits };
+  }
+
+  get longestTtlMs(): number {
+    return Math.max(...[...this.#rules.values()].map(({ key, ttlMs = 0 }) => (key === undefined ? 0 : ttlMs)));
+  }
+
+  ruleOf(mark: Mark): RuledMark | undefined {
+    return this.#rules.get(mark);
+  }
+
+  isKeyed(mark: Mark): boolean {
+    return this.#rules.get(mark)?.key !== undefined;
+  }
+
+  /** Whether a rumor's mark belongs to items. */
+  isOnWire(mark: Mark): boolean {
+    return this.#wire.has(mark) || this.isKeyed(mark);
+  }
+
+  /** @throws HearsayError `HEARSAY_UNKNOWN_MARK` */
+  expectMark(mark: Mark, isKeyed: boolean): void {
+    if (this.#rules.has(mark) && this.isKeyed(mark) === isKeyed) return;
+    const marks = [...this.#rules.keys()].filter((one) => this.isKeyed(one) === isKeyed).join(', ') || 'none';
+    const rule = `to be a mark ${isKeyed ? 'with' : 'without'} \`key\` (${marks})`;
+    throw new HearsayError('HEARSAY_UNKNOWN_MARK', { field: 'mark', rule, value: mark });
+  }
+
+  /** @throws HearsayError as `MarkCodec.encode` does, and `HEARSAY_BAD_DATA` for data without a key */
+  draft(mark: Mark, data: unknown, hops: number | undefined): Draft {
+    const { key: field, ttlMs = 0, signed } = this.#rules.get(mark) ?? {};
+    const overhead = prefixBytesOf(this.#wire, mark + VERSION_SUFFIX) + BYTES_HEAD + VERSION_BYTES;
+    const payload = this.#plain.encode(mark, data, this.#node.limits.maxPayloadBytes - overhead);
+    const key = this.#keyIn(mark, this.decode(mark, payload)?.data);
+    if (key !== undefined) return { mark, key, payload, ttlMs, isSigned: signed === true, hops };
+    const rule = `to be a number, or a string of at most ${MAX_KEY_BYTES} bytes, since it is the \`key\` of \`${mark}\``;
+    const value = kindOf(Reflect.get(Object(data), String(field)));
+    throw new HearsayError('HEARSAY_BAD_DATA', { field: `data.${field}`, rule, value });
+  }
+
+  /** @throws HearsayError as `MarkCodec.encode` does */
+  replyPayload(mark: Mark, data: unknown): Uint8Array {
+    this.expectMark(mark, false);
+    return this.#plain.encode(mark, data, MAX_REPLY_PAYLOAD_BYTES);
+  }
+
+  /** `undefined` unless the payload fits the schema of this version of the app. */
+  decode(mark: Mark, payload: Uint8Array): { readonly data: unknown } | undefined {
+    const found = this.#plain.decode(mark, payload);
+    return found.verdict === 'valid' ? found : undefined;
+  }
+
+  /** Decodes the data in a stored rumor, whose signatures were verified when it came. */
+  decodeStored(mark: Mark, isSigned: boolean, bytes: Uint8Array): { readonly data: unknown } | undefined {
+    const rumor = parseRumor(bytes, Infinity);
+    if (typeof rumor === 'string' || isSigned !== (this.#rules.get(mark)?.signed === true)) return undefined;
+    const version = viewBytes(rumor.payload, prefixBytesOf(this.#wire, rumor.mark));
+    return version && this.decode(mark, version.subarray(VERSION_BYTES));
+  }
+
+  /** @param mark a keyed mark for a version, or that of a tombstone or a reply */
+  encode(mark: Mark, content: Uint8Array): Encoded {
+    const onWire = this.isKeyed(mark) ? mark + VERSION_SUFFIX : mark;
+    const { bytes, payload } = encodeRumor(onWire, this.#wire.encode(onWire, content, Infinity, this.#node));
+    return { id: rumorId(this.scope[1], onWire, payload), bytes };
+  }
+
+  /** Never throws. @returns the rumor's verified content, or why it is invalid */
+  parse(rumor: WireRumor, nowMs: number): Parsed | string {
+    if (this.isKeyed(rumor.mark)) return 'not-an-item';
+    const found = this.#wire.decode(rumor.mark, rumor.payload, this.scope[1]);
+    if (found.verdict !== 'valid') return found.verdict === 'invalid' ? found.reason : 'unknown-mark';
+    if (rumor.mark === REPLY_RUMOR) {
+      const reply = parseReply(found.data);
+      return reply === undefined ? 'bad-reply' : { type: 'reply', reply };
+    }
+    if (rumor.mark !== TOMBSTONE_RUMOR) return this.#parseVersion(rumor, found.data, found.by, nowMs);
+    const head = parseHead(found.data);
+    return head !== undefined && isTrueHead(this.scope, head) ? { type: 'head', head } : 'bad-head';
+  }
+
+  #parseVersion(rumor: WireRumor, content: unknown, by: PeerId | undefined, nowMs: number): Parsed | string {
+    const mark = rumor.mark.slice(0, -VERSION_SUFFIX.length);
+    const version = parseVersion(content);
+    if (version === undefined) return 'bad-version';
+    if (version.expires > nowMs + (this.#rules.get(mark)?.ttlMs ?? 0) + SKEW_MS) return 'outlasts-ttl';
+    const found = this.#plain.decode(mark, version.payload);
+    if (found.verdict === 'invalid') return found.reason;
+    const key = this.#keyIn(mark, found.data);
+    if (key === undefined) return 'no-key';
+    if (!isTrueVersion(this.scope, { mark, by }, version)) return 'bad-signature';
+    // The rumor is a view of a frame, which is overwritten.
+    const copy = { id: rumorId(this.scope[1], rumor.mark, rumor.payload), bytes: new Uint8Array(rumor.bytes) };
+    return { type: 'version', candidate: { version, rumor: copy, mark, key, by }, data: found.data };
+  }
+
+  #keyIn(mark: Mark, data: unknown): ItemKey | undefined {
+    const key: unknown =
+      typeof data === 'object' && data !== null && Reflect.get(data, this.#rules.get(mark)?.key ?? '');
+    return isItemKey(key) ? key : undefined;
+  }
+}

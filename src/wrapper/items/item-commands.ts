@@ -1,0 +1,115 @@
+/** Checks the app's commands for items. A change of the item core cannot be undone, so all errors are thrown first. */
+import type { Bowl, Effect, FactEffect } from '../../base/agent.ts';
+import { HearsayError } from '../../base/errors.ts';
+import type { ItemCommand } from '../../marks/item-commands.ts';
+import { isItemKey } from '../../marks/keyed-marks.ts';
+import { kindOf } from '../../marks/payload-cbor-encoder.ts';
+import type { GossipRun } from '../gossip-run.ts';
+import type { ItemCore } from './core/item-core.ts';
+import type { Flood } from './core/own-items.ts';
+import { ENTRY_BYTES } from './core/room.ts';
+import { TOMBSTONE_RUMOR } from './format/item-names.ts';
+import type { ItemCodec } from './item-codec.ts';
+
+/** Performs a checked command. `result` is the value of the app's promise. */
+export type Performer = (bowl: Bowl) => { readonly effects: readonly Effect[]; readonly result?: unknown };
+
+/** The app is warned when its user's own items take this share of the room (our choice). */
+const WARNING_SHARE = 0.8;
+
+export class ItemCommands {
+  readonly #core: ItemCore;
+  readonly #codec: ItemCodec;
+  readonly #gossip: GossipRun;
+
+  constructor(core: ItemCore, codec: ItemCodec, gossip: GossipRun) {
+    this.#core = core;
+    this.#codec = codec;
+    this.#gossip = gossip;
+  }
+
+  /** @throws HearsayError `HEARSAY_BAD_DATA`, `HEARSAY_TOO_LARGE` */
+  publication({ mark, data, hops }: FactEffect): Performer {
+    const { own, room, context } = this.#core;
+    const { maxBytes } = context.setup;
+    const draft = this.#codec.draft(mark, data, hops);
+    const bytes = room.ownBytes - own.bytesOf(draft) + draft.payload.length + 2 * ENTRY_BYTES;
+    if (bytes > maxBytes && bytes > room.ownBytes + 2 * ENTRY_BYTES) {
+      const message = `The user's own items would take ${bytes} bytes, and limits.maxSavedBytes allows ${maxBytes}. Withdraw some.`;
+      throw new HearsayError('HEARSAY_TOO_LARGE', { field: 'data', message, value: bytes });
+    }
+    return (bowl) => {
+      const effects: Effect[] = [];
+      const wasRoomy = room.ownBytes < WARNING_SHARE * maxBytes;
+      own.publish(draft, this.#flood(mark, data, effects, bowl));
+      const reason = "the user's own items take most of limits.maxSavedBytes";
+      if (wasRoomy && room.ownBytes >= WARNING_SHARE * maxBytes) context.report({ name: 'nearly-full', reason });
+      return { effects };
+    };
+  }
+
+  /** @throws HearsayError `HEARSAY_UNKNOWN_MARK`, `HEARSAY_BAD_DATA`, `HEARSAY_TOO_LARGE`, `HEARSAY_BAD_EFFECT` */
+  command(given: unknown): Performer {
+    const command = Object(given) as ItemCommand;
+    switch (command.type) {
+      case 'withdraw':
+        return this.#withdrawal(command);
+      case 'reply':
+        return this.#reply(command);
+      case 'remove':
+        return this.#removal(command);
+      default:
+        throw new HearsayError('HEARSAY_BAD_EFFECT', {
+          field: 'fact',
+          rule: 'to be a command for items',
+          value: kindOf(given),
+        });
+    }
+  }
+
+  #withdrawal({ mark, key }: Extract<ItemCommand, { type: 'withdraw' }>): Performer {
+    this.#codec.expectMark(mark, true);
+    if (!isItemKey(key)) throw badData('key', "to be a string or a number, as in the item's data", kindOf(key));
+    return (bowl) => {
+      const effects: Effect[] = [];
+      const result = this.#core.own.withdraw({ mark, key }, this.#flood(TOMBSTONE_RUMOR, null, effects, bowl));
+      return { effects: effects.filter((effect) => !isPublicationReport(effect)), result };
+    };
+  }
+
+  #reply({ address, mark, data }: Extract<ItemCommand, { type: 'reply' }>): Performer {
+    const { conversations } = this.#core;
+    const payload = this.#codec.replyPayload(mark, data);
+    const checked = conversations.addressee(address);
+    if (checked === undefined) throw badData('address', "to be that of somebody else's current item or reply", address);
+    return (bowl) => {
+      const author = this.#codec.ruleOf(mark)?.signed === true ? bowl : undefined;
+      // An earlier command of this event may have begun the conversation.
+      const addressee = conversations.addressee(address) ?? checked;
+      return { effects: [], result: conversations.send(addressee, mark, payload, author) };
+    };
+  }
+
+  #removal({ address }: Extract<ItemCommand, { type: 'remove' }>): Performer {
+    const { store, conversations } = this.#core;
+    if (typeof address !== 'string') throw badData('address', 'to be that of an item or a reply', kindOf(address));
+    return () => ({ effects: [], result: store.remove(address) || conversations.remove(address) });
+  }
+
+  /** @param effects receives those of the gossip core */
+  #flood(mark: string, data: unknown, effects: Effect[], bowl: Bowl): Flood {
+    return ({ id, bytes }, address, hops) => {
+      const body = { shown: { mark, data, ...(mark !== TOMBSTONE_RUMOR && { address }) }, bytes };
+      const input = { type: 'Published', id, body, bytes: bytes.length, ...(hops !== undefined && { hops }) } as const;
+      effects.push(...this.#gossip.step(input, bowl));
+    };
+  }
+}
+
+function isPublicationReport(effect: Effect): boolean {
+  return effect.type === 'report' && (effect.report.type === 'published' || effect.report.type === 'counted');
+}
+
+function badData(field: string, rule: string, value: unknown): HearsayError {
+  return new HearsayError('HEARSAY_BAD_DATA', { field, rule, value });
+}

@@ -1,0 +1,20 @@
+/** The calls of `GossipRun` into the code of items, which only an app with a keyed mark loads. Types only. */
+import type { Bowl, Effect, FactEffect } from '../../base/agent.ts';
+import type { RumorId } from '../../base/ids.ts';
+import type { GossipEffect, Input } from '../core/inputs-and-effects.ts';
+import type { Body, Carried, Codecs } from '../rumor/decode-body.ts';
+
+/** A command that has passed all checks, and so cannot fail. */
+export type CheckedCommand = (bowl: Bowl) => readonly Effect[];
+
+export interface ItemHooks extends NonNullable<Codecs['items']> {
+  /** Handles a rumor in place of the agent. */
+  take(id: RumorId, carried: Carried, hops: number, bowl: Bowl): void;
+  /**
+   * Checks a fact of the agent. `undefined` unless it concerns items.
+   * @throws HearsayError for an invalid command
+   */
+  check(fact: FactEffect, bowl: Bowl): CheckedCommand | undefined;
+  /** Sees each step of the gossip core. */
+  follow(input: Input<Body>, effects: readonly GossipEffect<Body>[]): void;
+}

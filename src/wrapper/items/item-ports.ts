@@ -1,0 +1,44 @@
+/** Gives the item core its view of the user's trust, and of the gossip core. */
+import type { Bowl } from '../../base/agent.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { isOwnDevice, personOf } from '../../base/own-devices.ts';
+import type { GossipCore } from '../core/gossip-core.ts';
+import { selected } from '../object/audience.ts';
+import type { GossipPort, PeersPort } from './core/item-context.ts';
+import type { ItemCodec } from './item-codec.ts';
+
+type Core = Pick<GossipCore<unknown>, 'config' | 'mayTell' | 'isTarget' | 'subscribers' | 'heldRoute'>;
+
+export function peersPort(core: Core, { our, trust }: Bowl): PeersPort {
+  const people = { our, trust };
+  const targets = (): readonly PeerId[] => trust?.listed?.('targets') ?? [];
+  const isBlocked = (peer: PeerId | undefined): boolean => peer !== undefined && trust?.isBlocked(peer) === true;
+  const isOwn = (peer: PeerId | undefined): boolean => isOwnDevice(peer, people);
+  return {
+    mayTell: (peer) => core.mayTell(peer),
+    admitted: () => [...new Set([...selected(core.config.tell, people), ...core.subscribers.keys()])],
+    mutuals: () => selected('mutuals', people),
+    isPal: (peer) => core.isTarget(peer),
+    isBarred: (peer) => isBlocked(peer) || (trust?.isRemoved?.(peer) === true && !targets().includes(peer)),
+    isBlocked,
+    isOwn,
+    devicesOf(peer) {
+      const person = personOf(peer, people);
+      const others = targets().filter((device) => device !== peer && personOf(device, people) === person);
+      return [peer, ...others].filter((device) => device !== our);
+    },
+    hasLabel: (peer, label) => isOwn(peer) || trust?.hasLabel(peer, label) === true,
+  };
+}
+
+export function gossipPort(core: Core, codec: ItemCodec, maxHops: number, { seen }: Bowl): GossipPort {
+  return {
+    get config() {
+      return core.config;
+    },
+    maxHops,
+    reachOf: (id) => seen(id)?.hops ?? 0,
+    isPassing: (id) => core.heldRoute(id) !== undefined,
+    encode: (mark, content) => codec.encode(mark, content),
+  };
+}

@@ -1,0 +1,171 @@
+/**
+ * Runs an app that has a keyed mark: a `GossipRun`, whose events also commit the changes of the item core. Only such an
+ * app loads this file.
+ */
+import { map, Observable, startWith } from 'rxjs';
+import { refuse } from '../../base/agent.ts';
+import type { Bowl, Deferred, Effect, Effects, Emission, FactEffect, MarkedData } from '../../base/agent.ts';
+import type { Path, RawRumor, ReadRumor, Sign, Wire } from '../../base/agent.ts';
+import { primitives } from '../../base/crypto/index.ts';
+import { isPromise, isStream, listOf } from '../../base/effect-guards.ts';
+import { DEFAULT_NODE_LIMITS } from '../../base/limits.ts';
+import { GOSSIP_ITEMS_MARK } from '../../marks/item-commands.ts';
+import type { GossipConfig } from '../config.ts';
+import type { Keyed, StaticSettings } from '../effects/route-effects.ts';
+import type { WrappedRun } from '../event-handlers-for-group-apps.ts';
+import { GossipRun } from '../gossip-run.ts';
+import type { InnerAgent } from '../inner-agent.ts';
+import type { ReceivedRumor } from '../rumor/rumor-validator.ts';
+import { ITEMS_PEEKS, REPLIES_PEEK } from '../saved/peek-paths.ts';
+import { ItemCore } from './core/item-core.ts';
+import { ITEM_POKES, parseWire } from './format/item-names.ts';
+import { ItemBridge, type BridgePort } from './item-bridge.ts';
+import { ItemCodec } from './item-codec.ts';
+import { ItemCommands } from './item-commands.ts';
+import { ItemNotices } from './item-notices.ts';
+import { gossipPort, peersPort } from './item-ports.ts';
+import { ItemViews } from './item-views.ts';
+
+type State = BridgePort & { readonly notices: ItemNotices };
+
+export class ItemRun implements WrappedRun {
+  readonly #codec: ItemCodec;
+  readonly #gossip: GossipRun;
+  readonly #isFiltered: boolean;
+  readonly #maxHops: number;
+  #state: State;
+  /** The last event has given the host the core's changes. If it fails now, RAM is ahead of the disk. */
+  #isTaken = false;
+
+  constructor(inner: InnerAgent, code: StaticSettings, { rules, isFiltered }: Keyed, bowl: Bowl) {
+    this.#codec = new ItemCodec(rules, bowl);
+    this.#isFiltered = isFiltered;
+    this.#maxHops = code.maxHops;
+    const items = new ItemBridge(this.#codec, () => this.#state, bowl.now);
+    this.#gossip = new GossipRun(inner, { ...code, items }, bowl);
+    this.#state = this.#load(bowl);
+  }
+
+  get config(): GossipConfig {
+    return this.#gossip.config;
+  }
+
+  start(arm: 'onInit' | 'onLoad', bowl: Bowl): Effects {
+    return this.#event(bowl, () => this.#gossip.start(arm, bowl));
+  }
+
+  poke(command: MarkedData, bowl: Bowl): Effects {
+    const { mark, data } = command;
+    if (mark === GOSSIP_ITEMS_MARK) return this.#event(bowl, () => this.#command(data as FactEffect, bowl));
+    if (!ITEM_POKES.includes(mark)) return this.#event(bowl, () => this.#gossip.poke(command, bowl));
+    return this.#event(bowl, () => {
+      const reason = this.#state.core.poked(mark, data, bowl.src);
+      return reason === undefined ? undefined : refuse(reason);
+    });
+  }
+
+  watch(path: Path, bowl: Bowl): Effects {
+    return this.#event(bowl, () => this.#gossip.watch(path, bowl));
+  }
+
+  leave(path: Path, bowl: Bowl): Effects {
+    return this.#event(bowl, () => this.#gossip.leave(path, bowl));
+  }
+
+  agent(wire: Wire, sign: Sign, bowl: Bowl): Effects {
+    const own = parseWire(wire);
+    const { core, notices } = this.#state;
+    return this.#event(bowl, () => {
+      if (own === undefined) return this.#gossip.agent(wire, sign, bowl);
+      if (sign.type !== 'poke-ack') return notices.tell(own.address, bowl);
+      return core.acknowledged(own.purpose, own.address, bowl.src, sign.refused);
+    });
+  }
+
+  wake(wire: Wire, bowl: Bowl): Effects {
+    return this.#event(bowl, () => (parseWire(wire) ? this.#state.core.woken() : this.#gossip.wake(wire, bowl)));
+  }
+
+  peek(path: Path, bowl: Bowl): unknown {
+    const { core, views } = this.#state;
+    const mark = ITEMS_PEEKS.subjectOf(path);
+    if (mark === undefined && path !== REPLIES_PEEK) return this.#gossip.peek(path, bowl);
+    // The timer may be late. The next event commits what this ends.
+    core.advance(bowl.now);
+    return mark === undefined ? views.replies() : views.items(mark);
+  }
+
+  fail(error: Error, bowl: Bowl): Effects {
+    this.#state.notices.settle();
+    if (this.#isTaken) this.#state = this.#load(bowl);
+    return this.#event(bowl, () => this.#gossip.fail(error, bowl));
+  }
+
+  read(rumor: RawRumor, bowl: Bowl): ReadRumor | string {
+    return this.#gossip.read(rumor, bowl);
+  }
+
+  receive(rumor: ReceivedRumor, bowl: Bowl): Effects {
+    return this.#event(bowl, () => this.#gossip.receive(rumor, bowl));
+  }
+
+  #command({ data }: FactEffect, bowl: Bowl): Effects {
+    if (bowl.src !== bowl.our) return refuse('forbidden');
+    const { effects, result } = this.#state.commands.command(data)(bowl);
+    return [...effects, { type: 'reply', value: result }];
+  }
+
+  /** Adds the core's changes to a handler's effects, in each of their forms. */
+  #event(bowl: Bowl, handle: () => Effects): Effects {
+    this.#begin(bowl);
+    const effects = handle();
+    const later =
+      (emission: Emission): Deferred =>
+      (now) => {
+        this.#begin(now);
+        return this.#complete(typeof emission === 'function' ? emission(now) : emission);
+      };
+    if (isPromise(effects)) return effects.then(later);
+    if (!isStream(effects)) return typeof effects === 'function' ? later(effects) : this.#complete(effects);
+    return new Observable<Emission>((emissions) => effects.subscribe(emissions)).pipe(startWith(undefined), map(later));
+  }
+
+  #begin({ now }: Bowl): void {
+    this.#isTaken = false;
+    this.#state.core.advance(now);
+  }
+
+  /** A refusal drops all other effects, so the changes then wait for the next event. */
+  #complete(emission: Exclude<Emission, Deferred>): readonly Effect[] {
+    const effects = listOf(emission);
+    if (effects.some(({ type }) => type === 'refuse')) return effects;
+    const { core, notices } = this.#state;
+    this.#isTaken = true;
+    return [...effects, ...notices.take(), ...core.take()];
+  }
+
+  #load(bowl: Bowl): State {
+    const { our, saved, limits, trust, clock } = bowl;
+    const codec = this.#codec;
+    const gossip = this.#gossip;
+    const core = new ItemCore({
+      our,
+      saved,
+      scope: codec.scope,
+      maxBytes: limits.maxSavedBytes ?? DEFAULT_NODE_LIMITS.maxSavedBytes,
+      ttlMs: codec.longestTtlMs,
+      isFiltered: this.#isFiltered,
+      peers: peersPort(gossip.core, bowl),
+      gossip: gossipPort(gossip.core, codec, this.#maxHops, bowl),
+      draw: (length) => primitives().randomBytes(length),
+    });
+    return {
+      gossip,
+      core,
+      commands: new ItemCommands(core, codec, gossip),
+      views: new ItemViews(core.context, codec, (device) => gossip.personOf(device, trust)),
+      notices: new ItemNotices(core.context, codec, gossip),
+      nowMs: () => clock?.now() ?? core.context.nowMs,
+    };
+  }
+}

@@ -1,0 +1,127 @@
+/** Builds the lists of `app.items` and `app.replies`. Each list and each element is cached until it changes. */
+import type { Mark } from '../../base/agent.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { Item, Reply } from '../../marks/item-types.ts';
+import { dataIn } from '../../marks/payload-cbor-codec.ts';
+import type { ItemContext } from './core/item-context.ts';
+import { Shares } from './core/shares.ts';
+import type { ItemCodec } from './item-codec.ts';
+
+type PersonOf = (device: PeerId) => PeerId | undefined;
+
+export class ItemViews {
+  readonly #context: ItemContext;
+  readonly #codec: ItemCodec;
+  readonly #personOf: PersonOf;
+  readonly #byMark = new Shares();
+  readonly #lettersByItem = new Shares();
+  readonly #lists = new Map<Mark, readonly Item[]>();
+  readonly #items = new Map<string, Item>();
+  readonly #replies = new Map<string, Reply>();
+  #allReplies: readonly Reply[] | undefined;
+
+  constructor(context: ItemContext, codec: ItemCodec, personOf: PersonOf) {
+    this.#context = context;
+    this.#codec = codec;
+    this.#personOf = personOf;
+    for (const table of [context.entries, context.bodies, context.secrets])
+      table.follow((address) => this.#itemChanged(address));
+    context.letters.follow((id, letter) => {
+      const item = letter?.item ?? this.#lettersByItem.ownerOf(id);
+      this.#lettersByItem.set(id, letter?.item);
+      this.#replies.delete(id);
+      this.#allReplies = undefined;
+      if (item !== undefined) this.#itemChanged(item);
+    });
+  }
+
+  items(mark: Mark): readonly Item[] {
+    this.#codec.expectMark(mark, true);
+    const list = this.#lists.get(mark) ?? this.#listOf(mark);
+    this.#lists.set(mark, list);
+    return list;
+  }
+
+  replies(): readonly Reply[] {
+    this.#allReplies ??= this.#repliesAt([...this.#context.letters.all()].map(([id]) => id));
+    return this.#allReplies;
+  }
+
+  /** Blocks, or the owners of devices, may have changed. */
+  trustChanged(): void {
+    for (const cache of [this.#lists, this.#items, this.#replies]) cache.clear();
+    this.#allReplies = undefined;
+  }
+
+  #itemChanged(address: string): void {
+    const { entries, bodies } = this.#context;
+    const mark = bodies.has(address) ? entries.get(address)?.current?.mark : undefined;
+    for (const one of [mark, this.#byMark.ownerOf(address)]) if (one !== undefined) this.#lists.delete(one);
+    this.#byMark.set(address, mark);
+    this.#items.delete(address);
+  }
+
+  #listOf(mark: Mark): readonly Item[] {
+    const items = this.#byMark
+      .keysOf(mark)
+      .flatMap((address) => this.#items.get(address) ?? this.#itemAt(address) ?? []);
+    return Object.freeze(items.sort((a, b) => a.publishedAt - b.publishedAt || (a.address < b.address ? -1 : 1)));
+  }
+
+  #itemAt(address: string): Item | undefined {
+    const { entries, bodies, secrets, peers } = this.#context;
+    const { current, via } = entries.get(address) ?? {};
+    const body = bodies.get(address);
+    if (current?.isShown !== true || body === undefined || peers.isBlocked(current.by)) return undefined;
+    const { mark, by, changed } = current;
+    const found = changed ? { data: dataIn(changed) } : this.#codec.decodeStored(mark, by !== undefined, body);
+    if (found === undefined) return undefined;
+    const isMine = secrets.has(address);
+    const item = Object.freeze({
+      address,
+      data: found.data,
+      publishedAt: current.version,
+      expiresAt: current.expires,
+      isMine,
+      ...this.#authorOf(by),
+      ...(!isMine && via !== undefined && { via }),
+      replies: this.#repliesAt(this.#lettersByItem.keysOf(address)),
+    });
+    this.#items.set(address, item);
+    return item;
+  }
+
+  #repliesAt(ids: readonly string[]): readonly Reply[] {
+    const replies = ids.flatMap((id) => this.#replies.get(id) ?? this.#replyAt(id) ?? []);
+    return Object.freeze(replies.sort((a, b) => a.sentAt - b.sentAt || (a.address < b.address ? -1 : 1)));
+  }
+
+  #replyAt(address: string): Reply | undefined {
+    const { letters, peers } = this.#context;
+    const letter = letters.get(address);
+    if (letter?.isShown !== true || peers.isBlocked(letter.by)) return undefined;
+    const { item, conversation, mark, payload, changed, sentAt, isMine, by, state, reason } = letter;
+    const found = changed ? { data: dataIn(changed) } : this.#codec.decode(mark, payload);
+    if (found === undefined) return undefined;
+    const outcome = { ...(state && { state }), ...(reason !== undefined && { reason }) };
+    const { data } = found;
+    const reply = Object.freeze({
+      address,
+      item,
+      conversation,
+      mark,
+      data,
+      sentAt,
+      isMine,
+      ...this.#authorOf(by),
+      ...outcome,
+    });
+    this.#replies.set(address, reply);
+    return reply;
+  }
+
+  #authorOf(by: PeerId | undefined): Pick<Item, 'by' | 'person'> {
+    const person = by && this.#personOf(by);
+    return { ...(by && { by }), ...(person && { person }) };
+  }
+}
