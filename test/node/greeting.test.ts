@@ -10,7 +10,7 @@ const marks = defineMarks({ line: z.string() });
 test.each([
   ['is larger than a message', ['x'.repeat(70_000)], 1],
   ['does not fit its schema', [7 as unknown as string], 1],
-  ['is more than may wait for a subscriber', [...'abcde'].map((letter) => letter.repeat(30_000)), 2],
+  ['is more than may wait for a subscriber', Array.from({ length: 1_500 }, (_, at) => `${at}`.padEnd(104)), 372],
 ])('a part of a greeting that %s costs only itself', async (_why, lines, count) => {
   const network = new TestNetwork();
   const [ann, bob] = [await network.node('ann', { limits: { maxQueuedBytes: 100_000 } }), await network.node('bob')];
@@ -23,6 +23,24 @@ test.each([
   await atAnn.publish('line', 'new');
   await heard;
   expect(await dropped).toMatchObject({ peer: bob.id, count });
+});
+
+test('a greeting may be larger than the queue, also with signatures and nonces, unless its data change', async () => {
+  const ruled = defineMarks({ photo: { schema: z.array(z.string()), signed: true, repeat: true } });
+  const network = new TestNetwork();
+  const [ann, bob] = [await network.node('ann', { limits: { maxQueuedBytes: 100_000 } }), await network.node('bob')];
+  const photos = [...'abcdefghij'].map((letter) => [letter.repeat(30_000)]);
+  const onWatch = (): ReturnType<typeof save>[] => {
+    queueMicrotask(() => photos[5]?.push('changed'));
+    return photos.map((photo) => ruled.answer('photo', photo));
+  };
+  await ann.run('a', withGossip({ onWatch }, { marks: ruled }));
+  const atBob = await bob.run('a', withGossip({}, { marks: ruled }));
+  const letters: unknown[] = [];
+  const last = next(atBob.received$, ({ data, by }) => letters.push(by && (data as string[])[0]?.[0]) === 9);
+  await befriend(ann, bob);
+  await last;
+  expect(letters.join('')).toBe('abcdeghij');
 });
 
 test('`onWatch` tells a new subscriber from one who is back, also after a restart of either', async () => {

@@ -119,6 +119,8 @@ export class ItemBridge implements ItemHooks {
         return this.#onConfigured();
       case 'RumorPoked':
         return this.#onPassed(input.body);
+      case 'RumorHeard':
+        return input.verdict.type === 'unknown' ? this.#onUnknown(input) : undefined;
       default:
         return undefined;
     }
@@ -126,7 +128,8 @@ export class ItemBridge implements ItemHooks {
 
   #review(peer: PeerId, onlyAdmits = false): void {
     const { core, gossip } = this.#parts;
-    const isAdmitted = gossip.core.subscribers.has(peer) || (gossip.core.mayTell(peer) && gossip.core.isTarget(peer));
+    const isKnown = gossip.config.tell !== 'anybody' || gossip.core.isTarget(peer);
+    const isAdmitted = gossip.core.subscribers.has(peer) || (isKnown && gossip.core.mayTell(peer));
     if (isAdmitted) core.audience.admit(peer);
     else if (!onlyAdmits) core.audience.dismiss(peer);
   }
@@ -142,7 +145,18 @@ export class ItemBridge implements ItemHooks {
 
   #onPassed({ shown }: Body): void {
     const parsed = (shown.carried as CarriedItem | undefined)?.parsed;
-    if (parsed?.type === 'version') this.#parts.core.store.notePassed(parsed.candidate.version.head);
+    const { store, audience, context } = this.#parts.core;
+    // A newer head must not be sent on before its version is published.
+    if (parsed?.type === 'version' && !context.entries.has(parsed.candidate.version.head.address))
+      store.noteForwarded(parsed.candidate.version.head, { from: undefined, reach: 1, epoch: audience.epoch });
+  }
+
+  /** A later version of the app may have further keyed marks, whose versions this one forwards unread. */
+  #onUnknown({ body, from, hops }: Extract<Input<Body>, { type: 'RumorHeard' }>): void {
+    const { store, audience, context } = this.#parts.core;
+    const head = body.bytes && this.#codec.headIn(body.bytes);
+    const sender = from === context.setup.our ? undefined : from;
+    if (head !== undefined) store.noteForwarded(head, { from: sender, reach: hops, epoch: audience.epoch });
   }
 
   /** A version can end while proxy passing holds it. */

@@ -2,7 +2,14 @@
 import type { Bowl, Mark } from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
-import { defineMarks, prefixBytesOf, type MarkCodec, type RuledMark } from '../../marks/define-marks.ts';
+import {
+  claimedAuthor,
+  defineMarks,
+  prefixBytesOf,
+  signedBody,
+  type MarkCodec,
+  type RuledMark,
+} from '../../marks/define-marks.ts';
 import type { ItemKey } from '../../marks/item-types.ts';
 import { isItemKey, MAX_KEY_BYTES, VERSION_SUFFIX } from '../../marks/keyed-marks.ts';
 import { viewBytes } from '../../marks/payload-cbor-codec.ts';
@@ -12,7 +19,7 @@ import { SKEW_MS, type Encoded } from './core/item-context.ts';
 import type { Candidate } from './core/item-store.ts';
 import type { Draft } from './core/own-items.ts';
 import { isTrueHead, isTrueVersion, parseHead, parseVersion, VERSION_BYTES } from './format/item-format.ts';
-import type { Head, Scope } from './format/item-format.ts';
+import type { Head, Origin, Scope } from './format/item-format.ts';
 import { REPLY_RUMOR, TOMBSTONE_RUMOR } from './format/item-names.ts';
 import { MAX_REPLY_PAYLOAD_BYTES, parseReply, type SealedReply } from './format/reply-format.ts';
 
@@ -94,10 +101,11 @@ export class ItemCodec {
   }
 
   /** Decodes the data in a stored rumor, whose signatures were verified when it came. */
-  decodeStored(mark: Mark, isSigned: boolean, bytes: Uint8Array): { readonly data: unknown } | undefined {
+  decodeStored({ mark, by }: Origin, bytes: Uint8Array): { readonly data: unknown } | undefined {
     const rumor = parseRumor(bytes, Infinity);
-    if (typeof rumor === 'string' || isSigned !== (this.#rules.get(mark)?.signed === true)) return undefined;
-    const version = viewBytes(rumor.payload, prefixBytesOf(this.#wire, rumor.mark));
+    // A later version of the app may require signatures.
+    if (typeof rumor === 'string' || (by === undefined && this.#rules.get(mark)?.signed === true)) return undefined;
+    const version = contentOf(rumor);
     return version && this.decode(mark, version.subarray(VERSION_BYTES));
   }
 
@@ -122,6 +130,14 @@ export class ItemCodec {
     return head !== undefined && isTrueHead(this.scope, head) ? { type: 'head', head } : 'bad-head';
   }
 
+  /** The verified head in a version's rumor, also of a mark that the app does not know. Never throws. */
+  headIn(bytes: Uint8Array): Head | undefined {
+    const rumor = parseRumor(bytes, Infinity);
+    if (typeof rumor === 'string' || !rumor.mark.endsWith(VERSION_SUFFIX)) return undefined;
+    const head = parseVersion(contentOf(rumor))?.head;
+    return head !== undefined && isTrueHead(this.scope, head) ? head : undefined;
+  }
+
   #parseVersion(rumor: WireRumor, content: unknown, by: PeerId | undefined, nowMs: number): Parsed | string {
     const mark = rumor.mark.slice(0, -VERSION_SUFFIX.length);
     const version = parseVersion(content);
@@ -142,4 +158,8 @@ export class ItemCodec {
       typeof data === 'object' && data !== null && Reflect.get(data, this.#rules.get(mark)?.key ?? '');
     return isItemKey(key) ? key : undefined;
   }
+}
+
+function contentOf({ payload }: WireRumor): Uint8Array | undefined {
+  return viewBytes(claimedAuthor(payload) === undefined ? payload : signedBody(payload));
 }

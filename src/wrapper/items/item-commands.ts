@@ -5,6 +5,7 @@ import type { ItemCommand } from '../../marks/item-commands.ts';
 import { isItemKey } from '../../marks/keyed-marks.ts';
 import { kindOf } from '../../marks/payload-cbor-encoder.ts';
 import type { GossipRun } from '../gossip-run.ts';
+import { WARNING_SHARE } from './core/item-context.ts';
 import type { ItemCore } from './core/item-core.ts';
 import type { Flood } from './core/own-items.ts';
 import { ENTRY_BYTES } from './core/room.ts';
@@ -13,9 +14,6 @@ import type { ItemCodec } from './item-codec.ts';
 
 /** Performs a checked command. `result` is the value of the app's promise. */
 export type Performer = (bowl: Bowl) => { readonly effects: readonly Effect[]; readonly result?: unknown };
-
-/** The app is warned when its user's own items take this share of the room (our choice). */
-const WARNING_SHARE = 0.8;
 
 export class ItemCommands {
   readonly #core: ItemCore;

@@ -81,7 +81,7 @@ export class ItemNotices {
     const { entries, bodies } = this.#context;
     const { current, reach = 0 } = entries.get(address) ?? {};
     const body = bodies.get(address);
-    const found = current && body && this.#codec.decodeStored(current.mark, current.by !== undefined, body);
+    const found = current && body && this.#codec.decodeStored(current, body);
     if (current === undefined || found === undefined) return undefined;
     const { id, mark, by } = current;
     const shown = this.#filtered({ mark, data: found.data, address, ...(by && { by }) }, (change) => {

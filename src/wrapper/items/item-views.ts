@@ -73,8 +73,8 @@ export class ItemViews {
     const { current, via } = entries.get(address) ?? {};
     const body = bodies.get(address);
     if (current?.isShown !== true || body === undefined || peers.isBlocked(current.by)) return undefined;
-    const { mark, by, changed } = current;
-    const found = changed ? { data: dataIn(changed) } : this.#codec.decodeStored(mark, by !== undefined, body);
+    const { by, changed } = current;
+    const found = changed ? { data: dataIn(changed) } : this.#codec.decodeStored(current, body);
     if (found === undefined) return undefined;
     const isMine = secrets.has(address);
     const item = Object.freeze({

@@ -13,8 +13,8 @@ import {
   type SealedReply,
 } from '../format/reply-format.ts';
 import type { DeviceSync } from './device-sync.ts';
-import type { ItemContext } from './item-context.ts';
-import type { Thread } from './records.ts';
+import { WARNING_SHARE, type ItemContext } from './item-context.ts';
+import type { Letter, Thread } from './records.ts';
 import { RECORD_BYTES, type ReplyRoutes, type Way } from './reply-routes.ts';
 import { Shares } from './shares.ts';
 
@@ -97,24 +97,14 @@ export class Conversations {
       if (hasWay) this.#routes.carry(reply, from, way, false);
       return hasWay || isDiscreet ? undefined : 'no-route';
     }
-    const share = this.#context.shareOf(from);
-    const isFull = this.#lettersByFriend.totalOf(share) + RECORD_BYTES + content.payload.length > MAX_LETTER_BYTES;
+    const bytes = this.#lettersByFriend.totalOf(this.#context.shareOf(from)) + RECORD_BYTES + content.payload.length;
+    const isFull = bytes > MAX_LETTER_BYTES;
     if (isFull && !isDiscreet) return 'full';
     // Under `pass` the receiver forwards like any holder, so as not to stand out.
     this.#routes.carry(reply, from, isDiscreet ? way : undefined, true);
-    if (isFull || peers.isBlocked(content.by)) return undefined;
     const { item, conversation } = keys;
-    const letter = {
-      ...content,
-      item,
-      conversation,
-      isMine: false,
-      via: this.#context.viaOf(from),
-      until: reply.expires,
-    };
-    letters.set(reply.id, { ...letter, share, isShown: false });
-    this.#context.notices.set(reply.id, { type: 'reply' });
-    this.#sync.share('letter', reply.id);
+    if (!isFull && !peers.isBlocked(content.by))
+      this.#store(reply.id, { ...content, item, conversation, isMine: false, until: reply.expires }, from);
     return undefined;
   }
 
@@ -143,6 +133,18 @@ export class Conversations {
   sweep(): void {
     const { letters, nowMs } = this.#context;
     for (const id of letters.due(nowMs)) this.remove(id);
+  }
+
+  #store(id: string, letter: Letter, from: PeerId | undefined): void {
+    const context = this.#context;
+    const share = context.shareOf(from);
+    const isCrowded = (): boolean => this.#lettersByFriend.totalOf(share) >= WARNING_SHARE * MAX_LETTER_BYTES;
+    const wasCrowded = isCrowded();
+    context.letters.set(id, { ...letter, via: context.viaOf(from), share, isShown: false });
+    context.notices.set(id, { type: 'reply' });
+    this.#sync.share('letter', id);
+    const reason = 'further replies through this friend will be refused, unless the app removes some';
+    if (isCrowded() && !wasCrowded) context.report({ name: 'nearly-full', reason, ...(from && { peer: from }) });
   }
 
   #toAuthor(item: string, conversation: string | undefined): Addressee | undefined {

@@ -57,6 +57,8 @@ export interface ItemSetup {
 
 /** The allowance for clocks that differ. */
 export const SKEW_MS = 86_400_000;
+/** The app is warned when this share of a bound is used (our choice). */
+export const WARNING_SHARE = 0.8;
 /** The one share of all peers that are no pals, and under `pass` of all peers. */
 const ANYBODY = '*';
 

@@ -130,9 +130,12 @@ export class ItemCore {
   }
 
   #onHead(data: unknown, from: PeerId): string | undefined {
+    const { entries, standings, peers, setup } = this.context;
     const head = parseHead(data);
-    if (head !== undefined && !this.store.isNews(head)) return undefined;
-    if (head === undefined || !isTrueHead(this.context.setup.scope, head)) return 'bad-head';
+    if (head === undefined) return 'bad-head';
+    const isStranger = !peers.isPal(from) && !standings.has(from);
+    if (!this.store.isNews(head) || (isStranger && !entries.has(head.address))) return undefined;
+    if (!isTrueHead(setup.scope, head)) return 'bad-head';
     this.store.bury(head, from);
     return undefined;
   }

@@ -82,11 +82,13 @@ export class ItemStore {
     else entries.patch(address, { current: { ...current, replacedAt: current.replacedAt ?? nowMs + GRACE_MS } });
   }
 
-  /** Notes a version that this node passes on as a proxy, so that its replies and tombstones find their way. */
-  notePassed(head: Head): void {
-    const { entries } = this.#context;
-    if (entries.has(head.address)) return;
-    entries.set(head.address, { ...this.#raise(head, undefined), reach: 1, since: this.#audience.epoch });
+  /** Notes a version that this node sends on without storing it, so that its replies and tombstones find their way. */
+  noteForwarded(head: Head, { from, reach, epoch }: Arrival): void {
+    const context = this.#context;
+    const known = context.entries.get(head.address);
+    if (known !== undefined && (known.current !== undefined || known.version > head.version)) return;
+    const { since = epoch } = known?.version === head.version ? known : this.#raise(head, from);
+    context.entries.patch(head.address, { via: context.viaOf(from), reach, since });
     this.makeRoom();
   }
 
@@ -165,10 +167,9 @@ export class ItemStore {
   }
 
   #currentOf({ version, rumor, mark, key, by }: Candidate, reach: number, isLocal: boolean): Current {
-    const { peers, setup } = this.#context;
+    const { entries, peers, setup } = this.#context;
     const { head, replyKey, expires, proof } = version;
-    const isNear = by === undefined ? reach > 0 : peers.isPal(by);
-    const isShown = isLocal || !setup.isFiltered;
+    const before = entries.get(head.address)?.current;
     return {
       id: rumor.id,
       mark,
@@ -178,8 +179,9 @@ export class ItemStore {
       by,
       replyKey,
       expires,
-      isNear,
-      isShown,
+      isNear: by === undefined ? reach > 0 : peers.isPal(by),
+      isShown: isLocal || !setup.isFiltered,
+      wasShown: before !== undefined && (before.isShown || before.wasShown),
     };
   }
 
@@ -231,7 +233,7 @@ export class ItemStore {
     if (!bodies.has(address)) return;
     bodies.delete(address);
     notices.delete(address);
-    if (reason === undefined || current?.isShown !== true) return;
+    if (reason === undefined || current === undefined || !(current.isShown || current.wasShown)) return;
     const { mark, key, by } = current;
     const item: EndedItem = { address, mark, key, reason, isMine: secrets.has(address), ...(by && { by }) };
     notices.set(address, { type: 'ended', item });

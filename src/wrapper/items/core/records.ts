@@ -45,6 +45,8 @@ export interface Current {
   /** Whether `incoming` has let it through. `changed` is the operator's output, if that differs. */
   readonly isShown: boolean;
   readonly changed?: Uint8Array | undefined;
+  /** The app has had an earlier version, and so must learn of the item's end. */
+  readonly wasShown: boolean;
 }
 
 /** Makes an item the user's own. The user's devices share it. */

@@ -37,7 +37,7 @@ export interface Version extends Content {
 /** The mark, and the device that signs the version's rumor, if any. */
 export interface Origin {
   readonly mark: Mark;
-  readonly by: PeerId | undefined;
+  readonly by?: PeerId | undefined;
 }
 
 /** The version of a withdrawal, which nothing can follow. */

@@ -1,0 +1,114 @@
+import { expect, test } from '@jest/globals';
+import { uintBytes } from '../../../src/base/crypto/labelled-keys.ts';
+import { MAX_ROUTE_BYTES } from '../../../src/wrapper/items/core/reply-routes.ts';
+import { MAX_BARE_ENTRIES } from '../../../src/wrapper/items/core/room.ts';
+import { FINAL, keyBytes, signHead } from '../../../src/wrapper/items/format/item-format.ts';
+import { HEAD_POKE, OWN_POKE, REPLY_POKE } from '../../../src/wrapper/items/format/item-names.ts';
+import { replierKeys, sealReply } from '../../../src/wrapper/items/format/reply-format.ts';
+import { BOB, candidateOf, CAT, LoneCore, NOW, PHONE, scope, seedOf, STRANGER, TTL_MS } from './lone-core.ts';
+
+const first = candidateOf('kite', 1);
+const { address } = first.version.head;
+const withdrawal = signHead(scope, seedOf('kite'), FINAL, NOW + TTL_MS);
+const currentIn = ({ core }: LoneCore): unknown => core.context.entries.get(address)?.current?.id;
+
+test('a withdrawal retracts the version, and goes to the others who were offered it', () => {
+  const node = new LoneCore();
+  node.receive(first);
+  node.core.poked(HEAD_POKE, withdrawal.bytes, BOB);
+  expect(node.take()).toMatchObject([
+    { type: 'retract', id: first.rumor.id },
+    { type: 'poke', peer: CAT, data: withdrawal.bytes, lastsUntilMs: NOW + TTL_MS },
+    { type: 'report', report: { type: 'ended' } },
+  ]);
+});
+
+test('a version that comes after its withdrawal is retracted, and the tombstone follows it both ways', () => {
+  const node = new LoneCore();
+  node.core.poked(HEAD_POKE, withdrawal.bytes, CAT);
+  node.restart();
+  node.receive(first);
+  expect(node.take()).toMatchObject([{ type: 'retract', id: first.rumor.id }, { peer: BOB }, { peer: CAT }]);
+  expect(currentIn(node)).toBeUndefined();
+});
+
+test("a live version's own head does not censor it, before or after", () => {
+  const node = new LoneCore();
+  node.core.poked(HEAD_POKE, first.version.head.bytes, CAT);
+  node.receive(first);
+  node.core.poked(HEAD_POKE, first.version.head.bytes, CAT);
+  node.core.advance(NOW + TTL_MS - 1);
+  expect(currentIn(node)).toBe(first.rumor.id);
+});
+
+test('an expired version is retracted, no earlier one returns, and at last nothing of the item is saved', () => {
+  const node = new LoneCore();
+  const brief = candidateOf('kite', 2, 0, NOW + 10);
+  node.receive(brief);
+  node.core.advance(NOW + 10);
+  expect(node.take()[0]).toEqual({ type: 'retract', id: brief.rumor.id });
+  node.receive(first);
+  expect(currentIn(node)).toBeUndefined();
+  node.core.context.notices.delete(address);
+  node.core.advance(NOW + TTL_MS);
+  node.take();
+  expect([...node.saved.keys()].filter((key) => key.includes(address))).toEqual([]);
+});
+
+test("one friend's tombstones are bounded, and displace no other friend's", () => {
+  const { core } = new LoneCore();
+  core.poked(HEAD_POKE, withdrawal.bytes, CAT);
+  for (let at = 0; at < MAX_BARE_ENTRIES + 10; at += 1) core.store.bury({ ...withdrawal, address: `${at}` }, BOB);
+  const { entries } = core.context;
+  expect([entries.size, entries.has(address), entries.has('9')]).toEqual([MAX_BARE_ENTRIES + 1, true, false]);
+});
+
+test("one friend's routes are bounded, and displace no other friend's", () => {
+  const node = new LoneCore();
+  node.receive(first, PHONE);
+  const junk = (number: number): Uint8Array =>
+    Uint8Array.of(...keyBytes(address), ...uintBytes(number, 32), ...uintBytes(NOW + 1, 8), ...new Uint8Array(8_000));
+  node.core.poked(REPLY_POKE, junk(0), CAT);
+  for (let at = 1; at < 300; at += 1) node.core.poked(REPLY_POKE, junk(at), BOB);
+  const routes = [...node.core.context.routes.all()].map(([, { via }]) => via);
+  expect([routes[0], routes.length]).toEqual([CAT, 1 + Math.floor(MAX_ROUTE_BYTES / (junk(0).length + 256))]);
+});
+
+test('a stranger leaves no tombstone of an unknown item, a forged head is refused, and only own devices send seeds', () => {
+  const node = new LoneCore();
+  node.core.poked(HEAD_POKE, withdrawal.bytes, STRANGER);
+  const forged = withdrawal.bytes.map((byte, at) => (at === 100 ? byte ^ 1 : byte));
+  const secret = {
+    type: 'secret',
+    address,
+    seed: seedOf('kite'),
+    mark: 'offer',
+    key: 'a',
+    version: 1,
+    labels: [],
+    until: NOW + 1,
+  };
+  const refusals = [node.core.poked(HEAD_POKE, forged, BOB), node.core.poked(OWN_POKE, [secret], BOB)];
+  const { entries, secrets } = node.core.context;
+  expect([...refusals, entries.size, secrets.size]).toEqual(['bad-head', 'forbidden', 0, 0]);
+  node.core.poked(OWN_POKE, [secret], PHONE);
+  expect(secrets.size).toBe(1);
+});
+
+test('an author takes a reply once, even after its removal, and none that has expired or outlasts the item', () => {
+  const node = new LoneCore();
+  const draft = { mark: 'offer', key: 'a', payload: Uint8Array.of(0), ttlMs: TTL_MS, isSigned: false, hops: undefined };
+  node.core.own.publish(draft, () => undefined);
+  const [item, entry] = [...node.core.context.entries.all()][0]!;
+  const keys = replierKeys(scope, item, entry.current!.replyKey, seedOf('replier'))!;
+  const words = { mark: 'answer', payload: Uint8Array.of(0), sentAt: NOW };
+  const [good, ...bad] = [NOW + TTL_MS, NOW, NOW + TTL_MS + 1].map((expires) =>
+    sealReply(keys, { to: item, expires, nonce: new Uint8Array(16) }, words),
+  );
+  for (const { bytes } of [...bad, good!, good!]) node.core.poked(REPLY_POKE, bytes, BOB);
+  expect([...node.core.context.letters.all()].map(([id]) => id)).toEqual([good!.id]);
+  node.core.conversations.remove(good!.id);
+  node.restart();
+  node.core.poked(REPLY_POKE, good!.bytes, BOB);
+  expect(node.core.context.letters.size).toBe(0);
+});

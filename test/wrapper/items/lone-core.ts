@@ -1,0 +1,92 @@
+/** An item core alone, whose peers are all admitted pals, and the versions and replies that they send it. */
+import type { Effect } from '../../../src/base/agent.ts';
+import { primitives } from '../../../src/base/crypto/index.ts';
+import type { PeerId, RumorId } from '../../../src/base/ids.ts';
+import { DEFAULT_GOSSIP_CONFIG } from '../../../src/wrapper/config.ts';
+import { ItemCore } from '../../../src/wrapper/items/core/item-core.ts';
+import type { Candidate } from '../../../src/wrapper/items/core/item-store.ts';
+import { encodeVersion, signHead, signVersion, type Scope } from '../../../src/wrapper/items/format/item-format.ts';
+
+export const NOW = 1_800_000_000_000;
+export const TTL_MS = 1_000_000;
+export const scope: Scope = ['net', 'lend'];
+export const [OUR, PHONE, BOB, CAT, STRANGER] = [...'12345'].map((digit) => digit.repeat(64)) as [
+  PeerId,
+  PeerId,
+  PeerId,
+  PeerId,
+  PeerId,
+];
+
+export class LoneCore {
+  readonly saved = new Map<string, unknown>();
+  core: ItemCore = this.#start();
+  #draws = 0;
+
+  /** Commits the effects so far, and returns those that are no changes of the disk. */
+  take(): readonly Effect[] {
+    const effects = this.core.take();
+    for (const effect of effects)
+      if (effect.type === 'save') this.saved.set(effect.key, effect.value);
+      else if (effect.type === 'forget') this.saved.delete(effect.key);
+    return effects.filter(({ type }) => !['save', 'forget', 'wait'].includes(type));
+  }
+
+  restart(): void {
+    this.take();
+    this.core = this.#start();
+  }
+
+  receive(candidate: Candidate, from = BOB): void {
+    this.core.received(candidate, { from, reach: 1, epoch: this.core.audience.epoch });
+  }
+
+  #start(): ItemCore {
+    const isOwn = (peer: PeerId | undefined): boolean => peer === OUR || peer === PHONE;
+    const core = new ItemCore({
+      our: OUR,
+      scope,
+      saved: this.saved,
+      maxBytes: 1e6,
+      ttlMs: TTL_MS,
+      isFiltered: false,
+      draw: (length) => seedOf(`draw ${(this.#draws += 1)}`).subarray(0, length),
+      peers: {
+        mayTell: () => true,
+        admitted: () => [BOB, CAT],
+        mutuals: () => [BOB, CAT],
+        isPal: (peer) => peer !== STRANGER,
+        isBarred: () => false,
+        isBlocked: () => false,
+        isOwn,
+        devicesOf: (peer) => [isOwn(peer) ? PHONE : peer],
+        hasLabel: () => false,
+      },
+      gossip: {
+        config: DEFAULT_GOSSIP_CONFIG,
+        maxHops: 15,
+        reachOf: () => 0,
+        isPassing: () => false,
+        encode: (_, bytes) => rumorOf(bytes),
+      },
+    });
+    core.advance(NOW);
+    core.started();
+    return core;
+  }
+}
+
+export function seedOf(name: string): Uint8Array {
+  return primitives().sha256(new TextEncoder().encode(name));
+}
+
+export function candidateOf(name: string, number: number, what = 0, expires = NOW + TTL_MS): Candidate {
+  const [seed, origin] = [seedOf(name), { mark: 'offer', by: undefined }];
+  const content = { expires, isLabelled: false, payload: Uint8Array.of(what) };
+  const version = signVersion(scope, seed, origin, signHead(scope, seed, number, NOW + TTL_MS), content);
+  return { ...origin, version, rumor: rumorOf(encodeVersion(version)), key: name };
+}
+
+function rumorOf(bytes: Uint8Array): Candidate['rumor'] {
+  return { id: primitives().sha256Hex(bytes) as RumorId, bytes };
+}
