@@ -10,6 +10,7 @@ import { primitives } from '../../base/crypto/index.ts';
 import { isPromise, isStream, listOf } from '../../base/effect-guards.ts';
 import { DEFAULT_NODE_LIMITS } from '../../base/limits.ts';
 import { GOSSIP_ITEMS_MARK } from '../../marks/item-commands.ts';
+import { REACH_WIRE } from '../../marks/reserved-paths.ts';
 import type { GossipConfig } from '../config.ts';
 import type { Keyed, StaticSettings } from '../effects/route-effects.ts';
 import type { WrappedRun } from '../event-handlers-for-group-apps.ts';
@@ -26,6 +27,7 @@ import { ItemNotices } from './item-notices.ts';
 import { gossipPort, peersPort } from './item-ports.ts';
 import { ItemViews } from './item-views.ts';
 
+type TakeReaches = () => ReadonlyMap<string, number>;
 type State = BridgePort & { readonly notices: ItemNotices };
 
 export class ItemRun implements WrappedRun {
@@ -76,6 +78,7 @@ export class ItemRun implements WrappedRun {
     const own = parseWire(wire);
     const { core, notices } = this.#state;
     return this.#event(bowl, () => {
+      if (wire === REACH_WIRE && sign.type === 'fact') return core.raised((sign.data as TakeReaches)());
       if (own === undefined) return this.#gossip.agent(wire, sign, bowl);
       if (sign.type !== 'poke-ack') return notices.tell(own.address, bowl);
       return core.acknowledged(own.purpose, own.address, bowl.src, sign.refused);

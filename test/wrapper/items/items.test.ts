@@ -43,6 +43,22 @@ describe('an item', () => {
     expect(cat.shown).toEqual([]);
   });
 
+  test('that gains hops goes on to a friend who came after it', async () => {
+    const town = new Town();
+    const [ann, , cat] = await town.line(['Ann', 'Bob', 'Cat']);
+    await ann.post('desk');
+    const dan = await town.lender('Dan');
+    await town.befriend(cat, dan);
+    await town.settle();
+    expect(shownBy(cat, dan)).toEqual([['desk'], []]);
+    await town.befriend(ann, cat);
+    await town.settle();
+    expect(dan.shown).toEqual(['desk']);
+    await ann.app.withdraw('offer', 'desk');
+    await town.settle();
+    expect(dan.shown).toEqual([]);
+  });
+
   test('can be published again after its withdrawal', async () => {
     const town = new Town();
     const [ann, bob] = await town.line(['Ann', 'Bob']);

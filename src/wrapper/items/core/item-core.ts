@@ -89,6 +89,11 @@ export class ItemCore {
     for (const [address] of this.context.secrets.all()) this.#offers.offerWithinLabels(address);
   }
 
+  /** @param reaches by the first half of a rumor's id */
+  raised(reaches: ReadonlyMap<string, number>): void {
+    for (const [id, reach] of reaches) this.#offers.raised(id, reach);
+  }
+
   /** Proxy passing no longer holds this rumor. */
   released(id: RumorId): void {
     for (const address of this.#owed.keysOf(id)) this.#offers.release(address);

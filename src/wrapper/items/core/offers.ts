@@ -1,17 +1,23 @@
 /** Sends heads along the ways that their items took, and offers stored items and tombstones to a peer. Sans-I/O. */
-import type { PeerId, RumorId } from '../../../base/ids.ts';
+import { HALF_ID_BYTES, type PeerId, type RumorId } from '../../../base/ids.ts';
 import { HEAD_POKE, TOMBSTONE_RUMOR, wireOf } from '../format/item-names.ts';
 import type { Audience } from './audience.ts';
 import type { ItemContext } from './item-context.ts';
 import type { Entry } from './records.ts';
+import { Shares } from './shares.ts';
 
 export class Offers {
   readonly #context: ItemContext;
   readonly #audience: Audience;
+  /** The addresses by the first half of their current rumor's id. */
+  readonly #byRumor = new Shares();
 
   constructor(context: ItemContext, audience: Audience) {
     this.#context = context;
     this.#audience = audience;
+    context.entries.follow((address, entry) =>
+      this.#byRumor.set(address, entry?.current?.id.slice(0, 2 * HALF_ID_BYTES)),
+    );
   }
 
   /** The most hops that the entry's latest version has had here. A later copy may have raised them. */
@@ -66,6 +72,22 @@ export class Offers {
     }
   }
 
+  /**
+   * Offers a version again that has gained hops. The exchange does so only for the peers that it had admitted when the
+   * rumor came, and only while its log has the rumor.
+   * @param id the first half of a rumor's id
+   */
+  raised(id: string, reach: number): void {
+    const { entries, peers, isDiscreet } = this.#context;
+    const address = this.#byRumor.oldestOf(id);
+    const entry = address === undefined ? undefined : entries.get(address);
+    if (address === undefined || entry?.since === undefined || reach <= entry.reach) return;
+    entries.patch(address, { reach });
+    // These offers would lack the random delay of `pass`.
+    if (isDiscreet) return;
+    for (const peer of peers.admitted()) if (this.#mayOffer(address, entry, peer)) this.#offerVersion(address, peer);
+  }
+
   /** Offers an own labelled item to the admitted peers that have its labels, and have not been offered it. */
   offerWithinLabels(address: string): void {
     const { entries, peers } = this.#context;
@@ -83,8 +105,8 @@ export class Offers {
     const { id, by, expires, replacedAt } = entry.current;
     if (expires <= nowMs || replacedAt !== undefined || peers.isBlocked(by)) return;
     const reach = this.reachOf(entry);
-    // The node forgets a rumor's hops long before the item ends.
-    if (reach > entry.reach) entries.patch(address, { reach });
+    // Under `pass`, an own version gets its hops without any event of the item core.
+    if (reach > entry.reach && this.#context.isDiscreet) entries.patch(address, { reach });
     if (this.#context.answer(peer, { id, bytes }, reach) && entry.told?.includes(peer) === false)
       entries.patch(address, { told: [...entry.told, peer] });
   }

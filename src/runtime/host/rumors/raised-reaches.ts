@@ -1,0 +1,37 @@
+/** Tells an app with items which known rumors have come again with hops left, a batch in each event. I/O adapter. */
+import { HALF_ID_BYTES, readHex, type PeerId } from '../../../base/ids.ts';
+import { REACH_WIRE } from '../../../marks/reserved-paths.ts';
+import type { AgentRunner } from '../agent/agent-runner.ts';
+
+/** Beyond this many in one batch, a longer reach waits for the next connection (our choice). */
+const MAX_BATCH = 65_536;
+
+export class RaisedReaches {
+  readonly #runner: AgentRunner;
+  readonly #our: PeerId;
+  /** The reaches by the first half of the id. It grows until its event has taken it. */
+  #batch: Map<string, number> | undefined;
+
+  constructor(runner: AgentRunner, our: PeerId) {
+    this.#runner = runner;
+    this.#our = our;
+  }
+
+  add(id: Uint8Array, reach: number): void {
+    const batch = this.#batch ?? this.#begin();
+    const key = readHex(id, 0, HALF_ID_BYTES);
+    if (batch.size < MAX_BATCH) batch.set(key, Math.max(reach, batch.get(key) ?? 0));
+  }
+
+  #begin(): Map<string, number> {
+    const batch = new Map<string, number>();
+    const take = (): ReadonlyMap<string, number> => {
+      this.#batch = undefined;
+      return batch;
+    };
+    const sign = { type: 'fact', mark: 'reaches', data: take } as const;
+    this.#batch = batch;
+    this.#runner.enqueue({ handler: 'onAgent', wire: REACH_WIRE, sign, src: this.#our, bytes: 0 });
+    return batch;
+  }
+}
