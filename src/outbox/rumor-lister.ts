@@ -1,4 +1,5 @@
 /** Turns one app's rumors into entries: small ones as they are, and the others as references to bodies. I/O adapter. */
+import { VERSION_SUFFIX } from '../marks/keyed-marks.ts';
 import { parseRumor } from '../marks/rumor-format.ts';
 import type { BodyUploads } from './body-uploads.ts';
 import { hexOf } from './core/read-position.ts';
@@ -12,7 +13,6 @@ export type Listed =
 
 /** From this size, a request for a body costs less than a copy for each reader and forwarder (our choice). */
 export const BODY_FROM_BYTES = 1_024;
-const VERSION_SUFFIX = '~item';
 
 export async function listed(
   rumor: RumorEntry,

@@ -32,6 +32,12 @@ const KEEPER_LIMITS = [
   'src/groups/keepers/client/chain-upload.ts',
 ];
 
+/** The imitations of `machine/primitives.ts` have one kind of public key for signatures and for key agreement. */
+const IMITATED_KEYS: readonly Change[] = [
+  { file: 'src/outbox/format/outbox-keys.ts', code: 'sha512(seed).slice(0, 32)', changed: 'seed' },
+  { file: 'src/outbox/format/outbox-keys.ts', code: 'montgomeryOf(other)', changed: 'other' },
+];
+
 /** The commit of release 0.4. */
 export const EARLIER_RELEASE = 'f4a55050';
 /** Both releases share the modules by which the simulator recognises errors, looks behind handles and preloads. */
@@ -110,7 +116,10 @@ export class Pool {
       format: 'esm',
       banner: { js: "import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" },
       logLevel: 'silent',
-      plugins: [simulated(root, changes), ...(release === undefined ? [] : [withRelease(root, release, pool.#folder)])],
+      plugins: [
+        simulated(root, process.env['REAL_CRYPTO'] === '1' ? changes : [...IMITATED_KEYS, ...changes]),
+        ...(release === undefined ? [] : [withRelease(root, release, pool.#folder)]),
+      ],
     }).catch((error: unknown) => {
       pool.close();
       throw error;

@@ -1,0 +1,75 @@
+/** A device with `outbox: true`, and its apps: an agent with lines, offers and answers, and in some histories a list. */
+import * as z from 'zod/mini';
+import { save, type Agent } from '../../../../../src/base/agent.ts';
+import { defineMarks } from '../../../../../src/marks/define-marks.ts';
+import type { NodeOptions } from '../../../../../src/node/options.ts';
+import type { GossipApp, ObjectApp } from '../../../../../src/node/running-app.ts';
+import type { GossipConfig } from '../../../../../src/wrapper/config.ts';
+import { withGossip } from '../../../../../src/wrapper/with-gossip.ts';
+import { DAY } from '../world.ts';
+import { Computer } from './computer.ts';
+
+export const OFFER_LIFE_MS = 50 * DAY;
+
+const Text = z.object({ text: z.string(), ballast: z.string() });
+const Offer = z.object({ id: z.string(), text: z.string(), ballast: z.string() });
+const schemas = { line: Text, offer: { schema: Offer, key: 'id', ttlMs: OFFER_LIFE_MS }, answer: Text } as const;
+const PLAIN = defineMarks(schemas);
+const SIGNED = defineMarks({ ...schemas, offer: { ...schemas.offer, signed: true } });
+
+/** A saved value, so it returns to a backup together with the seen-set. */
+export interface Handled {
+  readonly times: number;
+  readonly step: number;
+}
+
+export class Visitor extends Computer {
+  app!: GossipApp<typeof schemas>;
+  config!: GossipConfig;
+  list: { readonly app: ObjectApp<{ add: (text: unknown) => string }>; readonly texts: string[] } | undefined;
+  /** Its owner has removed it, and it goes on visiting. */
+  isRemoved = false;
+  /** Its status said `isKeeperFull` at its last visit. */
+  isFull = false;
+  /** The last step in which it returned to a copy of its disk. */
+  restoredStep = -1;
+
+  get person(): string {
+    return this.label.replace(/\d+$/, '');
+  }
+
+  /** The lines and answers that its agent has handled, by their texts. */
+  get handled(): ReadonlyMap<string, Handled> {
+    return this.app.peek('/') as ReadonlyMap<string, Handled>;
+  }
+
+  async start(options: Partial<NodeOptions> = {}): Promise<void> {
+    const { town } = this;
+    const keepers = town.relays.map(({ address }) => address);
+    const node = await this.boot({ name: this.person, keepers, outbox: true, ...options });
+    const marks = (town.isSigned ? SIGNED : PLAIN) as typeof PLAIN;
+    this.app = await this.call(node.run('chat', withGossip(this.#agent(marks), { marks, hops: town.hops })));
+    this.app.config$.subscribe((config) => (this.config = config));
+    town.follow(this);
+    if (!town.hasList) return;
+    const texts: string[] = [];
+    const object = { add: (text: string) => void texts.push(text) };
+    const wrapped = withGossip(object, { methods: { add: String }, reset: () => void texts.splice(0), hops: 1 });
+    this.list = { app: (await this.call(node.run('list', wrapped))) as never, texts };
+  }
+
+  #agent(marks: typeof PLAIN): Agent {
+    return {
+      onAgent: (wire, sign, { saved }) => {
+        const heard = marks.heard(wire, sign);
+        if (heard?.mark !== 'line' && heard?.mark !== 'answer') return undefined;
+        const { text } = heard.data;
+        const times = ((saved.get(text) as Handled | undefined)?.times ?? 0) + 1;
+        this.town.handled(this, heard.mark, text, times);
+        return save(text, { times, step: this.town.step });
+      },
+      onWatch: () => undefined,
+      onPeek: (_path, { saved }) => new Map(saved),
+    };
+  }
+}
