@@ -10,6 +10,7 @@ import { ALWAYS, entriesUnder, type CreateDatabase } from '../../../../store/kee
 import { openEmbedded, viewOf } from '../../../../store/keeper/embedded.ts';
 import { CHAIN } from '../fixtures/items.ts';
 import { ANN, BOB, expectExactBooks, FLOOD, Instance, ITEM, NONE, peer, SIZES, storeOf, until } from './harness.ts';
+import { outboxes } from './outbox-suite.ts';
 
 const PATH = `/shelf/${storeOf(ANN)}`;
 const AWAY = new Error('away');
@@ -38,6 +39,7 @@ export function openKeeperSuite(create: CreateDatabase): void {
     describe('several instances', instances);
     describe('failures', failures);
     describe('operation', operation);
+    describe('outboxes', () => outboxes(() => [keeper, other]));
   });
 }
 

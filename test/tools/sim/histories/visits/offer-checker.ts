@@ -8,6 +8,8 @@ interface Version {
   readonly text: string | undefined;
   readonly step: number;
   readonly atMs: number;
+  /** `tell` named a label, within which the offer then stays. */
+  readonly isForLabel: boolean;
   /** The call has resolved. */
   isSaved: boolean;
 }
@@ -41,7 +43,8 @@ export class OfferChecker {
   }
 
   begin(by: Visitor, id: string, text: string | undefined): Version {
-    const version = { by, text, step: this.#town.step, atMs: this.#town.nowMs, isSaved: false };
+    const { step, nowMs: atMs } = this.#town;
+    const version = { by, text, step, atMs, isForLabel: typeof by.config.tell === 'object', isSaved: false };
     this.#versions.set(id, [...(this.#versions.get(id) ?? []), version]);
     return version;
   }
@@ -67,7 +70,20 @@ export class OfferChecker {
       this.#expectNoStale(id, last, current, shown);
       if (current !== undefined) this.#expectDue(id, last, shown);
     }
+    for (const [device, { offers }] of shown) for (const offer of offers) this.#expectWithinLabel(device, offer);
     for (const [text, answer] of this.answers) this.#expectAnswered(text, answer, shown);
+  }
+
+  #expectWithinLabel(device: Visitor, { data, via }: Shown['offers'][number]): void {
+    const version = this.#versions.get(data.id)?.find(({ text }) => text === data.text);
+    const sender = via && this.#town.find(via);
+    if (version === undefined) this.#town.broke('no-forgery', `${device.label} shows "${data.text}"`);
+    else if (
+      version.isForLabel &&
+      sender?.person === version.by.person &&
+      this.#town.trust.since(sender, 'labels', device) < 0
+    )
+      this.#town.broke('audience', `${device.label} shows "${data.text}", which is for a label`);
   }
 
   #expectNoStale(id: string, last: Version, current: string | undefined, shown: ReadonlyMap<Visitor, Shown>): void {
@@ -87,11 +103,13 @@ export class OfferChecker {
     const { trust, visitors, hops } = this.#town;
     const due = new Map([[by, hops]]);
     const queue = [by];
+    const isForLabel = this.#versions.get(id)!.some((version) => version.isForLabel);
     for (const sender of queue)
       for (const reader of visitors) {
         const left = due.get(sender)! - (sender.person === reader.person ? 0 : 1);
         if (due.get(sender) === 0 || left <= (due.get(reader) ?? -1)) continue;
         if (sender.isFull || !trust.now(sender, 'tells', reader) || !trust.now(reader, 'hears', sender)) continue;
+        if (isForLabel && sender.person === by.person && !trust.now(sender, 'labels', reader)) continue;
         if (visitors.some((other) => this.#isSevered(reader, other) || this.#isSevered(sender, other))) continue;
         const texts = shown.get(reader)!.offers.flatMap(({ data }) => (data.id === id ? data.text : []));
         if (texts.join() !== text)

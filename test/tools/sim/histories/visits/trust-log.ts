@@ -4,7 +4,7 @@ import type { Visitor } from './visitor.ts';
 
 export const LABEL = 'close';
 
-type Question = 'tells' | 'hears' | 'blocks' | 'adds' | 'isAdded';
+type Question = 'tells' | 'hears' | 'blocks' | 'labels' | 'adds' | 'isAdded';
 /** All answers that were given during one step. */
 type Answers = ReadonlySet<boolean>;
 
@@ -33,6 +33,7 @@ export class TrustLog {
         tells: allows(tell),
         hears: allows(hear),
         blocks,
+        labels: hasLabel,
         adds: targets.includes(id),
         isAdded: leeches.includes(id),
       };

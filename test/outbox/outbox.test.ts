@@ -1,0 +1,246 @@
+/** Whole nodes with `outbox: true`, of which no two are online together unless a test says so. */
+import { describe, expect, test } from '@jest/globals';
+import { firstValueFrom } from 'rxjs';
+import { defineMarks, withGossip, type HearsayNode } from '../../src/index.ts';
+import { MAX_GREETING_BYTES } from '../../src/outbox/greeting.ts';
+import { runList } from '../node/status/lists.ts';
+import { next } from '../support/nodes.ts';
+import { DAY_MS, Town, Visitor } from './visitors.ts';
+
+const PHOTO = 'x'.repeat(20_000);
+const storedAt = ({ gauges }: Town) => ({ bytes: gauges().bytes, stores: gauges().stores });
+const named = ({ events }: Visitor, name: string) =>
+  events.filter((event) => ('name' in event ? event.name : event.type) === name);
+
+async function say(town: Town, one: Visitor, text: string): Promise<string> {
+  const published = firstValueFrom(one.app.published$);
+  one.chat.say(text);
+  const { id } = await town.until(published);
+  await town.pass(5_000);
+  return id;
+}
+
+describe('delivery', () => {
+  test('small and large lines travel two hops and no further, each once', async () => {
+    const town = await new Town().startRelay();
+    const [ann, bob, cat, dan] = await town.line(['ann', 'bob', 'cat', 'dan']);
+    await town.visit(ann, () => ['hello', PHOTO].forEach((text) => ann.chat.say(text)));
+    const { bytes } = storedAt(town);
+    for (const one of [bob, cat, dan, bob, cat]) await town.visit(one);
+    expect([bob.got, cat.got, dan.got]).toEqual([['hello', PHOTO], ['hello', PHOTO], []]);
+    expect(storedAt(town).bytes - bytes).toBeLessThan(PHOTO.length / 2);
+  });
+
+  test('a barred friend does not get what it has not read, and reports no loss', async () => {
+    const town = await new Town().startRelay();
+    const [ann, bob] = await town.line(['ann', 'bob']);
+    await town.visit(ann, () => ann.chat.say('regretted'));
+    await town.visit(ann, () => ann.app.configure({ tell: { label: 'close' } }));
+    await town.visit(ann, () => ann.app.configure({ tell: 'mutuals' }).then(() => ann.chat.say('later')));
+    await town.visit(bob);
+    expect([bob.got, named(bob, 'missed')]).toEqual([['later'], []]);
+  });
+
+  test('a reader who was away too long is told so', async () => {
+    const town = await new Town().startRelay();
+    const [ann, bob] = await town.line(['ann', 'bob']);
+    await town.visit(ann, () => ann.chat.say('old'));
+    await town.until(town.relay.close());
+    town.clock.advance(31 * DAY_MS);
+    await town.startRelay();
+    for (const one of [ann, bob]) await town.visit(one);
+    expect([bob.got, named(bob, 'missed')]).toMatchObject([[], [{ peer: ann.id, count: 1 }]]);
+  });
+
+  test('a line that comes by a second way after the seen-set’s usual age is no repeat', async () => {
+    const town = await new Town().startRelay();
+    const [ann, bob, cat] = await town.line(['ann', 'bob', 'cat']);
+    await town.visit(ann, () => ann.node.pals.meet(cat.id));
+    await town.visit(cat, () => cat.node.pals.meet(ann.id));
+    await town.visit(ann, () => ann.chat.say('once'));
+    await town.visit(cat);
+    await town.until(town.relay.close());
+    town.clock.advance(25 * DAY_MS);
+    await town.startRelay();
+    for (const one of [cat, bob, cat]) await town.visit(one);
+    expect([bob.got, cat.got]).toEqual([['once'], ['once']]);
+  });
+
+  test('a full outbox holds up neither small lines nor links, and catches up once there is room', async () => {
+    const town = await new Town().startRelay(65_536);
+    const [ann, bob, cat] = await town.line(['bob', 'ann', 'cat']).then(([b, a, c]) => [a, b, c] as const);
+    await town.come(ann);
+    for (const text of [`${PHOTO}1`, `${PHOTO}2`, 'small']) await say(town, ann, text);
+    expect(ann.app.status).toMatchObject({ isKeeperFull: true, unconfirmed: 1 });
+    await town.visit(cat);
+    await town.leave(ann);
+    await town.visit(bob);
+    expect([bob.got.map(({ length }) => length), cat.got.length]).toEqual([[20_001, 5], 3]);
+    await town.until(town.relay.close());
+    await town.startRelay();
+    for (const one of [ann, bob]) await town.visit(one);
+    expect(bob.got).toHaveLength(3);
+  });
+});
+
+describe('a new friend of a store', () => {
+  /** @param bytes of each entry */
+  async function meetAfter(count: number, bytes: number) {
+    const town = await new Town().startRelay();
+    const [ann, bob] = [new Visitor('ann'), new Visitor('bob')];
+    const visit = async (one: Visitor, work?: (list: Awaited<ReturnType<typeof runList>>) => unknown) => {
+      await town.come(one);
+      const list = await town.until(runList(one.node));
+      await town.until(Promise.resolve(work?.(list)));
+      await town.pass(60_000);
+      const { status } = list.app;
+      await town.leave(one);
+      return { status, length: list.list.items.length };
+    };
+    await visit(ann, async ({ app }) => {
+      for (let made = 0; made < count; made += 1) await app.call.add(`${made}`.padEnd(bytes, '.'));
+      await ann.node.pals.meet(bob.id);
+    });
+    await visit(bob, () => bob.node.pals.meet(ann.id));
+    await visit(ann);
+    return visit(bob);
+  }
+
+  test('gets its long log', async () => {
+    const { status, length } = await meetAfter(600, 2_000);
+    expect([length, status.needsMeeting]).toEqual([600, undefined]);
+  });
+
+  test('is told that a longer log needs a meeting', async () => {
+    const { status } = await meetAfter(Math.ceil(MAX_GREETING_BYTES / 60_000) + 5, 60_000);
+    expect(status).toMatchObject({ needsMeeting: true, isCaughtUp: false });
+  });
+});
+
+describe('an invite', () => {
+  async function invited() {
+    const town = await new Town().startRelay();
+    const [ann, bob] = [new Visitor('ann'), new Visitor('bob')];
+    let link = '';
+    await town.visit(ann, async () => (link = await ann.node.pals.invite({ ttlMs: DAY_MS })));
+    const redeem = (guest: Visitor) =>
+      town.visit(guest, () => void guest.node.pals.redeem(link, { wait: true }).catch(() => undefined));
+    const wait = async (days: number) => {
+      await town.until(town.relay.close());
+      town.clock.advance(days * DAY_MS);
+      await town.startRelay();
+    };
+    await redeem(bob);
+    return { town, ann, bob, redeem, wait };
+  }
+  const friendsOf = ({ pals }: HearsayNode) => [pals.targets(), pals.mutuals(), pals.waiting()];
+
+  test('that the inviter has accepted counts, even if the guest returns after its expiry', async () => {
+    const { town, ann, bob, wait } = await invited();
+    await town.visit(ann, () => ann.chat.say('welcome'));
+    await wait(2);
+    await town.come(bob);
+    expect([...friendsOf(bob.node), bob.got]).toEqual([[ann.id], [ann.id], [], ['welcome']]);
+  });
+
+  test('that has expired before the inviter returns is refused, and leaves no pal', async () => {
+    const { town, ann, bob, wait } = await invited();
+    await wait(2);
+    await town.visit(ann, () => expect(friendsOf(ann.node)[0]).toEqual([]));
+    await town.come(bob);
+    expect(friendsOf(bob.node)).toEqual([[], [], []]);
+    expect(named(bob, 'invite-failed')).toMatchObject([{ error: { code: 'HEARSAY_INVITE_EXPIRED' } }]);
+  });
+
+  test('for one person refuses a second holder', async () => {
+    const { town, ann, bob, redeem } = await invited();
+    const cat = new Visitor('cat');
+    await redeem(cat);
+    await town.visit(ann, () => expect(ann.node.pals.targets()).toEqual([bob.id]));
+    await town.come(cat);
+    expect([friendsOf(cat.node), named(cat, 'invite-failed').length]).toEqual([[[], [], []], 1]);
+  });
+});
+
+describe('the option', () => {
+  test('leaves nothing at the relay while it is off, and then needs no meeting', async () => {
+    const town = await new Town().startRelay();
+    const [ann, bob] = await town.line(['ann', 'bob'], {});
+    await town.visit(ann, () => ann.chat.say('before'));
+    expect(storedAt(town)).toMatchObject({ bytes: 0 });
+    for (const one of [ann, bob]) one.options = { outbox: true };
+    await town.visit(ann, () => ann.chat.say('after'));
+    await town.visit(bob);
+    expect(bob.got).toContain('after');
+  });
+
+  test('stores nothing for an app with `durable: false`, or for an open topic', async () => {
+    const town = await new Town().startRelay();
+    const [ann] = await town.line(['ann', 'bob']);
+    await town.come(ann);
+    const before = storedAt(town);
+    const app = await town.until(ann.node.run('typing', withGossip({}, { marks: defineMarks({ key: String }), durable: false })));
+    const topic = await town.until(ann.node.join({ name: 'weather' }));
+    await town.until(Promise.all([app.publish('key', 'a'), topic.gossip(Uint8Array.of(1))]));
+    await town.pass(10_000);
+    expect(storedAt(town)).toEqual(before);
+  });
+
+  test('erases the outbox and its bodies when it is turned off', async () => {
+    const town = await new Town().startRelay();
+    const [ann, bob] = await town.line(['ann', 'bob']);
+    await town.visit(ann, () => ['hello', PHOTO].forEach((text) => ann.chat.say(text)));
+    for (const one of [ann, bob]) {
+      one.options = {};
+      await town.visit(one);
+    }
+    expect([bob.got, storedAt(town)]).toMatchObject([[], { stores: 0 }]);
+  });
+
+  test('needs `keepers`', async () => {
+    await expect(new Town().node('ann', undefined, { outbox: true })).rejects.toMatchObject({
+      code: 'HEARSAY_BAD_CONFIG',
+    });
+  });
+});
+
+describe('the user can tell', () => {
+  const reasonAt = async ({ app }: Visitor, id: string) =>
+    (await app.explain(id as never))?.peers.find(({ state }) => state === 'away')?.reason;
+
+  test('that a line is unconfirmed until the relay has it, and that it then waits there', async () => {
+    const town = await new Town().startRelay();
+    const [ann] = await town.line(['ann', 'bob']);
+    await town.until(town.relay.close());
+    await town.come(ann);
+    const id = await say(town, ann, 'hello');
+    expect([ann.app.status, await reasonAt(ann, id)]).toMatchObject([
+      { unconfirmed: 1, isKeeperAway: true },
+      'keeper-away',
+    ]);
+    await town.startRelay();
+    await town.until(next(ann.app.status$, ({ unconfirmed }) => unconfirmed === 0));
+    expect([ann.app.status.isKeeperAway, await reasonAt(ann, id)]).toEqual([undefined, 'at-keeper']);
+    expect(ann.node.metrics().outbox).toMatchObject({ keepers: [{ state: 'ready' }], pals: 1, readers: 1 });
+  });
+
+  test('that a friend does not read outboxes', async () => {
+    const town = await new Town().startRelay();
+    const [ann] = await town.line(['ann', 'bob'], {});
+    ann.options = { outbox: true };
+    await town.come(ann);
+    expect(await reasonAt(ann, await say(town, ann, 'hello'))).toBe('no-outbox');
+  });
+
+  test('once that `pass` has hidden nothing, and the lines still go to the outbox', async () => {
+    const town = await new Town().startRelay();
+    const [ann, bob] = await town.line(['ann', 'bob']);
+    await town.visit(ann, async () => {
+      await ann.app.configure({ pass: true });
+      for (let line = 0; line < 20; line += 1) ann.chat.say(`line ${line}`);
+      await town.pass(120_000);
+    });
+    await town.visit(bob);
+    expect([bob.got.length, named(ann, 'pass-hides-nothing').length]).toEqual([20, 1]);
+  });
+});
