@@ -1,11 +1,27 @@
 /** `hearsay pals`: adds, removes, blocks and lists the pals of a running node. */
 import type { Command } from 'commander';
+import { expect } from '../../../base/errors.ts';
 import { homeDirOption, jsonOption, type CommonOptions } from '../shared-command-options.ts';
 import { ask } from '../control-client.ts';
 import { isMeantAsLink } from '../../../node/control/control-channel.ts';
 import type { PalRelation, PalRow, PeerRow } from '../../../node/control/request-handler.ts';
 import { note, print, printable, type Terminal } from '../terminal-output.ts';
 import { addNearby } from './nearby.ts';
+
+type MeetOptions = CommonOptions & { readonly wait?: true };
+
+async function meet(terminal: Terminal, peer: string, lists: readonly string[], options: MeetOptions): Promise<void> {
+  const { dir, wait } = options;
+  if (!isMeantAsLink(peer)) return void (await ask(dir, { do: 'meet', peer, lists }));
+  if (wait === true) {
+    expect(lists.length === 0, 'lists', 'to be left out with --wait. Add labels once you are pals', lists.join(' '));
+    await ask(dir, { do: 'redeem', link: peer, wait });
+    return note(terminal, 'Your node waits for the inviter. `hearsay pals list` shows when you are pals.');
+  }
+  const inviter = (await ask(dir, { do: 'redeem', link: peer })) as string;
+  if (lists.length > 0) await ask(dir, { do: 'meet', peer: inviter, lists });
+  note(terminal, `You and ${inviter} are now pals.`);
+}
 
 export function addPals(program: Command, terminal: Terminal): void {
   const pals = program.command('pals').description('add, remove, block and list the pals of a running node');
@@ -14,13 +30,9 @@ export function addPals(program: Command, terminal: Terminal): void {
     .description('add a peer, or accept an invite, which makes you pals of each other')
     .argument('<peer>', 'a peer id or an invite', (text) => text.trim())
     .argument('[lists...]', 'your own labels for the peer')
+    .option('--wait', 'let the node wait for an inviter who is offline')
     .addOption(homeDirOption())
-    .action(async (peer: string, lists: readonly string[], { dir }: CommonOptions) => {
-      if (!isMeantAsLink(peer)) return void (await ask(dir, { do: 'meet', peer, lists }));
-      const inviter = (await ask(dir, { do: 'redeem', link: peer })) as string;
-      if (lists.length > 0) await ask(dir, { do: 'meet', peer: inviter, lists });
-      note(terminal, `You and ${inviter} are now pals.`);
-    });
+    .action((peer: string, lists: readonly string[], options: MeetOptions) => meet(terminal, peer, lists, options));
   addNearby(pals, terminal);
   pals
     .command('part')

@@ -1,5 +1,5 @@
 /** Formats the output of `hearsay status`: the whole node on one screen. */
-import type { AppMetrics, Link } from '../../../base/metrics-types.ts';
+import type { AppMetrics, Link, OutboxMetrics } from '../../../base/metrics-types.ts';
 import type { PalOutlook } from '../../../node/control/controlled-node.ts';
 import type { NodeStatus } from '../../../node/control/request-handler.ts';
 import { printable } from '../terminal-output.ts';
@@ -45,6 +45,7 @@ export function statusLines({
     ['pals', `mutuals ${pals.mutuals}, targets ${pals.targets}, leeches ${pals.leeches}`],
     ...palLines(outlook).map((text): [string, string] => ['pal', text]),
     ...(kept === undefined || kept.bytes === 0 ? [] : [['keeps', keptText(kept)] as [string, string]]),
+    ...outboxLines(metrics.outbox).map((text): [string, string] => ['outbox', text]),
     ['seen', `${metrics.seen} messages`],
     ...topics.map(({ name, config, group }): [string, string] => {
       const counts = countsText(
@@ -78,6 +79,17 @@ function linkText(
 export function keptText(kept: NonNullable<NodeStatus['kept']>): string {
   const owners = `${kept.friends} ${kept.isForAnybody === true ? 'user' : 'friend'}${kept.friends === 1 ? '' : 's'}`;
   return `${bytes(kept.bytes)} of sealed messages for the groups of ${owners}`;
+}
+
+function outboxLines(outbox: OutboxMetrics | undefined): readonly string[] {
+  if (outbox === undefined) return [];
+  const { envelopes, bodies, readers, pals, isFull, keepers } = outbox;
+  const states = { connecting: 'connecting', ready: 'connected', away: 'out of reach', outdated: 'serves no outboxes' };
+  return [
+    `envelopes ${envelopes} (${bytes(outbox.bytes)}), large messages ${bodies}, read by ${readers} of ${pals} pals`,
+    ...keepers.map(({ address, state }) => `${address.replace(/#.*/, '')}: ${states[state]}`),
+    ...(isFull ? ['a relay is full, so some messages wait here'] : []),
+  ];
 }
 
 function countsText(app: AppMetrics | undefined, called: PeerLabeller): string {

@@ -96,6 +96,7 @@ export function addUp(program: Command, terminal: Terminal, failed: () => void):
       'whether other peers publish your messages for you, which hides their author: false, true or stem (default: false, or the saved value)',
       parsePass,
     );
+  addOffline(command);
   addSecurity(command).option('-v, --verbose', 'log events to standard error').addOption(jsonOption());
   for (const flags of ['--connect-to <address...>', '--make-connection <address...>'])
     command.addOption(new Option(flags).hideHelp());
@@ -105,6 +106,12 @@ export function addUp(program: Command, terminal: Terminal, failed: () => void):
     const { up } = await import('../up/up.ts');
     if (!(await up(withoutAliases(parsed), terminal))) failed();
   });
+}
+
+function addOffline(command: Command): void {
+  command
+    .option('--keeper <address...>', 'relays that store encrypted data for those who are offline')
+    .option('--outbox', 'leave messages for offline friends at those relays, which then learn who your friends are');
 }
 
 function addSecurity(command: Command): Command {

@@ -31,6 +31,8 @@ export interface UpOptions {
   /** The former name of `relay`. */
   readonly carry?: 'pals' | 'anybody' | 'nobody';
   readonly nearby?: true;
+  readonly keeper?: readonly string[];
+  readonly outbox?: true;
   readonly groupProtocol?: 2 | 3;
   readonly dir?: string;
   readonly topic: string;
@@ -61,10 +63,11 @@ const SAFE_PASSWORD_LENGTH = 12;
  * @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_BAD_ADDRESS`
  */
 export async function nodeOptions(given: UpOptions, dir: string): Promise<NodeOptions> {
-  const { port, hostAlias, tlsCert, passwordFile, admin, groupProtocol } = given;
+  const { port, hostAlias, tlsCert, passwordFile, admin, groupProtocol, keeper, outbox } = given;
   const relay = given.carry ?? given.relay;
   expectNumbers(given);
   expect(given.daemon !== true || given.dir !== undefined, '--dir', 'to be given with --daemon', given.dir);
+  expect(outbox !== true || keeper !== undefined, '--keeper', 'to be given with --outbox', keeper);
   const scheme = tlsCert === undefined ? 'ws' : 'wss';
   const text = await readText('--password-file', passwordFile);
   const password = text === undefined ? undefined : passwordOf(text);
@@ -81,6 +84,8 @@ export async function nodeOptions(given: UpOptions, dir: string): Promise<NodeOp
     nearby: given.nearby === true && 'pals',
     discover: given.update === true || given.updateAll === true,
     admins: admin,
+    ...(keeper && { keepers: await Promise.all(keeper.map((address) => addressOf(address, scheme))) }),
+    ...(outbox && { outbox }),
     ...(groupProtocol !== undefined && { groupProtocol }),
     ...(password !== undefined && { password }),
     ...(ws && { transports: [wsTransport(ws), rtcTransport()] }),

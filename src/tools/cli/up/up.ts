@@ -47,12 +47,13 @@ export async function up(given: UpOptions, terminal: Terminal): Promise<boolean>
   const dir = given.dir === undefined ? await mkdtemp(join(tmpdir(), 'hearsay-')) : resolve(given.dir);
   try {
     const options = await nodeOptions(given, dir);
+    const keepers = options.keepers?.filter((address) => options.bootstrap?.includes(address) !== true) ?? [];
     const output = new ConsoleOutput(terminal, given.json, options.bootstrap ?? []);
     for (const text of await passwordWarnings(given.passwordFile, options.password)) output.warn(text);
     const node = await createNode({ ...options, ...(given.verbose === true && { logger: verboseLogger(terminal) }) });
     try {
       await settleName(node, dir, given.name);
-      return await new UpSession(node, given, dir, terminal, output, shutdown).run();
+      return await new UpSession(node, { ...given, keeper: keepers }, dir, terminal, output, shutdown).run();
     } finally {
       await node.close();
     }
@@ -107,8 +108,9 @@ class UpSession {
     this.#output.nameOf = (peer) => friendName(node.pals, peer);
     node.events$.subscribe((event) => {
       this.#output.event(event);
-      // Make bootstrap peers pals, so that they get messages whichever neighbours the overlay picks.
-      if (event.type === 'bootstrapped')
+      // Make bootstrap peers pals, so that they get messages whichever neighbours the overlay picks. A relay that
+      // only `--keeper` names is no pal.
+      if (event.type === 'bootstrapped' && this.#given.keeper?.includes(event.address) !== true)
         node.pals.meet(event.peer, [CONNECT_LIST]).catch((error: Error) => this.#output.warn(error.message));
     });
     const { web, dir, verbose, json } = this.#given;
@@ -217,7 +219,7 @@ class UpSession {
     const lines = createInterface({ input: textStream(this.#terminal.input) });
     let firstListener: Promise<void> | undefined;
     for await (const text of lines) {
-      await (firstListener ??= this.#waitForListener());
+      if (this.#given.outbox !== true) await (firstListener ??= this.#waitForListener());
       if (this.#shutdown.isRequested) return;
       if (text !== '') await this.#send(app, text);
     }
