@@ -13,7 +13,7 @@ import { importBuild } from './lib/baseline.js';
 import { median } from './lib/statistics.js';
 
 const SIZES = [1_000, 10_000];
-const [BATCH, EDITS, WARM_EDITS, RECONNECTIONS] = [100, 1_000, 10_000, 5];
+const [BATCH, EDITS, WARM_EDITS, RECONNECTIONS] = [100, 1_000, 3_000, 5];
 const [PHOTOS, LIVE_PHOTOS, PHOTO_BYTES] = [200, 50, 20_000];
 const script = fileURLToPath(import.meta.url);
 
@@ -56,15 +56,15 @@ async function publish({ app }, count, ids) {
 /** @param {Person} reader @param {number} count */
 const received = ({ app }, count) => firstValueFrom(app.received$.pipe(take(count), toArray()));
 
-/** CPU µs of both nodes. Both sizes first do the same work, so that both are compiled alike. @param {string} dir @param {number} size */
+/** CPU µs of both nodes, once the code is warm. @param {string} dir @param {number} size */
 async function costsAt(dir, size) {
   const ann = await person(dir, 'ann');
-  await publish(ann, WARM_EDITS, size);
+  await publish(ann, Math.max(size, WARM_EDITS), size);
   await quiet();
   const publication = (await cpuMicros(() => publish(ann, EDITS, size))) / EDITS;
   const bob = await person(dir, 'bob', ann);
   await received(bob, size);
-  await publish(ann, WARM_EDITS - size, size);
+  await publish(ann, Math.max(0, WARM_EDITS - size), size);
   await quiet();
   const both = await cpuMicros(() => Promise.all([received(bob, EDITS), publish(ann, EDITS, size)]).then(quiet));
   const reconnections = [];

@@ -104,9 +104,9 @@ export class Offers {
     if (entry?.current === undefined || bytes === undefined) return;
     const { id, by, expires, replacedAt } = entry.current;
     if (expires <= nowMs || replacedAt !== undefined || peers.isBlocked(by)) return;
-    const reach = this.reachOf(entry);
     // Under `pass`, an own version gets its hops without any event of the item core.
-    if (reach > entry.reach && this.#context.isDiscreet) entries.patch(address, { reach });
+    const reach = this.#context.isDiscreet ? this.reachOf(entry) : entry.reach;
+    if (reach > entry.reach) entries.patch(address, { reach });
     if (this.#context.answer(peer, { id, bytes }, reach) && entry.told?.includes(peer) === false)
       entries.patch(address, { told: [...entry.told, peer] });
   }
