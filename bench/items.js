@@ -22,7 +22,7 @@ const { createNode, defineMarks, withGossip } = await importBuild();
 const Offer = z.object({ id: z.number(), what: z.string(), photo: z.instanceof(Uint8Array).optional() });
 const marks = defineMarks({ offer: { schema: Offer, signed: true, key: 'id', ttlMs: 86_400_000 } });
 
-/** @typedef {Awaited<ReturnType<typeof person>>} Person */
+/** @typedef {{ node: import('hearsay').HearsayNode, app: import('hearsay').GossipApp }} Person */
 
 /** @param {string} dir @param {string} name @param {Person} [friend] */
 async function person(dir, name, friend) {

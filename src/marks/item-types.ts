@@ -1,7 +1,7 @@
 /** The items of keyed marks and their replies, as an app sees them. All are plain data. Types only. */
 import type { Mark } from '../base/agent.ts';
 import type { PeerId } from '../base/ids.ts';
-import type { MarkOf, MarkOutput, MarkSchemas } from './define-marks.ts';
+import type { MarkOf, MarkOutput, MarkSchemas } from './mark-schemas.ts';
 
 /** The current version of something that was published under a mark with `key`. */
 export interface Item<Data = unknown, Reply_ = Reply> {
