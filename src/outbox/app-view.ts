@@ -40,7 +40,9 @@ export class AppView implements AppOutbox {
   }
 
   get unconfirmed(): number {
-    return (this.#port.writer()?.rumors.unconfirmed ?? 0) + this.#port.uploads.references.unconfirmed;
+    const writer = this.#port.writer();
+    const written = writer === undefined ? 0 : writer.rumors.unconfirmed + writer.late.size;
+    return written + this.#port.uploads.references.unconfirmed;
   }
 
   get served(): readonly PeerId[] {
@@ -88,14 +90,19 @@ export class AppView implements AppOutbox {
   }
 
   answer(to: PeerId, id: string, body: Uint8Array, hops: number): boolean {
-    return this.#app.answered(to, id, body, hops);
+    if (this.#app.answered(to, id, body, hops)) return true;
+    if (!this.#app.isSubscriber(to))
+      this.#port.writer()?.answeredLate(to, { type: 'rumor', id: halfOf(id), body, hops });
+    return false;
   }
 
   retract(id: string): void {
     const { uploads, rounds, records } = this.#port;
-    uploads.retract(id.slice(0, 2 * HALF_ID_BYTES), rounds.isRunning);
+    const half = id.slice(0, 2 * HALF_ID_BYTES);
+    this.#port.writer()?.late.retract(half);
+    uploads.retract(half, rounds.isRunning);
     records.write();
-    if (uploads.references.of(id.slice(0, 2 * HALF_ID_BYTES))?.upload === 'erasing') rounds.request();
+    if (uploads.references.of(half)?.upload === 'erasing') rounds.request();
   }
 
   whereabouts(id: string): ReadonlyMap<PeerId, WhyNot> {

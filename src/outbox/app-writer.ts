@@ -6,9 +6,10 @@ import type { Delivery } from '../runtime/host/lasting/lasting-poke-table.ts';
 import type { AttachedApp } from './attached-app.ts';
 import { BODY_WIDTH, type BodyUploads } from './body-uploads.ts';
 import { draftsOf, groupBy, sharedDrafts, type Addressed } from './core/drafts.ts';
+import { LateAnswers } from './core/late-answers.ts';
 import { MAX_CHAIN_BYTES, type OwnChain } from './core/own-chain.ts';
 import { hexOf, RUMOR_LIFE_MS } from './core/read-position.ts';
-import { encodeEntries, entriesIn, type AgainEntry, type ReferenceEntry } from './format/entries.ts';
+import { encodeEntries, entriesIn, type AgainEntry, type ReferenceEntry, type RumorEntry } from './format/entries.ts';
 import { contextOf } from './format/outbox-keys.ts';
 import { greetingFor, type Greeting } from './greeting.ts';
 import { inParallel } from './in-parallel.ts';
@@ -31,6 +32,7 @@ export class AppWriter {
   readonly uploads: BodyUploads;
   readonly rumors: OwnChain;
   readonly pokes: OwnChain;
+  readonly late: LateAnswers = new LateAnswers();
   readonly #record: AppRecord;
   readonly #records: OutboxRecords;
   readonly #clock: Clock;
@@ -50,6 +52,7 @@ export class AppWriter {
     this.#record = record;
     this.#records = records;
     this.#clock = clock;
+    this.#greetOwed();
   }
 
   get admitted(): readonly PeerId[] {
@@ -57,7 +60,7 @@ export class AppWriter {
   }
 
   get isDue(): boolean {
-    if (this.#postable().length > 0) return true;
+    if (this.#postable().length > 0 || (this.#mayWrite && this.late.size > 0)) return true;
     return (
       this.#mayWrite && (this.app.cursor.isDue || this.#toGreet().length > 0 || this.nextAnswerMs <= this.#clock.now())
     );
@@ -98,6 +101,26 @@ export class AppWriter {
     if (!this.#admitted.has(reader)) return;
     this.#record.asked[reader] = { hasGap, ids };
     this.#records.appChanged(this.app.topic);
+  }
+
+  /** Takes an answer for an absent pal that is no part of a greeting. */
+  answeredLate(to: PeerId, rumor: RumorEntry): void {
+    const { owed = [], greeted } = this.#record;
+    if (!this.#admitted.has(to)) return;
+    if (!this.late.add(to, rumor)) return this.#setGreeted(greeted.filter((pal) => pal !== to));
+    if (owed.includes(to)) return;
+    this.#record.owed = [...owed, to];
+    this.#records.appChanged(this.app.topic);
+    this.#records.write();
+  }
+
+  async writeLateAnswers(sessions: readonly KeeperSession[]): Promise<Outcome> {
+    if (!this.#mayWrite || this.#record.owed === undefined) return 'done';
+    const outcome = await this.#add(this.late.take(), sessions);
+    if (outcome === 'failed') this.#greetOwed();
+    else if (this.late.size === 0) this.#record.owed = undefined;
+    this.#records.appChanged(this.app.topic);
+    return outcome;
   }
 
   beginRound(): void {
@@ -175,6 +198,13 @@ export class AppWriter {
 
   get #mayWrite(): boolean {
     return this.app.isTelling && this.rumors.bytes <= MAX_CHAIN_BYTES;
+  }
+
+  /** Their late answers are no longer in RAM. */
+  #greetOwed(): void {
+    const { owed = [], greeted } = this.#record;
+    if (owed.length > 0) this.#setGreeted(greeted.filter((pal) => !owed.includes(pal)));
+    this.#record.owed = undefined;
   }
 
   #isAdmitted(pal: PeerId): boolean {

@@ -23,6 +23,8 @@ import { hexOf, type ReadPosition } from './core/read-position.ts';
 import { OUTBOX_RECORDS } from './outbox-records-name.ts';
 
 export interface AppRecord {
+  /** The pals with late answers that are only in RAM. After a restart they are greeted anew. */
+  owed?: readonly PeerId[] | undefined;
   /** As the app last ran, so that a change of labels bars a pal while it does not run. */
   tell: Whos;
   /** The admitted pals whose first answers are in the outbox, or went over a link. */

@@ -131,7 +131,8 @@ export class OutboxWriter {
       this.#eraseBodies(sessions),
       this.#port.introductions.post(sessions),
     ]);
-    for (const app of apps) outcomes.push(await app.writeRumors(sessions, this.#isClosing));
+    for (const app of apps)
+      outcomes.push(await app.writeRumors(sessions, this.#isClosing), await app.writeLateAnswers(sessions));
     await beside.then(([, ...others]) => outcomes.push(...others));
     await this.#upload(sessions, apps);
     for (const app of apps) outcomes.push(await app.answerRequests(sessions), await app.greet(sessions));

@@ -21,7 +21,7 @@ export interface AppOutbox {
   /** Called at the end of each of the agent's turns. */
   turn(): void;
   trustChanged(): void;
-  /** Takes a copy of a first answer. @returns `false` unless the outbox is greeting this pal */
+  /** Takes a copy of an answer for an absent pal. @returns `false` unless the outbox is greeting this pal */
   answer(to: PeerId, id: string, body: Uint8Array, hops: number): boolean;
   /** The rumor is over, and its body leaves the relay. */
   retract(id: string): void;

@@ -27,7 +27,7 @@ const USUAL: Weights = {
 /** The last digit of a seed picks the steps that come on top of the usual ones. */
 const THEMES: readonly Weights[] = [
   {},
-  { configure: 6, label: 4, part: 2, befriend: 1 },
+  { configure: 8, label: 10, offer: 8, part: 2, befriend: 1 },
   { block: 4, part: 1, configure: 3 },
   { link: 3, remove: 1, part: 0.5 },
   { crashAtWrite: 5, switchRelay: 1.5 },
