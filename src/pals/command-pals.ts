@@ -13,6 +13,7 @@ export interface PalsCommandPort {
   poke(mark: string, data: unknown): Promise<void>;
   peek(path: string): unknown;
   watch(path: string): Observable<MarkedData>;
+  readonly changed$?: Observable<void>;
 }
 
 /** Pokes the pals agent with a command. @throws HearsayError `HEARSAY_OVERLOADED` past a limit, `HEARSAY_REFUSED` */
