@@ -2,27 +2,31 @@
  * Hands one node from tab to tab. A tab with something to do asks the holder to close it, and opens it itself. So no
  * request crosses tabs, and none is in doubt when a tab dies.
  */
+import { defer, distinctUntilChanged, ReplaySubject, type Observable } from 'rxjs';
 import { joinTabs } from '#tabs';
-import { expectFunction } from '../../base/argument-checks.ts';
-import { systemClock } from '../../base/clock.ts';
-import { HearsayError } from '../../base/errors.ts';
+import type { Agent } from '../../base/agent.ts';
+import { expectFunction, expectText } from '../../base/argument-checks.ts';
+import { expect, HearsayError } from '../../base/errors.ts';
 import { implementationOf } from '../../base/util/public-api-facade.ts';
+import type { Friend } from '../../pals/pals-handle.ts';
+import type { LayeredWrappedObject } from '../../wrapper/layer/layered-object.ts';
 import { createNode } from '../create-node.ts';
 import type { HearsayNode } from '../hearsay-node.ts';
 import type { Node } from '../node.ts';
 import type { NodeOptions } from '../options.ts';
-import { MirroredApp, type AppNews, type Holder } from './mirrored-app.ts';
+import { checkRun } from '../run-agent-options.ts';
+import { MirroredAgent } from './mirrored-agent.ts';
+import { MirroredApp } from './mirrored-app.ts';
+import { withinGrace, type AppNews, type Holder, type RovingApp } from './roving-app.ts';
 import { startError } from './setback.ts';
-import type { LockState, Stash, TabApp, TabNode, Tabs } from './tab-types.ts';
+import type { LockState, Stash, TabNode, TabRunOptions, Tabs } from './tab-types.ts';
 
-/** How long running work may delay a hand-over (our choice). */
-const GRACE_MS = 10_000;
 /** How long work waits for another tab: the grace and a close. Ticks do not count a blocked or frozen page's time. */
 const LOCKED_TICKS = 20;
 /** How long work waits for the node in all (our choice). */
 const MAX_TICKS = 120;
 
-type Message = 'wanted' | 'taken' | AppNews;
+type Message = 'wanted' | 'taken' | AppNews | { readonly people: readonly Friend[] };
 
 interface Job {
   ticks: number;
@@ -32,10 +36,16 @@ interface Job {
 
 export class RovingNode implements Holder {
   options!: NodeOptions;
-  readonly facade: TabNode = Object.freeze({ run: this.#run.bind(this) as TabNode['run'], use: this.use.bind(this) });
+  readonly facade: TabNode = Object.freeze({
+    run: this.#run.bind(this) as TabNode['run'],
+    use: this.use.bind(this),
+    people$: defer(() => this.#followPeople()),
+  });
   readonly #tabs: Tabs<Message> | undefined;
   /** In the order of `run`. An app stays until it has closed. */
-  readonly #apps = new Set<MirroredApp>();
+  readonly #apps = new Set<RovingApp>();
+  readonly #people = new ReplaySubject<readonly Friend[]>(1);
+  #hasHeld = false;
   readonly #jobs = new Set<Job>();
   /** Work that a hand-over took from its wait for an inviter. It runs again when the node is back. */
   readonly #parked = new Set<Job>();
@@ -54,12 +64,12 @@ export class RovingNode implements Holder {
       tick: (lock) => this.#tick(lock),
       freezing: () => this.#drop(),
       thawed: () => ((this.#isFrozen = false), this.#needIfDue()),
-      hiding: () => (this.#apps.forEach((app) => app.protect()), this.#releaseIfDone()),
+      hiding: () => (this.#apps.forEach((app) => app.protect?.()), this.#releaseIfDone()),
     });
   }
 
-  #run(...[name, agent, options]: Parameters<TabNode['run']>): TabApp {
-    const app = new MirroredApp(name, agent, options, this);
+  #run(name: string, agent: Agent, options?: TabRunOptions): object {
+    const app = appOf(name, agent, options, this);
     if (this.#tabs === undefined) return (app.end(notInPage()), app.facade);
     // The old app reports a failure as an event.
     for (const old of this.#apps)
@@ -67,6 +77,13 @@ export class RovingNode implements Holder {
     this.#apps.add(app);
     app.open(() => this.#apps.delete(app));
     return app.facade;
+  }
+
+  /** Only a tab that has held the node is sure to know the friends. */
+  #followPeople(): Observable<readonly Friend[]> {
+    const people$ = this.#people.pipe(distinctUntilChanged(Object.is, (people) => JSON.stringify(people)));
+    if (!this.#hasHeld && this.#tabs !== undefined) this.need();
+    return people$;
   }
 
   async use<T>(work: (node: HearsayNode) => T | PromiseLike<T>): Promise<T> {
@@ -99,7 +116,7 @@ export class RovingNode implements Holder {
     if (this.#jobs.size > 0 || [...this.#apps].some((app) => app.needsNode)) this.need();
   }
 
-  post(news: AppNews): void {
+  post(news: Message): void {
     if (!this.#isDropped) this.#tabs!.post(news);
   }
 
@@ -124,6 +141,8 @@ export class RovingNode implements Holder {
     this.#parked.clear();
     const node = await this.#open();
     if (node === undefined) return;
+    this.#hasHeld = true;
+    node.pals.people$.subscribe((people) => (this.#people.next(people), this.post({ people })));
     const running = new Set<Promise<void>>();
     const own = implementationOf(node) as Node;
     this.#isNeeded = () => running.size > 0 || own.isInviting;
@@ -139,7 +158,7 @@ export class RovingNode implements Holder {
       if (this.isHolding) await woken;
     } while (this.isHolding);
     own.waitingInvites.release();
-    if (this.#phase === 'leaving') await atMost(GRACE_MS, Promise.all([...running, own.refillIfWiped()]));
+    if (this.#phase === 'leaving') await withinGrace([...running, own.refillIfWiped()]);
     for (const app of this.#apps) app.expectStop();
     // A failed store has been reported to the apps, and the lock is free all the same.
     await node.close().catch(() => undefined);
@@ -194,6 +213,8 @@ export class RovingNode implements Holder {
     else if (message === 'wanted') {
       if (this.isHolding) this.#phase = 'leaving';
       this.#wake();
+    } else if ('people' in message) {
+      if (!this.isHolding) this.#people.next(message.people);
     } else if (this.#phase === 'idle' || this.#phase === 'waiting') for (const app of this.#apps) app.follow(message);
   }
 
@@ -207,15 +228,21 @@ export class RovingNode implements Holder {
   }
 }
 
-function isInterruptedWait(error: unknown): boolean {
-  return error instanceof HearsayError && error.code === 'HEARSAY_CLOSED' && error.field === 'wait';
+function appOf(name: string, agent: Agent, options: TabRunOptions | undefined, holder: Holder): RovingApp {
+  expectText('name', name);
+  checkRun(agent, options);
+  const layered = (agent.wrapped as LayeredWrappedObject | undefined)?.layered;
+  const isAgent = agent.wrapped === undefined && agent.onRumor !== undefined;
+  const rule = 'to come from `withGossip` with `events`, `marks`, `state` or `inPlace`, for `tabNode`';
+  expect(layered !== undefined || isAgent, 'agent', rule, 'another form');
+  const group = options?.in;
+  if (options !== undefined && 'in' in options) expectText('in', group);
+  const spec = { key: JSON.stringify([name, group]), name, agent, group };
+  return layered === undefined ? new MirroredAgent(spec, holder) : new MirroredApp(spec, layered, holder);
 }
 
-function atMost(delayMs: number, work: Promise<unknown>): Promise<void> {
-  return new Promise((end) => {
-    const cancel = systemClock.after(delayMs, end);
-    void work.then(() => (cancel(), end()));
-  });
+function isInterruptedWait(error: unknown): boolean {
+  return error instanceof HearsayError && error.code === 'HEARSAY_CLOSED' && error.field === 'wait';
 }
 
 function notInPage(): HearsayError {
