@@ -1,10 +1,13 @@
-/** `hearsay/react`: React hooks for apps, groups, attachments and shared Yjs types. */
+/** `hearsay/react`: React hooks for apps, items, groups, attachments and shared Yjs types. */
 import { useCallback, useEffect, useLayoutEffect, useReducer, useRef, useState, useSyncExternalStore } from 'react';
 import type { Observable } from 'rxjs';
 import { expectFunction, expectMethods } from '../base/argument-checks.ts';
 import { expect } from '../base/errors.ts';
 import type { Attachment } from '../groups/files/attachment.ts';
 import type { Group, Message, Person } from '../groups/group-types.ts';
+import type { MarkOf, MarkSchemas } from '../marks/define-marks.ts';
+import type { ItemOf, KeyedMarkOf } from '../marks/item-types.ts';
+import type { ItemsApp } from '../node/running-app.ts';
 import type { OnlineStatus, StatusSource } from '../node/status/status-stream.ts';
 import type { StateHistory } from '../wrapper/layer/state-history.ts';
 import { MutationTracker } from './mutation-tracker.ts';
@@ -51,6 +54,20 @@ export function useStatus<A extends StatusSource<OnlineStatus>>(app: A): A['stat
   expectMethods('app', app?.status$, 'a running app from `withGossip`', 'subscribe');
   // On a server, an app of `tabNode` never starts. Hydration must render the same.
   return useLatest(app.status$, () => app.status, 'ready' in app ? () => NOT_STARTED : undefined);
+}
+
+const NO_ITEMS = Object.freeze([]);
+
+/**
+ * The current items of a keyed mark, each with its replies. The component renders again whenever they change.
+ * @example const offers = useItems(app, 'offer');
+ */
+export function useItems<S extends MarkSchemas, M extends KeyedMarkOf<S> & MarkOf<S>>(
+  app: Pick<ItemsApp<S>, 'items'> & { readonly changed$: Observable<void> },
+  mark: M,
+): readonly ItemOf<S, M>[] {
+  expectMethods('app', app, 'a running app with `events` or `marks`', 'items');
+  return useLatest(app.changed$, () => app.items(mark), 'ready' in app ? () => NO_ITEMS : undefined);
 }
 
 /**

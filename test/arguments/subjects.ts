@@ -198,6 +198,7 @@ export const ENTRY_POINTS: Readonly<Record<string, Subject>> = {
     {
       useApp: hook(required(await node.run('plain', {})), callback, optional('function')),
       useUndo: hook(required(undefined)),
+      useItems: hook(required(undefined)),
       useTextField: hook(required('', 'text'), callback),
       useFile: hook(required(group), required(await group.attach(Uint8Array.of(1)), 'nothing')),
       useGroup: hook(required(group)),

@@ -4,8 +4,9 @@ import { act, createElement, useLayoutEffect, useMemo } from 'react';
 import { renderToString } from 'react-dom/server';
 import { of } from 'rxjs';
 import * as Y from 'yjs';
-import { withGossip } from '../../src/index.ts';
-import { useApp, useShared, useStatus } from '../../src/integrations/react.ts';
+import * as z from 'zod';
+import { defineMarks, withGossip } from '../../src/index.ts';
+import { useApp, useItems, useShared, useStatus } from '../../src/integrations/react.ts';
 import { befriend, next, TestNetwork } from '../support/nodes.ts';
 import { render } from '../support/react-page.ts';
 import { List } from '../wrapper/object/shared.ts';
@@ -46,6 +47,19 @@ test('`useStatus` follows the status of an app', async () => {
     async () => void (await Promise.all([next(app.status$, (now) => now.unconfirmed > 0), app.call.add('milk')])),
   );
   expect(page.element.textContent).toBe('1');
+  await page.unmount();
+});
+
+test('`useItems` shows an item as it is published, replaced and withdrawn', async () => {
+  const marks = defineMarks({ offer: { schema: z.object({ id: z.int(), what: z.string() }), key: 'id', ttlMs: 1e8 } });
+  const app = await (await new TestNetwork().node('ann')).run('lend', withGossip({}, { marks }));
+  const page = await render(createElement(() => useItems(app, 'offer').map(({ data }) => data.what)));
+  for (const what of ['tent', 'big tent']) {
+    await act(() => app.publish('offer', { id: 1, what }));
+    expect(page.element.textContent).toBe(what);
+  }
+  await act(() => app.withdraw('offer', 1));
+  expect(page.element.textContent).toBe('');
   await page.unmount();
 });
 
