@@ -22,6 +22,7 @@ export default tseslint.config(
           './config/tsconfig.page.json',
           './config/tsconfig.examples.json',
           './config/tsconfig.board.json',
+          './examples/lend/tsconfig.json',
         ],
         tsconfigRootDir: import.meta.dirname,
       },
@@ -50,5 +51,5 @@ export default tseslint.config(
     },
   },
   { files: ['test/**/*.ts'], rules: { 'max-lines-per-function': 'off', 'max-lines': 'off' } },
-  { files: ['examples/**/*.ts', 'scripts/**', 'chaos/**'], rules: { 'no-console': 'off' } },
+  { files: ['examples/**/*.{ts,tsx}', 'scripts/**', 'chaos/**'], rules: { 'no-console': 'off' } },
 );

@@ -1,0 +1,111 @@
+import { useEffect, useState } from 'react';
+import { Borrow } from './Borrow.tsx';
+import { chatsOf, Chats } from './Chats.tsx';
+import { Friends } from './Friends.tsx';
+import { useInvites } from './Invites.tsx';
+import { people$, ready, rename, replies$, useSending } from './lend.ts';
+import { Mine } from './Mine.tsx';
+import { Icon, useAction, useLatest } from './parts.tsx';
+import { Reach } from './Reach.tsx';
+
+const SCREENS = [
+  { label: 'Borrow', icon: 'search', title: 'Things to borrow' },
+  { label: 'Lend', icon: 'box', title: 'Things I lend' },
+  { label: 'Chats', icon: 'chat', title: 'Chats' },
+  { label: 'Friends', icon: 'people', title: 'Friends' },
+  { label: 'Reach', icon: 'reach', title: 'How far my offers go' },
+] as const;
+
+export function App() {
+  const [name, setName] = useState(() => localStorage.getItem('lend-name'));
+  const choose = async (chosen: string) => {
+    await rename(chosen);
+    localStorage.setItem('lend-name', chosen);
+    setName(chosen);
+  };
+  return name === null ? <Welcome choose={choose} /> : <Screens name={name} />;
+}
+
+function Welcome({ choose }: { choose: (name: string) => Promise<void> }) {
+  const [name, setName] = useState('');
+  const { act, isBusy, problem } = useAction();
+  return (
+    <main className="welcome">
+      <img src="icon.svg" alt="" width="64" height="64" />
+      <h1>Why buy a ladder?</h1>
+      <p>Lend and borrow things among your friends, and theirs. There is no account, and nobody else can look in.</p>
+      <form className="stack" onSubmit={act(() => choose(name.trim()))}>
+        <label className="field">
+          What do your friends call you?
+          <input
+            required
+            pattern=".*\S.*"
+            maxLength={20}
+            value={name}
+            onChange={(event) => setName(event.target.value)}
+          />
+        </label>
+        {problem}
+        <button className="main" disabled={isBusy}>
+          Start
+        </button>
+      </form>
+    </main>
+  );
+}
+
+function Screens({ name }: { name: string }) {
+  const [screen, setScreen] = useState<(typeof SCREENS)[number]>(SCREENS[0]);
+  const people = useLatest(people$) ?? [];
+  const chats = chatsOf(useLatest(replies$) ?? []);
+  const invites = useInvites(() => setScreen(SCREENS[3]));
+  const toAnswer = chats.filter(({ last }) => !last.isMine).length;
+  return (
+    <>
+      <header>
+        <h1>{screen.title}</h1>
+        <Status />
+      </header>
+      <main>
+        {invites.notices}
+        {screen.label === 'Borrow' && <Borrow name={name} people={people} />}
+        {screen.label === 'Lend' && <Mine name={name} />}
+        {screen.label === 'Chats' && <Chats name={name} chats={chats} people={people} />}
+        {screen.label === 'Friends' && <Friends people={people} accept={invites.accept} />}
+        {screen.label === 'Reach' && <Reach people={people} />}
+      </main>
+      <nav>
+        {SCREENS.map((one) => (
+          <button key={one.label} aria-current={one === screen} onClick={() => setScreen(one)}>
+            <Icon name={one.icon} />
+            {one.label}
+            {one.label === 'Chats' && toAnswer > 0 && (
+              <span className="count">
+                {toAnswer}
+                <span className="unseen"> to answer</span>
+              </span>
+            )}
+          </button>
+        ))}
+      </nav>
+    </>
+  );
+}
+
+function Status() {
+  const status = useSending();
+  const [isReady, setReady] = useState(false);
+  useEffect(() => void ready.then(() => setReady(true), console.warn), []);
+  const warning =
+    (status.isStorageFull && 'This device is full. Make some room.') ??
+    (status.isStorageBlocked && 'This browser lets Lend save nothing.') ??
+    (status.needsReload && 'Something went wrong. Reload the page.') ??
+    (isReady ? undefined : 'Starting …') ??
+    (status.unconfirmed > 0 ? 'Not sent yet. Keep this tab open.' : undefined);
+  return (
+    <p className={warning ? 'status busy' : 'status'} role="status">
+      <Icon name={warning ? 'clock' : 'check'} />
+      {warning ?? 'All sent. You can close this tab.'}
+    </p>
+  );
+}

@@ -1,0 +1,62 @@
+import { useState } from 'react';
+import { Cards } from './Cards.tsx';
+import { Composer, Lines } from './Chats.tsx';
+import { block, hide, reply, useOffers, type Friend, type Offer } from './lend.ts';
+import { Empty, friendWith, Photo, Sheet, useAction } from './parts.tsx';
+
+/** A signature proves that an offer is a friend's. Anybody else's name is only what they say. */
+function originOf({ by, via, data }: Offer, people: readonly Friend[]): string {
+  const author = friendWith(by, people);
+  if (author !== undefined) return author.name ?? data.name;
+  return `${data.name}, via ${friendWith(via, people)?.name ?? 'a friend'}`;
+}
+
+export function Borrow({ name, people }: { name: string; people: readonly Friend[] }) {
+  const offers = useOffers().filter(({ isMine }) => !isMine);
+  const [address, setAddress] = useState<string>();
+  const shown = offers.find((offer) => offer.address === address);
+  if (offers.length === 0)
+    return (
+      <Empty icon="search" title="Nothing to borrow yet">
+        {people.length === 0
+          ? 'Invite a friend under Friends. You will see what they lend, and what their friends lend.'
+          : 'Offers of your friends, and of their friends, will show up here.'}
+      </Empty>
+    );
+  return (
+    <>
+      <Cards offers={offers} caption={(offer) => originOf(offer, people)} open={(offer) => setAddress(offer.address)} />
+      {shown && (
+        <Sheet title={shown.data.what} onClose={() => setAddress(undefined)}>
+          <Details offer={shown} origin={originOf(shown, people)} name={name} />
+        </Sheet>
+      )}
+    </>
+  );
+}
+
+function Details({ offer, origin, name }: { offer: Offer; origin: string; name: string }) {
+  const { address, by, data, replies } = offer;
+  const { act, problem } = useAction();
+  return (
+    <>
+      {data.photo && <Photo bytes={data.photo} />}
+      <p>
+        <b>From {origin}</b> {data.isTaken && <span className="tag warm">Taken</span>}
+      </p>
+      {data.note && <p>{data.note}</p>}
+      <Lines lines={replies} />
+      <Composer hint="May I borrow it?" send={(text) => reply(address, { name, about: data.what, text })} />
+      <p className="faint">Only {data.name} can read your message.</p>
+      {problem}
+      <div className="actions">
+        <button onClick={act(() => hide(address))}>Hide this</button>
+        {by && (
+          <button className="bad" onClick={act(() => block(by))}>
+            Block this person
+          </button>
+        )}
+      </div>
+    </>
+  );
+}

@@ -1,0 +1,86 @@
+import { useState } from 'react';
+import { InviteSheet, PasteSheet } from './Invites.tsx';
+import { addLabel, block, part, removeLabel, unblock, type Friend } from './lend.ts';
+import { Empty, Icon, Sheet, useAction } from './parts.tsx';
+
+const LABELS = ['Family', 'Neighbours', 'Work'];
+
+const nameOf = ({ name }: Friend) => name ?? 'New friend';
+const noteOf = ({ isBlocked, isMutual, lists }: Friend) =>
+  isBlocked ? 'Blocked' : isMutual ? lists.join(', ') : 'Does not list you as a friend';
+
+export function Friends({ people, accept }: { people: readonly Friend[]; accept: (link: string) => void }) {
+  const [sheet, setSheet] = useState<string>();
+  const shown = people.find(({ person }) => person === sheet);
+  const sorted = people.toSorted((a, b) => nameOf(a).localeCompare(nameOf(b)));
+  const close = () => setSheet(undefined);
+  return (
+    <>
+      <div className="actions">
+        <button className="main" onClick={() => setSheet('invite')}>
+          <Icon name="plus" />
+          Invite
+        </button>
+        <button onClick={() => setSheet('paste')}>I have a link</button>
+      </div>
+      {people.length === 0 ? (
+        <Empty icon="people" title="Start with one friend">
+          Offers travel from friend to friend, so one is enough to see many.
+        </Empty>
+      ) : (
+        <ul className="list">
+          {sorted.map((friend) => (
+            <li key={friend.person}>
+              <button className="entry" onClick={() => setSheet(friend.person)}>
+                <span className="initial" aria-hidden data-letter={/\p{L}/u.exec(nameOf(friend))?.[0].toUpperCase()} />
+                <span className="grow">
+                  <b>{nameOf(friend)}</b>
+                  <span className="faint">{noteOf(friend)}</span>
+                </span>
+              </button>
+            </li>
+          ))}
+        </ul>
+      )}
+      {sheet === 'invite' && <InviteSheet onClose={close} />}
+      {sheet === 'paste' && <PasteSheet accept={accept} onClose={close} />}
+      {shown && (
+        <Sheet title={nameOf(shown)} onClose={close}>
+          <Details friend={shown} />
+        </Sheet>
+      )}
+    </>
+  );
+}
+
+function Details({ friend: { id, lists, isBlocked } }: { friend: Friend }) {
+  const { act, problem } = useAction();
+  const [isSure, setSure] = useState(false);
+  return (
+    <>
+      <fieldset>
+        <legend>Labels</legend>
+        <div className="list">
+          {LABELS.map((label) => (
+            <label key={label} className="choice">
+              <input
+                type="checkbox"
+                checked={lists.includes(label)}
+                onChange={act(() => (lists.includes(label) ? removeLabel : addLabel)(id, label))}
+              />
+              {label}
+            </label>
+          ))}
+        </div>
+      </fieldset>
+      <p className="faint">Only you see labels. Under Reach, you can keep your offers within one.</p>
+      {problem}
+      <div className="actions">
+        <button onClick={act(() => (isBlocked ? unblock : block)(id))}>{isBlocked ? 'Unblock' : 'Block'}</button>
+        <button className="bad" onClick={isSure ? act(() => part(id)) : () => setSure(true)}>
+          {isSure ? 'Really remove?' : 'Remove friend'}
+        </button>
+      </div>
+    </>
+  );
+}

@@ -1,0 +1,93 @@
+import { useState } from 'react';
+import { Cards } from './Cards.tsx';
+import { publish, useOffers, withdraw, type Offer } from './lend.ts';
+import { Empty, Icon, Photo, Sheet, useAction } from './parts.tsx';
+import { shrink } from './photo.ts';
+
+type Draft = Offer['data'];
+
+const until = ({ expiresAt }: Offer) =>
+  `Until ${new Date(expiresAt).toLocaleDateString('en', { month: 'short', day: 'numeric' })}`;
+
+export function Mine({ name }: { name: string }) {
+  const offers = useOffers().filter(({ isMine }) => isMine);
+  const [draft, setDraft] = useState<Draft>();
+  const isNew = !offers.some(({ data }) => data.id === draft?.id);
+  const close = () => setDraft(undefined);
+  const begin = () => {
+    const id = crypto.getRandomValues(new Uint32Array(2)).join('-');
+    setDraft({ id, name, what: '', note: '', isTaken: false });
+  };
+  return (
+    <>
+      <button className="main" onClick={begin}>
+        <Icon name="plus" />
+        Offer something
+      </button>
+      {offers.length === 0 ? (
+        <Empty icon="box" title="What could you lend?">
+          A drill, a tent, a cake tin: anything that mostly sits on a shelf.
+        </Empty>
+      ) : (
+        <Cards offers={offers} caption={until} open={({ data }) => setDraft(data)} />
+      )}
+      {draft && (
+        <Sheet title={isNew ? 'Offer something' : 'Your offer'} onClose={close}>
+          <Editor first={draft} isNew={isNew} close={close} />
+        </Sheet>
+      )}
+    </>
+  );
+}
+
+function Editor({ first, isNew, close }: { first: Draft; isNew: boolean; close: () => void }) {
+  const [draft, setDraft] = useState(first);
+  const { act, isBusy, problem } = useAction();
+  const change = (part: Partial<Draft>) => setDraft((before) => ({ ...before, ...part }));
+  const pick = (file?: File) => file && act(async () => change({ photo: await shrink(file) }))();
+  return (
+    <form className="stack" onSubmit={act(() => publish(draft).then(close))}>
+      <label className="picker">
+        <Photo bytes={draft.photo} />
+        <span className="tag">{draft.photo ? 'Change the photo' : 'Add a photo'}</span>
+        <input className="unseen" type="file" accept="image/*" onChange={({ target }) => pick(target.files?.[0])} />
+      </label>
+      <label className="field">
+        What is it?
+        <input
+          name="what"
+          required
+          maxLength={80}
+          value={draft.what}
+          onChange={({ target }) => change({ what: target.value })}
+        />
+      </label>
+      <label className="field">
+        Anything to know?
+        <textarea maxLength={500} value={draft.note} onChange={({ target }) => change({ note: target.value })} />
+      </label>
+      {!isNew && (
+        <label className="choice list">
+          <input
+            type="checkbox"
+            checked={draft.isTaken}
+            onChange={({ target }) => change({ isTaken: target.checked })}
+          />
+          It is taken for now
+        </label>
+      )}
+      <p className="faint">It shows for 30 days from when you save it.</p>
+      {problem}
+      <div className="actions">
+        {!isNew && (
+          <button type="button" className="bad" disabled={isBusy} onClick={act(() => withdraw(draft.id).then(close))}>
+            Withdraw
+          </button>
+        )}
+        <button className="main" disabled={isBusy}>
+          {isNew ? 'Offer it' : 'Save'}
+        </button>
+      </div>
+    </form>
+  );
+}
