@@ -164,6 +164,7 @@ suite('an app with `events`', () => {
     await take(first);
     expect(await second.run(() => hears(1))).toEqual(['bob 1']);
     await second.run(() => (say('after the hand-over'), app.close()));
+    await take(first);
     expect(await bob.has('after the hand-over')).toEqual([
       'held with the node',
       'held without the node',
@@ -207,6 +208,7 @@ suite('an app with `marks`', () => {
       { status: 'fulfilled' },
       { reason: { code: 'HEARSAY_CLOSED' } },
     ]);
+    await take(second);
     expect(await bob.has('last')).toEqual(['last']);
   });
 

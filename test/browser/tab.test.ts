@@ -1,5 +1,5 @@
 /** Runs nodes in the tabs of a real browser, from the same sources as in Node. */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
@@ -18,6 +18,29 @@ declare global {
 
 /** A name for 127.0.0.1. Its pages are no secure context, like those from an address in the local network. */
 const NAME = 'tab.example';
+
+const WORKER = `
+  import { createNode, defineMarks, withGossip } from 'hearsay';
+  const marks = defineMarks({ note: (data) => String(data) });
+  const notes = withGossip({ onPoke: ({ data }) => marks.invent('note', String(data)) }, { marks, hops: 2 });
+  const tabs = new BroadcastChannel('notes');
+  const running = createNode({ dir: 'ann' }).then(async (node) => {
+    const app = await node.run('notes', notes);
+    app.received$.subscribe(({ data }) => tabs.postMessage(data));
+    return { node, app };
+  });
+  globalThis.onconnect = ({ ports: [tab] }) => {
+    tab.onmessage = async ({ data: { invite, note } }) => {
+      const { node, app } = await running;
+      if (invite) await node.pals.redeem(invite);
+      if (note) await app.poke('say', note);
+    };
+  };`;
+const WORKER_PAGE = `
+  const { port } = new SharedWorker('/worker.js', { type: 'module' });
+  new BroadcastChannel('notes').onmessage = ({ data }) => console.log(data);
+  const invite = location.hash.slice(1);
+  port.postMessage({ invite, note: 'Hello from a tab.' });`;
 
 const chromium = await findChromium();
 let browser: Browser;
@@ -170,11 +193,8 @@ const inBrowser = (): void => {
     expect(await tab.run(() => page.mutuals())).toEqual(outcome === 'repaired' ? [ann.id] : []);
   });
 
-  test('the SharedWorker in docs/reference/tabs.md serves all tabs, and outlives the first', async () => {
-    const recipe = readFileSync(new URL('../../docs/reference/tabs.md', import.meta.url), 'utf8');
-    const script = (name: string): Promise<string> =>
-      bundle(new RegExp(`^\`\`\`js\\n(// ${name}\\n.*?)^\`\`\``, 'ms').exec(recipe)?.[1] ?? '');
-    const site = await serve({ '/page.js': await script('page.js'), '/worker.js': await script('worker.js') });
+  test('a node in a SharedWorker serves all tabs, and outlives the first', async () => {
+    const site = await serve({ '/page.js': await bundle(WORKER_PAGE), '/worker.js': await bundle(WORKER) });
     const marks = defineMarks({ note: (data: unknown) => String(data) });
     const notes = await ann.run(
       'notes',

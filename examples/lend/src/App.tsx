@@ -101,6 +101,11 @@ function Status() {
     (status.isStorageBlocked && 'This browser lets Lend save nothing.') ??
     (status.needsReload && 'Something went wrong. Reload the page.') ??
     (isReady ? undefined : 'Starting …') ??
+    (status.isKeeperFull && 'No room for more. Withdraw some offers.') ??
+    (status.isKeeperAway &&
+      (status.unconfirmed > 0
+        ? 'Not sent yet. Come back when you are online.'
+        : 'Offline. Nothing is waiting to be sent.')) ??
     (status.unconfirmed > 0 ? 'Not sent yet. Keep this tab open.' : undefined);
   return (
     <p className={warning ? 'status busy' : 'status'} role="status">

@@ -1,0 +1,316 @@
+/**
+ * examples/lend, used by people who are never online together. `PICTURE=1` rewrites docs/pictures/lend.webp, and
+ * `SCREENSHOTS=<folder>` saves each screen.
+ */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { expectAccessible } from '../tools/web/support.ts';
+import { findChromium, type Tab } from './chromium.ts';
+import { PHOTOS } from './lend-photos.ts';
+import { enter, find, FONT_STYLE, openSite, PHONE, press, ROOT, type Site } from './shared-page.ts';
+
+const LEND = `${ROOT}examples/lend/`;
+const MARKUP = '<img src=x onerror=alert(1)>';
+
+interface Element {
+  readonly textContent: string;
+  readonly scrollWidth: number;
+  readonly clientWidth: number;
+  files: unknown;
+  dispatchEvent(event: Event): void;
+}
+declare const document: { querySelectorAll(selector: string): Iterable<Element> };
+declare const navigator: { readonly serviceWorker: { readonly ready: Promise<unknown> } };
+declare const Image: new () => { src: string; decode(): Promise<void> };
+declare const DataTransfer: new () => { readonly items: { add(file: File): void }; readonly files: unknown };
+declare const OffscreenCanvas: new (
+  width: number,
+  height: number,
+) => { getContext(kind: '2d'): { drawImage(image: object, x: 0, y: 0): void }; convertToBlob(): Promise<Blob> };
+
+const chromium = await findChromium();
+let site: Site;
+let [ann, bob, cat] = [] as unknown as [Tab, Tab, Tab];
+const pictures: string[] = [];
+
+/** A person with a browser of their own, whose tab shows another page. */
+async function person(name: string): Promise<Tab> {
+  const tab = await site.browser.open(`${site.url}away`, name);
+  await tab.emulate(PHONE);
+  return tab;
+}
+
+/** Opens the page, does `work`, and leaves as soon as the page says that its tab may be closed. */
+async function visit<T>(tab: Tab, work: () => Promise<T>, url = site.url): Promise<T> {
+  if (process.env['TOGETHER']) {
+    if (!(await tab.run(() => [...document.querySelectorAll('nav')].length)))
+      await tab.load(`location.replace(${JSON.stringify(url)})`);
+    await find(tab, 'h1');
+    await tab.press('Escape');
+    return work();
+  }
+  await tab.load(`location.replace(${JSON.stringify(url)})`);
+  const result = await work();
+  await find(tab, '.status', 'All sent');
+  await tab.load("location.replace('away')");
+  await find(tab, '#away');
+  return result;
+}
+
+const go = (tab: Tab, screen: string): Promise<void> => press(tab, screen, 'nav');
+const closed = (tab: Tab): Promise<unknown> => find(tab, 'body:not(:has(dialog))');
+const dismiss = (tab: Tab): Promise<unknown> => tab.press('Escape').then(() => closed(tab));
+const texts = (tab: Tab, selector: string): Promise<string[]> =>
+  tab.run((query) => Array.from(document.querySelectorAll(query), ({ textContent }) => textContent), selector);
+
+async function offer(tab: Tab, what: string, photo?: string, note = ''): Promise<void> {
+  const choose = async (svg: string): Promise<void> => {
+    const [image, canvas, chosen] = [new Image(), new OffscreenCanvas(1600, 1200), new DataTransfer()];
+    image.src = `data:image/svg+xml,${encodeURIComponent(svg)}`;
+    await image.decode();
+    canvas.getContext('2d').drawImage(image, 0, 0);
+    chosen.items.add(new File([await canvas.convertToBlob()], 'photo.png'));
+    for (const input of document.querySelectorAll('[type=file]')) {
+      input.files = chosen.files;
+      input.dispatchEvent(new Event('change', { bubbles: true }));
+    }
+  };
+  await go(tab, 'Lend');
+  await press(tab, 'Offer something');
+  await find(tab, 'textarea', '', 'focus');
+  await tab.write(note);
+  if (photo !== undefined) await tab.run(choose, photo).then(() => find(tab, '.picker img'));
+  await find(tab, 'dialog .main:enabled');
+  await enter(tab, '[name=what]', what);
+  await closed(tab);
+}
+
+async function invite(tab: Tab, screen?: string): Promise<string> {
+  await go(tab, 'Friends');
+  await press(tab, 'Invite');
+  const { text } = await find(tab, 'input[readonly]');
+  await find(tab, '.qr[width]');
+  if (screen !== undefined) await expectUsable(tab, screen);
+  await dismiss(tab);
+  return text;
+}
+
+/** Checks the screen with axe, and that nothing is wider than a phone. */
+async function expectUsable(tab: Tab, name: string): Promise<void> {
+  const folder = process.env['SCREENSHOTS'];
+  const tooWide = (): number =>
+    [...document.querySelectorAll('html, dialog, button')].filter((one) => one.scrollWidth > one.clientWidth).length;
+  for (const width of [320, PHONE.width])
+    for (const isDark of [true, false]) {
+      await tab.emulate({ ...PHONE, width, isDark });
+      if (folder)
+        writeFileSync(`${folder}/${name}-${width}-${isDark ? 'dark' : 'light'}.png`, await tab.picture('png'));
+      expect({ name, width, tooWide: await tab.run(tooWide) }).toEqual({ name, width, tooWide: 0 });
+      if (isDark === (width === 320)) await expectAccessible(tab);
+    }
+}
+
+async function keepPicture(tab: Tab, at: number): Promise<void> {
+  if (!process.env['PICTURE']) return;
+  await tab.emulate({ ...PHONE, height: 620, isDark: at === 1 });
+  pictures[at] = Buffer.from(await tab.picture('png')).toString('base64');
+  await tab.emulate(PHONE);
+}
+
+async function savePicture(): Promise<void> {
+  const images = pictures.map(
+    (data) => `<img width=390 style="border-radius: 20px" src="data:image/png;base64,${data}">`,
+  );
+  const html = `<body style="margin: 20px; display: flex; gap: 20px; background: #b9d3c6">${images.join('')}`;
+  site.files.set('/picture', html);
+  const sheet = await site.browser.open(`${site.url}picture`);
+  await sheet.emulate({ width: 1250, height: 660, scale: 1.25 });
+  writeFileSync(`${ROOT}docs/pictures/lend.webp`, await sheet.picture('webp'));
+}
+
+test('the page uses hearsay in one file of at most 60 lines', () => {
+  expect(readFileSync(`${LEND}src/lend.ts`, 'utf8').trimEnd().split('\n').length).toBeLessThanOrEqual(60);
+});
+
+(chromium === undefined ? describe.skip : describe)('the page for lending', () => {
+  beforeAll(async () => {
+    site = await openSite(chromium!);
+    const { buildSite } = (await import(`${LEND}build.mjs`)) as {
+      buildSite: (relay: string, options: object) => Promise<Map<string, Uint8Array>>;
+    };
+    const alias = { hearsay: `${ROOT}src/index.ts`, 'hearsay/react': `${ROOT}src/integrations/react.ts` };
+    const options = { alias, tsconfig: `${ROOT}config/tsconfig.browser.json`, footer: { css: FONT_STYLE } };
+    for (const [name, content] of await buildSite(site.relay.url, options))
+      site.files.set(`/${name.replace('index.html', '')}`, content);
+    site.files.set('/away', '<!doctype html><p id="away">Away</p>');
+    [ann, bob, cat] = [await person('Ann'), await person('Bob'), await person('Cat')];
+  });
+  afterAll(() => site.close());
+
+  // Each test goes on from the one before it.
+  test('an offer with a photo reaches a friend of a friend, after two invites', async () => {
+    const forBob = await visit(ann, async () => {
+      await find(ann, '.welcome');
+      await expectUsable(ann, 'welcome');
+      await enter(ann, '.welcome input', 'Ann');
+      await find(ann, '.empty');
+      await expectUsable(ann, 'empty');
+      await offer(ann, 'Tent for two', PHOTOS.tent, 'Dry, and up in five minutes. Pegs are in the bag.');
+      await offer(ann, 'Step ladder', PHOTOS.ladder);
+      await offer(ann, 'Cordless drill', PHOTOS.drill);
+      await expectUsable(ann, 'mine');
+      return invite(ann, 'invite');
+    });
+    const accept = async (tab: Tab, name: string): Promise<void> => {
+      await enter(tab, '.welcome input', name);
+      await find(tab, 'dialog h2', 'You are invited');
+      if (tab === bob) await expectUsable(bob, 'invited');
+      await press(tab, 'Become friends');
+      await closed(tab);
+    };
+    const join = async (): Promise<string> => {
+      await accept(bob, 'Bob');
+      await expectUsable(bob, 'waiting');
+      await offer(bob, 'City bike', PHOTOS.bike);
+      return invite(bob);
+    };
+    const forCat = await visit(bob, join, forBob);
+    await visit(cat, () => accept(cat, 'Cat'), forCat);
+    await visit(ann, async () => (await go(ann, 'Friends'), find(ann, '.entry b', 'Bob')));
+    await visit(bob, async () => {
+      await go(bob, 'Borrow');
+      await find(bob, '.cards li:nth-child(3)');
+      expect(await texts(bob, '.card .faint')).toEqual(['Ann', 'Ann', 'Ann']);
+    });
+    await visit(cat, async () => {
+      await go(cat, 'Borrow');
+      await find(cat, '.cards li:nth-child(4) img');
+      expect((await texts(cat, '.card .faint')).sort()).toEqual([
+        'Ann, via Bob',
+        'Ann, via Bob',
+        'Ann, via Bob',
+        'Bob',
+      ]);
+    });
+  });
+
+  test('a private answer passes a friend who cannot read it, and text that looks like markup stays text', async () => {
+    await visit(cat, async () => {
+      await press(cat, 'Tent for two');
+      await enter(cat, '[aria-label=Message]', 'Hello Ann! May I have it on Friday?');
+      await find(cat, '.lines .faint', 'On its way');
+      await expectUsable(cat, 'offer');
+    });
+    await visit(bob, async () => (await go(bob, 'Chats'), find(bob, '.empty h2', 'No chats yet')));
+    await visit(ann, async () => {
+      await find(ann, 'nav .count', '1');
+      await go(ann, 'Chats');
+      await expectUsable(ann, 'chats');
+      await press(ann, 'Cat: Tent for two');
+      await enter(ann, '[aria-label=Message]', 'Of course. Come by after six.');
+      await find(ann, '.mine .faint', 'On its way');
+      await expectUsable(ann, 'chat');
+      await dismiss(ann);
+      await go(ann, 'Lend');
+      await press(ann, 'Step ladder');
+      await find(ann, '.choice', 'It is taken', 'click');
+      await expectUsable(ann, 'editor');
+      await press(ann, 'Save');
+      await closed(ann);
+    });
+    await visit(bob, async () => (await go(bob, 'Borrow'), find(bob, '.taken b', 'Step ladder')));
+    await visit(cat, async () => {
+      await find(cat, '.taken b', 'Step ladder');
+      await find(cat, 'nav .count', '1');
+      await find(cat, '.status', 'All sent');
+      await expectUsable(cat, 'borrow');
+      await keepPicture(cat, 0);
+      await press(cat, 'Tent for two');
+      await find(cat, '.lines p', 'Of course.');
+      await keepPicture(cat, 1);
+      await enter(cat, '[aria-label=Message]', MARKUP);
+      await find(cat, '.lines p', MARKUP);
+      await dismiss(cat);
+      await offer(cat, MARKUP, undefined, '<script>alert(1)</script>');
+    });
+    await visit(bob, () => find(bob, '.card b', MARKUP));
+    await visit(ann, async () => {
+      await go(ann, 'Borrow');
+      await find(ann, '.card b', MARKUP);
+      await expectUsable(ann, 'markup');
+      await press(ann, MARKUP);
+      await find(ann, 'dialog p', '<script>');
+      expect(await texts(ann, 'dialog img, dialog script')).toEqual([]);
+      await dismiss(ann);
+      await go(ann, 'Chats');
+      await find(ann, '.entry .faint', MARKUP);
+    });
+  });
+
+  test('a withdrawal reaches everybody after the reach was narrowed, and an offer for the family stays there', async () => {
+    await visit(ann, async () => {
+      await go(ann, 'Friends');
+      await press(ann, 'Bob');
+      await find(ann, '.choice', 'Family', 'click');
+      await find(ann, '.choice:has(:checked)', 'Family');
+      await expectUsable(ann, 'friend');
+      await dismiss(ann);
+      await expectUsable(ann, 'friends');
+      await go(ann, 'Reach');
+      await find(ann, '.choice:has(:checked)', 'Friends of friends');
+      await find(ann, '.status', 'All sent');
+      await expectUsable(ann, 'reach');
+      await keepPicture(ann, 2);
+      await find(ann, '.choice', 'Only Family', 'click');
+      await find(ann, '.choice:has(:checked)', 'Only Family');
+      await offer(ann, 'Our car');
+      await press(ann, 'Tent for two');
+      await press(ann, 'Withdraw');
+      await closed(ann);
+    });
+    const without = (count: number): string => `.cards li:nth-child(${count}):last-child`;
+    await visit(bob, async () => (await find(bob, '.card b', 'Our car'), find(bob, without(4))));
+    await visit(cat, async () => {
+      await go(cat, 'Borrow');
+      await find(cat, without(3));
+      expect((await texts(cat, '.card b')).sort()).toEqual(['City bike', 'Cordless drill', 'Step ladder']);
+      await go(cat, 'Chats');
+      await press(cat, 'Ann: Tent for two');
+      await find(cat, '.notice', 'This is no longer on offer.');
+    });
+    if (process.env['PICTURE']) await savePicture();
+  });
+
+  test('blocking a stranger hides their offers, and a broken link says so', async () => {
+    await visit(cat, async () => {
+      await go(cat, 'Borrow');
+      await press(cat, 'Cordless drill');
+      await press(cat, 'Block this person');
+      await find(cat, '.cards li:only-child b', 'City bike');
+      await go(cat, 'Reach');
+      await press(cat, 'Unblock one person');
+      await go(cat, 'Friends');
+      await press(cat, 'I have a link');
+      await enter(cat, 'dialog input', 'hearsay:invite?v=1&i=cut');
+      await find(cat, '.problem', 'This link does not work.');
+    });
+  });
+
+  test('the page starts without the host and the relay, and sends an offer later', async () => {
+    await visit(bob, () => bob.run(async () => void (await navigator.serviceWorker.ready)));
+    for (const path of site.files.keys()) if (!/away|font/.test(path)) site.files.delete(path);
+    await visit(bob, () =>
+      site.withoutRelay(async () => {
+        await bob.reload();
+        await find(bob, '.card b', 'Our car');
+        await offer(bob, 'Cake tin');
+        await find(bob, '.status', 'Not sent yet');
+        await expectUsable(bob, 'offline');
+      }),
+    );
+    await visit(ann, () => find(ann, '.card b', 'Cake tin'));
+    // Chromium logs each dial and request that fails.
+    const complaints = [ann, bob, cat].flatMap((tab) => tab.complaints);
+    expect(complaints.filter((line) => !/^WebSocket|fetching the script/.test(line))).toEqual([]);
+  });
+});
