@@ -111,6 +111,7 @@ export class Host {
     try {
       const { store } = this.#port;
       const code = agent.onRumor === undefined ? undefined : await loadRumors();
+      if (agent.loadItems !== undefined) await agent.loadItems();
       const state = visibleState(agent, await store.readAgent(name, 'stubs'));
       const hosted = new HostedAgent(name, agent, open, state, this.#port, this.#agentHost, code);
       await Promise.all([hosted.rumors?.load(name, state), hosted.lasting?.load()]);
@@ -387,6 +388,8 @@ export class Host {
         return this.#fact(from, effect, answering);
       case 'answer':
         return from.rumors?.answer(effect);
+      case 'retract':
+        return from.rumors?.retract(effect.id);
       case 'relay':
         return from.rumors?.relay(effect);
       case 'kick':

@@ -3,22 +3,32 @@
  * (test/rules.md#what-the-inner-agent-returns). An invalid effect throws here, before any input reaches the core,
  * because changes to the core's state cannot be undone.
  */
-import type { Bowl, Effect, Effects, FactEffect, Path } from '../../base/agent.ts';
+import type { Bowl, Effect, Effects, FactEffect, Mark, Path } from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
-import type { PeerId, RumorId } from '../../base/ids.ts';
+import type { PeerId } from '../../base/ids.ts';
 import { CONFIG_PATH, GOSSIP_CONFIG_MARK, SOURCE_PATH, isReserved } from '../../marks/reserved-paths.ts';
 import { encodeRumor, encodeRumorInPlace, rumorId } from '../../marks/rumor-format.ts';
 import { configChange, type GossipConfig } from '../config.ts';
 import type { Input } from '../core/inputs-and-effects.ts';
 import type { Message } from '../intercept/operator-types.ts';
-import type { Body } from '../rumor/decode-body.ts';
+import type { CheckedCommand, ItemHooks } from '../items/item-hooks.ts';
+import type { Body, EncodedRumor } from '../rumor/decode-body.ts';
+import { blankAuthor } from './encode-again.ts';
 import { NewSubscriberRumors } from './new-subscriber-rumors.ts';
 import { concat } from '../../base/util/concat.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
-import { signatureIn, type EncodeWithHeadroom, type MarkCodec } from '../../marks/define-marks.ts';
+import { signatureIn, type EncodeWithHeadroom, type MarkCodec, type RuledMark } from '../../marks/define-marks.ts';
 
-/** An effect of the wrapped agent, by destination: an `effect` for the host, or an `input` for the gossip core. */
-export type RoutedEffect = { readonly effect: Effect } | { readonly input: Input<Body> };
+/** An effect of the wrapped agent, by destination: the host, the gossip core, or the item core. */
+export type RoutedEffect =
+  { readonly effect: Effect } | { readonly input: Input<Body> } | { readonly command: CheckedCommand };
+
+/** The settings of an app that has a mark with `key`. */
+export interface Keyed {
+  readonly rules: ReadonlyMap<Mark, RuledMark>;
+  /** The app has the operator `incoming`. */
+  readonly isFiltered: boolean;
+}
 
 /** The options of `withGossip` that are fixed in code, and never saved. */
 export interface StaticSettings {
@@ -38,6 +48,9 @@ export interface StaticSettings {
    * Proxy passing must then stay off, because it hides a rumor's author.
    */
   readonly needsAuthors: boolean;
+  readonly keyed?: Keyed | undefined;
+  /** Set for each run of an app with {@link keyed}. */
+  readonly items?: ItemHooks | undefined;
 }
 
 /**
@@ -56,7 +69,7 @@ export function routeEffects(
 ): readonly RoutedEffect[] {
   let config = current;
   const routed: RoutedEffect[] = [];
-  const greeting = serving === undefined ? undefined : new NewSubscriberRumors(serving, bowl);
+  const greeting = serving === undefined ? undefined : new NewSubscriberRumors(serving, settings.marks, bowl);
   for (const effect of effects) {
     if (effect.type !== 'fact') {
       const name = namesIn(effect).find(isReserved);
@@ -67,6 +80,11 @@ export function routeEffects(
           value: name,
         });
       routed.push({ effect });
+      continue;
+    }
+    const command = settings.items?.check(effect, bowl);
+    if (command !== undefined) {
+      routed.push({ command });
       continue;
     }
     if (effect.paths.length === 0 && greeting !== undefined) {
@@ -125,8 +143,8 @@ function reservedFact(
 }
 
 /** The fast path: whether a handler returned one message to publish and nothing else, which needs no routing. */
-export function isPublication(effects: Effects, { marks }: StaticSettings): effects is FactEffect {
-  if (typeof effects !== 'object' || effects === null) return false;
+export function isPublication(effects: Effects, { marks, items }: StaticSettings): effects is FactEffect {
+  if (typeof effects !== 'object' || effects === null || items !== undefined) return false;
   const { type, paths, mark, hops } = effects as Partial<FactEffect>;
   const isOnlySource = type === 'fact' && Array.isArray(paths) && paths.length === 1 && paths[0] === SOURCE_PATH;
   return isOnlySource && hops === undefined && marks.has(mark!);
@@ -152,7 +170,7 @@ function ownBody(
   marks: MarkCodec,
   bowl: Bowl,
   encodeBehind?: EncodeWithHeadroom,
-): { readonly id: RumorId; readonly body: Required<Body> } {
+): EncodedRumor {
   const { maxPayloadBytes } = bowl.limits;
   const { bytes, payload } =
     encodeBehind === undefined
@@ -168,15 +186,13 @@ function namesIn(effect: Exclude<Effect, FactEffect>): readonly string[] {
   return 'paths' in effect ? effect.paths : [];
 }
 
-const BLANK_SIGNATURE = new Uint8Array(64);
-
 /** @throws HearsayError `HEARSAY_BAD_DATA` unless the author signed just these data, and those of `marks.encode` */
 function signedAnswer(
   { mark, data, signature }: FactEffect,
   marks: MarkCodec,
   { our, agent, limits }: Bowl,
-): { readonly id: RumorId; readonly body: Required<Body> } {
-  const blank = marks.encode(mark, data, limits.maxPayloadBytes, { our, sign: () => BLANK_SIGNATURE });
+): EncodedRumor {
+  const blank = marks.encode(mark, data, limits.maxPayloadBytes, blankAuthor(our));
   if (isBytes(signature) && signature.length === signatureIn(marks, mark, blank)?.length) {
     const payload = concat([signature, blank.subarray(signature.length)]);
     const found = marks.decode(mark, payload, agent);

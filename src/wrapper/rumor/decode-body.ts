@@ -1,7 +1,7 @@
 /** Decodes a rumor's content into the data for the agent. The gossip core treats this content as opaque. */
 import type { MarkedData, Mark } from '../../base/agent.ts';
 import { assert } from '../../base/errors.ts';
-import type { PeerId } from '../../base/ids.ts';
+import type { PeerId, RumorId } from '../../base/ids.ts';
 import { signatureIn, withSignature, type MarkCodec, type MarkVerdict } from '../../marks/define-marks.ts';
 import { GOSSIP_UNKNOWN } from '../../marks/name-validation.ts';
 import type { Verdict } from '../core/inputs-and-effects.ts';
@@ -11,6 +11,27 @@ import { KNOWN_KINDS, type WireRumor } from '../../marks/rumor-format.ts';
 export interface ShownData extends MarkedData {
   readonly by?: PeerId;
   readonly signature?: Uint8Array;
+  /** The fields of an item or a reply, as in `Sign`. */
+  readonly address?: string;
+  readonly item?: string;
+  /** Called with the message as `incoming` lets it through. */
+  readonly letThrough?: (message: MarkedData) => void;
+  readonly carried?: Carried;
+}
+
+/** Marks a rumor that goes to the item core, and not to the agent. That core adds what it has parsed. */
+export interface Carried {
+  /** It must not be forwarded. */
+  readonly stays: boolean;
+  /** It is a tombstone or a sealed reply, which neither `accept` nor `relayed$` sees. */
+  readonly isInternal: boolean;
+}
+
+type Addressed = Pick<ShownData, 'address' | 'item'>;
+
+export interface ReadBody {
+  readonly verdict: Verdict;
+  readonly shown: ShownData;
 }
 
 export interface Body {
@@ -18,11 +39,25 @@ export interface Body {
   readonly shown: ShownData;
   /** The encoded rumor. Absent for a readable rumor that came over a link, because the exchange stores its bytes. */
   readonly bytes?: Uint8Array;
+  /** For a first answer: gives `bytes` again, so that the subscriber's queue need not hold them. */
+  readonly load?: () => Uint8Array | undefined;
+}
+
+/** A rumor that this node has encoded. */
+export interface EncodedRumor {
+  readonly id: RumorId;
+  readonly body: Body & { readonly bytes: Uint8Array };
 }
 
 export function bytesOf({ bytes }: Body): Uint8Array {
   assert(bytes !== undefined, 'a rumor that we hold or quarantine has its bytes');
   return bytes;
+}
+
+export interface Codecs {
+  readonly marks: MarkCodec;
+  /** Reads the rumors of items, if a mark has a `key`. It never throws, and changes nothing. */
+  readonly items?: { has(mark: Mark): boolean; read(rumor: WireRumor, from: PeerId | undefined): ReadBody } | undefined;
 }
 
 const VALID: Verdict = Object.freeze({ type: 'valid' });
@@ -32,20 +67,28 @@ const UNKNOWN_KIND: Verdict = Object.freeze({ type: 'unknown', what: 'kind' });
 /**
  * Checks a rumor against its schema, and decodes it. Never throws.
  * @param agent the name of the app
+ * @param from the sender, if it is known
  */
-export function readBody(
-  marks: MarkCodec,
-  { kind, mark, payload }: WireRumor,
-  agent: string,
-): { readonly verdict: Verdict; readonly shown: ShownData } {
+export function readBody({ marks, items }: Codecs, rumor: WireRumor, agent: string, from?: PeerId): ReadBody {
+  const { kind, mark, payload } = rumor;
   if (!KNOWN_KINDS.includes(kind))
     return { verdict: UNKNOWN_KIND, shown: unknownData(mark, undefined, 'unknown-kind') };
+  if (items?.has(mark) === true) return items.read(rumor, from);
   const found = marks.decode(mark, payload, agent);
   const shown = shownAs(mark, found);
   if (shown.by !== undefined) withSignature(shown, signatureIn(marks, mark, payload));
   if (found.verdict !== 'invalid') return { verdict: found.verdict === 'valid' ? VALID : UNKNOWN_MARK, shown };
   const { reason, error } = found;
   return { verdict: { type: 'invalid', reason, ...(error !== undefined && { error }) }, shown };
+}
+
+/** The fields that name an item or a reply; `undefined` for any other message. */
+export function addressIn({ address, item }: Addressed): Addressed | undefined {
+  return address === undefined ? undefined : { address, ...(item !== undefined && { item }) };
+}
+
+export function invalidBody(mark: Mark, reason: string): ReadBody {
+  return { verdict: { type: 'invalid', reason }, shown: unknownData(mark, undefined, reason) };
 }
 
 function shownAs(mark: Mark, found: MarkVerdict): ShownData {
