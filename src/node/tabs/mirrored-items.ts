@@ -75,7 +75,7 @@ export class MirroredItems {
     for (const [name, pieces] of lists) {
       const before = this.#list(name);
       const now = pieces.flatMap((piece) => (Array.isArray(piece) ? before.slice(...piece) : piece));
-      this.#lists.set(name, after === undefined ? reusing(before, now) : Object.freeze(now));
+      this.#lists.set(name, reusing(before, now));
     }
     this.#changed.next();
     return true;
@@ -115,12 +115,12 @@ function piecesOf(before: List, now: List): Piece[] {
   return pieces;
 }
 
-/** A hand-over reads everything anew. Unchanged entries stay the same objects, so that a page redraws nothing. */
+/** A start reads everything anew. Unchanged entries stay the same objects, so that a page redraws nothing. */
 function reusing(before: List, now: List): List {
   const known = new Map(before.map((entry) => [entry.address, entry]));
   const list = now.map((entry) => {
     const old = known.get(entry.address);
-    return old !== undefined && isEqual(old, entry) ? old : entry;
+    return old !== undefined && (old === entry || isEqual(old, entry)) ? old : entry;
   });
   const isSame = list.length === before.length && list.every((entry, at) => entry === before[at]);
   return isSame ? before : Object.freeze(list);
