@@ -112,7 +112,7 @@ async function expectUsable(tab: Tab, name: string): Promise<void> {
 
 async function keepPicture(tab: Tab, at: number): Promise<void> {
   if (!process.env['PICTURE']) return;
-  await tab.emulate({ ...PHONE, height: 620, isDark: at === 1 });
+  await tab.emulate({ ...PHONE, height: 690, isDark: at === 1 });
   pictures[at] = Buffer.from(await tab.picture('png')).toString('base64');
   await tab.emulate(PHONE);
 }
@@ -124,7 +124,7 @@ async function savePicture(): Promise<void> {
   const html = `<body style="margin: 20px; display: flex; gap: 20px; background: #b9d3c6">${images.join('')}`;
   site.files.set('/picture', html);
   const sheet = await site.browser.open(`${site.url}picture`);
-  await sheet.emulate({ width: 1250, height: 660, scale: 1.25 });
+  await sheet.emulate({ width: 1250, height: 730, scale: 1.1 });
   writeFileSync(`${ROOT}docs/pictures/lend.webp`, await sheet.picture('webp'));
 }
 

@@ -33,7 +33,7 @@ function Welcome({ choose }: { choose: (name: string) => Promise<void> }) {
     <main className="welcome">
       <img src="icon.svg" alt="" width="64" height="64" />
       <h1>Why buy a ladder?</h1>
-      <p>Lend and borrow things among your friends, and theirs. There is no account, and nobody else can look in.</p>
+      <p>Lend and borrow things among your friends, and theirs. There is no account, and no public list.</p>
       <form className="stack" onSubmit={act(() => choose(name.trim()))}>
         <label className="field">
           What do your friends call you?

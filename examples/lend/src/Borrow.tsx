@@ -46,13 +46,18 @@ function Details({ offer, origin, name }: { offer: Offer; origin: string; name: 
       </p>
       {data.note && <p>{data.note}</p>}
       <Lines lines={replies} />
-      <Composer hint="May I borrow it?" send={(text) => reply(address, { name, about: data.what, text })} />
+      <Composer
+        hint={replies.length === 0 ? 'May I borrow it?' : 'Your answer'}
+        send={(text) => reply(address, { name, about: data.what, text })}
+      />
       <p className="faint">Only {data.name} can read your message.</p>
       {problem}
       <div className="actions">
-        <button onClick={act(() => hide(address))}>Hide this</button>
+        <button className="quiet" onClick={act(() => hide(address))}>
+          Hide this
+        </button>
         {by && (
-          <button className="bad" onClick={act(() => block(by))}>
+          <button className="quiet" onClick={act(() => block(by))}>
             Block this person
           </button>
         )}

@@ -71,7 +71,7 @@ function Conversation({ chat, offer, name }: { chat: Chat; offer: Offer | undefi
       <Composer hint="Your answer" send={(text) => reply(address, { name, about: chat.first.data.about, text })} />
       {problem}
       {by && (
-        <button className="bad" onClick={act(() => block(by))}>
+        <button className="quiet" onClick={act(() => block(by))}>
           Block this person
         </button>
       )}

@@ -16,7 +16,7 @@ const marks = defineMarks({
   answer: { schema: answer, signed: true },
 });
 
-// The relay holds envelopes for friends who are away. Without `direct`, friends do not learn your IP address.
+// The relay holds envelopes for friends who are away. With `direct: false`, it carries all traffic.
 const tab = tabNode({ dir: 'lend', keepers: [RELAY], outbox: true, direct: false });
 const app = tab.run('lend', withGossip({}, { marks, hops: 2, maxHops: 3 }));
 
