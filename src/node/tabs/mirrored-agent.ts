@@ -258,8 +258,13 @@ export class MirroredAgent implements RovingApp {
     return new Promise((resolve, reject) => {
       let done: Promise<void> | undefined;
       const call: Call = {
-        start: (app) => (done = this.#track(new Promise<T>((end) => end(work(app))).then(resolve, reject))),
-        fail: (error) => void (this.#waiting.delete(call) && (reject(error as Error), this.#status.review())),
+        start: (app) => {
+          done = this.#track(new Promise<T>((end) => end(work(app))).then(resolve, reject));
+        },
+        fail: (error) => {
+          if (this.#waiting.delete(call)) reject(error as Error);
+          this.#status.review();
+        },
       };
       this.#waiting.add(call);
       this.#status.review();
