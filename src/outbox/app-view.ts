@@ -60,6 +60,7 @@ export class AppView implements AppOutbox {
     const isNearlyFull = !rounds.isFull && links.some(({ session }) => session?.isNearlyFull === true);
     return {
       ...(isAway && { isKeeperAway: true }),
+      ...(!isAway && this.#isBusy && { isSyncing: true }),
       ...(rounds.isFull && { isKeeperFull: true }),
       ...(isNearlyFull && { isKeeperNearlyFull: true }),
       ...(this.#toMeet.length > 0 && { needsMeeting: true }),
@@ -123,6 +124,11 @@ export class AppView implements AppOutbox {
 
   get #isServed(): boolean {
     return this.#port.links.some(({ state }) => state === 'ready');
+  }
+
+  get #isBusy(): boolean {
+    const { reader, rounds } = this.#port;
+    return !this.#isServed || reader.isBusy || rounds.isDue || rounds.isRunning || this.#port.writer()?.isDue === true;
   }
 
   get #hindrance(): WhyNot {

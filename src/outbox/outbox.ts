@@ -192,6 +192,8 @@ export class Outbox implements HostOutbox {
     this.#redemptions.review();
     this.#reader.review();
     this.#rounds.request(true);
+    // A turn brings `isSyncing` to the status.
+    for (const { app } of this.#attached.values()) app.scheduleTurn();
   }
 
   #takeConfig(attached: Attached): void {

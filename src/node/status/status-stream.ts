@@ -15,6 +15,8 @@ export interface GossipStatus extends OnlineStatus {
   readonly unconfirmed: number;
   /** Present while the app's group or the outbox needs the node's `keepers`, and none of them serves it. */
   readonly isKeeperAway?: true;
+  /** Present while the outbox dials its keepers, reads or writes, which includes invites and what it forwards. */
+  readonly isSyncing?: true;
   /** Present while a keeper has no room for the history of the app's group, or for the outbox. */
   readonly isKeeperFull?: true;
   /** Present while the group or the outbox has used 80 % of its room at a keeper, and that keeper is not full yet. */

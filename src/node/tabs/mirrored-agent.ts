@@ -20,6 +20,7 @@ import { StatusStream, type AppStatus } from '../status/status-stream.ts';
 import { MirroredItems } from './mirrored-items.ts';
 import {
   deferred,
+  isAtRest,
   startApp,
   withinGrace,
   type AppNews,
@@ -119,7 +120,7 @@ export class MirroredAgent implements RovingApp {
   }
 
   get isSettled(): boolean {
-    return !this.needsNode && this.#setback === undefined && this.#readStatus().unconfirmed === 0;
+    return !this.needsNode && this.#setback === undefined && isAtRest(this.#readStatus());
   }
 
   open(onEnd: () => void): void {

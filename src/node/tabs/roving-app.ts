@@ -70,6 +70,10 @@ export interface RovingApp {
   end(error?: Error): void;
 }
 
+export function isAtRest({ unconfirmed, isSyncing }: AppStatus): boolean {
+  return unconfirmed === 0 && isSyncing !== true;
+}
+
 export function withinGrace(work: Iterable<Promise<void>>): Promise<void> {
   return new Promise((end) => {
     const cancel = systemClock.after(GRACE_MS, end);

@@ -5,6 +5,7 @@ import type { PeerId } from '../../../base/ids.ts';
 /** The flags that the outbox adds to `app.status`. */
 export interface OutboxFlags {
   readonly isKeeperAway?: true;
+  readonly isSyncing?: true;
   readonly isKeeperFull?: true;
   readonly isKeeperNearlyFull?: true;
   readonly needsMeeting?: true;
