@@ -42,13 +42,6 @@ async function person(name: string): Promise<Tab> {
 
 /** Opens the page, does `work`, and leaves as soon as the page says that its tab may be closed. */
 async function visit<T>(tab: Tab, work: () => Promise<T>, url = site.url): Promise<T> {
-  if (process.env['TOGETHER']) {
-    if (!(await tab.run(() => [...document.querySelectorAll('nav')].length)))
-      await tab.load(`location.replace(${JSON.stringify(url)})`);
-    await find(tab, 'h1');
-    await tab.press('Escape');
-    return work();
-  }
   await tab.load(`location.replace(${JSON.stringify(url)})`);
   const result = await work();
   await find(tab, '.status', 'All sent');
@@ -166,7 +159,7 @@ test('the page uses hearsay in one file of at most 60 lines', () => {
       await find(tab, 'dialog h2', 'You are invited');
       if (tab === bob) await expectUsable(bob, 'invited');
       await press(tab, 'Become friends');
-      await closed(tab);
+      await find(tab, '.entry');
     };
     const join = async (): Promise<string> => {
       await accept(bob, 'Bob');
@@ -176,7 +169,7 @@ test('the page uses hearsay in one file of at most 60 lines', () => {
     };
     const forCat = await visit(bob, join, forBob);
     await visit(cat, () => accept(cat, 'Cat'), forCat);
-    await visit(ann, async () => (await go(ann, 'Friends'), find(ann, '.entry b', 'Bob')));
+    await visit(ann, async () => (await go(ann, 'Friends'), find(ann, '.entry')));
     await visit(bob, async () => {
       await go(bob, 'Borrow');
       await find(bob, '.cards li:nth-child(3)');

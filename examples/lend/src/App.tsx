@@ -92,21 +92,22 @@ function Screens({ name }: { name: string }) {
   );
 }
 
+/** `undefined` once the tab may be closed. */
+function warningOf(status: ReturnType<typeof useSending>, isReady: boolean): string | undefined {
+  if (status.isStorageFull) return 'This device is full. Make some room.';
+  if (status.isStorageBlocked) return 'This browser lets Lend save nothing.';
+  if (status.needsReload) return 'Something went wrong. Reload the page.';
+  if (!isReady) return 'Starting …';
+  if (status.isKeeperFull) return 'No room for more. Withdraw some offers.';
+  if (status.isKeeperAway) return status.unconfirmed > 0 ? 'Not sent yet. Come back when online.' : 'You are offline.';
+  if (status.unconfirmed > 0) return 'Sending. Keep this tab open.';
+  return status.isSyncing && 'Catching up. Keep this tab open.';
+}
+
 function Status() {
-  const status = useSending();
   const [isReady, setReady] = useState(false);
   useEffect(() => void ready.then(() => setReady(true), console.warn), []);
-  const warning =
-    (status.isStorageFull && 'This device is full. Make some room.') ??
-    (status.isStorageBlocked && 'This browser lets Lend save nothing.') ??
-    (status.needsReload && 'Something went wrong. Reload the page.') ??
-    (isReady ? undefined : 'Starting …') ??
-    (status.isKeeperFull && 'No room for more. Withdraw some offers.') ??
-    (status.isKeeperAway &&
-      (status.unconfirmed > 0
-        ? 'Not sent yet. Come back when you are online.'
-        : 'Offline. Nothing is waiting to be sent.')) ??
-    (status.unconfirmed > 0 ? 'Not sent yet. Keep this tab open.' : undefined);
+  const warning = warningOf(useSending(), isReady);
   return (
     <p className={warning ? 'status busy' : 'status'} role="status">
       <Icon name={warning ? 'clock' : 'check'} />

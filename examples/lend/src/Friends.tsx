@@ -7,7 +7,7 @@ const LABELS = ['Family', 'Neighbours', 'Work'];
 
 const nameOf = ({ name }: Friend) => name ?? 'New friend';
 const noteOf = ({ isBlocked, isMutual, lists }: Friend) =>
-  isBlocked ? 'Blocked' : isMutual ? lists.join(', ') : 'Does not list you as a friend';
+  isBlocked ? 'Blocked' : isMutual ? lists.join(', ') : 'Not friends with you at the moment';
 
 export function Friends({ people, accept }: { people: readonly Friend[]; accept: (link: string) => void }) {
   const [sheet, setSheet] = useState<string>();
