@@ -1,6 +1,6 @@
 // Builds the static site: node build.mjs wss://relay.example [folder]
 import { createHash } from 'node:crypto';
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import process from 'node:process';
 import { fileURLToPath } from 'node:url';
@@ -33,7 +33,7 @@ export async function buildSite(relay, options = {}) {
   return files.set('service-worker.js', constants + readFileSync(here('service-worker.js'), 'utf8'));
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) {
+if (realpathSync(process.argv[1]) === fileURLToPath(import.meta.url)) {
   const [relay = '', folder = 'dist'] = process.argv.slice(2);
   if (!/^wss?:\/\//.test(relay)) {
     console.error('usage: node build.mjs wss://relay.example [folder]');

@@ -6,8 +6,12 @@ import { Empty, Icon, Sheet, useAction } from './parts.tsx';
 const LABELS = ['Family', 'Neighbours', 'Work'];
 
 const nameOf = ({ name }: Friend) => name ?? 'New friend';
-const noteOf = ({ isBlocked, isMutual, lists }: Friend) =>
-  isBlocked ? 'Blocked' : isMutual ? lists.join(', ') : 'Not friends with you at the moment';
+
+function noteOf({ name, isBlocked, isMutual, lists }: Friend): string {
+  if (isBlocked) return 'Blocked';
+  if (isMutual) return lists.join(', ');
+  return name === undefined ? 'Waiting for their answer' : 'Does not list you as a friend';
+}
 
 export function Friends({ people, accept }: { people: readonly Friend[]; accept: (link: string) => void }) {
   const [sheet, setSheet] = useState<string>();
