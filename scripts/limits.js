@@ -143,6 +143,15 @@ const ELSEWHERE = {
     'Fewest calls between two checkpoints in memory': 'wrapper/object/checkpoint-ladder.ts FINEST_SPACING',
     'Own calls that `call-failed` lists, and as many of others': 'wrapper/object/failed-calls.ts MAX_LISTED',
   },
+  Outboxes: {
+    'Time that a message waits in an outbox': 'outbox/core/read-position.ts RUMOR_LIFE_MS',
+    "One app's envelopes. Beyond that, or in a full relay, the oldest go early.": 'outbox/core/own-chain.ts MAX_CHAIN_BYTES',
+    'Size from which a message is stored once, as a file': 'outbox/rumor-lister.ts BODY_FROM_BYTES',
+    'First answers for one absent friend. More needs a meeting.': 'outbox/greeting.ts MAX_GREETING_BYTES',
+    'Pause before a friend who asks gets them again': 'outbox/app-writer.ts AGAIN_MS',
+    'Outboxes that one device follows': 'keepers/outbox-wire.ts MAX_FOLLOWED',
+    'Introductions and redemptions of one device that wait at a relay': 'keepers/outbox-wire.ts MAX_INTRODUCTIONS',
+  },
   'Stores and inPlace': {
     'Parts of one change of a store': 'wrapper/state/changes.ts MAX_PARTS',
     'Characters of a part, or a third of `maxPayloadBytes` if that is less': 'wrapper/state/changes.ts MAX_PART_LENGTH',

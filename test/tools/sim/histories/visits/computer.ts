@@ -11,6 +11,11 @@ import { Disk } from '../machine/disk.ts';
 import { machine } from '../machine/machine.ts';
 import type { Town } from './town.ts';
 
+interface Deferred {
+  readonly promise: Promise<never>;
+  reject(error: unknown): void;
+}
+
 export class Computer {
   readonly town: Town;
   readonly label: string;
@@ -21,7 +26,7 @@ export class Computer {
   links: SimulatedLinks | undefined;
   readonly #index: number;
   readonly #identity: Identity;
-  #process: { isAlive: boolean; readonly ended: PromiseWithResolvers<never> } | undefined;
+  #process: { isAlive: boolean; readonly ended: Deferred } | undefined;
   #starts = 0;
 
   constructor(town: Town, label: string) {
@@ -75,9 +80,9 @@ export class Computer {
   }
 }
 
-function deferred(): PromiseWithResolvers<never> {
+function deferred(): Deferred {
   let reject!: (error: unknown) => void;
   const promise = new Promise<never>((_, fail) => (reject = fail));
   promise.catch(() => undefined);
-  return { promise, reject, resolve: () => undefined };
+  return { promise, reject };
 }

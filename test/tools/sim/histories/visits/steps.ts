@@ -114,6 +114,7 @@ const TRUST = {
       if (guest.node !== undefined && isFirst && !town.trust.wasBlocked(inviter, guest))
         town.friendships.add(pairOf(inviter, guest));
     });
+    return undefined;
   }) as Run<{ by: string; together?: boolean } & Whom>,
   configure: call<{ tell?: Whos; hear?: Whos }>(({ app }, { tell, hear }) =>
     app.configure({ ...(tell && { tell }), ...(hear && { hear }) }),
