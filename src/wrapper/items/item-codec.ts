@@ -18,8 +18,16 @@ import { encodeRumor, parseRumor, rumorId, type WireRumor } from '../../marks/ru
 import { SKEW_MS, type Encoded } from './core/item-context.ts';
 import type { Candidate } from './core/item-store.ts';
 import type { Draft } from './core/own-items.ts';
-import { isTrueHead, isTrueVersion, parseHead, parseVersion, VERSION_BYTES } from './format/item-format.ts';
-import type { Head, Origin, Scope } from './format/item-format.ts';
+import {
+  isTrueHead,
+  isTrueVersion,
+  parseHead,
+  parseVersion,
+  VERSION_BYTES,
+  type Head,
+  type Origin,
+  type Scope,
+} from './format/item-format.ts';
 import { REPLY_RUMOR, TOMBSTONE_RUMOR } from './format/item-names.ts';
 import { MAX_REPLY_PAYLOAD_BYTES, parseReply, type SealedReply } from './format/reply-format.ts';
 

@@ -3,9 +3,21 @@
  * app loads this file.
  */
 import { map, Observable, startWith } from 'rxjs';
-import { refuse } from '../../base/agent.ts';
-import type { Bowl, Deferred, Effect, Effects, Emission, FactEffect, MarkedData } from '../../base/agent.ts';
-import type { Path, RawRumor, ReadRumor, Sign, Wire } from '../../base/agent.ts';
+import {
+  refuse,
+  type Bowl,
+  type Deferred,
+  type Effect,
+  type Effects,
+  type Emission,
+  type FactEffect,
+  type MarkedData,
+  type Path,
+  type RawRumor,
+  type ReadRumor,
+  type Sign,
+  type Wire,
+} from '../../base/agent.ts';
 import { primitives } from '../../base/crypto/index.ts';
 import { isPromise, isStream, listOf } from '../../base/effect-guards.ts';
 import { DEFAULT_NODE_LIMITS } from '../../base/limits.ts';

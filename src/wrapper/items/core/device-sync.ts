@@ -4,7 +4,7 @@ import { encodePayload } from '../../../marks/payload-cbor-codec.ts';
 import { OWN_POKE, wireOf } from '../format/item-names.ts';
 import type { SharedRecord } from '../format/shared-records.ts';
 import type { ItemContext } from './item-context.ts';
-import type { Letter, Thread } from './records.ts';
+import type { Letter, Secret, Thread } from './records.ts';
 
 /** Below the 12 KiB of a lasting poke, and above the largest record. */
 const MAX_BATCH_BYTES = 11 * 1_024;
@@ -49,32 +49,38 @@ export class DeviceSync {
   }
 
   /** @returns whether anything has changed */
-  #merge(record: SharedRecord): boolean {
-    const { secrets, threads, letters, routes, notices, entries } = this.#context;
-    const { type, address, ...fields } = record;
-    if (record.type === 'secret') {
-      const known = secrets.get(address);
-      const labels = [...new Set([...(known?.labels ?? []), ...record.labels])];
-      const version = Math.max(record.version, known?.version ?? 0, entries.get(address)?.version ?? 0);
-      const until = Math.max(record.until, known?.until ?? 0);
-      if (known?.version === version && known.until === until && known.labels.length === labels.length) return false;
-      secrets.set(address, { seed: record.seed, mark: record.mark, key: record.key, version, labels, until });
-    } else if (type === 'thread') {
-      if (record.until <= (threads.get(address)?.until ?? 0)) return false;
-      threads.set(address, fields as Thread);
-    } else {
-      if (letters.has(address) || routes.get(address)?.isOpened === true) return false;
-      const letter = fields as Letter;
-      letters.set(address, { ...letter, isShown: letter.isMine, state: letter.isMine ? 'left' : undefined });
-      routes.set(address, {
-        ...routes.get(address),
-        via: letter.via,
-        isOpened: true,
-        share: this.#context.setup.our,
-        until: letter.until,
-      });
-      if (!letter.isMine) notices.set(address, { type: 'reply' });
-    }
+  #merge({ type, address, ...fields }: SharedRecord): boolean {
+    if (type === 'secret') return this.#mergeSecret(address, fields as Secret);
+    return type === 'thread'
+      ? this.#mergeThread(address, fields as Thread)
+      : this.#mergeLetter(address, fields as Letter);
+  }
+
+  #mergeSecret(address: string, secret: Secret): boolean {
+    const { secrets, entries } = this.#context;
+    const known = secrets.get(address);
+    const labels = [...new Set([...(known?.labels ?? []), ...secret.labels])];
+    const version = Math.max(secret.version, known?.version ?? 0, entries.get(address)?.version ?? 0);
+    const until = Math.max(secret.until, known?.until ?? 0);
+    if (known?.version === version && known.until === until && known.labels.length === labels.length) return false;
+    secrets.set(address, { ...secret, version, labels, until });
+    return true;
+  }
+
+  #mergeThread(conversation: string, thread: Thread): boolean {
+    const { threads } = this.#context;
+    if (thread.until <= (threads.get(conversation)?.until ?? 0)) return false;
+    threads.set(conversation, thread);
+    return true;
+  }
+
+  #mergeLetter(id: string, letter: Letter): boolean {
+    const { letters, routes, notices, setup } = this.#context;
+    const { isMine, via, until } = letter;
+    if (letters.has(id) || routes.get(id)?.isOpened === true) return false;
+    letters.set(id, { ...letter, isShown: isMine, state: isMine ? 'left' : undefined });
+    routes.set(id, { ...routes.get(id), via, isOpened: true, share: setup.our, until });
+    if (!isMine) notices.set(id, { type: 'reply' });
     return true;
   }
 

@@ -20,21 +20,26 @@ export function parseSharedRecords(data: unknown): readonly SharedRecord[] {
 }
 
 function parseRecord(fields: Fields): SharedRecord | undefined {
-  const { type, address, until, via } = fields;
+  const { type, address, until, via, item, secret, replyKey } = fields;
   if (!isRumorId(address) || !isCount(until) || (via !== undefined && !isPeerId(via))) return undefined;
-  if (type === 'secret') {
-    const { seed, mark, key, version, labels } = fields;
-    if (!isKey(seed) || !isName(mark) || !isItemKey(key) || !isCount(version)) return undefined;
-    if (!Array.isArray(labels) || !labels.every(isName) || addressOf(seed) !== address) return undefined;
-    return { type, address, seed, mark, key, version, labels, until };
-  }
-  const { item, secret, replyKey, conversation, isMine, mark, payload, sentAt, by } = fields;
+  if (type === 'secret') return parseSecret(fields, address, until);
   if (!isRumorId(item)) return undefined;
   if (type === 'thread')
     return isKey(secret) && isKey(replyKey) ? { type, address, secret, item, replyKey, via, until } : undefined;
+  const { conversation, isMine, mark, payload, sentAt, by } = fields;
   const content = { mark, payload, sentAt, by };
   if (type !== 'letter' || !isRumorId(conversation) || typeof isMine !== 'boolean') return undefined;
   return isReplyContent(content) ? { type, address, ...content, item, conversation, isMine, via, until } : undefined;
+}
+
+function parseSecret(
+  { seed, mark, key, version, labels }: Fields,
+  address: string,
+  until: number,
+): SharedRecord | undefined {
+  if (!isKey(seed) || !isName(mark) || !isItemKey(key) || !isCount(version)) return undefined;
+  if (!Array.isArray(labels) || !labels.every(isName) || addressOf(seed) !== address) return undefined;
+  return { type: 'secret', address, seed, mark, key, version, labels, until };
 }
 
 function isKey(value: unknown): value is Uint8Array {
