@@ -3,7 +3,8 @@
  *
  *     node bench/visit.js [--baseline <a built checkout>] [--friends 150] [--seconds 30]
  *
- * Each build runs its own node and `hearsay relay`. This build's node also visits the baseline's relay. A TCP proxy in
+ * Each build runs its own node and `hearsay relay`. This build's node also visits the baseline's relay, and
+ * its own with `outbox: true`. A TCP proxy in
  * front of the relay counts: payload includes HTTP and WebSocket framing, but no TLS, TCP or IP. On Linux, the last
  * column has all bytes on loopback, halved because of the proxy. It needs a network namespace of its own:
  *
@@ -53,9 +54,23 @@ const proxy = createServer({ noDelay: true }, (near) => {
 }).listen(PROXY_PORT, '127.0.0.1');
 
 /** @param {string} checkout @param {string} dir @returns {Promise<import('hearsay').HearsayNode>} */
-async function open(checkout, dir) {
-  const { createNode } = await importBuild(checkout);
-  return createNode({ dir, listen: false, direct: false, keepers: [`ws://127.0.0.1:${PROXY_PORT}`] });
+async function open(checkout, dir, outbox = false) {
+  const { createNode, defineMarks, withGossip } = await importBuild(checkout);
+  const keepers = [`ws://127.0.0.1:${PROXY_PORT}`];
+  const node = await createNode({ dir, listen: false, direct: false, keepers, ...(outbox && { outbox }) });
+  if (outbox) await node.run('chat', withGossip({}, { marks: defineMarks({ line: String }) }));
+  return node;
+}
+
+/** The visitor and its friends turn the option on, and visit until they have read each other's outboxes. @param {string} scratch */
+async function introduce(scratch) {
+  const friends = Array.from({ length: Number(flags.friends) }, (_, count) => `friend-${count}`);
+  for (const name of ['visitor', ...friends, 'visitor']) {
+    const node = await open(here, join(scratch, name), true);
+    while (node.metrics().outbox?.keepers[0]?.state !== 'ready') await sleep(20);
+    await sleep(name === 'visitor' ? 5_000 : 50);
+    await node.close();
+  }
 }
 
 /** @param {string} checkout @param {string} scratch */
@@ -91,15 +106,15 @@ async function withRelay(checkout, scratch, work) {
 }
 
 /** @param {string} checkout @param {string} relay @param {string} scratch */
-async function visit(checkout, relay, scratch) {
+async function visit(checkout, relay, scratch, outbox = false) {
   counts = { sockets: 0, beforeLink: NaN, bytes: 0 };
   const before = loopbackBytes();
-  const node = await open(checkout, join(scratch, 'visitor'));
+  const node = await open(checkout, join(scratch, 'visitor'), outbox);
   await sleep(Number(flags.seconds) * 1_000);
   const kilobytes = [counts.bytes, (loopbackBytes() - before) / 2].map((bytes) => (bytes / 1_000).toFixed(1));
   const names = [checkout, relay].map((build) => (build === here ? 'this one' : 'baseline'));
   console.log(
-    `| ${[...names, node.pals.mutuals().length, counts.sockets, counts.beforeLink, ...kilobytes].join(' | ')} |`,
+    `| ${[...names, node.metrics().outbox?.readers ?? 'off', node.pals.mutuals().length, counts.sockets, counts.beforeLink, ...kilobytes].join(' | ')} |`,
   );
   await node.close();
 }
@@ -107,13 +122,17 @@ async function visit(checkout, relay, scratch) {
 const scratch = mkdtempSync(join(tmpdir(), 'hearsay-visit-'));
 try {
   await withRelay(baseline ?? here, scratch, () => makeFriends(baseline ?? here, scratch));
-  console.log('| node | relay | friends | sockets | before the link | payload, kB | with TCP/IP, kB |');
-  console.log('|---|---|--:|--:|--:|--:|--:|');
+  console.log(
+    '| node | relay | readers of the outbox | friends | sockets | before the link | payload, kB | with TCP/IP, kB |',
+  );
+  console.log('|---|---|--:|--:|--:|--:|--:|--:|');
   if (baseline !== undefined) {
     await withRelay(baseline, scratch, () => visit(baseline, baseline, scratch));
     await withRelay(baseline, scratch, () => visit(here, baseline, scratch));
   }
   await withRelay(here, scratch, () => visit(here, here, scratch));
+  await withRelay(here, scratch, () => introduce(scratch));
+  await withRelay(here, scratch, () => visit(here, here, scratch, true));
 } finally {
   proxy.close();
   rmSync(scratch, { recursive: true });
