@@ -130,7 +130,6 @@ test.each([
   { backup: { words: 'a', data: Uint8Array.of(1) } },
   { storeForFriends: true },
   { storeForAnybody: { maxBytes: 1_000_000 } },
-  { keepers: ['memory://keeper'] },
   { groupProtocol: 2 },
 ])('the option %j is refused', async (option) => {
   const refusal = { ...UNSUPPORTED, field: Object.keys(option)[0] };

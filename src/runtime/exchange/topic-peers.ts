@@ -10,8 +10,8 @@ export const FRIEND = 0xfffe;
 /** An anonymous `source` of a rumor: a peer that is no pal, or no longer known. */
 export const STRANGER = 0xffff;
 
-/** The id of the peer that stands for this node's outbox. It is no valid key. */
-export const OUTBOX: string = 'f'.repeat(64);
+/** The id of the peer that stands for this node's outbox. It is no canonical key, and no likely placeholder. */
+export const OUTBOX: string = 'f0'.padEnd(64, 'f');
 
 /** A rumor is retained for offline pals for seven days. */
 const RETENTION_SECONDS = 7 * 24 * 3_600;

@@ -258,7 +258,10 @@ rows('publishing through proxies', [
     before: [mine, leaves],
     atMs: DEADLINE,
     input: embargoed,
-    effects: publishes(ANN, true),
+    effects: [
+      { type: 'Notice', event: { name: 'pass-hides-nothing', reason: expect.stringContaining('no proxy') as never } },
+      ...publishes(ANN, true),
+    ],
   },
   {
     name: 'stem: our own rumor always goes through a proxy',
