@@ -13,11 +13,12 @@ const [JEST_TEST] = blocksIn('docs/guides/jest.md', 'js');
 const [JEST_CONFIG] = blocksIn('docs/guides/jest.md', 'json');
 const JEST_COMMAND = blocksIn('docs/guides/jest.md', 'sh')[0].trim().split(' ');
 
-/** The README's programs. The first gets its three parts above the last line, and the second would run for ever. */
-const [CHAT, TRUST, OPERATOR, RESTART, STORE] = blocksIn('README.md', 'js');
+/** The README's program gets its three parts above the last line. */
+const [CHAT, TRUST, OPERATOR, RESTART] = blocksIn('README.md', 'js');
+const [STORE] = blocksIn('docs/guides/share-a-store.md', 'js');
 const README = {
   'chat.mjs': CHAT.replace(/.*\n$/, (last) => TRUST + OPERATOR + RESTART + last),
-  'store.mjs': `${STORE}await node.close();\n`,
+  'store.mjs': STORE,
 };
 
 const TALK = `import { createNode } from 'hearsay';
@@ -62,7 +63,7 @@ test('two friends talk', async () => expect(await talk('nodes')).toBe('hello'), 
  */
 export const cases = ({ file, git, commit }) => ({
   npm: {
-    how: '`npm install ./hearsay-0.6.0.tgz`',
+    how: '`npm install ./hearsay-0.7.0.tgz`',
     files: { ...NODE, ...README },
     install: ['npm', 'install', file, 'zod', 'rxjs', 'zustand'],
     run: [
@@ -78,7 +79,7 @@ export const cases = ({ file, git, commit }) => ({
     run: [['node', 'main.mjs']],
   },
   pnpm: {
-    how: '`pnpm add --allow-build=classic-level ./hearsay-0.6.0.tgz`. Without the option it installs, too, but ends with an error.',
+    how: '`pnpm add --allow-build=classic-level ./hearsay-0.7.0.tgz`. Without the option it installs, too, but ends with an error.',
     tool: 'pnpm',
     files: { ...NODE, ...README },
     install: ['pnpm', 'add', '--allow-build=classic-level', file, 'zod', 'rxjs', 'zustand'],
@@ -96,7 +97,7 @@ export const cases = ({ file, git, commit }) => ({
     run: [['node', 'main.mjs']],
   },
   'Yarn 1': {
-    how: '`yarn add file:./hearsay-0.6.0.tgz`',
+    how: '`yarn add file:./hearsay-0.7.0.tgz`',
     tool: 'yarn',
     files: NODE,
     install: ['yarn', 'add', `file:${file}`],
@@ -110,7 +111,7 @@ export const cases = ({ file, git, commit }) => ({
     run: [['node', 'main.mjs']],
   },
   'Yarn 4': {
-    how: '`yarn add hearsay@file:./hearsay-0.6.0.tgz`, and start programs with `yarn node`',
+    how: '`yarn add hearsay@file:./hearsay-0.7.0.tgz`, and start programs with `yarn node`',
     tool: '@yarnpkg/cli-dist',
     files: { ...NODE, 'yarn.lock': '' },
     install: ['yarn', 'add', `hearsay@file:${file}`],

@@ -21,10 +21,10 @@ import { readPages, type CodeBlock } from '../support/markdown.ts';
 import { ROOT } from '../support/sources.ts';
 
 const pages = readPages();
-// Some programs of the README continue its first, so front-page.test.ts joins them, and runs every one.
+// The README's first program comes in parts, so front-page.test.ts joins and runs them.
 const blocks = pages
   .flatMap((page) => page.blocks)
-  .filter(({ path, language }) => path !== 'README.md' || language !== 'js');
+  .filter(({ path, code }) => path !== 'README.md' || !code.includes('// →'));
 const blocksIn = (...languages: string[]): CodeBlock[] => blocks.filter(({ language }) => languages.includes(language));
 const locationOf = ({ path, line }: CodeBlock): string => `${path}:${line}`;
 
@@ -51,7 +51,7 @@ const CONTEXT = `
     "import('hearsay').GossipStore": 'shared',
     string: 'link relay',
     // These belong to the reader's own app, or to an editor.
-    any: 'test expect emitter bus io bot service database store machine feed tips films methods show showNames showQuestions user element editor schema EditorState EditorView CollaborationPlugin useCreateBlockNote',
+    any: 'test expect emitter bus io bot service database store machine feed tips films methods events show showFriends showError showNames showQuestions user element editor schema EditorState EditorView CollaborationPlugin useCreateBlockNote',
   })
     .flatMap(([type, names]) => names.split(' ').map((name) => `declare const ${name}: ${type};`))
     .join('\n')}

@@ -8,7 +8,7 @@ import { builtFile, spawnModule } from '../support/child.ts';
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
 const readme = read('README.md');
 const blocks = [...readme.matchAll(/^```(?:js|ts)\n(.*?)^```$/gms)].map(([, code = '']) => code);
-const [chat = '', trust = '', operator = '', restart = '', board = ''] = blocks;
+const [chat = '', trust = '', operator = '', restart = ''] = blocks;
 const directory = mkdtempSync(join(tmpdir(), 'hearsay-front-page-'));
 afterAll(() => rmSync(directory, { recursive: true }));
 
@@ -28,21 +28,15 @@ async function expectCommentedOutput(program: string): Promise<void> {
 }
 
 describe('the programs in the README', () => {
-  test('the README has no program besides the five that these tests run', () => {
+  test('the README has four parts of a program that these tests run, and a fragment that compiles', () => {
     expect(blocks).toHaveLength(5);
   });
 
-  test('two terminals share a store', async () => {
-    writeFileSync(builtFile('board.js'), board);
-    const ann = spawnModule('board.js', ['Ann'], directory);
-    const bob = spawnModule('board.js', ['Bob', await ann.line((line) => line.startsWith('hearsay:'))], directory);
-    const hasBoth = (line: string): boolean => line.includes('Hello from Ann') && line.includes('Hello from Bob');
-    expect(await bob.line(hasBoth)).toBe(await ann.line(hasBoth));
-    await Promise.all([ann.kill(), bob.kill()]);
-    expect([ann.errors, bob.errors]).toEqual(['', '']);
+  test('the README has at most 1,000 words, with its code', () => {
+    expect(readme.trim().split(/\s+/).length).toBeLessThanOrEqual(1_000);
   });
 
-  test('an event travels two hops, `tell` and an operator stop the next, and a restart repeats none', async () => {
+  test('an event reaches a friend, `tell` and an operator stop the next, and a restart repeats none', async () => {
     // The reader runs the file after each addition, in the same folder.
     let program = chat;
     for (const addition of ['', trust, operator, restart]) {

@@ -115,7 +115,7 @@ describe('links', () => {
     const packed = (path: string): boolean =>
       ['README.md', 'LICENSE'].includes(path) || files.some((each) => path === each || path.startsWith(`${each}/`));
     expect(links.filter(({ from, to }) => packed(from) && !packed(to))).toEqual([]);
-    // The animation in the README is the one exception: it would add 1 MB to each install.
+    // The animation of the web UI is the one exception: it would add 1 MB to each install.
     expect(files.filter((each) => each.startsWith('!'))).toEqual(['!docs/pictures/page-moving.webp']);
   });
 

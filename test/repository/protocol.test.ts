@@ -185,7 +185,7 @@ describe('documents', () => {
       .map((name) => `docs/${name}`),
   ])('every file that %s names exists', (name) => {
     const named = words(readFileSync(join(ROOT, name), 'utf8'), /`([\w./-]+\.ts)`/g);
-    const existing = [...pathsIn('src'), ...pathsIn('test')];
+    const existing = ['src', 'test', 'examples/lend'].flatMap(pathsIn);
     expect(named.filter((file) => !existing.some((path) => path === file || path.endsWith(`/${file}`)))).toEqual([]);
   });
 
