@@ -200,6 +200,23 @@ describe('contacts', () => {
     expect([posted, ...sides.map((side) => side.of(bob).hasOurs)]).toEqual([3, true, true]);
   });
 
+  test('fall silent when their introductions cross each time', () => {
+    const sides = [new Contacts([], () => undefined), new Contacts([], () => undefined)];
+    const rounds = Array.from({ length: 10 }, () => {
+      const posts = sides.map((side) => ({
+        contact: side.of(bob),
+        content: side.introductionFor(bob, secret, [], false),
+      }));
+      for (const [at, side] of sides.entries()) {
+        const { content } = posts[1 - at]!;
+        if (content !== undefined) side.received(bob, content, []);
+        side.posted(bob, posts[at]!.contact, true);
+      }
+      return posts.filter(({ content }) => content !== undefined).length;
+    });
+    expect([rounds.indexOf(0), ...sides.map((side) => side.of(bob).hasOurs)]).toEqual([3, true, true]);
+  });
+
   test('hold the secrets of few strangers, follow none, and push out no pal', () => {
     const contacts = new Contacts([], () => undefined);
     contacts.review(new Set([ann]), 0);

@@ -179,7 +179,9 @@ describe('the option', () => {
     const [ann] = await town.line(['ann', 'bob']);
     await town.come(ann);
     const before = storedAt(town);
-    const app = await town.until(ann.node.run('typing', withGossip({}, { marks: defineMarks({ key: String }), durable: false })));
+    const app = await town.until(
+      ann.node.run('typing', withGossip({}, { marks: defineMarks({ key: String }), durable: false })),
+    );
     const topic = await town.until(ann.node.join({ name: 'weather' }));
     await town.until(Promise.all([app.publish('key', 'a'), topic.gossip(Uint8Array.of(1))]));
     await town.pass(10_000);

@@ -76,12 +76,10 @@ export class Contacts {
     const before = this.of(from);
     const isNew = before.secret === undefined || !primitives().isSame(before.secret, secret);
     const earlier = before.answers.filter(({ hash }) => answers.every((answer) => answer.hash !== hash));
-    this.update(from, {
-      secret,
-      hasOurs: has,
-      isDue: before.isDue || isNew || !knows || answers.length > 0,
-      answers: [...earlier, ...answers].slice(-MAX_TOKENS),
-    });
+    const isDue = before.isDue || isNew || !knows || answers.length > 0;
+    // A repeat must not count as a change, or two introductions that cross would each cause another.
+    if (!isNew && has === before.hasOurs && isDue === before.isDue && answers.length === 0) return;
+    this.update(from, { secret, hasOurs: has, isDue, answers: [...earlier, ...answers].slice(-MAX_TOKENS) });
     const strangers = [...this.#contacts].filter(([, { pal, redeemed }]) => pal === undefined && redeemed.length === 0);
     for (const [peer] of strangers.slice(0, -MAX_STRANGERS)) this.#forget(peer);
   }
