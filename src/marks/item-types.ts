@@ -19,6 +19,8 @@ export interface Item<Data = unknown, Reply_ = Reply> {
   readonly person?: PeerId;
   /** The neighbour that brought it. Missing for the user's own items, and under `pass`. */
   readonly via?: PeerId;
+  /** Set on an own item that goes only to friends with all these labels. */
+  readonly labels?: readonly string[];
   /** The replies that the user has sent or received about it, oldest first. */
   readonly replies: readonly Reply_[];
 }

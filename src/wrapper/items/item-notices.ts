@@ -79,7 +79,9 @@ export class ItemNotices {
 
   #versionAt(address: string): News | undefined {
     const { entries, bodies } = this.#context;
-    const { current, reach = 0 } = entries.get(address) ?? {};
+    const entry = entries.get(address);
+    if (entry === undefined || this.#context.isBlocked(entry)) return undefined;
+    const { current, reach } = entry;
     const body = bodies.get(address);
     const found = current && body && this.#codec.decodeStored(current, body);
     if (current === undefined || found === undefined) return undefined;

@@ -69,10 +69,12 @@ export class ItemViews {
   }
 
   #itemAt(address: string): Item | undefined {
-    const { entries, bodies, secrets, peers } = this.#context;
-    const { current, via } = entries.get(address) ?? {};
+    const { entries, bodies, secrets } = this.#context;
+    const entry = entries.get(address);
     const body = bodies.get(address);
-    if (current?.isShown !== true || body === undefined || peers.isBlocked(current.by)) return undefined;
+    if (entry?.current?.isShown !== true || body === undefined || this.#context.isBlocked(entry)) return undefined;
+    const { current, via } = entry;
+    const { labels = [] } = secrets.get(address) ?? {};
     const { by, changed } = current;
     const found = changed ? { data: dataIn(changed) } : this.#codec.decodeStored(current, body);
     if (found === undefined) return undefined;
@@ -85,6 +87,7 @@ export class ItemViews {
       isMine,
       ...this.#authorOf(by),
       ...(!isMine && via !== undefined && { via }),
+      ...(labels.length > 0 && { labels }),
       replies: this.#repliesAt(this.#lettersByItem.keysOf(address)),
     });
     this.#items.set(address, item);

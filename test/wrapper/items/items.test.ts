@@ -387,3 +387,55 @@ describe('a full store', () => {
     expect(ann.events.filter(({ name }) => name === 'nearly-full')).toHaveLength(1);
   });
 });
+
+describe('with settings and devices that change', () => {
+  test('an edit of a labelled item goes no further than the item did', async () => {
+    const town = new Town();
+    const [ann, bob, cat] = await town.line(['Ann', 'Bob', 'Cat']);
+    await town.until(ann.node.pals.meet(bob.node.id, ['family']));
+    await ann.app.configure({ ...family, hops: 1 });
+    await ann.post('secret');
+    for (const config of [{ tell: 'mutuals', hops: 2 } as const, family]) {
+      await ann.app.configure(config);
+      await ann.post('secret', JSON.stringify(config.tell));
+      await town.settle();
+      expect(shownBy(bob, cat)).toEqual([[JSON.stringify(config.tell)], []]);
+    }
+    expect(ann.item('secret').labels).toEqual(['family']);
+  });
+
+  test("a blocked stranger's item stays hidden after an edit on her other device", async () => {
+    const town = new Town();
+    const [ann, bob, cat] = await town.line(['Ann', 'Bob', 'Cat']);
+    const phone = await town.secondDevice(ann, 'Phone');
+    await ann.post('drill');
+    await town.settle();
+    await town.until(cat.node.pals.block(cat.item('drill').by!));
+    await phone.post('drill', 'edited');
+    await town.settle();
+    expect(shownBy(bob, cat)).toEqual([['edited'], []]);
+  });
+
+  test.each([true, false])(
+    'a reply does not need the device that brought the item, linked first: %s',
+    async (isFirst) => {
+      const town = new Town();
+      const [ann, bob, cat] = await town.line(['Ann', 'Bob', 'Cat']);
+      const early = isFirst ? await town.secondDevice(cat, 'Phone') : undefined;
+      if (early !== undefined) await town.stop(early);
+      await ann.post('drill');
+      await town.settle();
+      await town.stop(bob);
+      if (early !== undefined) await town.start(early);
+      const phone = early ?? (await town.secondDevice(cat, 'Phone'));
+      await town.settle();
+      expect(phone.item('drill').via).toBe(bob.node.id);
+      await town.start(bob);
+      await town.pass(60_000);
+      await town.stop(cat);
+      await phone.app.reply(phone.item('drill').address, 'answer', 'Mine?');
+      await town.settle();
+      expect(ann.letters).toEqual(['Mine?']);
+    },
+  );
+});

@@ -1,13 +1,24 @@
-/** Gives the user's other devices the seeds of items, the keys of conversations, and the replies. Sans-I/O. */
+/**
+ * Gives the user's other devices the seeds of items, the keys of conversations, the replies, and the ways back of
+ * others' items. Sans-I/O.
+ */
 import type { PeerId } from '../../../base/ids.ts';
 import { encodePayload } from '../../../marks/payload-cbor-codec.ts';
 import { OWN_POKE, wireOf } from '../format/item-names.ts';
-import type { SharedRecord } from '../format/shared-records.ts';
+import type { SharedRecord, SharedWay } from '../format/shared-records.ts';
 import type { ItemContext } from './item-context.ts';
 import type { Letter, Secret, Thread } from './records.ts';
 
 /** Below the 12 KiB of a lasting poke, and above the largest record. */
 const MAX_BATCH_BYTES = 11 * 1_024;
+/** The share of the routes that other devices have reported. Their own items bound them. */
+const DEVICES = 'devices';
+
+/** A version with no hops has gone nowhere, and so sets no limit. */
+export function lowestLimit(limits: readonly (number | undefined)[]): number | undefined {
+  const set = limits.filter((hops): hops is number => hops !== undefined && hops > 0);
+  return set.length === 0 ? undefined : Math.min(...set);
+}
 
 export class DeviceSync {
   readonly #context: ItemContext;
@@ -25,7 +36,7 @@ export class DeviceSync {
 
   /** Sends all records to a device that has not had them. */
   greet(peer: PeerId): void {
-    const { peers, standings, secrets, threads, letters } = this.#context;
+    const { peers, standings, secrets, threads, letters, entries } = this.#context;
     if (!peers.isOwn(peer) || standings.get(peer)?.isSynced === true) return;
     standings.patch(peer, { isSynced: true });
     this.#send(
@@ -34,6 +45,7 @@ export class DeviceSync {
         ...[...secrets.all()].flatMap(([address]) => this.#recordAt('secret', address)),
         ...[...threads.all()].flatMap(([address]) => this.#recordAt('thread', address)),
         ...[...letters.all()].flatMap(([address]) => this.#recordAt('letter', address)),
+        ...[...entries.all()].flatMap(([address]) => this.#recordAt('via', address)),
       ],
     );
   }
@@ -51,6 +63,7 @@ export class DeviceSync {
   /** @returns whether anything has changed */
   #merge({ type, address, ...fields }: SharedRecord): boolean {
     if (type === 'secret') return this.#mergeSecret(address, fields as Secret);
+    if (type === 'via') return this.#mergeWay(address, fields as SharedWay);
     return type === 'thread'
       ? this.#mergeThread(address, fields as Thread)
       : this.#mergeLetter(address, fields as Letter);
@@ -62,9 +75,21 @@ export class DeviceSync {
     const labels = [...new Set([...(known?.labels ?? []), ...secret.labels])];
     const version = Math.max(secret.version, known?.version ?? 0, entries.get(address)?.version ?? 0);
     const until = Math.max(secret.until, known?.until ?? 0);
-    if (known?.version === version && known.until === until && known.labels.length === labels.length) return false;
-    secrets.set(address, { ...secret, version, labels, until });
+    const hops = lowestLimit([secret.hops, known?.hops]);
+    const isSameAudience = known?.labels.length === labels.length && known.hops === hops;
+    if (isSameAudience && known.version === version && known.until === until) return false;
+    secrets.set(address, { ...secret, version, labels, hops, until });
     return true;
+  }
+
+  /** So this device's replies need not wait for the one that has brought it the item. */
+  #mergeWay(address: string, { via, until }: SharedWay): boolean {
+    const { entries, routes, peers, isDiscreet } = this.#context;
+    const entry = entries.get(address);
+    if (isDiscreet || (entry?.via !== undefined && !peers.isOwn(entry.via))) return false;
+    if (entry === undefined) routes.set(address, { via, share: DEVICES, until });
+    else entries.patch(address, { via });
+    return entry !== undefined;
   }
 
   #mergeThread(conversation: string, thread: Thread): boolean {
@@ -87,6 +112,7 @@ export class DeviceSync {
   /** An own reply is shared only once it has left. */
   #recordAt(type: SharedRecord['type'], address: string): readonly SharedRecord[] {
     const { secrets, threads, letters } = this.#context;
+    if (type === 'via') return this.#wayAt(address);
     if (type !== 'letter') {
       const record = (type === 'secret' ? secrets : threads).get(address);
       return record === undefined ? [] : [{ type, address, ...record } as SharedRecord];
@@ -95,6 +121,13 @@ export class DeviceSync {
     if (letter === undefined || (letter.isMine && letter.state !== 'left')) return [];
     const { mark, payload, sentAt, by, item, conversation, isMine, via, until } = letter;
     return [{ type, address, mark, payload, sentAt, by, item, conversation, isMine, via, until }];
+  }
+
+  #wayAt(address: string): readonly SharedRecord[] {
+    const { entries, secrets, peers } = this.#context;
+    const { via, current } = entries.get(address) ?? {};
+    if (via === undefined || current === undefined || peers.isOwn(via) || secrets.has(address)) return [];
+    return [{ type: 'via', address, via, until: current.expires }];
   }
 
   #send(devices: readonly PeerId[], records: readonly SharedRecord[]): void {

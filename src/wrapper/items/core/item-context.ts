@@ -103,6 +103,10 @@ export class ItemContext {
     return this.gossip.config.pass !== false;
   }
 
+  isBlocked({ signers = [] }: Entry): boolean {
+    return signers.some((device) => this.peers.isBlocked(device));
+  }
+
   viaOf(sender: PeerId | undefined): PeerId | undefined {
     return this.isDiscreet ? undefined : sender;
   }

@@ -100,8 +100,10 @@ export class ItemCore {
   }
 
   received(candidate: Candidate, arrival: Arrival): void {
-    this.store.receive(candidate, arrival);
     const { address } = candidate.version.head;
+    const { via } = this.context.entries.get(address) ?? {};
+    this.store.receive(candidate, arrival);
+    if (this.context.entries.get(address)?.via !== via) this.#sync.share('via', address, arrival.from);
     this.own.merge(address);
     this.#offers.offerWithinLabels(address);
   }

@@ -32,6 +32,7 @@ export interface Arrival {
 /** A head often overtakes its version. The earlier one is shown this much longer, so an edit shows no gap. */
 const GRACE_MS = 3_000;
 const RANK_BYTES = 16;
+const MAX_SIGNERS = 8;
 
 export class ItemStore {
   readonly #context: ItemContext;
@@ -153,7 +154,8 @@ export class ItemStore {
     context.entries.set(address, {
       ...(context.entries.get(address) ?? entry),
       share: context.shareOf(from),
-      via: context.viaOf(from),
+      via: this.#wayBack(address, from),
+      signers: signersWith(entry, candidate.by),
       current: this.#currentOf(candidate, reach, isLocal),
       reach: hasBegun ? Math.max(entry.reach, reach) : reach,
       since: Math.min(entry.since ?? epoch, epoch),
@@ -164,6 +166,14 @@ export class ItemStore {
     if (isLocal) context.notices.delete(address);
     else if (!isRemoved) context.notices.set(address, { type: 'version' });
     this.makeRoom();
+  }
+
+  /** A friend is a better way than another device of the user, which may stay off. */
+  #wayBack(address: string, from: PeerId | undefined): PeerId | undefined {
+    const context = this.#context;
+    const known = context.entries.get(address)?.via ?? context.routes.get(address)?.via;
+    const isSibling = from !== context.setup.our && context.peers.isOwn(from);
+    return context.viaOf(isSibling && known !== undefined && !context.peers.isOwn(known) ? known : from);
   }
 
   #currentOf({ version, rumor, mark, key, by }: Candidate, reach: number, isLocal: boolean): Current {
@@ -239,6 +249,10 @@ export class ItemStore {
     notices.set(address, { type: 'ended', item });
     this.#context.emit({ type: 'report', report: { type: 'ended', item } });
   }
+}
+
+function signersWith({ signers }: Entry, by: PeerId | undefined): Entry['signers'] {
+  return by === undefined ? signers : [...new Set([...(signers ?? []), by])].slice(-MAX_SIGNERS);
 }
 
 function rankOf(proof: Uint8Array): string {

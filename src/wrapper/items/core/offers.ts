@@ -98,12 +98,12 @@ export class Offers {
   }
 
   #offerVersion(address: string, peer: PeerId): void {
-    const { entries, bodies, peers, nowMs } = this.#context;
+    const { entries, bodies, nowMs } = this.#context;
     const entry = entries.get(address);
     const bytes = bodies.get(address);
     if (entry?.current === undefined || bytes === undefined) return;
-    const { id, by, expires, replacedAt } = entry.current;
-    if (expires <= nowMs || replacedAt !== undefined || peers.isBlocked(by)) return;
+    const { id, expires, replacedAt } = entry.current;
+    if (expires <= nowMs || replacedAt !== undefined || this.#context.isBlocked(entry)) return;
     // Under `pass`, an own version gets its hops without any event of the item core.
     const reach = this.#context.isDiscreet ? this.reachOf(entry) : entry.reach;
     if (reach > entry.reach) entries.patch(address, { reach });

@@ -4,7 +4,7 @@ import type { ItemKey } from '../../../marks/item-types.ts';
 import { addressOf, encodeVersion, FINAL, signHead, signVersion, type Head } from '../format/item-format.ts';
 import { TOMBSTONE_RUMOR } from '../format/item-names.ts';
 import type { Audience } from './audience.ts';
-import type { DeviceSync } from './device-sync.ts';
+import { lowestLimit, type DeviceSync } from './device-sync.ts';
 import type { Encoded, ItemContext } from './item-context.ts';
 import type { ItemStore } from './item-store.ts';
 import type { Offers } from './offers.ts';
@@ -58,15 +58,16 @@ export class OwnItems {
     const { setup, gossip, peers, nowMs, isDiscreet } = this.#context;
     const { audience, offers, store } = this.#parts;
     const { mark, key, payload } = draft;
-    const [address, { seed, labels, version: number, until }] = this.#advance(draft);
+    const [address, { seed, labels, version: number, until, hops: limit }] = this.#advance(draft);
+    const hops = limit === undefined ? draft.hops : Math.min(limit, draft.hops ?? limit);
     const by = draft.isSigned ? setup.our : undefined;
     const content = { expires: nowMs + draft.ttlMs, isLabelled: labels.length > 0, payload };
     const version = signVersion(setup.scope, seed, { mark, by }, signHead(setup.scope, seed, number, until), content);
     const rumor = gossip.encode(mark, encodeVersion(version));
     const floods = this.mayFlood(labels);
-    flood(rumor, address, floods ? draft.hops : 0);
+    flood(rumor, address, floods ? hops : 0);
     // Under `pass`, a version gets its hops when it floods, as one of somebody else does.
-    const reach = floods && isDiscreet ? 0 : Math.min(gossip.config.hops, draft.hops ?? Infinity);
+    const reach = floods && isDiscreet ? 0 : Math.min(gossip.config.hops, hops ?? Infinity);
     const told = floods ? (content.isLabelled ? peers.admitted() : undefined) : [];
     store.receive({ version, rumor, mark, key, by }, { from: setup.our, reach, epoch: audience.epoch, told });
     if (!floods) offers.offerWithinLabels(address);
@@ -114,21 +115,22 @@ export class OwnItems {
   }
 
   /** Chooses the address and the number of the next version, and shares its secret. */
-  #advance({ mark, key, ttlMs }: Draft): Owned {
+  #advance({ mark, key, ttlMs, hops = Infinity }: Draft): Owned {
     const { secrets, gossip, setup, nowMs } = this.#context;
     const owned = this.#owned({ mark, key });
     const before = owned.map(([, secret]) => secret);
     const { tell } = gossip.config;
     const seed = before[0]?.seed ?? setup.draw(SEED_BYTES);
     const address = owned[0]?.[0] ?? addressOf(seed);
+    const labels = [...before.flatMap((one) => one.labels), ...(typeof tell === 'object' ? [tell.label] : [])];
+    const limits = [Math.min(hops, gossip.config.hops), ...before.map((one) => one.hops)];
     const secret = {
       seed,
       mark,
       key,
       version: Math.max(nowMs, ...before.map(({ version }) => version + 1)),
-      labels: [
-        ...new Set([...before.flatMap(({ labels }) => labels), ...(typeof tell === 'object' ? [tell.label] : [])]),
-      ],
+      labels: [...new Set(labels)],
+      hops: labels.length > 0 ? lowestLimit(limits) : undefined,
       until: Math.max(nowMs + ttlMs, before[0]?.until ?? 0),
     };
     secrets.set(address, secret);

@@ -12,7 +12,7 @@ export interface Entry {
   readonly until: number;
   /** The friend whose bound it counts against. */
   readonly share: string;
-  /** The way back: the peer that brought the latest version, or this node. Missing under `pass`. */
+  /** The way back: the peer that brought the latest version to a device of the user, or this node. Missing under `pass`. */
   readonly via?: PeerId | undefined;
   /** The latest version that came, until it is over. It stays if the item is evicted or removed. */
   readonly current?: Current | undefined;
@@ -24,6 +24,8 @@ export interface Entry {
   readonly told?: readonly PeerId[] | undefined;
   /** The peers that get the head once proxy passing has released the rumor `after`. */
   readonly owed?: { readonly after: RumorId; readonly peers: readonly PeerId[] } | undefined;
+  /** The latest devices that have signed a version. They hold one seed, so a block of any hides the item. */
+  readonly signers?: readonly PeerId[] | undefined;
   /** The app has removed the item from this node. */
   readonly isRemoved?: boolean | undefined;
 }
@@ -58,6 +60,8 @@ export interface Secret {
   readonly version: number;
   /** The item is offered only to friends who have all of these. */
   readonly labels: readonly string[];
+  /** Set if it has labels: the lowest hop limit that it has had with them. */
+  readonly hops?: number | undefined;
   readonly until: number;
 }
 
@@ -90,7 +94,10 @@ export interface LocalLetter extends Letter {
   readonly ways?: readonly PeerId[] | undefined;
 }
 
-/** Remembers a reply that came through this node: it is a duplicate next time, and its answers go to `via`. */
+/**
+ * Remembers a reply that came through this node: it is a duplicate next time, and its answers go to `via`. Under an
+ * item's address, it has the way back that another device has reported ahead of the item.
+ */
 export interface Route {
   readonly via?: PeerId | undefined;
   readonly share: string;

@@ -1,5 +1,5 @@
 /** The records that a user's devices send each other, and their validation. Sans-I/O. */
-import { ID_BYTES, isPeerId, isRumorId } from '../../../base/ids.ts';
+import { ID_BYTES, isPeerId, isRumorId, type PeerId } from '../../../base/ids.ts';
 import { isBytes } from '../../../base/util/is-bytes.ts';
 import { isItemKey } from '../../../marks/keyed-marks.ts';
 import { isName } from '../../../marks/name-validation.ts';
@@ -7,7 +7,14 @@ import type { Letter, Secret, Thread } from '../core/records.ts';
 import { addressOf } from './item-format.ts';
 import { isReplyContent } from './reply-format.ts';
 
+/** The friend who has brought somebody else's item to the sending device. */
+export interface SharedWay {
+  readonly via: PeerId;
+  readonly until: number;
+}
+
 export type SharedRecord =
+  | ({ readonly type: 'via'; readonly address: string } & SharedWay)
   | ({ readonly type: 'secret'; readonly address: string } & Secret)
   | ({ readonly type: 'thread'; readonly address: string } & Thread)
   | ({ readonly type: 'letter'; readonly address: string } & Letter);
@@ -23,6 +30,7 @@ function parseRecord(fields: Fields): SharedRecord | undefined {
   const { type, address, until, via, item, secret, replyKey } = fields;
   if (!isRumorId(address) || !isCount(until) || (via !== undefined && !isPeerId(via))) return undefined;
   if (type === 'secret') return parseSecret(fields, address, until);
+  if (type === 'via') return via && { type, address, via, until };
   if (!isRumorId(item)) return undefined;
   if (type === 'thread')
     return isKey(secret) && isKey(replyKey) ? { type, address, secret, item, replyKey, via, until } : undefined;
@@ -33,13 +41,14 @@ function parseRecord(fields: Fields): SharedRecord | undefined {
 }
 
 function parseSecret(
-  { seed, mark, key, version, labels }: Fields,
+  { seed, mark, key, version, labels, hops }: Fields,
   address: string,
   until: number,
 ): SharedRecord | undefined {
   if (!isKey(seed) || !isName(mark) || !isItemKey(key) || !isCount(version)) return undefined;
   if (!Array.isArray(labels) || !labels.every(isName) || addressOf(seed) !== address) return undefined;
-  return { type: 'secret', address, seed, mark, key, version, labels, until };
+  if (hops !== undefined && !isCount(hops)) return undefined;
+  return { type: 'secret', address, seed, mark, key, version, labels, hops, until };
 }
 
 function isKey(value: unknown): value is Uint8Array {
