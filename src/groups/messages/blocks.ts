@@ -8,8 +8,8 @@ export type SavedMessage = readonly [seenAt: number, signed: Uint8Array];
 
 /** The messages in one block (our choice: a tenth of a millisecond to decode when one of them is needed). */
 export const BLOCK = 256;
-/** Messages with more bytes than this stay single, since their size dominates the cost of reading them (our choice). */
-const MAX_BYTES: number = 256 * 1024;
+/** Messages with more bytes than this stay single (our choice: a block holds changes of 30 s of steady typing). */
+const MAX_BYTES: number = 512 * 1024;
 /** The most blocks that one call of `join` makes (our choice: a few ms). */
 const AT_ONCE = 8;
 

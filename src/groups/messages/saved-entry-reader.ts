@@ -8,7 +8,8 @@ import type { MessageCodec } from './wire-format-codecs.ts';
 interface OpenRun {
   readonly run: SavedRun;
   readonly block: readonly SavedMessage[] | undefined;
-  readonly entries: Map<number, Entry>;
+  /** Its fields are read in a row. More entries would live long enough to fill the heap's old generation. */
+  last?: Entry;
 }
 
 export class SavedEntryReader {
@@ -23,18 +24,16 @@ export class SavedEntryReader {
 
   readonly read = (run: SavedRun, number: number): Entry => {
     const { author } = run;
-    if (this.#open.get(author)?.run !== run) {
+    let open = this.#open.get(author);
+    if (open?.run !== run) {
       const block = run.count === BLOCK ? savedBlock(this.#saved, author, number) : undefined;
-      this.#open.set(author, { run, block, entries: new Map() });
+      open = { run, block };
+      this.#open.set(author, open);
     }
-    const { block, entries } = this.#open.get(author)!;
-    const known = entries.get(number);
-    if (known !== undefined) return known;
-    // Entries outside a block may be large.
-    if (block === undefined) entries.clear();
-    const [seenAt, signed] = block?.[(number - 1) % BLOCK] ?? savedMessage(this.#saved, author, number);
+    if (open.last?.number === number) return open.last;
+    const [seenAt, signed] = open.block?.[(number - 1) % BLOCK] ?? savedMessage(this.#saved, author, number);
     const entry = Object.assign(this.#codec.entryOf(signed) ?? unreadable(author, number, signed), { seenAt });
-    entries.set(number, entry);
+    open.last = entry;
     return entry;
   };
 }
