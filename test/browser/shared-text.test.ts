@@ -41,6 +41,19 @@ const PAGE = `
     while (!(globalThis.field = document.querySelector('textarea'))) await frame();
     globalThis.button = document.querySelector('button');
   };
+  globalThis.type = (text) => useNote.setState(({ body }) => ({ body: body + text }));
+  globalThis.backedUp = (text) => new Promise((end) => {
+    const { put } = IDBObjectStore.prototype;
+    IDBObjectStore.prototype.put = function (value, key) {
+      if (new TextDecoder().decode(value).includes(text)) this.transaction.addEventListener('complete', () => end());
+      return put.call(this, value, key);
+    };
+    type(text);
+  });
+  globalThis.crash = () => {
+    Storage.prototype.setItem = () => undefined;
+    document.dispatchEvent(new Event('freeze'));
+  };
   // A field that does not follow the store.
   globalThis.addStale = () => {
     const stale = Object.assign(document.createElement('textarea'), { value: field.value });
@@ -60,6 +73,8 @@ declare const field: { setSelectionRange(start: number, end: number): void };
 declare const button: { readonly disabled: boolean; click(): void };
 declare const document: { dispatchEvent(event: Event): void };
 declare const start: (setup: object) => Promise<void>;
+declare const [type, backedUp]: [(text: string) => void, (text: string) => Promise<void>];
+declare const crash: () => void;
 declare const addStale: () => void;
 declare const fieldWhen: (body: string) => Promise<string>;
 
@@ -110,6 +125,19 @@ async function meet(group: string | undefined, intervalMs?: number) {
   ['among friends', undefined],
   ['in a group', 'trip'],
 ])('%s', (_, group) => {
+  test('a tab without the node backs up its held typing, and the next tab logs it once', async () => {
+    const setup = { dir: `note-${(dirs += 1)}`, group, intervalMs: 60_000 };
+    const typist = await open(setup);
+    await typist.run(() => (type('one'), app.saved()));
+    const other = await open(setup);
+    await typist.run(() => backedUp(' two'));
+    // The tab loses its database and its lock before its change can leave, as in a crash.
+    await typist.run(() => crash());
+    await other.run(() => tab.use(() => undefined));
+    await fieldOf(other, 'one two');
+    expect(await other.run(async () => (await app.history()).length)).toBe(2);
+  });
+
   test('the caret, the selection and a composition survive a friend’s keys', async () => {
     const { page, his, heHas } = await meet(group);
     await select(page, 4, 7);

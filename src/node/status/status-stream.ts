@@ -13,6 +13,8 @@ export interface OnlineStatus {
 export interface AppStatus extends OnlineStatus {
   /** This device's stored calls and their files, of which no other device or keeper has confirmed a copy. */
   readonly unconfirmed: number;
+  /** Present while a store's edits wait for the end of their interval. `unconfirmed` counts them as one change. */
+  readonly hasHeldEdits?: true;
   /** In a group: files that only this device has, and that exceed the keepers' limits. `unconfirmed` omits them. */
   readonly notKept?: readonly Attachment[];
   /** Since its start, the app has applied all that some peer had for it, and it knows of nothing that it lacks. */

@@ -13,7 +13,7 @@ export interface Change {
 export interface Entry<C> {
   /** A hash of all changes up to here. */
   readonly history: string;
-  /** Both are absent where the chain begins: at a checkpoint, or before the first change. */
+  /** Absent where the chain begins: at a checkpoint, at a cut, or before the first change. */
   readonly previous?: Entry<C>;
   readonly change?: C;
   readonly snapshot?: unknown;
@@ -56,6 +56,12 @@ export class ChangeLog<C extends Change> {
   rewind(to: Entry<C>): void {
     this.staged = to;
     this.#ahead = undefined;
+  }
+
+  /** Forgets the entries before the staged one. Only a replica that has applied them can go on from there. */
+  cut(): void {
+    const { history, change } = this.staged;
+    if (change !== undefined) this.staged = { history, change };
   }
 
   append(change: C): void {

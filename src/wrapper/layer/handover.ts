@@ -11,6 +11,7 @@ export class Handover {
   readonly #disowned = new Set<string>();
   /** During a start: the calls from before it, and whether its replay has shown them. */
   #isLogged = new Map<string, boolean>();
+  #own: readonly LogCall[] = [];
   #inherited: readonly LogCall[] = [];
   #isSearched = false;
 
@@ -24,8 +25,16 @@ export class Handover {
 
   begin(own: readonly LogCall[], inherited: readonly LogCall[]): void {
     this.#isLogged = new Map([...own, ...inherited].map(([, data]) => [keyOf(data), false]));
+    this.#own = own;
     this.#inherited = inherited;
     this.#isSearched = false;
+  }
+
+  /** Adds the backup of held edits. Another copy of its change goes first, since that may have later edits. */
+  recover(backup: readonly LogCall[]): void {
+    const known = new Set([...this.#own, ...this.#inherited].map(idOf));
+    const calls = backup.filter((call) => !known.has(idOf(call)) && !this.#disowned.has(idOf(call)));
+    this.begin(this.#own, [...calls, ...this.#inherited]);
   }
 
   replayed(data: unknown): void {

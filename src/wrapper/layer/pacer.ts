@@ -9,13 +9,13 @@ interface Listened {
 const page = globalThis as unknown as Listened & { readonly document?: Listened & { readonly hidden?: boolean } };
 
 export class Pacer {
-  readonly #due: () => void;
+  readonly #due: (mayEnd: boolean) => void;
   #sentAt = 0;
   #intervalMs = 0;
   #stop: (() => void) | undefined;
 
-  /** @param due sends the changes that wait */
-  constructor(due: () => void) {
+  /** @param due hears that the wait is over, or that the page may end */
+  constructor(due: (mayEnd: boolean) => void) {
     this.#due = due;
   }
 
@@ -23,21 +23,22 @@ export class Pacer {
     [this.#sentAt, this.#intervalMs] = [nowMs, intervalMs];
   }
 
-  /** How long own changes may still wait. */
-  leftMs(nowMs: number): number {
+  /** How long own changes may still wait. @param intervalMs by default, that of the last change */
+  leftMs(nowMs: number, intervalMs: number = this.#intervalMs): number {
     if (nowMs < this.#sentAt || page.document?.hidden === true) return 0;
-    return Math.max(0, this.#sentAt + this.#intervalMs - nowMs);
+    return Math.max(0, this.#sentAt + intervalMs - nowMs);
   }
 
   /** Calls `due` when the interval ends, or the page hides. */
-  wait(clock: Clock): void {
+  wait(clock: Clock, intervalMs?: number): void {
     if (this.#stop !== undefined) return;
-    const [{ document }, due] = [page, (): void => (this.cancel(), this.#due())];
-    const cancel = clock.after(this.leftMs(clock.now()), due);
+    const { document } = page;
+    const hidden = (): void => this.#end(true);
+    const cancel = clock.after(this.leftMs(clock.now(), intervalMs), () => this.#end(false));
     const listen = (verb: keyof Listened): void => {
       if (document === undefined) return;
-      for (const type of ['visibilitychange', 'freeze']) document[verb](type, due);
-      page[verb]('pagehide', due);
+      for (const type of ['visibilitychange', 'freeze']) document[verb](type, hidden);
+      page[verb]('pagehide', hidden);
     };
     listen('addEventListener');
     this.#stop = () => (cancel(), listen('removeEventListener'));
@@ -46,5 +47,10 @@ export class Pacer {
   cancel(): void {
     this.#stop?.();
     this.#stop = undefined;
+  }
+
+  #end(mayEnd: boolean): void {
+    this.cancel();
+    this.#due(mayEnd);
   }
 }

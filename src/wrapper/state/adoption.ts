@@ -2,9 +2,10 @@
 import { HearsayError } from '../../base/errors.ts';
 import { idOf, kindOf, membersOf, textOf } from '../layer/values.ts';
 import { applyChange, changeText, defaultsFor } from './changes.ts';
+import { isSame } from './comparison.ts';
 import { changesData, diff } from './diff.ts';
 import type { SharedStore } from './shared-store.ts';
-import { isSame, Rank, type TreeNode } from './tree-node.ts';
+import { Rank, type TreeNode } from './tree-node.ts';
 import { MAX_CHANGE_WORK, Tree } from './tree.ts';
 
 type Data = Record<string, unknown>;

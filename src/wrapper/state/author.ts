@@ -55,7 +55,7 @@ export class Author {
 
   /** The steps from a node's string to `given`. A key in a field that lags behind a friend's text keeps that. */
   type(node: TreeNode, given: string): Step[] {
-    const [{ address }, old, ids, steps] = [node, node.value as string, idsOf(node), [] as Step[]];
+    const [{ address }, old, ids, steps] = [node, node.value as string, idsOf(node).open(), [] as Step[]];
     const input = inputOf(given);
     const isStale =
       input !== undefined && input.before !== old && this.#stale.get(address)?.includes(input.before) === true;
@@ -92,7 +92,7 @@ export class Author {
     const caret = this.#caret;
     const { value: text, ids } = (caret && tree.nodes.get(caret.address)) ?? {};
     if (caret === undefined || ids === undefined || typeof text !== 'string' || text === caret.text) return;
-    const [index, isJump] = [ids.offsetAfter(caret.after), caret.text === undefined];
+    const [index, isJump] = [ids.open().offsetAfter(caret.after), caret.text === undefined];
     caret.text = text;
     if (index >= 0) notePlace({ caret, text, index, isJump });
   }

@@ -3,7 +3,7 @@
  * changes show beneath it. The drafts of one interval then leave as one change.
  */
 import type { ChangeLog } from '../layer/change-log.ts';
-import type { LogCall, ReplicaPort } from '../layer/replica.ts';
+import type { LogCall, MayHold, ReplicaPort } from '../layer/replica.ts';
 import { applyChange, changeText, stamped } from './changes.ts';
 import { coalesce } from './coalesce.ts';
 import { applyInverting, type Inverse } from './inverse.ts';
@@ -12,7 +12,7 @@ import { callsOf } from './parts-with-files.ts';
 import type { StateSchemas } from './state-schemas.ts';
 import type { StateChange } from './tree-follower.ts';
 import { Rank } from './tree-node.ts';
-import type { Step } from './tree.ts';
+import type { Step, Tree } from './tree.ts';
 
 /** Drafts with this much text do not wait for the end of their interval (our choice). */
 const MAX_HELD_LENGTH = 65_536;
@@ -42,6 +42,7 @@ export class Drafts {
   #held: Draft[] = [];
   #length = 0;
   #mayJoin = true;
+  #isTyping = true;
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -51,8 +52,9 @@ export class Drafts {
     return this.#held.length;
   }
 
-  get isFull(): boolean {
-    return this.#length >= MAX_HELD_LENGTH;
+  isDue(mayHold: MayHold): boolean {
+    const mayWait = mayHold === 'typing' ? this.#isTyping : mayHold;
+    return this.count > 0 && (!mayWait || this.#length >= MAX_HELD_LENGTH);
   }
 
   /**
@@ -63,9 +65,10 @@ export class Drafts {
   add(steps: readonly Step[], starts: readonly Step[] = []): Inverse[] {
     const { log, port } = this.#parts;
     port.expectRoom();
-    const draft = this.#draft(steps, starts);
+    const draft = this.#draft(port.newId(), steps, starts);
     log.propose(draft.change);
     this.#held.push(draft);
+    this.#isTyping &&= steps.every(([verb]) => verb === 'type' || verb === 'cut');
     this.#length += draft.change.text.length;
     return draft.inverses;
   }
@@ -75,41 +78,55 @@ export class Drafts {
     if (this.#held.some((draft) => draft.change === change)) this.#mayJoin = false;
   }
 
-  /** Moves the tree, if there are several. */
-  send(): void {
-    const joined = this.#held.length > 1 ? this.#joined() : undefined;
-    for (const draft of joined ? [joined] : this.#held) this.#send(draft);
-    [this.#held, this.#length, this.#mayJoin] = [[], 0, true];
+  /**
+   * The drafts as one change, under the id that {@link send} gives to it, or to the first of several.
+   * @param tree has had the drafts, and does not move
+   */
+  asOne(tree: Tree): readonly LogCall[] {
+    const { port, version } = this.#parts;
+    const [first] = this.#held;
+    if (first === undefined) return [];
+    const { steps, starts } = stepsOf(this.#held, tree);
+    const defaults = this.#held.find((draft) => draft.defaults)?.defaults;
+    const text = stamped(firstLine(defaults, starts) + changeText(Rank.edit, steps), version);
+    return callsOf({ id: first.change.id, text }, port.maxTextBytes, tree);
   }
 
-  #draft(steps: readonly Step[], starts: readonly Step[]): Draft {
+  /** Moves the tree, if there are several. */
+  send(): void {
+    const [first, second] = this.#held;
+    const joined = first && second && this.#joined(first.change.id);
+    const drafts = joined ? [joined] : this.#held;
+    this.#parts.port.releasing(drafts.flatMap(({ calls }) => calls));
+    for (const draft of drafts) this.#send(draft);
+    this.#held = [];
+    this.#length = 0;
+    this.#mayJoin = true;
+    this.#isTyping = true;
+  }
+
+  #draft(id: string, steps: readonly Step[], starts: readonly Step[]): Draft {
     const { log, local, schemas, version, port } = this.#parts;
     const [{ tree, defaults }, inverses] = [local.forChange(log.tip), [] as Inverse[]];
     const edit = changeText(Rank.edit, steps);
     if (starts.length > 0) applyChange(tree, schemas, changeText(Rank.default, starts));
     applyChange(tree, schemas, edit, (step) => applyInverting(tree, step, inverses));
-    const change = { id: port.newId(), text: stamped(firstLine(defaults, starts) + edit, version) };
+    const change = { id, text: stamped(firstLine(defaults, starts) + edit, version) };
     const calls = callsOf(change, port.maxTextBytes, tree);
     local.loggedDefaults = defaults?.key ?? local.loggedDefaults;
     return { change, calls, steps, starts, defaults, inverses };
   }
 
   /** Replaces the drafts in the log by one, unless that would be invalid. */
-  #joined(): Draft | undefined {
+  #joined(id: string): Draft | undefined {
     const [{ log, local }, held] = [this.#parts, this.#held];
-    const steps = coalesce(
-      local.at(log.tip),
-      held.flatMap((draft) => draft.steps),
-    );
+    const { steps, starts } = stepsOf(held, local.at(log.tip));
     if (!this.#mayJoin) return undefined;
     for (const { change } of held) log.withdraw(change);
     if (held.some(({ defaults }) => defaults)) local.loggedDefaults = '';
     try {
       local.at(log.tip);
-      const draft = this.#draft(
-        steps,
-        held.flatMap(({ starts }) => starts),
-      );
+      const draft = this.#draft(id, steps, starts);
       log.propose(draft.change);
       return { ...draft, inverses: held.flatMap(({ inverses }) => inverses) };
     } catch {
@@ -129,6 +146,11 @@ export class Drafts {
       refuse(error);
     });
   }
+}
+
+function stepsOf(drafts: readonly Draft[], tree: Tree): Pick<Draft, 'steps' | 'starts'> {
+  const steps = drafts.flatMap((draft) => draft.steps);
+  return { steps: coalesce(tree, steps), starts: drafts.flatMap((draft) => draft.starts) };
 }
 
 function firstLine(defaults: DefaultsLine | undefined, starts: readonly Step[]): string {

@@ -3,19 +3,9 @@
  * did elsewhere, and every release must graft alike. docs/protocol/state.md has the rule.
  */
 import { copyOf, idOf, isBranch, isKey, kindOf, membersOf, need, type Key, type Member } from '../layer/values.ts';
-import { TextIds } from './text-ids.ts';
-import {
-  addressOf,
-  idOfNode,
-  isGone,
-  isSame,
-  nameOf,
-  newNode,
-  numbering,
-  Rank,
-  valueOf,
-  type TreeNode,
-} from './tree-node.ts';
+import { isSame } from './comparison.ts';
+import { LazyIds } from './lazy-ids.ts';
+import { addressOf, idOfNode, isGone, nameOf, newNode, numbering, Rank, valueOf, type TreeNode } from './tree-node.ts';
 import { Tree } from './tree.ts';
 
 /** A shorter id, such as a count, may mean different items in two lists. */
@@ -84,7 +74,7 @@ class Graft {
     if (isBranch(node.kind)) node.kids = this.#kidsOf(node, value, idOf(value) ?? owner);
     else node.value = copyOf(value);
     const ids = (kept ?? this.#equalString(value, owner))?.ids;
-    if (ids !== undefined) node.ids = new TextIds(ids.toJSON());
+    if (ids !== undefined) node.ids = new LazyIds(ids.saved);
     return node;
   }
 

@@ -4,7 +4,8 @@
  */
 import { CALL_OVERHEAD_BYTES, type Work } from '../layer/slices.ts';
 import { Invalid } from '../layer/values.ts';
-import { isAlive, isGone, isSame, pathOf, valueOf, type TreeNode } from './tree-node.ts';
+import { isSame } from './comparison.ts';
+import { isAlive, isGone, pathOf, valueOf, type TreeNode } from './tree-node.ts';
 import { Tree } from './tree.ts';
 import type { VersionReplay } from './version-replay.ts';
 

@@ -1,7 +1,8 @@
 /** Builds a store's next value, with structural sharing: unchanged objects and function fields stay the store's own. */
-import { build, isKey, kindOf, membersOf, type Member } from '../layer/values.ts';
+import { build, isKey, isShared, kindOf, membersOf, type Member } from '../layer/values.ts';
+import { isSame } from './comparison.ts';
 import { identityOf, middleOf, pairEdited, pairsOf } from './matching.ts';
-import { isSame, pathOf, Rank, valueOf, type TreeNode } from './tree-node.ts';
+import { pathOf, Rank, valueOf, type TreeNode } from './tree-node.ts';
 import { MAX_CHANGE_WORK } from './tree.ts';
 
 interface Notices {
@@ -29,18 +30,22 @@ export function present(node: TreeNode, old: unknown, notices: Notices): unknown
   const around = <T>(all: readonly T[], inner: readonly T[]): T[] =>
     ([] as T[]).concat(all.slice(0, head), inner, all.slice(all.length - tail));
   if (!Array.isArray(old)) {
-    const fields = node.kind === 'object' ? Object.entries(old as object) : [];
-    return build(node.kind, [
-      ...around(membersOf(old), changed),
-      ...fields.filter(([, one]) => typeof one === 'function'),
-    ]);
+    if (node.kind !== 'object') return build(node.kind, around(membersOf(old), changed));
+    const fields = Object.keys(old as object).map((key): Member => [key, (old as Record<string, unknown>)[key]]);
+    const shared = fields.filter(([, one]) => isShared(one));
+    return build(node.kind, [...around(shared, changed), ...fields.filter(([, one]) => typeof one === 'function')]);
   }
   const items = around(old, build('list', changed) as unknown[]);
   const newIds = new Set(changed.flatMap(([, item], at) => (held.has(olds[at]) ? [] : (identityOf(item) ?? []))));
   const seen = new Set<unknown>();
-  for (const id of newIds.size > 0 ? items.map(identityOf) : []) {
+  for (const item of newIds.size > 0 ? items : []) {
+    // Most items have an `id`, and reading it takes far less than finding their kind.
+    const field = (item as { readonly id?: unknown } | null | undefined)?.id;
+    if (isKey(field) && !newIds.has(field)) continue;
+    const id = identityOf(item);
+    if (!isKey(id) || !newIds.has(id)) continue;
     if (seen.has(id)) notices.duplicate(pathOf(node).join('.'), id);
-    if (isKey(id) && newIds.has(id)) seen.add(id);
+    seen.add(id);
   }
   return items;
 }

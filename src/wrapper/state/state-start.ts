@@ -9,6 +9,7 @@ import { atOnce } from '../layer/slices.ts';
 import { decode, parse, textOf } from '../layer/values.ts';
 import { adoptionOf, newFields, outlineOf, type Outline, type Unshared } from './adoption.ts';
 import { applyChange, CHANGE_FORMAT, defaultsFor, stamped } from './changes.ts';
+import { isSame } from './comparison.ts';
 import { changesData } from './diff.ts';
 import { EarlierVersion } from './earlier-version.ts';
 import type { LocalTree } from './local-tree.ts';
@@ -17,7 +18,7 @@ import type { Rebuilder } from './rebuilder.ts';
 import type { SharedStore } from './shared-store.ts';
 import { encodeTree } from './tree-codec.ts';
 import { MAX_REFUSALS, type Refusal, type StateChange, type TreeFollower } from './tree-follower.ts';
-import { isSame, valueOf } from './tree-node.ts';
+import { valueOf } from './tree-node.ts';
 import { Tree, type Step } from './tree.ts';
 import type { VersionedLog } from './versioned-log.ts';
 
@@ -40,6 +41,11 @@ export class StateStart {
 
   constructor(store: SharedStore, port: ReplicaPort, log: VersionedLog) {
     [this.held, this.#store, this.#port, this.#log] = [store.cache, store, port, log];
+  }
+
+  /** Whether the replay is yet to reach the entry of the last session, to which the tree must be able to return. */
+  get isSeeking(): boolean {
+    return this.#progress[0] !== undefined && this.#leftOff === undefined;
   }
 
   adopt(): readonly LogCall[] {
@@ -104,7 +110,10 @@ export class StateStart {
       this.#log.isPartial ||
       textOf(previous) === textOf(this.#store.initial) ||
       (this.#leftOff && !differsAt(this.#leftOff));
-    if (differsAt(this.#log.tip) && !isKnown) this.#port.report({ name: 'state-replaced', previous, detail: REPLACED });
+    if (isKnown) {
+      local.at(this.#log.tip);
+      bring(previous);
+    } else if (differsAt(this.#log.tip)) this.#port.report({ name: 'state-replaced', previous, detail: REPLACED });
     for (const path of this.#store.unknownPaths) this.#port.report({ name: 'unknown-path', path });
     for (const event of this.#store.takeWarnings(true)) this.#port.report(event);
   }

@@ -18,16 +18,26 @@ export interface Piece {
   readonly after: Anchor;
 }
 
-/** In a checkpoint: for each run, the index of its name, its first number, and its length, negative if it is cut. */
+/** For each run: the index of its name, its first number, and its length, negative if it is cut. */
 export type SavedIds = readonly [origin: string, names: readonly string[], runs: readonly number[]];
 
-/** Neighbouring units with consecutive numbers. Where a run ends has no meaning. */
-interface Run {
+/**
+ * Neighbouring units with consecutive numbers. Where a run ends has no meaning. A class, because V8 would pretenure an
+ * object literal, and the runs that a long replay soon packs would fill the old generation.
+ */
+class Run {
   readonly name: string;
   readonly from: number;
-  length: number;
+  length = 0;
   isCut: boolean;
   block: Block;
+
+  constructor(name: string, from: number, isCut: boolean, block: Block) {
+    this.name = name;
+    this.from = from;
+    this.isCut = isCut;
+    this.block = block;
+  }
 }
 
 interface Block {
@@ -54,17 +64,12 @@ export class TextIds {
     for (const name of names) this.#byName.set(name, []);
     for (let at = 0; at < numbers.length; at += 3) {
       const [name, length, block] = [names[numbers[at]!]!, numbers[at + 2]!, this.#blocks.at(-1)!];
-      const run = { name, from: numbers[at + 1]!, length: 0, isCut: length < 0, block };
+      const run = new Run(name, numbers[at + 1]!, length < 0, block);
       this.#resize(run, Math.abs(length));
       this.#place(run, block.runs.length);
       this.#byName.get(name)!.push(run);
     }
     for (const runs of this.#byName.values()) runs.sort((a, b) => a.from - b.from);
-  }
-
-  static of(text: string): TextIds {
-    const origin = originOf(text);
-    return new TextIds([origin, [origin], text === '' ? [] : [0, 0, text.length]]);
   }
 
   toJSON(): SavedIds {
@@ -98,7 +103,7 @@ export class TextIds {
     const block = anchor?.block ?? this.#blocks.at(after === 'start' ? 0 : -1)!;
     let run = anchor;
     if (run === undefined || run.isCut || !leadsTo(run, name, from)) {
-      run = { name, from, length: 0, isCut: false, block };
+      run = new Run(name, from, false, block);
       this.#place(run, anchor ? block.runs.indexOf(anchor) + 1 : after === 'start' ? 0 : block.runs.length);
       this.#index(run);
     }
@@ -197,7 +202,8 @@ export class TextIds {
   #split(named: readonly Run[], from: number): void {
     const run = named[indexIn(named, from)];
     if (run === undefined || run.from >= from) return;
-    const rest = { ...run, from, length: run.from + run.length - from };
+    const rest = new Run(run.name, from, run.isCut, run.block);
+    rest.length = run.from + run.length - from;
     run.length -= rest.length;
     this.#place(rest, run.block.runs.indexOf(run) + 1);
     this.#index(rest);

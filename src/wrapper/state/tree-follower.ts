@@ -70,8 +70,8 @@ export class TreeFollower {
     return this.#byHistory.get(history)?.refusals;
   }
 
-  /** @param isSaving a checkpoint follows, so a long way to it need not be undoable */
-  follow(end: Entry<StateChange>, isSaving = false): Tree {
+  /** @param maxUndoable a longer way need not be undoable, since a checkpoint follows */
+  follow(end: Entry<StateChange>, maxUndoable: number = Infinity): Tree {
     const { from, rest } = pathTo(end, (history) => this.#byHistory.has(history));
     this.tree.undo();
     if (!this.#byHistory.has(from.history)) this.#load(from);
@@ -79,13 +79,13 @@ export class TreeFollower {
       this.tree.journal = this.#drop(this.#applied.pop()!);
       this.tree.undo();
     }
-    if (isSaving && rest.length > MAX_UNDOABLE_CHANGES) this.#fastForward(rest.splice(0, rest.length - 1));
+    if (rest.length > maxUndoable) this.#fastForward(rest.splice(0, rest.length - 1));
     for (const { history, change } of rest) this.#push(history, this.#apply(change!));
     return this.tree;
   }
 
   save(end: Entry<StateChange>): TreeSnapshot {
-    return { tree: encodeTree(this.follow(end, true)), refusals: this.refusalsAt(end.history)! };
+    return { tree: encodeTree(this.follow(end, MAX_UNDOABLE_CHANGES)), refusals: this.refusalsAt(end.history)! };
   }
 
   /** Whether the schemas still accept a checkpoint's state, and still refuse what they refused before it. */

@@ -128,6 +128,18 @@ export class Device {
 
   async copyOfStore(): Promise<MemoryLevel> {
     if (this.#isRunning) throw new HearsayError('HEARSAY_INVARIANT', { field: 'store', message: 'Stop it first.' });
+    return this.#copy();
+  }
+
+  /** Stops it, and keeps only what its store had before. @param last runs after that point */
+  async crash(last?: () => void): Promise<void> {
+    const copy = await this.#copy();
+    last?.();
+    await this.stop();
+    this.store = copy;
+  }
+
+  async #copy(): Promise<MemoryLevel> {
     const copy = new MemoryLevel();
     for (const [key, value] of await this.store.iterator(RAW).all()) await copy.put(key, value, RAW);
     return copy;

@@ -59,6 +59,7 @@ export class OfflineDevice {
       cache: (key, value) => void disk.values.set(key, value),
       isOwn: () => false,
       expectRoom: () => undefined,
+      releasing: () => undefined,
       send: (calls, done) => void this.#unlogged.push([calls, done]),
       refuse: (event) => void this.events.push({ name: 'call-rejected', ...event }),
       report: (event, key) => {

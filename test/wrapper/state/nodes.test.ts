@@ -92,20 +92,21 @@ describe.each(PLACES)('%s', (place) => {
     expect(await world.until(reading)).toMatchObject({ code: 'HEARSAY_CLOSED' });
   });
 
-  test('with `text`, changes are a second apart alone, and 100 ms beside a friend', async () => {
+  test('with `text`, other edits are a second apart alone, and typing 100 ms beside a friend', async () => {
     const { world, ann, bob, run } = await pairIn(place);
     await bob.stop();
     const hers = notes();
     const count = countOf(await run(ann, hers.agent));
-    const typeForTwoSeconds = async (): Promise<number> => {
+    const move = (): void => hers.store.setState(({ x }) => ({ x: x + 1 }));
+    const forTwoSeconds = async (edit: () => void): Promise<number> => {
       await world.settle();
       const before = count();
-      for (let n = 0; n < 67; n += 1) await world.settle((hers.type('a'), 30));
+      for (let n = 0; n < 67; n += 1) await world.settle((edit(), 30));
       return count() - before;
     };
-    expect(await typeForTwoSeconds()).toBe(3);
+    expect([await forTwoSeconds(move), await forTwoSeconds(() => hers.type('a'))]).toEqual([3, 1]);
     await run(await bob.start(), notes().agent);
-    expect(await typeForTwoSeconds()).toBe(21);
+    expect(await forTwoSeconds(() => hers.type('a'))).toBe(21);
   });
 
   test('`saved`, an undo and a close do not wait for the interval, and a friend’s change does not', async () => {
