@@ -99,3 +99,13 @@ function contents(path) {
     return undefined;
   }
 }
+
+/**
+ * The highest resident size of a process or of any running descendant, in MiB. NaN on systems without /proc.
+ * @param {number} pid
+ * @returns {number}
+ */
+export function treePeakMib(pid) {
+  const own = Number(/VmHWM:\s*(\d+)/.exec(contents(`/proc/${pid}/status`) ?? '')?.[1]) / 2 ** 10;
+  return Math.max(own, ...children(pid).map((child) => treePeakMib(child) || 0));
+}

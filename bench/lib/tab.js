@@ -5,7 +5,7 @@ import process from 'node:process';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import makeRunFolder from '../../test/support/run-folder.js';
-import { children, treeCpuMs } from './machine.js';
+import { children, treeCpuMs, treePeakMib } from './machine.js';
 
 /** @import { Browser } from '../../test/browser/chromium.ts' */
 
@@ -76,6 +76,8 @@ export async function openTab(script, { minify = true, checkout = root } = {}) {
     startProfiler: () => tab.startProfiler(),
     /** The CPU time of all processes of the browser so far. NaN outside of Linux. */
     cpuMs: () => treeCpuMs(pid),
+    /** The highest resident size that any of them has had. NaN outside of Linux. */
+    peakMib: () => treePeakMib(pid),
     async close() {
       await browser.close();
       server.close();
