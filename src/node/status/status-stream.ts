@@ -27,6 +27,8 @@ export interface GossipStatus extends OnlineStatus {
 
 /** The status of a wrapped object, and of any app in a group. */
 export interface AppStatus extends GossipStatus {
+  /** Present while a store's edits wait for the end of their interval. `unconfirmed` counts them as one change. */
+  readonly hasHeldEdits?: true;
   /** In a group: files that only this device has, and that exceed the keepers' limits. `unconfirmed` omits them. */
   readonly notKept?: readonly Attachment[];
   /** Since its start, the app has applied all that some peer had for it, and it knows of nothing that it lacks. */
