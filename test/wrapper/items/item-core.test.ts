@@ -17,6 +17,7 @@ test('a withdrawal retracts the version, and goes to the others who were offered
   node.receive(first);
   node.core.poked(HEAD_POKE, withdrawal.bytes, BOB);
   expect(node.take()).toMatchObject([
+    { type: 'poke', data: [{ type: 'via', address, via: BOB }] },
     { type: 'retract', id: first.rumor.id },
     { type: 'poke', peer: CAT, data: withdrawal.bytes, lastsUntilMs: NOW + TTL_MS },
     { type: 'report', report: { type: 'ended' } },
@@ -46,7 +47,7 @@ test('an expired version is retracted, no earlier one returns, and at last nothi
   const brief = candidateOf('kite', 2, 0, NOW + 10);
   node.receive(brief);
   node.core.advance(NOW + 10);
-  expect(node.take()[0]).toEqual({ type: 'retract', id: brief.rumor.id });
+  expect(node.take()[1]).toEqual({ type: 'retract', id: brief.rumor.id });
   node.receive(first);
   expect(currentIn(node)).toBeUndefined();
   node.core.context.notices.delete(address);

@@ -420,7 +420,7 @@ describe('with settings and devices that change', () => {
     'a reply does not need the device that brought the item, linked first: %s',
     async (isFirst) => {
       const town = new Town();
-      const [ann, bob, cat] = await town.line(['Ann', 'Bob', 'Cat']);
+      const [ann, bob, cat] = await town.line(['Ann', 'Bob', 'Cat'], { hops: 3 });
       const early = isFirst ? await town.secondDevice(cat, 'Phone') : undefined;
       if (early !== undefined) await town.stop(early);
       await ann.post('drill');
