@@ -13,16 +13,18 @@ import type { KeeperLink } from './keeper-link.ts';
 import type { OutboxReader } from './outbox-reader.ts';
 import type { OutboxRecords } from './outbox-records.ts';
 import type { OutboxWriter } from './outbox-writer.ts';
+import type { Redemptions } from './redemptions.ts';
 
 export interface AppViewPort {
   readonly records: OutboxRecords;
   readonly audiences: Audiences;
+  readonly redemptions: Redemptions;
   readonly links: readonly KeeperLink[];
   readonly reader: OutboxReader;
   readonly rounds: OutboxWriter;
   readonly uploads: BodyUploads;
   /** `undefined` until the app has reported its config. */
-  writer(): AppWriter | undefined;
+  readonly writer: () => AppWriter | undefined;
   trustChanged(): void;
   detached(): void;
 }
@@ -62,7 +64,7 @@ export class AppView implements AppOutbox {
     const isNearlyFull = !rounds.isFull && links.some(({ session }) => session?.isNearlyFull === true);
     return {
       ...(isAway && { isKeeperAway: true }),
-      ...(!isAway && this.#isBusy && { isSyncing: true }),
+      ...((this.#isBusy(isAway) || !this.#app.isAtRest) && { isSyncing: true }),
       ...(rounds.isFull && { isKeeperFull: true }),
       ...(isNearlyFull && { isKeeperNearlyFull: true }),
       ...(this.#toMeet.length > 0 && { needsMeeting: true }),
@@ -133,9 +135,13 @@ export class AppView implements AppOutbox {
     return this.#port.links.some(({ state }) => state === 'ready');
   }
 
-  get #isBusy(): boolean {
-    const { reader, rounds } = this.#port;
-    return !this.#isServed || reader.isBusy || rounds.isDue || rounds.isRunning || this.#port.writer()?.isDue === true;
+  /** Work that waits for an absent relay counts, such as taking back a barred friend's envelopes. */
+  #isBusy(isAway: boolean): boolean {
+    const { reader, rounds, links, records, redemptions, writer } = this.#port;
+    if (links.every(({ state }) => state === 'outdated')) return false;
+    if ((!isAway && !this.#isServed) || reader.isBusy || rounds.isRunning || (rounds.isDue && !isAway)) return true;
+    const isMirrored = [...records.chains.values()].every(({ isConfirmed }) => isConfirmed);
+    return !isMirrored || redemptions.hasUnposted || writer()?.isDue === true;
   }
 
   get #hindrance(): WhyNot {

@@ -55,6 +55,11 @@ export class AttachedApp {
     return !this.#isDetached && this.config !== undefined && this.#agent.rumors.isTaking;
   }
 
+  /** Whether a crash now would neither lose an event of the app, nor repeat a delivery. */
+  get isAtRest(): boolean {
+    return this.#isDetached || (this.#agent.runner.isIdle && this.#agent.rumors.isAtRest);
+  }
+
   get isTelling(): boolean {
     return !this.#isDetached && this.config !== undefined && this.config.hops > 0;
   }

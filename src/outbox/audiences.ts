@@ -7,9 +7,12 @@ import { HearTellPeerPolicy } from '../wrapper/core/hear-tell-peer-policy.ts';
 export class Audiences {
   readonly #our: PeerId;
   readonly #trust: Trust;
+  readonly #isInviter: (peer: PeerId) => boolean;
   #cached: HearTellPeerPolicy | undefined;
 
-  constructor(our: PeerId, trust: Trust) {
+  /** @param isInviter whether the user is redeeming an invite of this peer */
+  constructor(our: PeerId, trust: Trust, isInviter: (peer: PeerId) => boolean) {
+    this.#isInviter = isInviter;
     this.#our = our;
     this.#trust = trust;
   }
@@ -26,7 +29,14 @@ export class Audiences {
 
   /** As on a link, only those whom the user has added get what they have missed. */
   admittedBy(tell: Whos): ReadonlySet<PeerId> {
-    return new Set(this.pals.filter((peer) => this.isTarget(peer) && this.#policy.mayTell(tell, peer)));
+    return new Set(
+      this.pals.filter((peer) => this.isTarget(peer) && this.#policy.mayTell(this.tellFor(tell, peer), peer)),
+    );
+  }
+
+  /** An inviter has offered to add the user, so a guest's first messages need not wait for its visit. */
+  tellFor(tell: Whos, peer: PeerId): Whos {
+    return tell === 'mutuals' && this.#isInviter(peer) ? 'targets' : tell;
   }
 
   hears(hear: Whos, peer: PeerId): boolean {

@@ -8,6 +8,7 @@ import type { OutboxMetrics } from '../base/metrics-types.ts';
 import type { Invite } from '../pals/invite-link.ts';
 import type { HostOutbox } from '../runtime/host/host-port.ts';
 import type { AppOutbox } from '../runtime/host/rumors/app-outbox.ts';
+import type { Whos } from '../wrapper/config.ts';
 import { AppView } from './app-view.ts';
 import { AppWriter } from './app-writer.ts';
 import { AttachedApp } from './attached-app.ts';
@@ -50,7 +51,7 @@ export class Outbox implements HostOutbox {
   constructor(port: OutboxPort, saved: ReadonlyMap<string, unknown>) {
     const keys = new OutboxKeys(port.seed, port.network);
     const records = new OutboxRecords(port.store, port.clock, saved);
-    const audiences = new Audiences(port.our, port.trust);
+    const audiences = new Audiences(port.our, port.trust, (peer): boolean => redemptions.isInviter(peer));
     const shared = {
       ...port,
       records,
@@ -115,6 +116,7 @@ export class Outbox implements HostOutbox {
     const view = new AppView(app, {
       records: this.#records,
       audiences: this.#audiences,
+      redemptions: this.#redemptions,
       links: this.#links,
       reader: this.#reader,
       rounds: this.#rounds,
@@ -126,6 +128,10 @@ export class Outbox implements HostOutbox {
     const attached: Attached = { app, view };
     this.#attached.set(app.topic, attached);
     return view;
+  }
+
+  tellFor(tell: Whos, peer: PeerId): Whos {
+    return this.#audiences.tellFor(tell, peer);
   }
 
   trustChanged(): void {

@@ -11,11 +11,9 @@ import type { Contacts } from './core/contacts.ts';
 import type { RedemptionAnswer } from './format/introduction.ts';
 import type { MailboxRedemption, OutboxPort } from './outbox-port.ts';
 
-export interface RedemptionsPort extends Pick<OutboxPort, 'our' | 'clock' | 'meet' | 'part'> {
+export interface RedemptionsPort extends Pick<OutboxPort, 'our' | 'clock' | 'host' | 'meet' | 'part'> {
   readonly contacts: Contacts;
   readonly audiences: Audiences;
-  /** A contact has changed. */
-  changed(): void;
 }
 
 interface Waiting {
@@ -42,6 +40,15 @@ export class Redemptions {
     return [...this.#waiting].filter((one) => this.#isPosted(one)).map(({ inviter }) => inviter);
   }
 
+  get hasUnposted(): boolean {
+    return [...this.#waiting].some((one) => !this.#isPosted(one) || this.#port.contacts.of(one.inviter).isDue);
+  }
+
+  /** The saved contact answers before the node has resumed its waits. */
+  isInviter(peer: PeerId): boolean {
+    return this.#port.contacts.of(peer).redeemed.length > 0 || [...this.#waiting].some((one) => one.inviter === peer);
+  }
+
   /**
    * @param settle gets the inviter's refusal, or nothing once the two are mutuals
    * @returns `undefined` for the user's own link, and for one that had expired before its first use
@@ -52,7 +59,7 @@ export class Redemptions {
     if (inviter === this.#port.our || (expiresMs <= this.#port.clock.now() && !this.#isPosted(waiting)))
       return undefined;
     this.#waiting.add(waiting);
-    this.#port.changed();
+    this.#port.host.palChanged(inviter);
     return { isPosted: () => this.#isPosted(waiting), end: (hasFailed) => this.#end(waiting, hasFailed) };
   }
 
@@ -105,7 +112,7 @@ export class Redemptions {
     const { inviter, hash } = waiting;
     waiting.hasFailed = hasFailed;
     this.#waiting.delete(waiting);
-    if (!this.#isPosted(waiting)) return;
+    if (!this.#isPosted(waiting)) return this.#port.host.palChanged(inviter);
     const contact = contacts.of(inviter);
     const redeemed = contact.redeemed.filter((other) => other !== hash);
     const isProvisional = contact.isProvisional && hasFailed;
@@ -118,6 +125,6 @@ export class Redemptions {
     // The node reports a failed disk.
     if (isProvisional && redeemed.length === 0 && !audiences.isMutual(inviter))
       this.#port.part(inviter).catch(() => undefined);
-    this.#port.changed();
+    this.#port.host.palChanged(inviter);
   }
 }

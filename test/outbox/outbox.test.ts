@@ -1,7 +1,7 @@
 /** Whole nodes with `outbox: true`, of which no two are online together unless a test says so. */
 import { describe, expect, test } from '@jest/globals';
 import { firstValueFrom } from 'rxjs';
-import { defineMarks, withGossip, type HearsayNode } from '../../src/index.ts';
+import { defineMarks, withGossip, type GossipStatus, type HearsayNode } from '../../src/index.ts';
 import { MAX_GREETING_BYTES } from '../../src/outbox/greeting.ts';
 import { runList } from '../node/status/lists.ts';
 import { next } from '../support/nodes.ts';
@@ -143,6 +143,13 @@ describe('an invite', () => {
     expect([...friendsOf(bob.node), bob.got]).toEqual([[ann.id], [ann.id], [], ['welcome']]);
   });
 
+  test("brings the guest's first line to the inviter's next visit", async () => {
+    const { town, ann, bob } = await invited();
+    await town.visit(bob, () => bob.chat.say('hi'));
+    await town.visit(ann);
+    expect(ann.got).toEqual(['hi']);
+  });
+
   test('that has expired before the inviter returns is refused, and leaves no pal', async () => {
     const { town, ann, bob, wait } = await invited();
     await wait(2);
@@ -224,6 +231,42 @@ describe('the user can tell', () => {
     await town.until(next(ann.app.status$, ({ unconfirmed }) => unconfirmed === 0));
     expect([ann.app.status.isKeeperAway, await reasonAt(ann, id)]).toEqual([undefined, 'at-keeper']);
     expect(ann.node.metrics().outbox).toMatchObject({ keepers: [{ state: 'ready' }], pals: 1, readers: 1 });
+  });
+
+  test('that a block has not reached the relay, and that nothing else waits for it', async () => {
+    const town = await new Town().startRelay();
+    const [ann, bob] = await town.line(['ann', 'bob']);
+    await town.come(ann);
+    await say(town, ann, 'regretted');
+    await town.until(town.relay.close());
+    await town.pass(5_000);
+    expect(ann.app.status).toEqual({ online: [], unconfirmed: 0, isKeeperAway: true });
+    await town.until(ann.node.pals.block(bob.id));
+    await town.pass(5_000);
+    expect(ann.app.status.isSyncing).toBe(true);
+    await town.startRelay();
+    await town.until(next(ann.app.status$, ({ isSyncing }) => isSyncing === undefined));
+    await town.visit(bob);
+    expect(bob.got).toEqual([]);
+  });
+
+  test('not to close from the moment of a send, and until a backlog is handled', async () => {
+    const town = await new Town().startRelay();
+    const [ann, bob] = await town.line(['ann', 'bob']);
+    const mayClose = ({ unconfirmed, isSyncing }: GossipStatus): boolean => unconfirmed === 0 && !isSyncing;
+    const shown: boolean[] = [];
+    await town.visit(ann, async () => {
+      ann.app.status$.subscribe((status) => shown.push(mayClose(status)));
+      for (let line = 0; line < 20; line += 1) ann.chat.say(`line ${line}`);
+      await Promise.resolve();
+      expect(shown).toEqual([true, false]);
+      await new Promise<void>((done) => town.clock.after(3_000, done));
+      expect(shown.slice(2).indexOf(true)).toBe(shown.length - 3);
+    });
+    bob.handlingMs = 1_000;
+    await town.come(bob);
+    await town.until(next(bob.app.status$, mayClose));
+    expect(bob.got).toHaveLength(20);
   });
 
   test('that a friend does not read outboxes', async () => {

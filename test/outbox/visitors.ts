@@ -9,6 +9,7 @@ import {
   type NodeEvent,
   type SharingOptions,
 } from '../../src/index.ts';
+import type { Clock } from '../../src/base/clock.ts';
 import { startRelayNode, type KeeperGauges } from '../../src/node/relay-node.ts';
 import { People } from '../node/status/lists.ts';
 import { befriend, newRemains, type Remains, type TestOptions } from '../support/nodes.ts';
@@ -27,11 +28,16 @@ export class Visitor {
   readonly events: (AgentEvent | NodeEvent)[] = [];
   options: TestOptions = { outbox: true };
   sharing: SharingOptions = { hops: 2 };
+  handlingMs = 0;
+  clock!: Clock;
   node!: HearsayNode;
   app!: GossipApp;
   readonly chat = {
     say(_text: string): void {},
-    onLine: (text: string): void => void this.got.push(text),
+    onLine: async (text: string): Promise<void> => {
+      if (this.handlingMs > 0) await new Promise<void>((done) => this.clock.after(this.handlingMs, done));
+      this.got.push(text);
+    },
   };
 
   constructor(name: string) {
@@ -78,6 +84,7 @@ export class Town extends People {
   }
 
   async come(one: Visitor): Promise<void> {
+    one.clock = this.clock;
     const start = async (): Promise<void> => {
       one.node = await this.node('visitor', one.remains, { keepers: this.keepers, ...one.options });
       one.node.events$.subscribe((event) => one.events.push(event));

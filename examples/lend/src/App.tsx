@@ -99,7 +99,8 @@ function warningOf(status: ReturnType<typeof useSending>, isReady: boolean): str
   if (status.needsReload) return 'Something went wrong. Reload the page.';
   if (!isReady) return 'Starting …';
   if (status.isKeeperFull) return 'No room for more. Withdraw some offers.';
-  if (status.isKeeperAway) return status.unconfirmed > 0 ? 'Not sent yet. Come back when online.' : 'You are offline.';
+  if (status.isKeeperAway)
+    return status.unconfirmed > 0 || status.isSyncing ? 'Not sent yet. Come back when online.' : 'You are offline.';
   if (status.unconfirmed > 0) return 'Sending. Keep this tab open.';
   return status.isSyncing && 'Catching up. Keep this tab open.';
 }

@@ -46,6 +46,7 @@ export class FriendsStatus {
     this.#events = events;
     events.stream.subscribe(() => this.stream.review());
     exchange.onTurn = () => this.#review();
+    exchange.onEvent = () => exchange.outbox && this.stream.review();
     this.#review();
   }
 

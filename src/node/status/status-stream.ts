@@ -15,7 +15,7 @@ export interface GossipStatus extends OnlineStatus {
   readonly unconfirmed: number;
   /** Present while the app's group or the outbox needs the node's `keepers`, and none of them serves it. */
   readonly isKeeperAway?: true;
-  /** Present while the outbox dials its keepers, reads or writes, which includes invites and what it forwards. */
+  /** With an outbox: present while closing would delay something, or cut the app's events short. */
   readonly isSyncing?: true;
   /** Present while a keeper has no room for the history of the app's group, or for the outbox. */
   readonly isKeeperFull?: true;

@@ -106,6 +106,7 @@ const TRUST = {
     await town.try(inviter, async () => {
       if (inviter.node === undefined) await inviter.start();
       const link = await inviter.call(inviter.node!.pals.invite({ ttlMs: 30 * DAY }));
+      town.inviters.set(link, inviter);
       if (together !== true) await inviter.stop();
       if (guest.node === undefined) await guest.start();
       guest.node!.pals.redeem(link, { wait: true }).catch(() => undefined);

@@ -33,6 +33,8 @@ export class Town {
   readonly added = new Map<string, { readonly by: Visitor; readonly step: number }>();
   /** Pairs of people who must end as friends, since neither has dropped or blocked the other. */
   readonly friendships = new Set<string>();
+  /** By link. */
+  readonly inviters = new Map<string, Visitor>();
   readonly counts = new Map<string, number>();
   readonly trace = new TraceHash();
   logged: string[] | undefined;

@@ -21,6 +21,7 @@ export class TrustLog {
     const { tell, hear } = device.config;
     const [targets, leeches, labelled, blocked] = [pals.targets(), pals.leeches(), pals.targets(LABEL), pals.blocked()];
     const people = pals.people();
+    const inviters = pals.waiting().map((link) => device.town.inviters.get(link));
     for (const other of others) {
       const { id } = other;
       const devices = people.find((friend) => friend.devices.includes(id))?.devices ?? [id];
@@ -30,7 +31,7 @@ export class TrustLog {
       const allows = (whos: Whos): boolean =>
         targets.includes(id) && !blocks && (whos === 'mutuals' ? leeches.includes(id) : whos === 'targets' || hasLabel);
       const answers = {
-        tells: allows(tell),
+        tells: allows(tell === 'mutuals' && inviters.includes(other) ? 'targets' : tell),
         hears: allows(hear),
         blocks,
         labels: hasLabel,
