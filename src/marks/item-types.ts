@@ -17,7 +17,7 @@ export interface Item<Data = unknown, Reply_ = Reply> {
   readonly by?: PeerId;
   /** The owner of the device `by`, if that is the user or a friend. */
   readonly person?: PeerId;
-  /** The neighbour that brought it. Missing for the user's own items, and under `pass`. */
+  /** The friend who brought it, by the id of the person. Missing for the user's own items, and under `pass`. */
   readonly via?: PeerId;
   /** Set on an own item that goes only to friends with all these labels. */
   readonly labels?: readonly string[];

@@ -37,6 +37,7 @@ export class AppWriter {
   readonly #records: OutboxRecords;
   readonly #clock: Clock;
   #admitted: ReadonlySet<PeerId> = new Set();
+  #greetable: readonly PeerId[] = [];
   #ungreeted: readonly PeerId[] = [];
   /** The pals who were barred at some time during this round. */
   readonly #barred = new Set<PeerId>();
@@ -78,14 +79,16 @@ export class AppWriter {
   }
 
   /** @param admitted the pals that `tell` admits now */
-  review(admitted: ReadonlySet<PeerId>): void {
+  review(admitted: ReadonlySet<PeerId>, mayGreet: (pal: PeerId) => boolean): void {
     for (const pal of this.#admitted) if (!admitted.has(pal)) this.#barred.add(pal);
     for (const pal of [...this.#cutShort, ...this.#answeredMs.keys()].filter((one) => !admitted.has(one))) {
       this.#cutShort.delete(pal);
       this.#answeredMs.delete(pal);
     }
     this.#admitted = admitted;
-    this.#setGreeted(this.#record.greeted);
+    this.#greetable = this.admitted.filter(mayGreet);
+    const { greeted } = this.#record;
+    this.#setGreeted(greeted.every(mayGreet) ? greeted : greeted.filter(mayGreet));
   }
 
   /** A link that has brought a pal an object's whole log makes a greeting needless. */
@@ -230,7 +233,7 @@ export class AppWriter {
 
   #setGreeted(greeted: readonly PeerId[]): void {
     const known = new Set(greeted);
-    this.#ungreeted = this.admitted.filter((pal) => !known.has(pal));
+    this.#ungreeted = this.#greetable.filter((pal) => !known.has(pal));
     if (greeted === this.#record.greeted) return;
     this.#record.greeted = [...known];
     this.#record.partly = this.#record.partly.filter((pal) => known.has(pal));

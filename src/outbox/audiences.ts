@@ -39,6 +39,11 @@ export class Audiences {
     return tell === 'mutuals' && this.#isInviter(peer) ? 'targets' : tell;
   }
 
+  /** Whether the app itself would answer the peer, which it does not for an inviter who is no mutual yet. */
+  mayGreet(tell: Whos, peer: PeerId): boolean {
+    return this.#policy.mayTell(tell, peer);
+  }
+
   hears(hear: Whos, peer: PeerId): boolean {
     return this.#policy.mayHear(hear, peer);
   }

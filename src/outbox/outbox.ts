@@ -232,7 +232,7 @@ export class Outbox implements HostOutbox {
       record.asked = Object.fromEntries(Object.entries(record.asked).filter(([pal]) => isAdmitted(pal)));
       this.#records.appChanged(topic);
     }
-    this.#attached.get(topic)?.parts?.writer.review(admitted);
+    this.#attached.get(topic)?.parts?.writer.review(admitted, (pal) => this.#audiences.mayGreet(record.tell, pal));
   }
 
   #onLinkChanged(): void {

@@ -22,10 +22,12 @@ export function peersPort(core: Core, { our, trust }: Bowl): PeersPort {
     isBarred: (peer) => isBlocked(peer) || (trust?.isRemoved?.(peer) === true && !targets().includes(peer)),
     isBlocked,
     isOwn,
+    personOf: (peer) => personOf(peer, people),
     devicesOf(peer) {
       const person = personOf(peer, people);
       const others = targets().filter((device) => device !== peer && personOf(device, people) === person);
-      return [peer, ...others].filter((device) => device !== our);
+      const isGone = others.length > 0 && !targets().includes(peer);
+      return (isGone ? others : [peer, ...others]).filter((device) => device !== our);
     },
     hasLabel: (peer, label) => isOwn(peer) || trust?.hasLabel(peer, label) === true,
   };

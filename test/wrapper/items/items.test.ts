@@ -439,3 +439,41 @@ describe('with settings and devices that change', () => {
     },
   );
 });
+
+describe('with a second device', () => {
+  test('a reply reaches the author after she has removed the device that published the item', async () => {
+    const town = new Town();
+    const [ann, bob, cat] = await town.line(['Ann', 'Bob', 'Cat']);
+    const phone = await town.secondDevice(ann, 'Phone');
+    await town.stop(ann);
+    await phone.post('drill');
+    await town.settle();
+    await town.start(ann);
+    await town.pass(60_000);
+    await town.until(ann.node.me.remove(phone.node.id, { now: true }));
+    await town.settle();
+    await cat.app.reply(cat.item('drill').address, 'answer', 'Mine?');
+    await town.settle();
+    expect([ann.letters, bob.item('drill').via]).toEqual([['Mine?'], ann.node.id]);
+  });
+
+  test('replies stay for as long as edits extend their item', async () => {
+    const town = new Town();
+    const [ann, bob] = await town.line(['Ann', 'Bob']);
+    await ann.post('drill');
+    await town.settle();
+    await bob.app.reply(bob.item('drill').address, 'answer', 'Mine?');
+    await town.settle();
+    const lettersAfter = async (days: number): Promise<readonly string[]> => {
+      await town.stop(ann);
+      town.clock.advance(days * DAY_MS);
+      await town.start(ann);
+      await town.settle();
+      return ann.letters;
+    };
+    await town.stop(bob);
+    await lettersAfter(20);
+    await ann.post('drill', 'later');
+    expect([await lettersAfter(20), await lettersAfter(11)]).toEqual([['Mine?'], []]);
+  });
+});

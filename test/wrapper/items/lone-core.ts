@@ -59,6 +59,7 @@ export class LoneCore {
         isBarred: () => false,
         isBlocked: () => false,
         isOwn,
+        personOf: (peer) => peer,
         devicesOf: (peer) => [isOwn(peer) ? PHONE : peer],
         hasLabel: () => false,
       },

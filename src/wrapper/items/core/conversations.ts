@@ -95,6 +95,7 @@ export class Conversations {
     if (keys === undefined || content === undefined) {
       const hasWay = way !== undefined && reply.expires <= way.until;
       if (hasWay) this.#routes.carry(reply, from, way, false);
+      else this.#routes.holdEarly(reply, from);
       return hasWay || isDiscreet ? undefined : 'no-route';
     }
     const bytes = this.#lettersByFriend.totalOf(this.#context.shareOf(from)) + RECORD_BYTES + content.payload.length;
@@ -106,6 +107,12 @@ export class Conversations {
     if (!isFull && !peers.isBlocked(content.by))
       this.#store(reply.id, { ...content, item, conversation, isMine: false, until: reply.expires }, from);
     return undefined;
+  }
+
+  /** Another device has sent keys. */
+  retryEarly(): void {
+    for (const [reply, from] of this.#routes.takeEarly((early) => this.#keysFor(early) !== undefined))
+      this.receive(reply, from);
   }
 
   /** Handles the end of a reply's poke to one peer. A refusal can follow an acknowledgement. */
@@ -131,8 +138,12 @@ export class Conversations {
   }
 
   sweep(): void {
-    const { letters, nowMs } = this.#context;
-    for (const id of letters.due(nowMs)) this.remove(id);
+    const { letters, entries, nowMs } = this.#context;
+    for (const id of letters.due(nowMs)) {
+      const keptUntil = entries.get(letters.get(id)?.item ?? '')?.current?.expires ?? 0;
+      if (keptUntil > nowMs) letters.patch(id, { keptUntil });
+      else this.remove(id);
+    }
   }
 
   #store(id: string, letter: Letter, from: PeerId | undefined): void {

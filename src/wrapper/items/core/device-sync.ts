@@ -104,7 +104,7 @@ export class DeviceSync {
     const { isMine, via, until } = letter;
     if (letters.has(id) || routes.get(id)?.isOpened === true) return false;
     letters.set(id, { ...letter, isShown: isMine, state: isMine ? 'left' : undefined });
-    routes.set(id, { ...routes.get(id), via, isOpened: true, share: setup.our, until });
+    routes.set(id, { ...routes.get(id), via, isEarly: undefined, isOpened: true, share: setup.our, until });
     if (!isMine) notices.set(id, { type: 'reply' });
     return true;
   }

@@ -22,6 +22,7 @@ export interface PeersPort {
   isBarred(peer: PeerId): boolean;
   isBlocked(peer: PeerId | undefined): boolean;
   isOwn(peer: PeerId | undefined): boolean;
+  personOf(peer: PeerId): PeerId;
   /** The peer and its owner's other devices, without this node. */
   devicesOf(peer: PeerId): readonly PeerId[];
   hasLabel(peer: PeerId, label: string): boolean;
@@ -88,7 +89,7 @@ export class ItemContext {
     this.bodies = new Table('body', saved);
     this.secrets = new Table<Secret>('secret', saved, untilOf);
     this.threads = new Table<Thread>('thread', saved, untilOf);
-    this.letters = new Table<LocalLetter>('letter', saved, untilOf);
+    this.letters = new Table<LocalLetter>('letter', saved, ({ keptUntil, until }) => keptUntil ?? until);
     this.routes = new Table<Route>('route', saved, untilOf);
     this.notices = new Table('notice', saved);
     this.standings = new Table<Standing>('standing', saved, untilOf);
@@ -107,8 +108,10 @@ export class ItemContext {
     return signers.some((device) => this.peers.isBlocked(device));
   }
 
+  /** A way back names a friend by the person's id, so it outlasts the removal of a device. */
   viaOf(sender: PeerId | undefined): PeerId | undefined {
-    return this.isDiscreet ? undefined : sender;
+    if (sender === undefined || this.isDiscreet) return undefined;
+    return this.peers.isOwn(sender) ? sender : this.peers.personOf(sender);
   }
 
   shareOf(sender: PeerId | undefined): string {

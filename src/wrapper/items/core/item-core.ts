@@ -154,6 +154,7 @@ export class ItemCore {
       this.own.merge(record.address);
       this.#offers.offerWithinLabels(record.address);
     }
+    this.conversations.retryEarly();
     this.store.makeRoom();
   }
 }

@@ -33,7 +33,20 @@ export class Offers {
     // A version that went to a proxy has left, even if no copy has returned with hops.
     const hasLeft = this.reachOf(entry) > 0 || (isOwn && isDiscreet);
     if (entry.since === undefined || !hasLeft) return devices;
-    return [...(entry.told ?? this.#audience.since(entry.since)), ...devices];
+    const isSiblings = isOwn && !isDiscreet && entry.via !== setup.our;
+    return [
+      ...(entry.told ?? this.#audience.since(entry.since)),
+      ...(isSiblings ? this.mayHold(address) : []),
+      ...devices,
+    ];
+  }
+
+  /** The friends to whom another device of the user may have given an own item, under whatever `tell` it had. */
+  mayHold(address: string): readonly PeerId[] {
+    const { peers, secrets } = this.#context;
+    const labels = secrets.get(address)?.labels ?? [];
+    const friends = new Set([...peers.admitted(), ...peers.mutuals()]);
+    return [...friends].filter((peer) => labels.every((label) => peers.hasLabel(peer, label)));
   }
 
   /** @param after the rumor that has brought the head. Pokes would show its origin while proxy passing holds it */

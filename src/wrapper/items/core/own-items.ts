@@ -104,14 +104,12 @@ export class OwnItems {
 
   /** A device that has the seed but not the version does not know who holds it, so its audience and devices get it. */
   #bury(head: Head, rumor?: Encoded): void {
-    const { entries, secrets, peers, setup } = this.#context;
+    const { entries, peers, setup } = this.#context;
     const { store, offers } = this.#parts;
-    const labels = secrets.get(head.address)?.labels ?? [];
     const isKnown = entries.get(head.address)?.since !== undefined;
     store.bury(head, setup.our, rumor?.id);
     if (isKnown) return;
-    const friends = peers.admitted().filter((peer) => labels.every((label) => peers.hasLabel(peer, label)));
-    offers.sendHead(head.address, [...friends, ...peers.devicesOf(setup.our)], rumor?.id);
+    offers.sendHead(head.address, [...offers.mayHold(head.address), ...peers.devicesOf(setup.our)], rumor?.id);
   }
 
   /** Chooses the address and the number of the next version, and shares its secret. */

@@ -86,6 +86,8 @@ export interface Letter extends ReplyContent {
 /** A letter with the fields that stay on one device. */
 export interface LocalLetter extends Letter {
   readonly share?: string | undefined;
+  /** Set once it has outlasted `until`, because an edit has extended its item. */
+  readonly keptUntil?: number | undefined;
   readonly isShown: boolean;
   readonly changed?: Uint8Array | undefined;
   readonly state?: ReplyState | undefined;
@@ -104,6 +106,8 @@ export interface Route {
   /** The sealed reply, if it went on. The peers in `asRumor` have refused its poke, and get it as a rumor. */
   readonly bytes?: Uint8Array | undefined;
   readonly asRumor?: readonly PeerId[] | undefined;
+  /** It has come ahead of the keys or the way that another device of the user may send. */
+  readonly isEarly?: boolean | undefined;
   /** This node has had the reply as a letter, which the app may have removed since. */
   readonly isOpened?: boolean | undefined;
   readonly until: number;

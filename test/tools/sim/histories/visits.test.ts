@@ -28,3 +28,36 @@ test.each([
 ])('an absent friend who gains a label %s', (_, steps) =>
   expectToHold(FIRST_VISIT_SEED, [...forLabel, ...steps, ['settle', {}]] as never),
 );
+
+const withPhone = [...forLabel.slice(0, 4), ['link', { by: 'Ann', device: 'Ann2' }, 8_000], ['leave', { by: 'Ann2' }]];
+
+test('a withdrawal on a second device reaches a friend whom `tell` has barred since', () =>
+  expectToHold(FIRST_VISIT_SEED, [
+    ...withPhone,
+    ['offer', { by: 'Ann', id: 1, n: 1 }, 8_000],
+    ['configure', { by: 'Ann', tell: { label: 'close' } }, 8_000],
+    ['leave', { by: 'Bob' }],
+    ['come', { by: 'Ann2' }, 8_000],
+    ['leave', { by: 'Ann' }],
+    ['withdraw', { by: 'Ann2', id: 1 }, 8_000],
+    ['settle', { without: 'Ann' }],
+  ] as never));
+
+test('a second device gets an answer that it reads ahead of the keys', () =>
+  expectToHold(FIRST_VISIT_SEED, [
+    ...withPhone,
+    ['offer', { by: 'Bob', id: 1, n: 1 }, 8_000],
+    ['answer', { by: 'Ann', to: 'Bob 1', n: 2 }, 8_000],
+    ['leave', { by: 'Ann' }],
+    ['answer', { by: 'Bob', to: 'answer 2', n: 3 }, 8_000],
+    ['settle', { without: 'Ann' }],
+  ] as never));
+
+test('an inviter gets the items that its guest had before the two were mutuals', () =>
+  expectToHold(FIRST_VISIT_SEED, [
+    ...forLabel.slice(0, 3),
+    ['come', { by: 'Bob' }],
+    ['offer', { by: 'Bob', id: 1, n: 1 }],
+    ['befriend', { by: 'Ann', whom: 'Bob' }, 8_000],
+    ['settle', {}],
+  ] as never));

@@ -81,7 +81,8 @@ export class OfferChecker {
     else if (
       version.isForLabel &&
       sender?.person === version.by.person &&
-      this.#town.trust.since(sender, 'labels', device) < 0
+      device.person !== sender.person &&
+      this.#devicesOf(sender).every((one) => this.#town.trust.since(one, 'labels', device) < 0)
     )
       this.#town.broke('audience', `${device.label} shows "${data.text}", which is for a label`);
   }
@@ -91,10 +92,12 @@ export class OfferChecker {
       shown.get(device)!.offers.flatMap(({ data }) => (data.id === id ? data.text : []));
     for (const [device, { offers }] of shown)
       for (const { data, via } of offers.filter((offer) => offer.data.id === id && offer.data.text !== current)) {
-        const sender = this.#town.find(via ?? last.by.id)!;
+        const sender = this.#town.find(via ?? last.by.id) ?? last.by;
         const isExcused =
-          (sender !== device && textsAt(sender).includes(data.text)) ||
-          this.#town.visitors.some((other) => this.#isSevered(sender, other) || this.#isSevered(device, other));
+          this.#devicesOf(sender).some((one) => one !== device && textsAt(one).includes(data.text)) ||
+          this.#town.visitors.some((other) =>
+            [device, ...this.#devicesOf(sender)].some((one) => this.#isSevered(one, other)),
+          );
         if (!isExcused) this.#town.broke('no-stale', `${device.label} shows "${data.text}", by ${sender.label}`);
       }
   }
@@ -122,14 +125,18 @@ export class OfferChecker {
 
   #expectAnswered(text: string, { by, to, offer, address }: Answer, shown: ReadonlyMap<Visitor, Shown>): void {
     const { visitors } = this.#town;
-    const sent = shown.get(by)!.replies.find((reply) => reply.address === address);
+    const sent = shown.get(by)?.replies.find((reply) => reply.address === address);
     const isLive = this.#versions.get(offer)!.every(({ atMs }) => atMs + OFFER_LIFE_MS > this.#town.nowMs);
     if (sent === undefined || !isLive || visitors.some((one) => visitors.some((other) => this.#isSevered(one, other))))
       return;
     const has = (device: Visitor): boolean => shown.get(device)!.replies.some(({ data }) => data.text === text);
     this.#town.count('due.answer');
-    if (sent.state !== 'left' || !visitors.filter(({ person }) => person === to).some(has))
+    if (sent.state !== 'left' || !visitors.filter(({ person }) => person === to).every(has))
       this.#town.broke('answers-reach', `"${text}" is ${sent.state} (${sent.reason}), and ${to} lacks it`);
+  }
+
+  #devicesOf({ person }: Visitor): readonly Visitor[] {
+    return this.#town.visitors.filter((device) => device.person === person);
   }
 
   /** Whether tombstones and replies between these two may have been dropped for good. */

@@ -16,9 +16,16 @@ interface LastVisit extends Shown {
 const QUIET_ROUNDS = 3;
 const MAX_ROUNDS = 16;
 
-/** @param staysFull a relay with a small quota keeps it. Then only small messages are due from a device that says so */
-export async function settle(town: Town, { staysFull }: { staysFull?: boolean }): Promise<void> {
+interface Ending {
+  /** A relay with a small quota keeps it. Then only small messages are due from a device that says so. */
+  readonly staysFull?: boolean;
+  /** This device stays off, and nothing is due to or from it. */
+  readonly without?: string;
+}
+
+export async function settle(town: Town, { staysFull, without }: Ending): Promise<void> {
   for (const device of town.online) await town.try(device, () => device.stop());
+  town.visitors = town.visitors.filter(({ label }) => label !== without);
   for (const relay of town.relays) {
     relay.lie = undefined;
     if (staysFull !== true && relay.quotaBytes < QUOTA_BYTES) {

@@ -24,7 +24,7 @@ export class Town {
   readonly hasList: boolean;
   readonly wires: LinkNetwork;
   readonly computers: Computer[] = [];
-  readonly visitors: Visitor[] = [];
+  visitors: Visitor[] = [];
   readonly relays: Relay[] = [];
   readonly trust = new TrustLog();
   readonly lines: LineChecker = new LineChecker(this);
