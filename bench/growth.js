@@ -1,6 +1,6 @@
 /**
  * The cost of a long log of calls, among friends and in a group. Two people edit a board of 200 cards in turns, with
- * `snapshot`. Each person is a process, on disk and on loopback. BENCHMARKS.md has the figures.
+ * `snapshot`. Each person is a process, on disk and on loopback.
  *
  *   npm run build && node bench/growth.js [calls] [friends] [group]
  */

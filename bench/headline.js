@@ -1,6 +1,5 @@
 /** Measures the headline ratios with which BENCHMARKS.md opens, and writes their table and chart. */
-import { writeFileSync } from 'node:fs';
-import { basename } from 'node:path';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { chart } from './lib/chart.js';
 import { MAX_FOREIGN_SHARE } from './lib/machine.js';
 import { parseOptions } from './lib/options.js';
@@ -10,11 +9,14 @@ import { CHATS } from './lib/systems.js';
 
 /** @import { Figure, Ratios } from './lib/ratios.js' */
 
+const PAGE = new URL('../BENCHMARKS.md', import.meta.url);
+/** From this heading on, the page is written by hand. */
+const SCRIPTS = '## Scripts';
 const CHART = 'docs/pictures/headline.svg';
 const REPETITIONS = 3;
 const FLOOD = 'ws-sealed-batched';
 
-export const HEADLINE_SYSTEMS = [
+const SYSTEMS = [
   'systems/hearsay',
   `systems/${FLOOD}`,
   'apps/hearsay',
@@ -89,38 +91,40 @@ function figure(work, api, column, unit) {
 }
 
 /**
- * Writes the chart, unless a repetition failed.
- * @param {string | undefined} baseline the directory of another build, which takes turns where a scenario allows it
+ * Rewrites the first part of the page and its chart, unless a repetition fails.
  * @param {(line: string) => void} say
- * @returns {Promise<string | undefined>} the first part of the page; `undefined` if a repetition failed
+ * @returns {Promise<boolean>} whether everything was measured
  */
-export async function headline(baseline, say) {
+export async function writeHeadline(say) {
   /** @type {Ratios[]} */
   const rows = [];
   const commands = [];
   for (const { run, peers, figures } of RUNS) {
     const command = `${run} --systems ${[...figures.flatMap(({ system }) => system ?? []), ...peers].join()}`;
     // The table says how busy the machine was. Trying again could take all day.
-    const given = { repetitions: REPETITIONS, tolerateLoad: true, baseline };
+    const given = { repetitions: REPETITIONS, tolerateLoad: true };
     const { text, lines, incomplete } = await section({ ...parseOptions(command.split(' ')), ...given }, say);
     say(text);
-    if (incomplete) return undefined;
+    if (incomplete) return false;
     rows.push(...figures.flatMap((one) => peers.map((peer) => ratiosOf(one, peer, lines[0]?.turns ?? []))));
     commands.push(`\`${command}\``);
   }
   writeFileSync(new URL(`../${CHART}`, import.meta.url), chart(rows));
-  const name = baseline === undefined ? undefined : basename(baseline);
-  return [
+  const page = readFileSync(PAGE, 'utf8');
+  const parts = [
     '# Benchmarks',
     `Each ratio is hearsay's cost divided by a peer's on the same work, so lower is better. The systems took turns, ${REPETITIONS} times. A figure is the median, with the smallest and largest value in brackets, and a ratio compares the runs of one turn.`,
-    ratioTable(rows, name),
+    ratioTable(rows),
     `![The ratios of the table, each with its spread](${CHART})`,
     `"Other load" is the median share of the machine that other processes used during a run. ${stateOf(rows)}`,
-    `\`npm run bench -- headline${name === undefined ? '' : ` --baseline ../${name}`}\` measures these rows again, and writes the table and the chart.${name === undefined ? '' : ` The directory holds a build of \`${name}\`.`} To measure one scenario, give \`npm run bench --\` one of ${commands.join(', ')}. Without \`--systems\`, all peers run. [What bounds these figures](docs/internals/performance.md) has the reasons.`,
+    `\`npm run bench -- headline\` measures these rows again, and writes the table and the chart. To measure one scenario, give \`npm run bench --\` one of ${commands.join(', ')}. Without \`--systems\`, all peers run. [What bounds these figures](docs/internals/performance.md) has the reasons.`,
     '## The systems',
     `\`${FLOOD}\` is a bare flood that encrypts its links. It authenticates, validates and stores nothing, so it shows what the machine can do. Messages have 256 bytes with \`withGossip\`, and 100 bytes of text elsewhere. \`short-log\` is hearsay itself with 5,000 calls. All links are on loopback.`,
-    await setups(HEADLINE_SYSTEMS),
-  ].join('\n\n');
+    await setups(SYSTEMS),
+    page.slice(page.indexOf(SCRIPTS)),
+  ];
+  writeFileSync(PAGE, parts.join('\n\n'));
+  return true;
 }
 
 /** @param {readonly Ratios[]} rows */

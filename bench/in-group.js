@@ -1,6 +1,8 @@
 /**
  * The CPU of a wrapped object: a call in a group beside `group.send`, and a start with 50,000 calls and a snapshot
- * beside an empty one, in a group and among friends. BENCHMARKS.md has the figures and the method.
+ * beside an empty one, in a group and among friends.
+ *
+ * Calls and messages have a process each, so that each pays for its own deferred writes and garbage collection.
  *
  *   npm run build && node bench/in-group.js [call] [group] [friends]
  */

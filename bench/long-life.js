@@ -1,6 +1,6 @@
 /**
  * The CPU of opening a group after 1,000 invites and 900 removals, beside a new group with the same people and as many
- * messages. BENCHMARKS.md has the figures and the method.
+ * messages. Each figure covers `createNode`, 1.5 s in which the node dials its friends, and `node.group`.
  *
  *   npm run build && node bench/long-life.js [directory that keeps both groups for the next run]
  */

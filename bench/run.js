@@ -10,16 +10,14 @@ const { scenarios } = await import('./scenarios/index.js');
 const { MAX_FOREIGN_SHARE } = await import('./lib/machine.js');
 const { parseOptions, USAGE } = await import('./lib/options.js');
 const { section, setups } = await import('./lib/section.js');
-const { writeHeadline, writeSingleRuns } = await import('./page.js');
+const { writeHeadline } = await import('./headline.js');
 
 /** Exit codes. */
 const USAGE_ERROR = 2;
 const DISTURBED = 3;
 const INCOMPLETE = 4;
-/** For everything on the page. */
+/** For all rows of the headline. */
 const MAX_MINUTES = 120;
-/** The commands that write BENCHMARKS.md. */
-const WRITERS = ['headline', 'all'];
 
 const say = (/** @type {string} */ line) => console.error(line);
 
@@ -27,10 +25,10 @@ const say = (/** @type {string} */ line) => console.error(line);
 function options() {
   try {
     const parsed = parseOptions(argv.slice(2));
-    if (WRITERS.includes(parsed.scenario) || scenarios.has(parsed.scenario)) return parsed;
-    say(
-      `Scenarios: ${[...scenarios.keys()].join(', ')}. "headline" writes the first part of BENCHMARKS.md, and "all" the whole page.\n`,
-    );
+    if (parsed.scenario === 'headline' && parsed.baseline !== undefined)
+      throw new RangeError('"headline" takes no --baseline. Give it to a single scenario.');
+    if (parsed.scenario === 'headline' || scenarios.has(parsed.scenario)) return parsed;
+    say(`Scenarios: ${[...scenarios.keys()].join(', ')}. "headline" writes the first part of BENCHMARKS.md.\n`);
   } catch (error) {
     say(`${error instanceof Error ? error.message : error}\n`);
   }
@@ -40,14 +38,13 @@ function options() {
 
 const given = options();
 if (given.baseline !== undefined) process.env[BASELINE_VARIABLE] = resolve(given.baseline);
-if (WRITERS.includes(given.scenario)) {
+if (given.scenario === 'headline') {
   const beganMs = performance.now();
   setTimeout(() => {
-    say(`Stopped after ${MAX_MINUTES} minutes. BENCHMARKS.md has only what was measured by then.`);
+    say(`Stopped after ${MAX_MINUTES} minutes. BENCHMARKS.md is unchanged.`);
     exit(INCOMPLETE);
   }, MAX_MINUTES * 60_000);
-  const hasHeadline = await writeHeadline(given.baseline, say);
-  const isComplete = (given.scenario === 'headline' || (await writeSingleRuns(say))) && hasHeadline;
+  const isComplete = await writeHeadline(say);
   say(`Everything took ${((performance.now() - beganMs) / 60_000).toFixed(1)} minutes`);
   exit(isComplete ? 0 : INCOMPLETE);
 } else {

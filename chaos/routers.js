@@ -38,10 +38,8 @@ export async function runRouters({ progress }) {
       const { linkedMs, directMs } = await tryPair([one, other]);
       const isSoon = linkedMs < SOON_MS && (one !== 'same port' || other !== 'same port' || directMs < SOON_MS);
       ok &&= isSoon;
-      cells.set(
-        `${one}, ${other}`,
-        directMs === undefined ? `relayed, ${seconds(linkedMs)}` : `**direct**, ${seconds(directMs)}`,
-      );
+      const indirect = linkedMs === undefined ? 'no link' : 'relayed';
+      cells.set(`${one}, ${other}`, directMs === undefined ? indirect : '**direct**');
       progress(
         `${one}, ${other}: linked after ${seconds(linkedMs)}, directly after ${seconds(directMs)}${isSoon ? '' : ': TOO LATE'}`,
       );

@@ -4,7 +4,7 @@ import { parseArgs } from 'node:util';
 /** @import { Options } from './types.d.mts' */
 
 export const USAGE = `usage: npm run bench -- <scenario> [options]
-       npm run bench -- headline|all [--baseline dir]
+       npm run bench -- headline
 
   --json               also print one JSON object per setting, at the end
   --systems a,b        measure only these systems, and hearsay

@@ -20,40 +20,22 @@ export function ratiosOf(figure, peer, turns) {
     return value;
   };
   const { system: ours = 'hearsay' } = figure;
-  const over = (/** @type {string} */ system) =>
-    spreadOf(turns.map((turn) => valueOf(turn, ours) / valueOf(turn, system)));
   return {
     ...figure,
     peer,
     ours: spreadOf(turns.map((turn) => valueOf(turn, ours))),
     theirs: spreadOf(turns.map((turn) => valueOf(turn, peer))),
-    ratio: over(peer),
-    // The baseline runs only the API that `hearsay` runs.
-    toBaseline: ours === 'hearsay' && turns.some((turn) => 'baseline' in turn) ? over('baseline') : undefined,
+    ratio: spreadOf(turns.map((turn) => valueOf(turn, ours) / valueOf(turn, peer))),
     foreignShare: median(turns.flatMap((turn) => Object.values(turn).map(({ foreignShare }) => foreignShare))),
   };
 }
 
-/**
- * @param {readonly Ratios[]} rows
- * @param {string | undefined} baseline the name of the other build of hearsay, if one ran
- */
-export function ratioTable(rows, baseline) {
-  const ifBaseline = (/** @type {string} */ cell) => (baseline === undefined ? [] : [cell]);
+/** @param {readonly Ratios[]} rows */
+export function ratioTable(rows) {
   const lines = [
-    [
-      'work',
-      'API',
-      'unit',
-      'peer',
-      "hearsay's cost",
-      "peer's cost",
-      'ratio',
-      ...ifBaseline(`ratio to \`${baseline}\``),
-      'other load',
-    ],
-    ['---', '---', '---', '---', '--:', '--:', '--:', ...ifBaseline('--:'), '--:'],
-    ...rows.map(({ work, api, unit, peer, ours, theirs, ratio, toBaseline, foreignShare }) => [
+    ['work', 'API', 'unit', 'peer', "hearsay's cost", "peer's cost", 'ratio', 'other load'],
+    ['---', '---', '---', '---', '--:', '--:', '--:', '--:'],
+    ...rows.map(({ work, api, unit, peer, ours, theirs, ratio, foreignShare }) => [
       work,
       `\`${api}\``,
       unit,
@@ -61,7 +43,6 @@ export function ratioTable(rows, baseline) {
       text(ours, ours.median < 100 ? 1 : 0),
       text(theirs, theirs.median < 100 ? 1 : 0),
       `**${ratio.median.toFixed(2)}** (${ratio.min.toFixed(2)}–${ratio.max.toFixed(2)})`,
-      ...ifBaseline(toBaseline === undefined ? '' : text(toBaseline, 2)),
       `${(100 * foreignShare).toFixed(0)} %`,
     ]),
   ];

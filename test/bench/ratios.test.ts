@@ -4,28 +4,24 @@ import { expect, test } from '@jest/globals';
 const load = (name: string): Promise<unknown> => import(String(new URL(`../../bench/lib/${name}.js`, import.meta.url)));
 const { ratiosOf, ratioTable } = (await load('ratios')) as {
   ratiosOf(figure: object, peer: string, turns: readonly object[]): object;
-  ratioTable(rows: readonly object[], baseline?: string): string;
+  ratioTable(rows: readonly object[]): string;
 };
 const { chart } = (await load('chart')) as { chart(rows: readonly object[]): string };
 
 const figure = { work: 'a lone message', api: 'group.send', column: 'ms', unit: 'CPU ms' };
 const turn = (costs: Readonly<Record<string, number>>): object =>
   Object.fromEntries(Object.entries(costs).map(([system, ms]) => [system, { sample: { ms }, foreignShare: 0.25 }]));
-const turns = [
-  turn({ hearsay: 10, peer: 40, baseline: 20 }),
-  turn({ hearsay: 20, peer: 10, baseline: 20 }),
-  turn({ hearsay: 60, peer: 15, baseline: 80 }),
-];
+const turns = [turn({ hearsay: 10, peer: 40 }), turn({ hearsay: 20, peer: 10 }), turn({ hearsay: 60, peer: 15 })];
 
 test('a ratio is the median of the ratios of each turn, and not the ratio of the medians', () => {
-  expect(ratioTable([ratiosOf(figure, 'peer', turns)], 'v1').split('\n')[2]).toBe(
-    '| a lone message | `group.send` | CPU ms | peer | 20.0 (10.0–60.0) | 15.0 (10.0–40.0) | **2.00** (0.25–4.00) | 0.75 (0.50–1.00) | 25 % |',
+  expect(ratioTable([ratiosOf(figure, 'peer', turns)]).split('\n')[2]).toBe(
+    '| a lone message | `group.send` | CPU ms | peer | 20.0 (10.0–60.0) | 15.0 (10.0–40.0) | **2.00** (0.25–4.00) | 25 % |',
   );
 });
 
-test('an API that the baseline did not run has no ratio to it', () => {
-  const costs = turn({ hearsay: 10, other: 5, peer: 40, baseline: 20 });
-  expect(ratiosOf({ ...figure, system: 'other' }, 'peer', [costs])).toHaveProperty('toBaseline', undefined);
+test('a figure that names a system takes the cost of that system', () => {
+  const costs = turn({ hearsay: 10, other: 5, peer: 40 });
+  expect(ratiosOf({ ...figure, system: 'other' }, 'peer', [costs])).toHaveProperty('ratio.median', 0.125);
 });
 
 test.each([{ hearsay: 1 }, { hearsay: NaN, peer: 1 }, { hearsay: 1, peer: 0 }])(
