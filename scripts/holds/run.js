@@ -1,4 +1,4 @@
-// Breaks nodes in every way that this project knows, for as long as you say, and writes
+// Breaks nodes in every way that this project knows, for as long as you say, prints the results, and writes
 // docs/internals/fault-testing.md:
 //   npm run holds -- --minutes 60 [--seed 7] [--only kill] [--page docs/internals/fault-testing.md]
 // It fails if something did not hold, and prints the command that does it again. `cases.js` has what happens.
@@ -10,7 +10,7 @@ import process from 'node:process';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { cases } from './cases.js';
-import { pageOf } from './page.js';
+import { pageOf, reportOf } from './page.js';
 
 /** A run that hangs is a fault, too. */
 const TIMEOUT_MS = 15 * 60_000;
@@ -20,7 +20,7 @@ const { values } = parseArgs({
     minutes: { type: 'string', default: '10' },
     seed: { type: 'string', default: String(Date.now() % 1_000_000) },
     only: { type: 'string' },
-    page: { type: 'string' },
+    page: { type: 'string', default: 'docs/internals/fault-testing.md' },
   },
 });
 const [minutes, first] = [Number(values.minutes), Number(values.seed)];
@@ -76,8 +76,8 @@ for (let seed = first; !isOver(); seed += 1)
 
 const machine = `${cpus().length} cores with Node ${process.versions.node.split('.')[0]}`;
 const left = chosen.filter((one) => !results.has(one));
-const text = pageOf(results, { minutes: Math.round((Date.now() - beganMs) / 60_000), seed: first, machine, left });
-// A part of the cases makes no whole page.
-const page = values.page ?? (values.only === undefined ? 'docs/internals/fault-testing.md' : undefined);
-if (page !== undefined) writeFileSync(resolve(root, page), text);
+console.log(reportOf(results, { minutes: Math.round((Date.now() - beganMs) / 60_000), machine, left }));
+// Only a run of the simulator names its checkers.
+const { checkers } = [...results.values()].flat().find((result) => result.checkers !== undefined) ?? {};
+if (checkers !== undefined) writeFileSync(resolve(root, values.page), pageOf(cases, checkers));
 process.exitCode = [...results.values()].flat().some(({ faults }) => faults.length > 0) ? 1 : 0;
