@@ -1,6 +1,7 @@
 /**
  * Seeded histories of changing trust over weeks, against a model of who must have each call of an object or a store
- * and each note of an agent, and who may.
+ * and each note of an agent, and who may. The two bounds differ where the seen-set may recall the hops of a dropped
+ * copy, and for notes that arrive at `hops: 0`.
  */
 import { afterEach, expect, jest, test } from '@jest/globals';
 import { seededRandom, type Random } from '../../../src/base/random.ts';
