@@ -119,5 +119,5 @@ export function useLatest<T>(values$: Observable<T>): T | undefined {
 }
 
 export function friendWith(device: string | undefined, people: readonly Friend[]): Friend | undefined {
-  return people.find(({ devices }) => devices.some((one) => one === device));
+  return people.find(({ person, devices }) => [person, ...devices].some((one) => one === device));
 }

@@ -35,10 +35,10 @@ test('a withdrawal on a second device reaches a friend whom `tell` has barred si
   expectToHold(FIRST_VISIT_SEED, [
     ...withPhone,
     ['offer', { by: 'Ann', id: 1, n: 1 }, 8_000],
-    ['configure', { by: 'Ann', tell: { label: 'close' } }, 8_000],
     ['leave', { by: 'Bob' }],
-    ['come', { by: 'Ann2' }, 8_000],
     ['leave', { by: 'Ann' }],
+    ['come', { by: 'Ann2' }],
+    ['configure', { by: 'Ann2', tell: { label: 'close' } }, 8_000],
     ['withdraw', { by: 'Ann2', id: 1 }, 8_000],
     ['settle', { without: 'Ann' }],
   ] as never));
