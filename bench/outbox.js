@@ -34,6 +34,7 @@ const [ROUNDS, VISITS, CIRCLE] = [5, 3, 10];
 const [NODES, BURST, WARM_BURSTS, BURSTS] = [5, 100, 60, 150];
 
 /** @typedef {Awaited<ReturnType<typeof come>>} Person */
+/** @typedef {(person: Person) => unknown} Work */
 
 /** @param {string[]} place the flag and the value that name its store */
 async function startRelay(place) {
@@ -56,7 +57,7 @@ async function come(name, url, options) {
   return { node, app, synced };
 }
 
-/** @param {string} name @param {string} url @param {(person: Person) => unknown} [work] @returns the bytes that `work` has sent */
+/** Resolves with the bytes that `work` sends. @param {string} name @param {string} url @param {Work} [work] */
 async function visit(name, url, work) {
   const person = await come(name, url);
   await person.synced();

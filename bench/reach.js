@@ -130,7 +130,7 @@ async function byCode(checkout, outbox) {
   return (author, reader) => arrivals.get(`${author} ${reader}`) ?? Infinity;
 }
 
-/** Prints the mean share of each post's audience that has it within a day. @param {string} name @param {ArrivalMs} arrivalMs */
+/** Prints the mean share of an audience that is reached. @param {string} name @param {ArrivalMs} arrivalMs */
 function report(name, arrivalMs) {
   const shares = [false, true].map((isFar) => {
     const ofPosts = friends.flatMap((near, author) => {

@@ -62,7 +62,7 @@ async function open(checkout, dir, outbox = false) {
   return node;
 }
 
-/** The visitor and its friends turn the option on, and visit until they have read each other's outboxes. @param {string} scratch */
+/** All turn the option on, and visit until they have read each other's outboxes. @param {string} scratch */
 async function introduce(scratch) {
   const friends = Array.from({ length: Number(flags.friends) }, (_, count) => `friend-${count}`);
   for (const name of ['visitor', ...friends, 'visitor']) {

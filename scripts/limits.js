@@ -145,7 +145,8 @@ const ELSEWHERE = {
   },
   Outboxes: {
     'Time that a message waits in an outbox': 'outbox/core/read-position.ts RUMOR_LIFE_MS',
-    "One app's envelopes. Beyond that, or in a full relay, the oldest go early.": 'outbox/core/own-chain.ts MAX_CHAIN_BYTES',
+    "One app's envelopes. Beyond that, or in a full relay, the oldest go early.":
+      'outbox/core/own-chain.ts MAX_CHAIN_BYTES',
     'Size from which a message is stored once, as a file': 'outbox/rumor-lister.ts BODY_FROM_BYTES',
     'First answers for one absent friend. More needs a meeting.': 'outbox/greeting.ts MAX_GREETING_BYTES',
     'Pause before a friend who asks gets them again': 'outbox/app-writer.ts AGAIN_MS',

@@ -127,7 +127,7 @@ export class WaitingInvites {
         (thrown: HearsayError) => thrown,
       );
       if (isOver()) return;
-      // Only the inviter's clock decides on a redemption that is in its mailbox, and a refusal has its reason as `value`.
+      // Only the inviter's clock decides on a redemption in its mailbox. A refusal has its reason as `value`.
       const hasExpiredHere = error?.code === 'HEARSAY_INVITE_EXPIRED' && error.value !== 'invite-expired';
       if (hasExpiredHere && wait.byMailbox?.isPosted() === true) return;
       if (error?.code !== 'HEARSAY_UNREACHABLE' && error?.code !== 'HEARSAY_TIMEOUT')

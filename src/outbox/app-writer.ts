@@ -15,7 +15,7 @@ import { greetingFor, type Greeting } from './greeting.ts';
 import { inParallel } from './in-parallel.ts';
 import type { KeeperSession } from './keeper-session.ts';
 import type { AppRecord, OutboxRecords } from './outbox-records.ts';
-import { listed } from './rumor-lister.ts';
+import { isVersion, listed } from './rumor-lister.ts';
 
 /** How a step has ended. `more`: it has left work for the next round. `full` and `failed` are tried again later. */
 export type Outcome = 'done' | 'more' | 'full' | 'failed';
@@ -296,14 +296,16 @@ export class AppWriter {
     if (all.some(([, { state }]) => state === 'failed')) return 'failed';
     const untilMs = this.#clock.now() + RUMOR_LIFE_MS;
     const addressed: Addressed[] = [];
-    for (const [{ id, isOwn, readers }, listing] of all) {
+    for (const [{ id, body, isOwn, readers }, listing] of all) {
       if (!('entry' in listing)) continue;
+      // The app sends a tombstone only to those whom it has admitted itself. An inviter gets items when it is greeted.
+      const isForAll = this.#greetable.length === this.#admitted.size || !isVersion(body);
       // A rumor counts once: by its body until a relay has that, or else by its first envelope.
       if (isOwn && listing.state === 'full') this.uploads.references.update(hexOf(id), { isUnconfirmed: true });
       for (const [at, [hops, to]] of [...readers].entries())
         addressed.push({
           entry: { ...listing.entry, hops },
-          to: to as PeerId[],
+          to: (to as PeerId[]).filter((pal) => isForAll || this.#greetable.includes(pal)),
           untilMs,
           isOwn: isOwn && at === 0 && listing.state === 'stored',
         });

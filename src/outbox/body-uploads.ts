@@ -70,19 +70,26 @@ export class BodyUploads {
     const states = known === undefined ? [] : await this.#statesOf(id, known.key, sessions);
     if (states.includes(undefined)) return { state: 'failed' };
     if (this.#isOver(id) || (known?.isChecked === true && states.includes('gone'))) return { state: 'over' };
-    const isKept = known !== undefined && (known.upload !== undefined || states.every((state) => state === 'whole'));
-    const key = isKept ? known.key : primitives().randomBytes(BODY_KEY_BYTES);
-    const lacking = isKept ? sessions.filter((_, at) => states[at] !== 'whole') : sessions;
+    const kept = known?.upload !== undefined || states.every((state) => state === 'whole') ? known : undefined;
+    const key = kept?.key ?? primitives().randomBytes(BODY_KEY_BYTES);
+    const lacking = sessions.filter((_, at) => kept === undefined || states[at] !== 'whole');
     const untilMs = untilOf(hops, this.#port.clock.now());
     if (lacking.length === 0) {
       if (known !== undefined && known.untilMs < untilMs - DAY_MS) this.references.update(id, { untilMs });
       return { state: 'stored', key };
     }
-    const earlier = isKept ? known : undefined;
-    this.references.set(id, { ...earlier, key, upload: 'due', untilMs: Math.max(untilMs, earlier?.untilMs ?? 0) });
+    this.references.set(id, { ...kept, key, upload: 'due', untilMs: Math.max(untilMs, kept?.untilMs ?? 0) });
+    return this.#listUpload(id, key, () => this.#upload(id, key, body, lacking, lacking.length < sessions.length));
+  }
+
+  async #listUpload(
+    id: string,
+    key: Uint8Array,
+    upload: () => Promise<'stored' | 'full' | 'failed'>,
+  ): Promise<Listing> {
     // Only a body with a record is ever erased.
     if (!(await this.#port.save())) return { state: 'failed' };
-    const state = await this.#upload(id, key, body, lacking, lacking.length < sessions.length);
+    const state = await upload();
     return this.#isOver(id) ? { state: 'over' } : state === 'failed' ? { state } : { state, key };
   }
 

@@ -32,7 +32,7 @@ export class ChainUploads {
     this.#store = { shelf: storeIdOf(our, keys.secret), proof: proofOf(keys.secret) };
   }
 
-  /** Call it before adding envelopes. @returns the chains of which a relay has envelopes that this device has forgotten */
+  /** Call it before adding envelopes. @returns the chains in which a relay has envelopes that are unknown here */
   reconcile(sessions: readonly KeeperSession[]): ReadonlySet<OwnChain> {
     const forgotten = new Set<OwnChain>();
     for (const session of sessions)
@@ -43,7 +43,7 @@ export class ChainUploads {
     return forgotten;
   }
 
-  /** Whether this relay has been found to lack changes that were confirmed, for the first time since it last had all. */
+  /** Whether this relay lacks changes that were confirmed, for the first time since it last had all. */
   hasFallenBehind(session: KeeperSession): boolean {
     const isBehind = [...this.#records.chains].some(
       ([context, chain]) => this.#revisionAt(session, context, chain) < chain.head.confirmed,

@@ -1,4 +1,4 @@
-/** The requests of the outbox to one relay during one link. Each settles, at the latest when the link ends. I/O adapter. */
+/** The outbox's requests to one relay during one link. Each settles, at the latest when that ends. I/O adapter. */
 import type { Clock } from '../base/clock.ts';
 import { readHex, writeHex, type PeerId } from '../base/ids.ts';
 import type { KeeperStoreClient } from '../keepers/keeper-store-client.ts';

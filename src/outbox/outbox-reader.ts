@@ -1,7 +1,8 @@
-/** Follows the outboxes of friends at each relay, and reads them in an order that lets trust decide first. I/O adapter. */
+/** Follows friends' outboxes at each relay, and reads them so that trust decides first. I/O adapter. */
 import type { PeerId } from '../base/ids.ts';
 import { Alarm } from '../base/util/alarm.ts';
 import type { OutboxState } from '../keepers/outbox-wire.ts';
+import { PALS } from '../pals/messages.ts';
 import { topicOf } from '../runtime/host/broadcast-registry.ts';
 import type { AppWriter } from './app-writer.ts';
 import type { Audiences } from './audiences.ts';
@@ -143,8 +144,9 @@ export class OutboxReader {
     return isRead;
   }
 
+  /** A stranger's outbox counts only for a signed device list, which may show that it is a friend's new device. */
   async #readBuiltIn(friend: Friend, session: KeeperSession): Promise<boolean> {
-    for (const agent of this.#port.builtIn)
+    for (const agent of this.#port.builtIn.filter((one) => one !== PALS || !this.#isStranger(friend)))
       if (!(await this.#readPokes(friend, session, topicOf(this.#port.network, agent)))) return false;
     return true;
   }
@@ -152,6 +154,7 @@ export class OutboxReader {
   /** An app's pokes are about its rumors, so they come last. */
   async #readApps(friend: Friend, session: KeeperSession): Promise<boolean> {
     let isRead = true;
+    if (this.#isStranger(friend)) return true;
     for (const app of this.#port.apps().filter(({ writer }) => writer.app.isTaking)) {
       const hasRumors = await this.#readRumors(friend, session, app);
       isRead = hasRumors && (await this.#readPokes(friend, session, app.writer.app.topic, app.writer)) && isRead;
@@ -229,6 +232,10 @@ export class OutboxReader {
         position.unblock = unblock;
       }
     }
+  }
+
+  #isStranger({ peer }: Friend): boolean {
+    return this.#port.records.contacts.of(peer).pal === undefined;
   }
 
   #isFollowed({ peer, storeId }: Friend): boolean {

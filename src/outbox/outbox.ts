@@ -60,7 +60,8 @@ export class Outbox implements HostOutbox {
       changed: () => this.#reviewSoon(),
       sessions: () => this.#sessions,
     };
-    const redemptions = new Redemptions({ ...shared, contacts: records.contacts });
+    const mayBeServed = (): boolean => this.#links.some(({ state }) => state !== 'outdated');
+    const redemptions = new Redemptions({ ...shared, contacts: records.contacts, mayBeServed });
     const introductions = new Introductions({ ...shared, redemptions });
     this.#port = port;
     this.#records = records;
@@ -190,8 +191,9 @@ export class Outbox implements HostOutbox {
     this.#isReviewDue = false;
     if (this.#isClosed) return;
     const records = this.#records;
-    for (const peer of records.contacts.review(new Set(this.#audiences.pals), this.#port.clock.now()))
-      records.forgetWriter(peer);
+    records.contacts.review(new Set(this.#audiences.pals), this.#port.clock.now());
+    for (const peer of [...records.writers.keys()] as PeerId[])
+      if (!records.contacts.all.has(peer)) records.forgetWriter(peer);
     for (const attached of this.#attached.values()) this.#takeConfig(attached);
     for (const [topic, record] of records.apps) this.#applyTrust(topic, record);
     records.write();

@@ -1,6 +1,6 @@
 /**
- * The guest's side of an invite that is redeemed through the inviter's mailbox. As on a link, the guest adds the inviter
- * first, and drops it again after a refusal. I/O adapter.
+ * The guest's side of an invite that is redeemed through the inviter's mailbox. As on a link, the guest adds the
+ * inviter first, and drops it again after a refusal. I/O adapter.
  */
 import type { PeerId } from '../base/ids.ts';
 import type { Invite } from '../pals/invite-link.ts';
@@ -14,6 +14,8 @@ import type { MailboxRedemption, OutboxPort } from './outbox-port.ts';
 export interface RedemptionsPort extends Pick<OutboxPort, 'our' | 'clock' | 'host' | 'meet' | 'part'> {
   readonly contacts: Contacts;
   readonly audiences: Audiences;
+  /** `false` if no relay serves outboxes, so that no answer can come. */
+  mayBeServed(): boolean;
 }
 
 interface Waiting {
@@ -60,25 +62,11 @@ export class Redemptions {
       return undefined;
     this.#waiting.add(waiting);
     this.#port.host.palChanged(inviter);
-    return { isPosted: () => this.#isPosted(waiting), end: (hasFailed) => this.#end(waiting, hasFailed) };
-  }
-
-  /** Call it while a relay serves outboxes. Without one, the guest adds nobody ahead of a link. */
-  async addInviters(): Promise<void> {
-    const { contacts } = this.#port;
-    for (const waiting of this.#waiting) {
-      const { inviter, hash, isNew } = waiting;
-      if (this.#isPosted(waiting)) continue;
-      try {
-        await this.#port.meet(inviter);
-      } catch (error) {
-        waiting.settle(error as Error);
-        continue;
-      }
-      const { redeemed, isProvisional } = contacts.of(inviter);
-      contacts.update(inviter, { redeemed: [...redeemed, hash], isProvisional: isProvisional || isNew, isDue: true });
-      if (!this.#waiting.has(waiting)) this.#end(waiting, waiting.hasFailed === true);
-    }
+    if (!this.#isPosted(waiting)) void this.#addInviter(waiting);
+    return {
+      isPosted: () => this.#isPosted(waiting) && this.#port.mayBeServed(),
+      end: (hasFailed) => this.#end(waiting, hasFailed),
+    };
   }
 
   tokensFor(inviter: PeerId): readonly Uint8Array[] {
@@ -101,6 +89,21 @@ export class Redemptions {
       const isAnswered = isAccepted || (this.#isPosted(waiting) && this.#port.contacts.of(inviter).isProvisional);
       if (isAnswered && this.#port.audiences.isMutual(inviter)) settle();
     }
+  }
+
+  /** At once, and whether a relay is there or not, since the inviter's backlog begins with it. */
+  async #addInviter(waiting: Waiting): Promise<void> {
+    const { contacts, host } = this.#port;
+    const { inviter, hash, isNew } = waiting;
+    try {
+      await this.#port.meet(inviter);
+    } catch (error) {
+      return waiting.settle(error as Error);
+    }
+    const { redeemed, isProvisional } = contacts.of(inviter);
+    contacts.update(inviter, { redeemed: [...redeemed, hash], isProvisional: isProvisional || isNew, isDue: true });
+    if (this.#waiting.has(waiting)) host.palChanged(inviter);
+    else this.#end(waiting, waiting.hasFailed === true);
   }
 
   #isPosted({ inviter, hash }: Waiting): boolean {

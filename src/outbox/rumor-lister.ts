@@ -20,16 +20,15 @@ export async function listed(
   sessions: readonly KeeperSession[],
 ): Promise<Listed> {
   const { id, hops, body } = rumor;
-  if (!needsBody(body)) return { state: 'stored', entry: rumor };
+  // A version is always a body, so that its uploader can erase it while the forwarders are away.
+  if (body.length < BODY_FROM_BYTES && !isVersion(body)) return { state: 'stored', entry: rumor };
   const listing = await uploads.list(hexOf(id), body, hops, sessions);
   return 'key' in listing
     ? { state: listing.state, entry: { type: 'reference', id, hops, key: listing.key } }
     : listing;
 }
 
-/** Each version of an item is a body, so that its uploader can erase it while the forwarders are away. */
-function needsBody(body: Uint8Array): boolean {
-  if (body.length >= BODY_FROM_BYTES) return true;
+export function isVersion(body: Uint8Array): boolean {
   const rumor = parseRumor(body, Infinity);
   return typeof rumor !== 'string' && rumor.mark.endsWith(VERSION_SUFFIX);
 }

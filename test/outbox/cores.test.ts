@@ -217,12 +217,12 @@ describe('contacts', () => {
     expect([rounds.indexOf(0), ...sides.map((side) => side.of(bob).hasOurs)]).toEqual([3, true, true]);
   });
 
-  test('hold the secrets of few strangers, follow none, and push out no pal', () => {
+  test('hold the secrets of few strangers, follow them last, and push out no pal', () => {
     const contacts = new Contacts([], () => undefined);
     contacts.review(new Set([ann]), 0);
     contacts.received(ann, hello, []);
     for (let at = 0; at <= MAX_STRANGERS; at += 1) contacts.received(`${at}` as PeerId, hello, []);
-    expect([contacts.all.size, [...contacts.followed.keys()]]).toEqual([MAX_STRANGERS + 1, [ann]]);
+    expect([contacts.all.size, [...contacts.followed.keys()].slice(0, 2)]).toEqual([MAX_STRANGERS + 1, [ann, '1']]);
   });
 
   test('follow a former pal for as long as its pokes last', () => {

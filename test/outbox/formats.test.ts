@@ -1,4 +1,4 @@
-/** The vectors and the negative tests of docs/protocol/outboxes.md. Each refused input stands beside an accepted one. */
+/** Vectors and negative tests of docs/protocol/outboxes.md. Each refused input stands beside an accepted one. */
 import { createDecipheriv, createHash, hkdfSync, randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from '@jest/globals';

@@ -150,6 +150,23 @@ describe('an invite', () => {
     expect(ann.got).toEqual(['hi']);
   });
 
+  test('brings a line that the guest has written while the relay was away', async () => {
+    const town = await new Town().startRelay();
+    const [ann, bob] = [new Visitor('ann'), new Visitor('bob')];
+    let link = '';
+    await town.visit(ann, async () => (link = await ann.node.pals.invite()));
+    await town.until(town.relay.close());
+    await town.come(bob);
+    bob.node.pals.redeem(link, { wait: true }).catch(() => undefined);
+    await town.pass(500);
+    await say(town, bob, 'hi');
+    expect(bob.app.status).toMatchObject({ unconfirmed: 1, isSyncing: true });
+    await town.leave(bob);
+    await town.startRelay();
+    for (const one of [bob, ann]) await town.visit(one);
+    expect(ann.got).toEqual(['hi']);
+  });
+
   test('that has expired before the inviter returns is refused, and leaves no pal', async () => {
     const { town, ann, bob, wait } = await invited();
     await wait(2);

@@ -52,8 +52,8 @@ export type NodeEvent =
   /** Rumors that a pal missed while offline were dropped before it got them. */
   | { readonly type: 'dropped'; readonly peer: PeerId; readonly reason: string; readonly count: number }
   /**
-   * A peer of the option `keepers` does not store for this node (`forbidden`), has no room for it (`full`), or serves no
-   * outboxes (`no-outboxes`).
+   * A peer of the option `keepers` does not store for this node (`forbidden`), has no room for it (`full`), or
+   * serves no outboxes (`no-outboxes`).
    */
   | { readonly type: 'keeper-refused'; readonly peer: PeerId; readonly reason: 'forbidden' | 'full' | 'no-outboxes' }
   /** The node has stopped waiting for an inviter, for another reason than that it is away. */

@@ -21,7 +21,7 @@ export interface GossipStatus extends OnlineStatus {
   readonly isKeeperFull?: true;
   /** Present while the group or the outbox has used 80 % of its room at a keeper, and that keeper is not full yet. */
   readonly isKeeperNearlyFull?: true;
-  /** Present while a friend has more for this device than its outbox could take. The rest comes when both are online. */
+  /** Present while a friend has more for this device than its outbox could take. The rest needs a link. */
   readonly needsMeeting?: true;
 }
 

@@ -22,6 +22,7 @@ import {
   deferred,
   isAtRest,
   startApp,
+  statusBeforeStart,
   withinGrace,
   type AppNews,
   type AppSpec,
@@ -60,7 +61,7 @@ export class MirroredAgent implements RovingApp {
   readonly #waiting = new Set<Call>();
   readonly #underway = new Set<Promise<void>>();
   /** The status in the tab that has the node. */
-  #told = NOT_STARTED;
+  #told: AppStatus;
   /** Set from a failed start until the app runs. */
   #setback: Setback | undefined;
   #phase: 'open' | 'closing' | 'ended' = 'open';
@@ -73,6 +74,7 @@ export class MirroredAgent implements RovingApp {
     this.key = key;
     this.object = agent;
     this.#holder = holder;
+    this.#told = statusBeforeStart(spec, holder);
     const { inner, code } = argumentsOf(agent);
     const { names = [] } = code.marks as Partial<Marks<MarkSchemas>>;
     const limits = { ...DEFAULT_NODE_LIMITS, ...holder.options.limits };
@@ -283,7 +285,7 @@ export class MirroredAgent implements RovingApp {
   }
 
   #readStatus(): TabStatus {
-    const told = { ...this.#told, ...this.#running.value?.status };
+    const told = { ...NOT_STARTED, ...(this.#running.value?.status ?? this.#told) };
     const own = this.#phase === 'ended' ? 0 : this.#unsentCount + this.#underway.size;
     return { ...told, unconfirmed: told.unconfirmed + own, ...this.#setback?.status };
   }

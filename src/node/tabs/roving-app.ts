@@ -70,6 +70,12 @@ export interface RovingApp {
   end(error?: Error): void;
 }
 
+/** Until an app has started, nobody knows what its outbox has left to do. */
+export function statusBeforeStart({ group }: AppSpec, { options }: Holder): AppStatus {
+  const isSyncing = options.outbox === true && group === undefined;
+  return { online: [], unconfirmed: 0, isCaughtUp: false, ...(isSyncing && { isSyncing }) };
+}
+
 export function isAtRest({ unconfirmed, isSyncing }: AppStatus): boolean {
   return unconfirmed === 0 && isSyncing !== true;
 }

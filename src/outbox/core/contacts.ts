@@ -42,12 +42,12 @@ export class Contacts {
     return this.#contacts;
   }
 
-  /** The secrets of pals, and then of former pals, whose tombstones may still come. */
+  /** The secrets of pals, of former pals, whose tombstones may still come, and of strangers, who may be new devices. */
   get followed(): ReadonlyMap<PeerId, Uint8Array> {
     const known = [...this.#contacts].flatMap(([peer, { secret, pal }]) =>
-      secret === undefined || pal === undefined ? [] : { peer, secret, isFormer: pal !== 'now' },
+      secret === undefined ? [] : { peer, secret, rank: Number(pal !== 'now') + Number(pal === undefined) },
     );
-    known.sort((a, b) => Number(a.isFormer) - Number(b.isFormer));
+    known.sort((a, b) => a.rank - b.rank);
     return new Map(known.slice(0, MAX_FOLLOWED).map(({ peer, secret }) => [peer, secret]));
   }
 

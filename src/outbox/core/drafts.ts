@@ -1,4 +1,4 @@
-/** Packs entries into as few envelopes as their audiences allow, since each envelope pays for all its slots. Sans-I/O. */
+/** Packs entries into as few envelopes as their audiences allow, since each pays for all its slots. Sans-I/O. */
 import { primitives } from '../../base/crypto/index.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { bytesOf, divided, encodeEntries, type Entry } from '../format/entries.ts';

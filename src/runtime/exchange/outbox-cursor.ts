@@ -1,6 +1,6 @@
 /**
- * The outbox's cursor in a topic's log. The outbox is one more durable peer, so the log retains rumors for it, saves its
- * position, and rewinds it for a longer reach or the end of a delay. Sans-I/O.
+ * The outbox's cursor in a topic's log. The outbox is one more durable peer, so the log retains rumors for it, saves
+ * its position, and rewinds it for a longer reach or the end of a delay. Sans-I/O.
  */
 import type { Exchange, RelayTerms } from './exchange.ts';
 import type { Peer } from './peer.ts';

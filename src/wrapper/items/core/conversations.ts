@@ -168,7 +168,7 @@ export class Conversations {
     const secret = known?.secret ?? setup.draw(SECRET_BYTES);
     const thread = { secret, item, replyKey, via: entry?.via ?? known?.via, until };
     const keys = replierKeys(setup.scope, item, replyKey, secret);
-    return keys && { keys, to: item, way: thread, thread };
+    return keys && { keys, to: item, way: { ...thread, firstVia: entry?.firstVia }, thread };
   }
 
   #keep(conversation: string, thread: Thread): void {

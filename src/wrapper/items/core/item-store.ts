@@ -89,7 +89,7 @@ export class ItemStore {
     const known = context.entries.get(head.address);
     if (known !== undefined && (known.current !== undefined || known.version > head.version)) return;
     const { since = epoch } = known?.version === head.version ? known : this.#raise(head, from);
-    context.entries.patch(head.address, { via: context.viaOf(from), reach, since });
+    context.entries.patch(head.address, { ...this.#waysBack(head.address, from), reach, since });
     this.makeRoom();
   }
 
@@ -154,7 +154,7 @@ export class ItemStore {
     context.entries.set(address, {
       ...(context.entries.get(address) ?? entry),
       share: context.shareOf(from),
-      via: this.#wayBack(address, from),
+      ...this.#waysBack(address, from),
       signers: signersWith(entry, candidate.by),
       current: this.#currentOf(candidate, reach, isLocal),
       reach: hasBegun ? Math.max(entry.reach, reach) : reach,
@@ -169,11 +169,14 @@ export class ItemStore {
   }
 
   /** A friend is a better way than another device of the user, which may stay off. */
-  #wayBack(address: string, from: PeerId | undefined): PeerId | undefined {
+  #waysBack(address: string, from: PeerId | undefined): Pick<Entry, 'via' | 'firstVia'> {
     const context = this.#context;
-    const known = context.entries.get(address)?.via ?? context.routes.get(address)?.via;
+    const entry = context.entries.get(address);
+    const known = entry?.via ?? context.routes.get(address)?.via;
+    const friend = context.peers.isOwn(known) ? undefined : known;
     const isSibling = from !== context.setup.our && context.peers.isOwn(from);
-    return context.viaOf(isSibling && known !== undefined && !context.peers.isOwn(known) ? known : from);
+    const via = context.viaOf(isSibling ? (friend ?? from) : from);
+    return { via, firstVia: context.viaOf(entry?.firstVia ?? (friend === via ? undefined : friend)) };
   }
 
   #currentOf({ version, rumor, mark, key, by }: Candidate, reach: number, isLocal: boolean): Current {

@@ -12,8 +12,10 @@ export interface Entry {
   readonly until: number;
   /** The friend whose bound it counts against. */
   readonly share: string;
-  /** The way back: the peer that brought the latest version to a device of the user, or this node. Missing under `pass`. */
+  /** The way back: who brought the latest version to a device of the user, or this node. Missing under `pass`. */
   readonly via?: PeerId | undefined;
+  /** The first way back, once `via` is another. That friend had the item earlier, so these ways form no loop. */
+  readonly firstVia?: PeerId | undefined;
   /** The latest version that came, until it is over. It stays if the item is evicted or removed. */
   readonly current?: Current | undefined;
   /** The most hops that the latest version had left here. At 0, no friend has got it from this node. */

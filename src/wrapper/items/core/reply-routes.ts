@@ -16,6 +16,7 @@ const EARLY = 'early';
 /** A way without `via` was made under `pass`. */
 export interface Way {
   readonly via?: PeerId | undefined;
+  readonly firstVia?: PeerId | undefined;
   readonly until: number;
 }
 
@@ -98,7 +99,9 @@ export class ReplyRoutes {
   }
 
   /** Any device of the friend may be the next to come online. */
-  #peersOn({ via }: Way): readonly PeerId[] {
-    return via === undefined ? this.#context.peers.mutuals() : this.#context.peers.devicesOf(via);
+  #peersOn({ via, firstVia }: Way): readonly PeerId[] {
+    const { peers } = this.#context;
+    if (via === undefined) return peers.mutuals();
+    return [...peers.devicesOf(via), ...(firstVia === undefined ? [] : peers.devicesOf(firstVia))];
   }
 }

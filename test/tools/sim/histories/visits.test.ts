@@ -61,3 +61,42 @@ test('an inviter gets the items that its guest had before the two were mutuals',
     ['befriend', { by: 'Ann', whom: 'Bob' }, 8_000],
     ['settle', {}],
   ] as never));
+
+test('a friend learns of a removal from a new device that she has not heard of', () =>
+  expectToHold(FIRST_VISIT_SEED, [
+    ...forLabel.slice(0, 5),
+    ['link', { by: 'Ann', device: 'Ann2' }],
+    ['leave', { by: 'Ann' }],
+    ['remove', { by: 'Ann2', whom: 'Ann' }],
+    ['come', { by: 'Ann' }, 8_000],
+    ['settle', {}],
+  ] as never));
+
+test('an inviter keeps no item that its guest has replaced before the two were mutuals', () =>
+  expectToHold(FIRST_VISIT_SEED + 1_058, [
+    ...forLabel.slice(0, 3),
+    ['befriend', { by: 'Ann', whom: 'Bob' }],
+    ['offer', { by: 'Bob', id: 1, n: 1, bytes: 2_000 }],
+    ['leave', { by: 'Bob' }],
+    ['come', { by: 'Ann' }],
+    ['come', { by: 'Bob' }],
+    ['configure', { by: 'Bob', tell: { label: 'close' } }],
+    ['offer', { by: 'Bob', id: 1, n: 2, bytes: 2_000 }, 8_000],
+    ['settle', {}],
+  ] as never));
+
+test('a reply arrives although an edit has turned its way back around', () =>
+  expectToHold(FIRST_VISIT_SEED + 1_224, [
+    ['addRelay', { relay: 'Ray' }],
+    ...['Bob', 'Cat', 'Dan', 'Eve'].map((device) => ['add', { device }]),
+    ...['Bob Cat', 'Bob Dan', 'Cat Eve', 'Dan Eve']
+      .map((pair) => pair.split(' '))
+      .map(([by, whom]) => ['befriend', { by, whom, together: true }]),
+    ['leave', { by: 'Dan' }],
+    ['offer', { by: 'Eve', id: 1, n: 1 }, 8_000],
+    ['leave', { by: 'Cat' }],
+    ['offer', { by: 'Eve', id: 1, n: 2 }],
+    ['answer', { by: 'Bob', n: 3, to: 'Eve 1' }],
+    ['come', { by: 'Dan' }],
+    ['settle', {}],
+  ] as never));

@@ -1,4 +1,4 @@
-/** A device with `outbox: true`, and its apps: an agent with lines, offers and answers, and in some histories a list. */
+/** A device with `outbox: true`, and its apps: an agent with lines, offers and answers, and perhaps a list. */
 import * as z from 'zod/mini';
 import { save, type Agent } from '../../../../../src/base/agent.ts';
 import { defineMarks } from '../../../../../src/marks/define-marks.ts';

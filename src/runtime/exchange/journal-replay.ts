@@ -1,0 +1,47 @@
+/** Rebuilds a topic's log and its peers' cursors from the journal. Sans-I/O. */
+import { readEntries } from './journal-entries.ts';
+import { ID_AT } from './rumor-frame-format.ts';
+import type { RumorLog } from './rumor-log.ts';
+import { Hold } from './rumor-table.ts';
+import type { TopicPeers } from './topic-peers.ts';
+
+export class JournalReplay {
+  readonly #log: RumorLog<unknown>;
+  readonly #peers: TopicPeers;
+  readonly #extended: (number: number) => void;
+  /** The arrival time in the last Number entry. One write may have several parts, and only one such entry. */
+  #second = 0;
+
+  /** @param extended the rumor with this number has gained reach */
+  constructor(log: RumorLog<unknown>, peers: TopicPeers, extended: (number: number) => void) {
+    this.#log = log;
+    this.#peers = peers;
+    this.#extended = extended;
+  }
+
+  /** @param position the part's position in the journal */
+  read(part: Uint8Array, position: number): void {
+    const log = this.#log;
+    const { rumors } = log;
+    let next: number | undefined;
+    let isPublic = false;
+    log.restoring(part);
+    readEntries(part, {
+      rumor: (record, at, reach, source, stays) => {
+        const number = log.restore(record, position + at, next, this.#second, reach, source, stays);
+        if (!isPublic) log.privateTo = Math.max(log.privateTo, number);
+        next = undefined;
+      },
+      skipped: () => log.skip(),
+      number: (...entry) => ([next, this.#second, isPublic] = entry),
+      extended: (record, reach) => {
+        const slot = rumors.find(record, ID_AT);
+        if (slot < 0) return;
+        rumors.reach[slot] = reach;
+        if (reach === 0) rumors.hold[slot] = Hold.stays;
+        else this.#extended(rumors.numbers[slot]!);
+      },
+      cursor: (id, column, number) => this.#peers.restore(id, column, number),
+    });
+  }
+}
