@@ -127,6 +127,8 @@ export class DeviceSync {
     const { entries, secrets, peers } = this.#context;
     const { via, current } = entries.get(address) ?? {};
     if (via === undefined || current === undefined || peers.isOwn(via) || secrets.has(address)) return [];
+    // A new device has never met a former friend.
+    if (!peers.devicesOf(via).some((device) => peers.isPal(device))) return [];
     return [{ type: 'via', address, via, until: current.expires }];
   }
 

@@ -39,7 +39,9 @@ export async function settle(town: Town, { staysFull, without }: Ending): Promis
   for (let round = 0, quiet = 0; quiet < QUIET_ROUNDS && town.violation === undefined; round += 1) {
     if (round === MAX_ROUNDS) return town.broke('settles', 'the devices still change each other');
     for (const device of town.visitors)
-      await town.try(device, async () => visits.set(device, await visit(town, device)));
+      await town.try(device, async () =>
+        visits.set(device, await visit(town, device, round === 1 && town.hasRelayDropped)),
+      );
     const now = JSON.stringify([town.trust.changes, ...[...visits.values()].map((one) => [one, one.handled.size])]);
     quiet = now === before ? quiet + 1 : 0;
     before = now;
@@ -52,10 +54,15 @@ export async function settle(town: Town, { staysFull, without }: Ending): Promis
   for (const [device, last] of visits) expectLastVisit(town, device, last);
 }
 
-async function visit(town: Town, device: Visitor): Promise<LastVisit> {
+/** @param writes only a later envelope shows a reader that the relay has withheld the newest one */
+async function visit(town: Town, device: Visitor, writes: boolean): Promise<LastVisit> {
   town.step += 1;
   town.log(`${device.label} visits`);
   await device.start();
+  if (writes) {
+    const { text } = town.lines.begin(device, `last line of ${device.label}`, false);
+    await device.call(device.app.publish('line', { text, ballast: '' }));
+  }
   await town.pass(STAY_MS);
   const { handled, app, list } = device;
   device.isFull = app.status.isKeeperFull === true;
