@@ -44,6 +44,10 @@ export type Methods = Readonly<Record<string, readonly Parameter[] | Method>>;
 export type Subject = (world: World) => Promise<readonly [object, Methods]>;
 
 const marks = hearsay.defineMarks({ note: z.string() });
+const keyed = hearsay.defineMarks({
+  note: z.string(),
+  offer: { schema: z.object({ id: z.string() }), key: 'id', ttlMs: 1 },
+});
 const bytes = required(Uint8Array.of(1));
 const name = required('other');
 const callback = required(() => true, 'function');
@@ -63,7 +67,7 @@ const asks = (answer: unknown, ...parameters: Parameter[]): Method => ({ paramet
 /** Effects are plain data. They are checked when a handler returns them. */
 async function effects(node: HearsayNode): Promise<(...parameters: Parameter[]) => Method> {
   let make: () => unknown;
-  const app = await node.run('effects', hearsay.withGossip({ onPoke: () => make() as Effect }, { marks }));
+  const app = await node.run('effects', hearsay.withGossip({ onPoke: () => make() as Effect }, { marks: keyed }));
   const within = (call: () => unknown): Promise<void> => {
     make = call;
     return app.poke('make');
@@ -177,6 +181,16 @@ const app = {
   close: [],
 };
 const sharingApp = { ...app, configure: [required({ hops: 1 }, 'promise')], explain: asks(undefined, name) };
+
+const [offer, address] = [required('offer'), required('f'.repeat(64), 'text')];
+const itemsApp = {
+  items: [offer],
+  items$: [offer],
+  remove: [address],
+  replies: [],
+  reply: [address, required('note'), note],
+  withdraw: [offer, key],
+};
 
 /** By the path of the import, as in `exports` of package.json. */
 export const ENTRY_POINTS: Readonly<Record<string, Subject>> = {
@@ -310,8 +324,8 @@ export const OBJECTS: Readonly<Record<string, Subject>> = {
     { ...app, peek: [optional('text')] },
   ],
   'an app with marks': async ({ node }) => [
-    await node.run('notes', hearsay.withGossip({ onPoke: () => undefined }, { marks })),
-    { ...sharingApp, publish: [required('note'), note, optional()] },
+    await node.run('notes', hearsay.withGossip({ onPoke: () => undefined }, { marks: keyed })),
+    { ...sharingApp, ...itemsApp, publish: [required('note'), note, optional()] },
   ],
   'a wrapped object': async ({ node }) => [
     await node.run('set', hearsay.withGossip(new Set<string>(), { methods: { add: String } })),
@@ -326,7 +340,7 @@ export const OBJECTS: Readonly<Record<string, Subject>> = {
   ],
   'an app in a group': async ({ node, group }) => [
     await node.run('notes', hearsay.withGossip({ onPoke: () => undefined }, { marks }), { in: group }),
-    { ...sharingApp, peek: [optional('text')], publish: [required('note'), note, optional()] },
+    { ...sharingApp, ...itemsApp, peek: [optional('text')], publish: [required('note'), note, optional()] },
   ],
   'the calls of a wrapped object': async ({ node }) => [
     (await node.run('set', hearsay.withGossip(new Set<string>(), { methods: { add: z.string() } }))).call,
@@ -346,6 +360,10 @@ export const OBJECTS: Readonly<Record<string, Subject>> = {
         revoked: asks(undefined, required('/~/gossip/gossip'), required({ type: 'kick' })),
         heard: asks(undefined, required('/~/gossip/gossip'), required({ type: 'kick' })),
         invent: effect(mark, note, optional()),
+        ended: asks(undefined, required('/~/gossip/gossip'), required({ type: 'kick' })),
+        remove: effect(...itemsApp.remove),
+        reply: effect(...itemsApp.reply),
+        withdraw: effect(...itemsApp.withdraw),
       },
     ];
   },

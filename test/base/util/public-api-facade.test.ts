@@ -21,12 +21,12 @@ test('a node, its friends, groups and apps have only what their types name', asy
     'accept addresses close events$ group groups id join links me metrics name nearby$ pals peers reach remains rename run seen seenCount',
   );
   expect(namesOf(node.pals).join(' ')).toBe(
-    'block blocked changes$ forgotten invite leeches lists meet mutuals part people placesLeft receipts redeem targets unblock uninvite waiting',
+    'block blocked changes$ forgotten invite leeches lists meet mutuals part people people$ placesLeft receipts redeem targets unblock uninvite waiting',
   );
   expect(namesOf(await node.run('notes', {})).join(' ')).toBe('changed$ close events$ name peek poke watch');
   const gossiping = await node.run('chat', withGossip({}, { marks: defineMarks({}) }));
   expect(namesOf(gossiping).join(' ')).toBe(
-    'changed$ close config$ configure events$ explain name peek poke publish published$ received$ relayed$ status status$ trace$ watch',
+    'changed$ close config$ configure ended$ events$ explain items items$ name peek poke publish published$ received$ relayed$ remove replies replies$ reply status status$ trace$ watch withdraw',
   );
   const object = await node.run('set', withGossip(new Set<string>(), { methods: { add: String } }));
   expect(namesOf(object).join(' ')).toBe(

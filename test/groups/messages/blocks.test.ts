@@ -74,7 +74,7 @@ test('a difference that does not fit ends with a block, unless that would halve 
 });
 
 test('large messages stay alone, and are not read to find that out', () => {
-  const storage = new Storage(256, 2_000);
+  const storage = new Storage(256, 4_000);
   expect([storage.kinds, storage.joinReads]).toEqual([{ m: 256 }, 0]);
 });
 

@@ -18,6 +18,12 @@ const EXCUSED: Readonly<Record<string, string>> = {
     'It needs multicast DNS, which the simulated network lacks. test/network/nearby has its own simulation.',
   'file.file': 'A copy of a field of the attachment.',
   'file.key': 'A copy of a field of the attachment.',
+  ...Object.fromEntries(
+    ['items', 'items$', 'replies', 'replies$', 'ended$', 'withdraw', 'reply', 'remove'].map((name) => [
+      `app.${name}`,
+      'The histories in `visits` have an app with items.',
+    ]),
+  ),
 };
 
 /** A search may run 147 histories, of several seconds each on a shared core. */

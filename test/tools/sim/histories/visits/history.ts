@@ -28,7 +28,7 @@ const USUAL: Weights = {
 const THEMES: readonly Weights[] = [
   {},
   { configure: 8, label: 10, offer: 8, part: 2, befriend: 1 },
-  { block: 4, part: 1, configure: 3 },
+  { block: 4, part: 1, configure: 3, hide: 2 },
   { link: 3, remove: 1, part: 0.5 },
   { crashAtWrite: 5, switchRelay: 1.5 },
   { absence: 1.5 },
@@ -111,6 +111,7 @@ class Drawing {
       offer: () => ({ by, id: this.#random.below(2), n, bytes }),
       withdraw: () => ({ by, id: this.#random.below(2) }),
       answer: () => ({ by, n, to: this.#pick([...offersAt(device).map(({ data }) => data.id), ...replies]) }),
+      hide: () => ({ by, id: this.#pick(offersAt(device).map(({ data }) => data.id)) }),
       addToList: () => ({ by, n }),
       configure: () => ({
         by,

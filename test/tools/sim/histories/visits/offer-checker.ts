@@ -34,6 +34,8 @@ export const authorOf = (id: string): string => id.split(' ')[0]!;
 
 export class OfferChecker {
   readonly answers = new Map<string, Answer>();
+  /** A device's label and an offer's id, if the app has called `remove`. */
+  readonly hidden = new Set<string>();
   readonly #town: Town;
   /** By the offer's id. */
   readonly #versions = new Map<string, Version[]>();
@@ -112,6 +114,7 @@ export class OfferChecker {
         const left = due.get(sender)! - (sender.person === reader.person ? 0 : 1);
         if (due.get(sender) === 0 || left <= (due.get(reader) ?? -1)) continue;
         if (sender.isFull || !trust.now(sender, 'tells', reader) || !trust.now(reader, 'hears', sender)) continue;
+        if (this.hidden.has(`${reader.label} ${id}`)) continue;
         if (isForLabel && sender.person === by.person && !trust.now(sender, 'labels', reader)) continue;
         if (visitors.some((other) => this.#isSevered(reader, other) || this.#isSevered(sender, other))) continue;
         const texts = shown.get(reader)!.offers.flatMap(({ data }) => (data.id === id ? data.text : []));

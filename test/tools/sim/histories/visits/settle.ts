@@ -74,6 +74,8 @@ async function visit(town: Town, device: Visitor, writes: boolean): Promise<Last
     list: [...(list?.texts ?? [])],
     unconfirmed,
   };
+  if (JSON.stringify([device.emitted.offers, device.emitted.replies]) !== JSON.stringify([last.offers, last.replies]))
+    town.broke('streams', `the streams of ${device.label} differ from its lists`);
   await device.stop();
   return last;
 }

@@ -77,6 +77,11 @@ const MESSAGES = {
     version.isSaved = await device.app.withdraw('offer', id);
     if (!version.isSaved) town.offers.cancel(id, version);
   }),
+  hide: call<{ id: string }>((device, { id }, town) => {
+    const offer = offersAt(device).find(({ data, isMine }) => data.id === id && !isMine);
+    if (offer !== undefined) town.offers.hidden.add(`${device.label} ${id}`);
+    return offer !== undefined && device.app.remove(offer.address);
+  }),
   /** Answers an offer, or the reply with this text. */
   answer: call<{ to: string; n: number }>((device, { to, n }, town) => {
     const offer = offersAt(device).find(({ data, isMine }) => data.id === to && !isMine);

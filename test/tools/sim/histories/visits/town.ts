@@ -93,6 +93,9 @@ export class Town {
     const look = (): void => void (device.node === node && device.app === app && this.look(device));
     look();
     node.pals.changes$.subscribe(look);
+    app.items$('offer').subscribe((offers) => (device.emitted.offers = offers));
+    app.replies$.subscribe((replies) => (device.emitted.replies = replies));
+    app.ended$.subscribe(({ key, reason }) => this.log(`${label}: "${key}" is ${reason}`));
     app.published$.subscribe(({ id, mark, data }) => mark === 'line' && this.lines.published(id, data.text));
     app.trace$.subscribe((trace) => {
       if (trace.type !== 'came') return;

@@ -26,6 +26,8 @@ export interface Handled {
 export class Visitor extends Computer {
   app!: GossipApp<typeof schemas>;
   config!: GossipConfig;
+  /** The last values of its streams. */
+  readonly emitted: { offers?: unknown; replies?: unknown } = {};
   list: { readonly app: ObjectApp<{ add: (text: unknown) => string }>; readonly texts: string[] } | undefined;
   /** Its owner has removed it, and it goes on visiting. */
   isRemoved = false;
