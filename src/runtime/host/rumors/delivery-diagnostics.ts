@@ -31,7 +31,7 @@ export function explain(
   id: string,
   rumors: Routes,
   port: ExplainPort,
-  whereabouts: ReadonlyMap<PeerId, WhyNot> = new Map(),
+  whereabouts?: ReadonlyMap<PeerId, WhyNot>,
 ): Explanation | undefined {
   const { our, held, peers, refusal } = port;
   const route = rumors.routeOf(id);
@@ -43,16 +43,19 @@ export function explain(
     found.set(peer, refused(peer, route?.stops ?? refusal(peer) ?? (isLinked ? 'not-listening' : 'offline')));
   for (const each of route?.peers ?? rumors.waitingFor())
     found.set(each.peer, each.state === 'away' ? ofAway(each, port) : each);
-  for (const [peer, reason] of whereabouts)
-    if (isAway(found.get(peer))) found.set(peer, { peer, state: 'away', reason });
+  addWhereabouts(found, whereabouts);
   if (waits?.proxy !== undefined) found.set(waits.proxy, { peer: waits.proxy, state: 'sent', reason: 'passing' });
   const { hops, from } = route ?? waits!;
   return { from: route?.isOurs === true ? our : from, at: route?.at, hops, peers: [...found.values()] };
 }
 
-/** The outbox admits an inviter who is no mutual yet. */
-function isAway(known: PeerExplanation | undefined): boolean {
-  return known === undefined || known.state === 'away' || known.reason === 'offline' || known.reason === 'not-mutual';
+/** The outbox also admits an inviter who is no mutual yet. */
+function addWhereabouts(found: Map<PeerId, PeerExplanation>, whereabouts?: ReadonlyMap<PeerId, WhyNot>): void {
+  for (const [peer, reason] of whereabouts ?? []) {
+    const known = found.get(peer);
+    if (known === undefined || known.state === 'away' || known.reason === 'offline' || known.reason === 'not-mutual')
+      found.set(peer, { peer, state: 'away', reason });
+  }
 }
 
 /** A pal that is away gets the rumor when it subscribes, unless `tell` has excluded the pal meanwhile. */

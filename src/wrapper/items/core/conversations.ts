@@ -160,15 +160,15 @@ export class Conversations {
 
   #toAuthor(item: string, conversation: string | undefined): Addressee | undefined {
     const { entries, threads, secrets, setup, nowMs } = this.#context;
-    const entry = entries.get(item);
+    const { current, via, firstVia } = entries.get(item) ?? {};
     const known = conversation === undefined ? undefined : threads.get(conversation);
-    const replyKey = known?.replyKey ?? entry?.current?.replyKey;
-    const until = Math.max(known?.until ?? 0, entry?.current?.expires ?? 0);
+    const replyKey = known?.replyKey ?? current?.replyKey;
+    const until = Math.max(known?.until ?? 0, current?.expires ?? 0);
     if (replyKey === undefined || secrets.has(item) || until <= nowMs) return undefined;
     const secret = known?.secret ?? setup.draw(SECRET_BYTES);
-    const thread = { secret, item, replyKey, via: entry?.via ?? known?.via, until };
+    const thread = { secret, item, replyKey, via: via ?? known?.via, until };
     const keys = replierKeys(setup.scope, item, replyKey, secret);
-    return keys && { keys, to: item, way: { ...thread, firstVia: entry?.firstVia }, thread };
+    return keys && { keys, to: item, way: { ...thread, firstVia }, thread };
   }
 
   #keep(conversation: string, thread: Thread): void {
