@@ -10,6 +10,8 @@ interface Version {
   readonly atMs: number;
   /** `tell` named a label, within which the offer then stays. */
   readonly isForLabel: boolean;
+  /** The device showed the offer, which a sibling may have withdrawn unknown to it. */
+  readonly isEdit: boolean;
   /** The call has resolved. */
   isSaved: boolean;
 }
@@ -32,6 +34,12 @@ export const offersAt = ({ app }: Visitor) => app.items('offer');
 /** An offer's id begins with its author's name. */
 export const authorOf = (id: string): string => id.split(' ')[0]!;
 
+/** A withdrawal beats a later edit on a device that has not heard of it. */
+function hasConcurrentEdit(versions: readonly Version[]): boolean {
+  const at = versions.findLastIndex(({ text }) => text === undefined);
+  return at >= 0 && versions.slice(at + 1).find(({ by }) => by !== versions[at]!.by)?.isEdit === true;
+}
+
 export class OfferChecker {
   readonly answers = new Map<string, Answer>();
   /** A device's label and an offer's id, if the app has called `remove`. */
@@ -46,7 +54,8 @@ export class OfferChecker {
 
   begin(by: Visitor, id: string, text: string | undefined): Version {
     const { step, nowMs: atMs } = this.#town;
-    const version = { by, text, step, atMs, isForLabel: typeof by.config.tell === 'object', isSaved: false };
+    const isEdit = offersAt(by).some(({ data }) => data.id === id);
+    const version = { by, text, step, atMs, isEdit, isForLabel: typeof by.config.tell === 'object', isSaved: false };
     this.#versions.set(id, [...(this.#versions.get(id) ?? []), version]);
     return version;
   }
@@ -68,6 +77,7 @@ export class OfferChecker {
       const last = versions.at(-1);
       // A restored or removed device may have edits that no other knows.
       if (last?.isSaved !== true || versions.some(({ by, step }) => by.isRemoved || by.restoredStep >= step)) continue;
+      if (hasConcurrentEdit(versions)) continue;
       const current = last.atMs + OFFER_LIFE_MS > this.#town.nowMs ? last.text : undefined;
       this.#expectNoStale(id, last, current, shown);
       if (current !== undefined) this.#expectDue(id, last, shown);
