@@ -2,12 +2,15 @@ import { expect, test } from '@jest/globals';
 import { expectToHold, run } from './expect-to-hold.ts';
 import { FIRST_VISIT_SEED } from './visits/history.ts';
 
-// Two of each theme.
-test.each([...Array(20).keys()])('friends who rarely meet get what is due in history %i', async (offset) => {
-  const { violation, counts } = await run({ seed: FIRST_VISIT_SEED + offset });
-  expect(violation).toBeUndefined();
-  expect(Object.keys(counts).some((name) => name.startsWith('due.'))).toBe(true);
-});
+test('friends who rarely meet get what is due, in two histories of each theme', async () => {
+  const due = new Set<string>();
+  for (let offset = 0; offset < 20; offset += 1) {
+    const { violation, counts } = await run({ seed: FIRST_VISIT_SEED + offset });
+    expect([offset, violation]).toEqual([offset, undefined]);
+    for (const name of Object.keys(counts)) if (name.startsWith('due.')) due.add(name);
+  }
+  expect([...due].sort()).toEqual(['due.answer', 'due.entry', 'due.line', 'due.offer']);
+}, 600_000);
 
 const forLabel = [
   ['addRelay', { relay: 'Ray' }],
