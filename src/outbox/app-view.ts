@@ -1,4 +1,4 @@
-/** What the runtime, `app.status` and `app.explain` see of one app's share of the outbox. */
+/** The view of one app's share of the outbox, for the runtime, `app.status` and `app.explain`. */
 import type { WhyNot } from '../base/delivery-trace-types.ts';
 import { HALF_ID_BYTES, type PeerId } from '../base/ids.ts';
 import type { AppOutbox, OutboxFlags } from '../runtime/host/rumors/app-outbox.ts';

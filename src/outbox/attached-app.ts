@@ -153,7 +153,7 @@ export class AttachedApp {
   }
 
   /**
-   * What a pal would get at the start of a subscription, page by page. An agent's `onWatch` and `onLeave` run in the
+   * A pal's first answers to a subscription, page by page. An agent's `onWatch` and `onLeave` run in the
    * pal's name. `failed` ends the pages if the agent could not answer, and `unreadable` if the disk could not.
    */
   async *firstAnswers(pal: PeerId): AsyncGenerator<readonly RumorEntry[] | 'failed' | 'unreadable'> {

@@ -12,7 +12,7 @@ import { listed } from './rumor-lister.ts';
 export interface Greeting {
   /** Empty if there is nothing to say. */
   readonly entries: readonly Entry[];
-  /** What keeps it from being whole: the relay's room, or its own size. */
+  /** The reason why it is incomplete: the relay's room, or its own size. */
   readonly lacks: 'room' | 'size' | undefined;
   readonly bytes: number;
 }

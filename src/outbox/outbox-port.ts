@@ -11,7 +11,7 @@ import type { Store } from '../store/store.ts';
 export interface StandingPoke {
   readonly agent: string;
   readonly mark: string;
-  /** What each peer should be told. `undefined` while that is not known, so earlier pokes stay. */
+  /** The pokes due to each peer. `undefined` while that is not known, so earlier pokes stay. */
   readonly payloads: ReadonlyMap<PeerId, Uint8Array> | undefined;
 }
 

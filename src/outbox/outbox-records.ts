@@ -35,7 +35,7 @@ export interface AppRecord {
   asked: Record<string, { readonly hasGap: boolean; readonly ids: readonly Uint8Array[] }>;
 }
 
-/** What one relay last said of a friend's outbox. */
+/** One relay's last report on a friend's outbox. */
 export interface OutboxView {
   ends: ChainEnds;
   /** By chain: up to here, the envelopes after this device's position were for others. */

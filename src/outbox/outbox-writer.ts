@@ -35,7 +35,7 @@ export interface OutboxWriterPort extends Pick<
 
 /** The pause before a round, in which messages gather for one envelope (our choice). */
 export const PAUSE_MS = 100;
-/** What reading brings is forwarded in one envelope, so a round waits for that, at most this long (our choice). */
+/** Rumors just read are forwarded in one envelope, so a round waits for them, at most this long (our choice). */
 const READING_MS = 2_000;
 /** The bounds of the back-off after a refusal (our choice). */
 const FIRST_RETRY_MS = 1_000;

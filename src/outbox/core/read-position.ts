@@ -18,7 +18,7 @@ export interface Wanted {
 }
 
 export interface ReadPosition {
-  /** Of the newest envelope for this reader. Both are authentic, so no relay can replay an earlier one. */
+  /** Taken from this reader's newest envelope. Both are authentic, so no relay can replay an earlier one. */
   serial: number;
   count: number;
   /** The latest unblock of the writer, after which the chain was skipped to its end. */

@@ -27,7 +27,7 @@ export type SavedPoke = readonly [agent: string, mark: string, payload: Uint8Arr
 
 /** With its mark, a poke of this size fits an envelope. */
 export const MAX_LASTING_BYTES: number = 12 * 1024;
-/** What may wait for one peer (our choice: the tombstones of 10,000 items). */
+/** The queue limit per peer (our choice: the tombstones of 10,000 items). */
 export const MAX_BYTES_PER_PEER: number = 4 * 1024 * 1024;
 /** Charged for each delivery beside its payload. */
 const OVERHEAD_BYTES = 128;
