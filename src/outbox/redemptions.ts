@@ -39,11 +39,11 @@ export class Redemptions {
   }
 
   get inviters(): readonly PeerId[] {
-    return [...this.#waiting].filter((one) => this.#isPosted(one)).map(({ inviter }) => inviter);
+    return [...this.#waiting].filter((one) => this.#isAdded(one)).map(({ inviter }) => inviter);
   }
 
   get hasUnposted(): boolean {
-    return [...this.#waiting].some((one) => !this.#isPosted(one) || this.#port.contacts.of(one.inviter).isDue);
+    return [...this.#waiting].some((one) => !this.#isAdded(one) || this.#port.contacts.of(one.inviter).isDue);
   }
 
   /** The saved contact answers before the node has resumed its waits. */
@@ -58,19 +58,19 @@ export class Redemptions {
   begin({ inviter, token, expiresMs }: Invite, settle: (error?: Error) => void): MailboxRedemption | undefined {
     const isNew = !this.#port.audiences.isTarget(inviter);
     const waiting: Waiting = { inviter, token, hash: tokenHash(token), isNew, settle, isAccepted: false };
-    if (inviter === this.#port.our || (expiresMs <= this.#port.clock.now() && !this.#isPosted(waiting)))
+    if (inviter === this.#port.our || (expiresMs <= this.#port.clock.now() && !this.#isAdded(waiting)))
       return undefined;
     this.#waiting.add(waiting);
     this.#port.host.palChanged(inviter);
-    if (!this.#isPosted(waiting)) void this.#addInviter(waiting);
+    if (!this.#isAdded(waiting)) void this.#addInviter(waiting);
     return {
-      isPosted: () => this.#isPosted(waiting) && this.#port.mayBeServed(),
+      isPosted: () => this.#isAdded(waiting) && this.#port.mayBeServed(),
       end: (hasFailed) => this.#end(waiting, hasFailed),
     };
   }
 
   tokensFor(inviter: PeerId): readonly Uint8Array[] {
-    const open = [...this.#waiting].filter((one) => one.inviter === inviter && !one.isAccepted && this.#isPosted(one));
+    const open = [...this.#waiting].filter((one) => one.inviter === inviter && !one.isAccepted && this.#isAdded(one));
     return open.map(({ token }) => token);
   }
 
@@ -86,7 +86,7 @@ export class Redemptions {
   review(): void {
     for (const waiting of [...this.#waiting]) {
       const { inviter, isAccepted, settle } = waiting;
-      const isAnswered = isAccepted || (this.#isPosted(waiting) && this.#port.contacts.of(inviter).isProvisional);
+      const isAnswered = isAccepted || (this.#isAdded(waiting) && this.#port.contacts.of(inviter).isProvisional);
       if (isAnswered && this.#port.audiences.isMutual(inviter)) settle();
     }
   }
@@ -106,7 +106,8 @@ export class Redemptions {
     else this.#end(waiting, waiting.hasFailed === true);
   }
 
-  #isPosted({ inviter, hash }: Waiting): boolean {
+  /** Whether the inviter was added for this token, so that introductions carry it. */
+  #isAdded({ inviter, hash }: Waiting): boolean {
     return this.#port.contacts.of(inviter).redeemed.includes(hash);
   }
 
@@ -115,7 +116,7 @@ export class Redemptions {
     const { inviter, hash } = waiting;
     waiting.hasFailed = hasFailed;
     this.#waiting.delete(waiting);
-    if (!this.#isPosted(waiting)) return this.#port.host.palChanged(inviter);
+    if (!this.#isAdded(waiting)) return this.#port.host.palChanged(inviter);
     const contact = contacts.of(inviter);
     const redeemed = contact.redeemed.filter((other) => other !== hash);
     const isProvisional = contact.isProvisional && hasFailed;

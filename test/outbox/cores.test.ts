@@ -229,8 +229,11 @@ describe('contacts', () => {
     const contacts = new Contacts([], () => undefined);
     contacts.received(ann, hello, []);
     contacts.review(new Set([ann]), 0);
-    const forgotten = [5, 5 + STANDING_MS, 6 + STANDING_MS].map((nowMs) => contacts.review(new Set(), nowMs));
-    expect(forgotten).toEqual([[], [], [ann]]);
+    const isFollowed = [5, 5 + STANDING_MS, 6 + STANDING_MS].map((nowMs) => {
+      contacts.review(new Set(), nowMs);
+      return contacts.followed.has(ann);
+    });
+    expect(isFollowed).toEqual([true, true, false]);
   });
 });
 

@@ -60,14 +60,12 @@ export class Contacts {
     this.#changed(peer);
   }
 
-  /** @returns the peers that are forgotten */
-  review(pals: ReadonlySet<PeerId>, nowMs: number): readonly PeerId[] {
+  review(pals: ReadonlySet<PeerId>, nowMs: number): void {
     for (const peer of pals) if (this.of(peer).pal !== 'now') this.update(peer, { pal: 'now' });
     for (const [peer, { pal }] of this.#contacts)
       if (pal === 'now' && !pals.has(peer)) this.update(peer, { pal: nowMs });
-    const old = [...this.#contacts].filter(([, { pal }]) => typeof pal === 'number' && pal + STANDING_MS < nowMs);
-    for (const [peer] of old) this.#forget(peer);
-    return old.map(([peer]) => peer);
+    for (const [peer, { pal }] of this.#contacts)
+      if (typeof pal === 'number' && pal + STANDING_MS < nowMs) this.#forget(peer);
   }
 
   /** @param answers to the tokens of this introduction */
