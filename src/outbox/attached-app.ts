@@ -95,6 +95,11 @@ export class AttachedApp {
     this.#agent.report(event);
   }
 
+  /** The app's later events wait until the promise has resolved. */
+  holdUntil(done: Promise<void>): void {
+    void this.#agent.runner.hold(() => done, true);
+  }
+
   /** A turn saves the cursor, and reviews `app.status`. */
   scheduleTurn(): void {
     if (!this.#isDetached) this.#agent.scheduleTurn();

@@ -61,7 +61,8 @@ export class Outbox implements HostOutbox {
       sessions: () => this.#sessions,
     };
     const mayBeServed = (): boolean => this.#links.some(({ state }) => state !== 'outdated');
-    const redemptions = new Redemptions({ ...shared, contacts: records.contacts, mayBeServed });
+    const holdApps = (until: Promise<void>): void => this.#attached.forEach(({ app }) => app.holdUntil(until));
+    const redemptions = new Redemptions({ ...shared, contacts: records.contacts, mayBeServed, holdApps });
     const introductions = new Introductions({ ...shared, redemptions });
     this.#port = port;
     this.#records = records;

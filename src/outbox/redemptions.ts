@@ -16,6 +16,7 @@ export interface RedemptionsPort extends Pick<OutboxPort, 'our' | 'clock' | 'hos
   readonly audiences: Audiences;
   /** `false` if no relay serves outboxes, so that no answer can come. */
   mayBeServed(): boolean;
+  holdApps(until: Promise<void>): void;
 }
 
 interface Waiting {
@@ -62,7 +63,8 @@ export class Redemptions {
       return undefined;
     this.#waiting.add(waiting);
     this.#port.host.palChanged(inviter);
-    if (!this.#isAdded(waiting)) void this.#addInviter(waiting);
+    // Otherwise a message that follows the call at once would precede the inviter's backlog.
+    if (!this.#isAdded(waiting)) this.#port.holdApps(this.#addInviter(waiting));
     return {
       isPosted: () => this.#isAdded(waiting) && this.#port.mayBeServed(),
       end: (hasFailed) => this.#end(waiting, hasFailed),

@@ -150,6 +150,20 @@ describe('an invite', () => {
     expect(ann.got).toEqual(['hi']);
   });
 
+  test('brings the line that follows `redeem` at once, and none from before it', async () => {
+    const town = await new Town().startRelay();
+    const [ann, bob] = [new Visitor('ann'), new Visitor('bob')];
+    let link = '';
+    await town.visit(ann, async () => (link = await ann.node.pals.invite()));
+    await town.visit(bob, () => {
+      bob.chat.say('before');
+      bob.node.pals.redeem(link, { wait: true }).catch(() => undefined);
+      bob.chat.say('after');
+    });
+    for (const one of [ann, bob, ann]) await town.visit(one);
+    expect(ann.got).toEqual(['after']);
+  });
+
   test('brings a line that the guest has written while the relay was away', async () => {
     const town = await new Town().startRelay();
     const [ann, bob] = [new Visitor('ann'), new Visitor('bob')];
@@ -284,6 +298,22 @@ describe('the user can tell', () => {
     await town.come(bob);
     await town.until(next(bob.app.status$, mayClose));
     expect(bob.got).toHaveLength(20);
+  });
+
+  test('a friend from the relay, which `explain` leaves out', async () => {
+    const town = await new Town().startRelay();
+    const [ann, bob] = await town.line(['ann', 'bob']);
+    await town.come(ann);
+    const { peers } = ann.app.explain(await say(town, ann, 'hello'))!;
+    expect([ann.node.peers, peers.map(({ peer }) => peer)]).toEqual([[town.relay.id], [bob.id]]);
+  });
+
+  test('after a close that a line has not left', async () => {
+    const town = await new Town().startRelay();
+    const [ann] = await town.line(['ann', 'bob']);
+    await town.until(town.relay.close());
+    await town.visit(ann, () => ann.chat.say('hello'));
+    expect(ann.app.status).toMatchObject({ online: [], unconfirmed: 1 });
   });
 
   test('that a friend does not read outboxes', async () => {

@@ -13,7 +13,7 @@ import { StatusStream, type AppStatus, type GossipStatus } from './status-stream
 
 export interface FriendsStatusPort extends Pick<CatchUpPort, 'barrier'> {
   readonly our: PeerId;
-  readonly host: Pick<Host, 'after' | 'deliver' | 'peek'>;
+  readonly host: Pick<Host, 'after' | 'agent' | 'deliver' | 'peek'>;
   personOf(device: PeerId): PeerId;
   nameOf(device: PeerId): string | undefined;
 }
@@ -46,7 +46,7 @@ export class FriendsStatus {
     this.#events = events;
     events.stream.subscribe(() => this.stream.review());
     exchange.onTurn = () => this.#review();
-    exchange.onEvent = () => exchange.outbox && this.stream.review();
+    exchange.onEvent = () => this.stream.review();
     this.#review();
   }
 
@@ -68,13 +68,15 @@ export class FriendsStatus {
       const person = port.personOf(device);
       names.set(person, names.get(person) ?? port.nameOf(device));
     }
-    names.delete(port.personOf(port.our));
+    // A closed node has nobody online, and no longer knows its user.
+    if (names.size > 0) names.delete(port.personOf(port.our));
     const online = [...names].map(([id, name = id.slice(0, 8)]) => ({ id, name }));
     const flags = this.#exchange.outbox?.flags;
     if (this.#trackers === undefined) {
       // The wrapper does not say whose rumors wait for a proxy, so they count as one.
       const held = this.#port.host.peek(this.#app, HOLDING_PEEK) === true ? 1 : 0;
-      return { online, unconfirmed: this.#exchange.unconfirmed + held, ...flags };
+      const queued = port.host.agent(this.#app)?.runner.ownTasks ?? 0;
+      return { online, unconfirmed: this.#exchange.unconfirmed + held + queued, ...flags };
     }
     const [{ unconfirmed, pages }, { isCaughtUp }] = [this.#trackers.object, this.#trackers.catchUp];
     return {

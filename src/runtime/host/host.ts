@@ -218,7 +218,7 @@ export class Host {
     return this.#running.get(name)?.rumors;
   }
 
-  /** For the outbox, which reads and feeds a running agent. */
+  /** For the outbox, which reads and feeds a running agent, and for an app's status. */
   agent(name: string): HostedAgent | undefined {
     return this.#running.get(name);
   }

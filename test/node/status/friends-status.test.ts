@@ -1,3 +1,4 @@
+import { EventEmitter } from 'node:events';
 import { expect, test } from '@jest/globals';
 import { defineMarks, withGossip, type SharingOptions } from '../../../src/index.ts';
 import { crashed } from '../../groups/support/friends.ts';
@@ -172,3 +173,21 @@ test('with `replay: false`, the calls that a friend has missed stay unconfirmed'
   expect(list.items.length).toBeLessThan(400);
   expect(app.status.unconfirmed).toBe(400 - list.items.length);
 });
+
+test.each(['among friends', 'in a group'])(
+  "%s, a target's events are unconfirmed from their emission on",
+  async (where) => {
+    const { people, ann, bob } = await friends();
+    const group = where === 'in a group' ? await ann.group('trip') : undefined;
+    if (group !== undefined) await people.until(bob.accept(await group.invite()));
+    await people.until(bob.close());
+    const emitter = new EventEmitter();
+    const app = await ann.run('chat', withGossip(emitter, { events: { line: String } }), group && { in: group });
+    const counts: number[] = [];
+    app.status$.subscribe(({ unconfirmed }) => counts.push(unconfirmed));
+    for (const line of ['one', 'two']) emitter.emit('line', line);
+    expect(app.status.unconfirmed).toBe(2);
+    await people.pass(5_000);
+    expect(counts).toEqual([0, 2]);
+  },
+);

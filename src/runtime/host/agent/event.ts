@@ -63,7 +63,7 @@ export type AgentInput = { readonly src: PeerId; readonly answer?: EventCallback
    * Calls no handler. Its `answer` signals that all earlier events are done, or with `overtakes` all but the deliveries
    * to a target that waits. With `holds`, subsequent events wait.
    */
-  | { readonly handler: 'barrier'; readonly holds?: true; readonly overtakes?: true }
+  | { readonly handler: 'barrier'; readonly holds?: true; readonly overtakes?: boolean }
 );
 
 /** An event whose handler has returned. The pokes and facts that it caused are sent after its changes are on disk. */
@@ -129,6 +129,11 @@ export function followsDelivery(event: AgentInput): boolean {
     default:
       return false;
   }
+}
+
+/** Whether the agent has queued the event itself, and not for a delivery: a target's event or an operator's output. */
+export function isOwnTask(event: AgentInput): boolean {
+  return event.handler === 'onPoke' && event.isDelivery === false;
 }
 
 /** The bytes that an event counts against `limits.maxQueuedBytes`. */

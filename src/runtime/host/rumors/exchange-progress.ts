@@ -8,7 +8,7 @@ import type { ExchangeIoAdapter } from './exchange-io-adapter.ts';
 export class ExchangeProgress {
   /** Called at the end of each turn in which the agent or its exchange had work. */
   onTurn: (() => void) | undefined;
-  /** With an outbox: called when an event was queued or committed, which may be between turns. */
+  /** Called when an event was queued or committed, which may be between turns. */
   onEvent: (() => void) | undefined;
   readonly #io: ExchangeIoAdapter;
   readonly #lasting: LastingPokes;
