@@ -31,8 +31,8 @@ const REASONS: Readonly<Record<WhyNot, string>> = {
   'no-outbox': 'the message is at the relay, but it has not shown that it reads outboxes there',
   'keeper-away': 'no relay has taken the message yet',
   'keeper-full': 'the relay has no room for the message',
-  'keeper-outdated': 'the relay serves no outboxes',
-  'came-later': 'it came after the message',
+  'keeper-outdated': 'the relay needs --store, or an update',
+  'came-later': 'it became a pal, or subscribed, only after the message',
 };
 
 export function addExplain(program: Command, terminal: Terminal): void {

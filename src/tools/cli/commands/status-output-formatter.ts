@@ -84,7 +84,12 @@ export function keptText(kept: NonNullable<NodeStatus['kept']>): string {
 function outboxLines(outbox: OutboxMetrics | undefined): readonly string[] {
   if (outbox === undefined) return [];
   const { envelopes, bodies, readers, pals, isFull, keepers } = outbox;
-  const states = { connecting: 'connecting', ready: 'connected', away: 'out of reach', outdated: 'serves no outboxes' };
+  const states = {
+    connecting: 'connecting',
+    ready: 'connected',
+    away: 'out of reach',
+    outdated: 'needs --store, or an update',
+  };
   return [
     `envelopes ${envelopes} (${bytes(outbox.bytes)}), large messages ${bodies}, read by ${readers} of ${pals} pals`,
     ...keepers.map(({ address, state }) => `${address.replace(/#.*/, '')}: ${states[state]}`),
