@@ -2,6 +2,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { firstValueFrom } from 'rxjs';
 import { defineMarks, withGossip, type GossipStatus, type HearsayNode } from '../../src/index.ts';
+import { checkOptions } from '../../src/node/options.ts';
 import { MAX_GREETING_BYTES } from '../../src/outbox/greeting.ts';
 import { runList } from '../node/status/lists.ts';
 import { next } from '../support/nodes.ts';
@@ -45,9 +46,7 @@ describe('delivery', () => {
     const town = await new Town().startRelay();
     const [ann, bob] = await town.line(['ann', 'bob']);
     await town.visit(ann, () => ann.chat.say('old'));
-    await town.until(town.relay.close());
-    town.clock.advance(31 * DAY_MS);
-    await town.startRelay();
+    await town.skipDays(31);
     for (const one of [ann, bob]) await town.visit(one);
     expect([bob.got, named(bob, 'missed')]).toMatchObject([[], [{ peer: ann.id, count: 1 }]]);
   });
@@ -59,9 +58,7 @@ describe('delivery', () => {
     await town.visit(cat, () => cat.node.pals.meet(ann.id));
     await town.visit(ann, () => ann.chat.say('once'));
     await town.visit(cat);
-    await town.until(town.relay.close());
-    town.clock.advance(25 * DAY_MS);
-    await town.startRelay();
+    await town.skipDays(25);
     for (const one of [cat, bob, cat]) await town.visit(one);
     expect([bob.got, cat.got]).toEqual([['once'], ['once']]);
   });
@@ -84,11 +81,13 @@ describe('delivery', () => {
 });
 
 describe('a new friend of a store', () => {
-  /** @param bytes of each entry */
-  async function meetAfter(count: number, bytes: number) {
+  type Running = Awaited<ReturnType<typeof runList>>;
+
+  /** Ann has the entries, and each friend has visited since she added it. @param bytes of each entry */
+  async function metAfter(count: number, bytes: number, names = ['bob']) {
     const town = await new Town().startRelay();
-    const [ann, bob] = [new Visitor('ann'), new Visitor('bob')];
-    const visit = async (one: Visitor, work?: (list: Awaited<ReturnType<typeof runList>>) => unknown) => {
+    const [ann, friends] = [new Visitor('ann'), names.map((name) => new Visitor(name))];
+    const visit = async (one: Visitor, work?: (list: Running) => unknown) => {
       await town.come(one);
       const list = await town.until(runList(one.node));
       await town.until(Promise.resolve(work?.(list)));
@@ -99,21 +98,47 @@ describe('a new friend of a store', () => {
     };
     await visit(ann, async ({ app }) => {
       for (let made = 0; made < count; made += 1) await app.call.add(`${made}`.padEnd(bytes, '.'));
-      await ann.node.pals.meet(bob.id);
+      for (const { id } of friends) await ann.node.pals.meet(id);
     });
-    await visit(bob, () => bob.node.pals.meet(ann.id));
-    await visit(ann);
-    return visit(bob);
+    for (const friend of friends) await visit(friend, () => friend.node.pals.meet(ann.id));
+    return { town, ann, friends, bob: friends[0]!, visit };
   }
 
-  test('gets its long log', async () => {
-    const { status, length } = await meetAfter(600, 2_000);
-    expect([length, status.needsMeeting]).toEqual([600, undefined]);
+  test('gets its long log, also if another friend has used up the round', async () => {
+    const { ann, friends, visit } = await metAfter(600, 2_000, ['bob', 'cat']);
+    await visit(ann);
+    for (const friend of friends) {
+      const { status, length } = await visit(friend);
+      expect([length, status.needsMeeting]).toEqual([600, undefined]);
+    }
+  });
+
+  test('gets nothing of a log whose upload `hops: 0` has interrupted, and all of it afterwards', async () => {
+    const { town, ann, bob, visit } = await metAfter(100, 50_000);
+    await visit(ann, async ({ app }) => {
+      while (storedAt(town).bytes < 100_000) await new Promise(setImmediate);
+      await app.configure({ hops: 0 });
+    });
+    expect((await visit(bob)).length).toBe(0);
+    await visit(ann, ({ app }) => app.configure({ hops: 1 }));
+    expect((await visit(bob)).length).toBe(100);
+  });
+
+  test('asks for the log again after a gap, and so gets a call that has expired at the relay', async () => {
+    const { town, ann, bob, visit } = await metAfter(1, 10);
+    for (const one of [ann, bob]) await visit(one);
+    await visit(ann, ({ app }) => app.call.add('expires'));
+    await town.skipDays(31);
+    await visit(ann);
+    expect((await visit(bob)).length).toBe(1);
+    await visit(ann);
+    expect((await visit(bob)).length).toBe(2);
   });
 
   test('is told that a longer log needs a meeting', async () => {
-    const { status } = await meetAfter(Math.ceil(MAX_GREETING_BYTES / 60_000) + 5, 60_000);
-    expect(status).toMatchObject({ needsMeeting: true, isCaughtUp: false });
+    const { ann, bob, visit } = await metAfter(Math.ceil(MAX_GREETING_BYTES / 60_000) + 5, 60_000);
+    await visit(ann);
+    expect((await visit(bob)).status).toMatchObject({ needsMeeting: true, isCaughtUp: false });
   });
 });
 
@@ -125,20 +150,15 @@ describe('an invite', () => {
     await town.visit(ann, async () => (link = await ann.node.pals.invite({ ttlMs: DAY_MS })));
     const redeem = (guest: Visitor) =>
       town.visit(guest, () => void guest.node.pals.redeem(link, { wait: true }).catch(() => undefined));
-    const wait = async (days: number) => {
-      await town.until(town.relay.close());
-      town.clock.advance(days * DAY_MS);
-      await town.startRelay();
-    };
     await redeem(bob);
-    return { town, ann, bob, redeem, wait };
+    return { town, ann, bob, redeem };
   }
   const friendsOf = ({ pals }: HearsayNode) => [pals.targets(), pals.mutuals(), pals.waiting()];
 
   test('that the inviter has accepted counts, even if the guest returns after its expiry', async () => {
-    const { town, ann, bob, wait } = await invited();
+    const { town, ann, bob } = await invited();
     await town.visit(ann, () => ann.chat.say('welcome'));
-    await wait(2);
+    await town.skipDays(2);
     await town.come(bob);
     expect([...friendsOf(bob.node), bob.got]).toEqual([[ann.id], [ann.id], [], ['welcome']]);
   });
@@ -182,8 +202,8 @@ describe('an invite', () => {
   });
 
   test('that has expired before the inviter returns is refused, and leaves no pal', async () => {
-    const { town, ann, bob, wait } = await invited();
-    await wait(2);
+    const { town, ann, bob } = await invited();
+    await town.skipDays(2);
     await town.visit(ann, () => expect(friendsOf(ann.node)[0]).toEqual([]));
     await town.come(bob);
     expect(friendsOf(bob.node)).toEqual([[], [], []]);
@@ -235,6 +255,12 @@ describe('the option', () => {
       await town.visit(one);
     }
     expect([bob.got, storedAt(town)]).toMatchObject([[], { stores: 0 }]);
+  });
+
+  test('lifts `seenRetentionMs`, since a copy can outlast it in an outbox', async () => {
+    const given = { dir: 'ann', keepers: ['ws://127.0.0.1:1'], limits: { seenRetentionMs: DAY_MS } };
+    const checked = await Promise.all([false, true].map((outbox) => checkOptions({ ...given, outbox })));
+    expect(checked.map(({ limits }) => limits.seenRetentionMs)).toEqual([DAY_MS, Number.MAX_SAFE_INTEGER]);
   });
 
   test('needs `keepers`', async () => {

@@ -73,6 +73,13 @@ export class Town extends People {
     return this;
   }
 
+  /** The relay is off meanwhile, so that no timer fires. */
+  async skipDays(days: number): Promise<void> {
+    await this.until(this.relay.close());
+    this.clock.advance(days * DAY_MS);
+    await this.startRelay();
+  }
+
   /** Each has met the next as a friend, and all have left. */
   async line<const Names extends readonly string[]>(names: Names, options: TestOptions = { outbox: true }) {
     const all = names.map((name) => Object.assign(new Visitor(name), { options }));

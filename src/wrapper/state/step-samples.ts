@@ -2,7 +2,7 @@
  * Notices a corrected step by its result, since a function's text does not show what it closes over or calls. A rebuild
  * saves each step's input, and the next start runs the step on it once. That costs the data's size, not the log's.
  */
-import { hash, Invalid, textOf } from '../layer/values.ts';
+import { hash, textOf } from '../layer/values.ts';
 import type { Versions } from './migrations.ts';
 import { decodeTree, encodeTree } from './tree-codec.ts';
 import type { Tree } from './tree.ts';
@@ -17,9 +17,9 @@ export function sampleOf(from: number, tree: Tree, value: unknown): StepSample {
 export function hasSameResult(versions: Versions, [from, tree, result]: StepSample): boolean {
   try {
     return hash(textOf(versions.resultOf(decodeTree(tree), from))) === result;
-  } catch (error) {
-    if (error instanceof Invalid) return false;
-    throw error;
+  } catch {
+    // The rebuild that follows reports a step whose result cannot be shared.
+    return false;
   }
 }
 

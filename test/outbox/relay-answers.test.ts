@@ -1,0 +1,77 @@
+/** The adapters of the outbox, before a relay whose answers the test chooses. */
+import { describe, expect, test } from '@jest/globals';
+import { BodyUploads } from '../../src/outbox/body-uploads.ts';
+import { ChainUploads } from '../../src/outbox/chain-uploads.ts';
+import { BodyReferences } from '../../src/outbox/core/body-references.ts';
+import { newHead, OwnChain } from '../../src/outbox/core/own-chain.ts';
+import { hexOf, newPosition } from '../../src/outbox/core/read-position.ts';
+import { contextOf, OutboxKeys } from '../../src/outbox/format/outbox-keys.ts';
+import { RumorIntake } from '../../src/outbox/rumor-intake.ts';
+import { createIdentity, seedOf } from '../../src/transport/identity.ts';
+import { ManualClock } from '../support/clock.ts';
+
+const clock = new ManualClock(Date.UTC(2027, 0, 1));
+const [ann, bob] = [createIdentity(), createIdentity()];
+const reference = { type: 'reference', id: new Uint8Array(16).fill(1), hops: 1, key: new Uint8Array(16) } as const;
+const body = Uint8Array.of(1, 2, 3);
+const save = () => Promise.resolve(true);
+const newUploads = () => new BodyUploads(new BodyReferences([], () => undefined), { clock, save });
+
+describe('a reader', () => {
+  /** @param answers the relay's answers to the requests for the body, in order */
+  function reader(answers: readonly (Uint8Array | 'absent' | undefined)[]) {
+    const seen = { fetches: 0, bodies: [] as unknown[] };
+    const receive = (_writer: string, entries: readonly { body?: Uint8Array }[]) => {
+      seen.bodies.push(...entries.flatMap((entry) => entry.body ?? []));
+      return Promise.resolve(true);
+    };
+    const app = { lacks: () => seen.bodies.length === 0, isBodyOf: () => true, receive };
+    const session = { fetchBody: () => Promise.resolve(answers[seen.fetches++]) };
+    const sourceOf = () => ({
+      writer: ann.id,
+      position: newPosition(),
+      sessions: [session as never],
+      isHeard: () => true,
+    });
+    return { seen, sourceOf, intake: new RumorIntake(app as never, newUploads(), clock) };
+  }
+
+  test('downloads a body once, although two friends list it', async () => {
+    const { seen, sourceOf, intake } = reader([body, body]);
+    const taken = await Promise.all([intake.take(sourceOf(), [reference], 0), intake.take(sourceOf(), [reference], 0)]);
+    expect([taken, seen]).toEqual([[true, true], { fetches: 1, bodies: [body] }]);
+  });
+
+  test('goes on waiting for an absent body when the relay does not answer', async () => {
+    const { seen, sourceOf, intake } = reader(['absent', undefined, body]);
+    const source = sourceOf();
+    await intake.take(source, [reference], 0);
+    expect([await intake.retry(source), source.position.wanted.length]).toEqual([false, 1]);
+    expect([await intake.retry(source), source.position.wanted.length, seen.bodies]).toEqual([true, 0, [body]]);
+  });
+});
+
+describe('a writer', () => {
+  test('asks once whether the relay has a body that it lists for several friends', async () => {
+    let questions = 0;
+    const session = { bodyState: () => ((questions += 1), Promise.resolve('whole')) };
+    const uploads = newUploads();
+    uploads.learn(hexOf(reference.id), reference.key);
+    const list = () => uploads.list(hexOf(reference.id), body, 0, [session as never]);
+    const stored = { state: 'stored', key: reference.key };
+    expect([await list(), await list(), questions]).toEqual([stored, stored, 1]);
+  });
+
+  test('ends the round if the relay confirms a write, and still reports the chain as empty', async () => {
+    const chain = new OwnChain(newHead('00000000'), [], () => undefined);
+    chain.add({ to: [bob.id], content: body, untilMs: Infinity }, clock.now());
+    let writes = 0;
+    const session = {
+      chain: () => ({ last: 0, mark: '' }),
+      write: () => Promise.resolve((writes += 1) < 10 ? undefined : 'failed'),
+    };
+    const records = { chains: new Map([[contextOf('rumors', 'a'.repeat(64)), chain]]), save };
+    const uploads = new ChainUploads(ann.id, records as never, new OutboxKeys(seedOf(ann)!, 'net'), clock);
+    expect([await uploads.upload([session as never]), writes]).toEqual(['failed', 1]);
+  });
+});
