@@ -46,7 +46,8 @@ export class FriendsStatus {
     this.#events = events;
     events.stream.subscribe(() => this.stream.review());
     exchange.onTurn = () => this.#review();
-    exchange.onEvent = () => this.stream.review();
+    // Only an outbox's flags and a target's events change the status between turns.
+    exchange.onEvent = () => (exchange.outbox !== undefined || wrapped === undefined) && this.stream.review();
     this.#review();
   }
 
