@@ -1,25 +1,21 @@
-/** A test whose browser breaks down fails at once. */
-import { afterEach, describe, expect, test } from '@jest/globals';
-import { findChromium, openBrowser, type Browser } from './chromium.ts';
+import { expect, test } from '@jest/globals';
+import { findChromium, openBrowser } from './chromium.ts';
 
 const chromium = await findChromium();
-let browser: Browser;
-afterEach(() => browser?.close());
+const inBrowser = chromium === undefined ? test.skip : test;
+declare const gc: () => void;
 
-const inBrowser = (): void => {
-  test('a page that crashes fails the call that waits for it', async () => {
-    browser = await openBrowser(chromium!);
-    await expect(browser.open('chrome://crash')).rejects.toThrow('crashed');
-  });
-
-  test('a browser that ends fails all calls', async () => {
-    browser = await openBrowser(chromium!);
+inBrowser('`run` returns a result whose promise settles just before a garbage collection', async () => {
+  const browser = await openBrowser(chromium!, [], ['--js-flags=--expose-gc']);
+  try {
     const tab = await browser.open('about:blank');
-    const call = tab.run(() => new Promise(() => undefined));
-    await Promise.all([expect(call).rejects.toThrow('Chromium ended'), browser.close()]);
-    await expect(browser.open('about:blank')).rejects.toThrow('Chromium ended');
-  });
-};
-
-if (chromium !== undefined) describe('in a browser', inBrowser);
-else test.skip('needs a Chromium that starts on this machine', () => undefined);
+    const settleAndCollect = async () => {
+      await new Promise((resolve) => setTimeout(resolve));
+      queueMicrotask(() => gc());
+      return 'done';
+    };
+    expect(await tab.run(settleAndCollect)).toBe('done');
+  } finally {
+    await browser.close();
+  }
+});

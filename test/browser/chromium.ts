@@ -262,7 +262,9 @@ export async function openBrowser(
     await loaded('Page.navigate', { url });
     return {
       async run(work, ...given) {
-        const expression = `(${work.toString()})(...${JSON.stringify(given)})`;
+        // V8's inspector holds the promise weakly, and fails if it is collected between settling and being reported.
+        const retain = `(result) => ((globalThis[Symbol.for('results')] ??= []).push(result), result)`;
+        const expression = `(${retain})((${work.toString()})(...${JSON.stringify(given)}))`;
         const { result, exceptionDetails } = (await tell('Runtime.evaluate', {
           expression,
           awaitPromise: true,
