@@ -7,7 +7,7 @@ import { PASSWORD, startPgBouncer } from '../../../../bench/lib/postgres.js';
 import { Connections, type ConnectionOptions } from '../../../../src/tools/cli/relay/postgres/connections.ts';
 import { PostgresDatabase } from '../../../../src/tools/cli/relay/postgres/postgres-database.ts';
 import { newDatabase, postgres, sql, through } from '../../../support/postgres.ts';
-import { CERT } from '../certificate.ts';
+import { CERT, CRL, OTHER_CRL } from '../certificate.ts';
 import { file } from '../processes.ts';
 import { eventually } from './eventually.ts';
 
@@ -140,6 +140,13 @@ test.each([
   const error = await isEncrypted(urlWith(role, host, query)).catch(String);
   expect(error).toMatch(remedy);
   expect(error).not.toContain(PASSWORD);
+});
+
+test('each revocation list in the file of sslcrl counts, and a file without the right one is refused', async () => {
+  const url = urlWith('relay', '127.0.0.1', 'sslmode=verify-full&sslrootcert=CA');
+  const connectWith = (lists: string) => isEncrypted(`${url}&sslcrl=${file('crl.pem', lists)}`);
+  expect(await connectWith(`${OTHER_CRL}# The second list\n${CRL}\n`)).toBe(true);
+  for (const lists of [OTHER_CRL, '']) await expect(connectWith(lists)).rejects.toThrow(/CRL/);
 });
 
 function message(type: string, body: string): Buffer {
