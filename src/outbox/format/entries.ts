@@ -1,4 +1,5 @@
 /** The content of an envelope in a chain, and of a bundle: a CBOR array of entries. Sans-I/O. */
+import { primitives } from '../../base/crypto/index.ts';
 import { HALF_ID_BYTES } from '../../base/ids.ts';
 import { MAX_HOPS } from '../../base/limits.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
@@ -67,6 +68,10 @@ const FORMS: readonly (readonly [type: Entry['type'], fields: Readonly<Record<st
 
 export function encodeEntries(entries: readonly Entry[]): Uint8Array {
   return new Uint8Array(encodePayload(entries.map(arrayOf), Infinity));
+}
+
+export function bundleIdOf(body: Uint8Array): Uint8Array {
+  return primitives().sha256(body).slice(0, HALF_ID_BYTES);
 }
 
 /** Skips malformed entries, and the types and fields of later versions. */
