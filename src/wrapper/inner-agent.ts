@@ -4,14 +4,17 @@ import type { Agent, Bowl, Effect, Effects, MarkedData, Sign } from '../base/age
 /** The hook of an item or a reply, which is listed only once `incoming` has let it through. */
 export const LET_THROUGH: unique symbol = Symbol('letThrough');
 
-export type Fact = Extract<Sign, { type: 'fact' }> & { readonly [LET_THROUGH]?: (message: MarkedData) => void };
+export type Fact = Extract<Sign, { type: 'fact' }> & { readonly [LET_THROUGH]?: (message: MarkedData) => boolean };
 
 export const ON_PUBLISH: unique symbol = Symbol('onPublish');
 export const ON_MESSAGE: unique symbol = Symbol('onMessage');
+export const ON_COMMAND: unique symbol = Symbol('onCommand');
 
 export interface InnerAgent extends Agent {
   /** Gives the effects of `app.publish`, in place of the message itself. */
   readonly [ON_PUBLISH]?: (message: Effect, bowl: Bowl) => readonly Effect[];
+  /** Sees each command for items that comes from the app's handle. */
+  readonly [ON_COMMAND]?: (command: unknown, bowl: Bowl) => void;
   /** Takes a rumor in place of `onAgent`, and reports to `received$` what the agent gets of it. */
   readonly [ON_MESSAGE]?: (fact: Fact, hops: number, bowl: Bowl) => Effects;
 }

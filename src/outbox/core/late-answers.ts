@@ -1,6 +1,6 @@
 /**
- * The rumors that an agent has offered to absent pals after their greetings, such as an item for a label that a pal has
- * just gained. They wait in RAM for the next round. Sans-I/O.
+ * The rumors that an agent has offered to absent pals after their greetings, such as an item that has gained hops.
+ * They wait in RAM for the next round. Sans-I/O.
  */
 import type { PeerId } from '../../base/ids.ts';
 import type { TakenRumor } from '../../runtime/exchange/outbox-cursor.ts';
@@ -39,14 +39,15 @@ export class LateAnswers {
     this.#waiting.delete(id);
   }
 
-  /** They count as own rumors, since no log has them for these pals. */
   take(): readonly TakenRumor[] {
-    const taken = [...this.#waiting.values()].map(({ id, body, hops }) => {
-      const byHops = [...groupBy(hops.keys(), (pal) => hops.get(pal) ?? 0)];
-      return { id, body, isOwn: true, readers: new Map(byHops) };
-    });
+    const taken = [...this.#waiting.values()].map(takenRumor);
     this.#waiting.clear();
     this.#bytes = 0;
     return taken;
   }
+}
+
+/** It counts as an own rumor, since no log has it for these pals. */
+export function takenRumor({ id, body, hops }: Omit<Late, 'hops'> & { hops: ReadonlyMap<PeerId, number> }): TakenRumor {
+  return { id, body, isOwn: true, readers: new Map(groupBy(hops.keys(), (pal) => hops.get(pal) ?? 0)) };
 }

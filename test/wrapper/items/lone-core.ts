@@ -5,7 +5,13 @@ import type { PeerId, RumorId } from '../../../src/base/ids.ts';
 import { DEFAULT_GOSSIP_CONFIG } from '../../../src/wrapper/config.ts';
 import { ItemCore } from '../../../src/wrapper/items/core/item-core.ts';
 import type { Candidate } from '../../../src/wrapper/items/core/item-store.ts';
-import { encodeVersion, signHead, signVersion, type Scope } from '../../../src/wrapper/items/format/item-format.ts';
+import {
+  encodeVersion,
+  parseVersion,
+  signHead,
+  signVersion,
+  type Scope,
+} from '../../../src/wrapper/items/format/item-format.ts';
 
 export const NOW = 1_800_000_000_000;
 export const TTL_MS = 1_000_000;
@@ -61,6 +67,7 @@ export class LoneCore {
         isOwn,
         personOf: (peer) => peer,
         devicesOf: (peer) => [isOwn(peer) ? PHONE : peer],
+        isFriendsDevice: (peer, person) => peer === person,
         hasLabel: () => false,
       },
       gossip: {
@@ -68,6 +75,7 @@ export class LoneCore {
         maxHops: 15,
         reachOf: () => 0,
         isPassing: () => false,
+        versionIn: parseVersion,
         encode: (_, bytes) => rumorOf(bytes),
       },
     });
