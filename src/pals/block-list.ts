@@ -32,9 +32,11 @@ export function block(
   return isFull ? [refuse('too-many-blocked')] : added.map((device) => save(`/${list}/${device}`, true));
 }
 
-/** The time of the device's latest unblock, in ms. No two unblocks of a device have the same. */
-export function unblockedIn(saved: Bowl['saved'], device: PeerId): number | undefined {
-  return saved.get(`/unblocked/${device}`) as number | undefined;
+/** The time of the device's latest unblock, or else of anybody's, in ms. No two unblocks of a device have the same. */
+export function unblockedIn(saved: Bowl['saved'], device?: PeerId): number | undefined {
+  if (device !== undefined) return saved.get(`/unblocked/${device}`) as number | undefined;
+  const times = blockedIn(saved, 'unblocked').flatMap((one) => unblockedIn(saved, one) ?? []);
+  return times.length === 0 ? undefined : Math.max(...times);
 }
 
 /** The end of a block also ends the forgetting. */

@@ -21,6 +21,10 @@ export const ENDED = 'ended/';
 export const endedKey = (pal: string, label: string): string => `${ENDED}${pal}/${label}`;
 /** For a friend's device that was added automatically: the device whose friendship and labels it inherited. */
 export const VIA = 'via/';
+/** A friend's latest gesture to any of the user's devices. */
+export const GESTURE_OF = 'gesture/';
+/** Set once the map has all of them, so that a friend without one has not added the user. */
+export const HAS_GESTURES = 'has-gestures';
 export const DEVICE = 'device/';
 /**
  * Follows a device's name under {@link DEVICE} while another device is too old for one of the user's groups. The list

@@ -7,13 +7,25 @@ import type { PalRecord } from './types.ts';
 /** A read-only view of the friend graph. All arrays are sorted. */
 export type Friends = Pick<
   PalTable,
-  'added' | 'addedUs' | 'mutuals' | 'isAdded' | 'isMutual' | 'labelsOf' | 'lists' | 'receipts' | 'unanswered'
+  | 'revision'
+  | 'of'
+  | 'added'
+  | 'addedUs'
+  | 'mutuals'
+  | 'isAdded'
+  | 'isMutual'
+  | 'labelsOf'
+  | 'lists'
+  | 'receipts'
+  | 'unanswered'
 >;
 
 /** The table is bounded in people. Its records, one for each device, at this many times that (our choice). */
 const DEVICES_EACH = 4;
 
 export class PalTable {
+  /** Rises with each change of a record. */
+  revision = 0;
   readonly #records: Map<PeerId, PalRecord>;
   readonly #changed = new Set<PeerId>();
   readonly #devicesOf: (peer: PeerId) => readonly PeerId[];
@@ -87,6 +99,7 @@ export class PalTable {
   put(peer: PeerId, record: PalRecord): void {
     this.#records.set(peer, record);
     this.#changed.add(peer);
+    this.revision += 1;
   }
 
   /** The current records of all peers that changed since the last call. */

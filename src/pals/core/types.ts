@@ -20,6 +20,8 @@ export interface PalRecord {
 export type PalsInput =
   | { readonly type: 'Meet'; readonly peer: PeerId; readonly lists: readonly string[] }
   | { readonly type: 'Part'; readonly peer: PeerId; readonly lists: readonly string[] }
+  /** Says `bye` to a new device of a dropped friend, which may presume that the two are still mutuals. */
+  | { readonly type: 'Decline'; readonly peer: PeerId }
   | { readonly type: 'GestureReceived'; readonly from: PeerId; readonly gesture: SentGesture }
   | { readonly type: 'HelloReceived'; readonly from: PeerId; readonly hello: Hello }
   /** The peer's answer to the gesture `seq`. `unreachable` and `overloaded` mean that it was not processed. */

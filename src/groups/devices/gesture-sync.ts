@@ -1,0 +1,104 @@
+/**
+ * Shares each friend's latest gesture through the device map, and so through backups. A new device thus knows the
+ * user's mutual friends before they have heard of it (docs/protocol/devices.md, "Mutual friends of a new device").
+ */
+import type { Subscription } from 'rxjs';
+import type { PeerId } from '../../base/ids.ts';
+import { MAX_FRIEND_DEVICES } from '../../base/limits.ts';
+import type { SentGesture } from '../../pals/core/friend-messages.ts';
+import { readGesture } from '../../pals/messages.ts';
+import { PalsHandle } from '../../pals/pals-handle.ts';
+import { GESTURE_OF, HAS_GESTURES, type DeviceMap } from './device-map.ts';
+
+export interface GestureSyncPort {
+  readonly pals: PalsHandle;
+  /** Whether this is the user's first device, which has inherited no friends. */
+  readonly isFirst: boolean;
+  ownDevices(): readonly PeerId[];
+  reconcileSoon(): void;
+  trustChanged(): void;
+}
+
+export class GestureSync {
+  readonly #port: GestureSyncPort;
+  readonly #map: DeviceMap;
+  readonly #changes: Subscription;
+  /** The friends who are mutual only by the map, as of the last review. */
+  #presumed: ReadonlySet<PeerId> = new Set();
+  #isReviewDue = false;
+
+  constructor(port: GestureSyncPort, map: DeviceMap) {
+    this.#port = port;
+    this.#map = map;
+    this.#changes = PalsHandle.changed$(port.pals).subscribe({ next: () => this.reviewSoon(), error: () => undefined });
+  }
+
+  /** The friends of whom it is unknown whether they have added the user, since the map is from 0.7 or earlier. */
+  get unanswered(): readonly PeerId[] {
+    if (this.#port.isFirst || this.#map.get(HAS_GESTURES) === true) return [];
+    return this.#friends.filter((pal) => (this.#received(pal) ?? this.#shared(pal)) === undefined);
+  }
+
+  hasAddedUser(pal: PeerId): boolean {
+    const isKnown = this.#port.ownDevices().includes(pal) || this.#shared(pal)?.kind === 'hey';
+    return isKnown && this.#received(pal)?.kind !== 'bye';
+  }
+
+  reconcile(): Promise<void> {
+    return this.#map.write({ ...this.#news, ...(this.unanswered.length === 0 && { [HAS_GESTURES]: true }) });
+  }
+
+  /** Call it after a change of the map. */
+  reviewSoon(): void {
+    if (!this.#isReviewDue) queueMicrotask(() => this.#review());
+    this.#isReviewDue = true;
+  }
+
+  close(): void {
+    this.#changes.unsubscribe();
+  }
+
+  /** The friend graph announces a `hey` itself, but no `bye` that is a peer's first gesture. */
+  #review(): void {
+    this.#isReviewDue = false;
+    if (this.#changes.closed) return;
+    const before = this.#presumed;
+    this.#presumed = new Set(
+      this.#friends.filter((pal) => this.#received(pal) === undefined && this.hasAddedUser(pal)),
+    );
+    if ([...this.#presumed].some((pal) => !before.has(pal)) || [...before].some((pal) => !this.hasAddedUser(pal)))
+      this.#port.trustChanged();
+    if (Object.keys(this.#news).length > 0) this.#port.reconcileSoon();
+  }
+
+  /** The later gesture wins, so devices that disagree do not overwrite each other in turn. */
+  get #news(): Readonly<Record<string, SentGesture>> {
+    const news = this.#friends.slice(0, MAX_FRIEND_DEVICES).flatMap((pal) => {
+      const received = this.#received(pal);
+      const shared = this.#shared(pal);
+      if (received === undefined || received.seq <= (shared?.seq ?? -1)) return [];
+      const isSame = received.kind === shared?.kind && received.incarnation === shared.incarnation;
+      return isSame ? [] : [[GESTURE_OF + pal, received] as const];
+    });
+    return Object.fromEntries(news);
+  }
+
+  get #friends(): readonly PeerId[] {
+    const own = this.#port.ownDevices();
+    return this.#port.pals.targets().filter((pal) => !own.includes(pal));
+  }
+
+  #shared(pal: PeerId): SentGesture | undefined {
+    const value = this.#map.get(GESTURE_OF + pal);
+    return value === undefined ? undefined : readGesture(value);
+  }
+
+  /** A friend who has lost its data has dropped everybody. */
+  #received(pal: PeerId): SentGesture | undefined {
+    const { theirs, incarnation } = PalsHandle.recordOf(this.#port.pals, pal);
+    if (incarnation === null) return undefined;
+    if (theirs !== null) return { ...theirs, incarnation };
+    const shared = this.#shared(pal);
+    return shared && shared.incarnation !== incarnation ? { ...shared, kind: 'bye', seq: shared.seq + 1 } : undefined;
+  }
+}
