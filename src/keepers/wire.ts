@@ -44,6 +44,10 @@ export const MAX_ITEM_BYTES: number = PART_BYTES + 128;
 /** With the largest item, it still fits a payload of 64 KiB. A full group's version vector has 26,000 bytes. */
 export const MAX_SUMMARY_BYTES: number = 30 * 1024;
 export const MAX_MAILBOX_ITEM_BYTES = 4_096;
+/** A keeper for anybody charges this for each head, chain and box, so that empty ones fill a quota, too. */
+export const OVERHEAD_BYTES = 512;
+/** The same for an item: its key of 74 bytes, and about as much for the database's own bookkeeping. */
+export const ITEM_BYTES = 128;
 /** How long a keeper retains an unused store, in ms (our choice: all members may be away for a month). */
 export const UNUSED_STORE_MS: number = 30 * 24 * 60 * 60 * 1000;
 

@@ -22,6 +22,10 @@ export class Audiences {
     return this.#policy.everybody();
   }
 
+  get targets(): readonly PeerId[] {
+    return this.pals.filter((peer) => this.isTarget(peer));
+  }
+
   /** Call it after each change of the friend graph. */
   changed(): void {
     this.#cached = undefined;
@@ -29,9 +33,7 @@ export class Audiences {
 
   /** As on a link, only those whom the user has added get what they have missed. */
   admittedBy(tell: Whos): ReadonlySet<PeerId> {
-    return new Set(
-      this.pals.filter((peer) => this.isTarget(peer) && this.#policy.mayTell(this.tellFor(tell, peer), peer)),
-    );
+    return new Set(this.targets.filter((peer) => this.#policy.mayTell(this.tellFor(tell, peer), peer)));
   }
 
   /** An inviter has offered to add the user, so a guest's first messages need not wait for its visit. */
@@ -66,8 +68,8 @@ export class Audiences {
     return !this.#policy.mayTell('anybody', peer);
   }
 
-  /** Names the latest unblock of the peer. */
-  unblockOf(peer: PeerId): number | undefined {
+  /** Names the latest unblock of the peer, or else of anybody. */
+  unblockOf(peer?: PeerId): number | undefined {
     return this.#trust.unblocked?.(peer);
   }
 

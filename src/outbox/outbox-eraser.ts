@@ -1,6 +1,10 @@
 /** Erases the outbox of a node that has turned the option off: at each relay, and then on the device. I/O adapter. */
+import { primitives } from '../base/crypto/index.ts';
+import type { PeerId } from '../base/ids.ts';
+import { INTRODUCE } from '../keepers/outbox-wire.ts';
 import { eraseAgent } from '../store/agent-state-deletion.ts';
 import { BODY_WIDTH } from './body-uploads.ts';
+import { sealIntroduction, type IntroductionContent } from './format/introduction.ts';
 import { OutboxKeys, proofOf, storeIdOf } from './format/outbox-keys.ts';
 import { inParallel } from './in-parallel.ts';
 import { KeeperLink } from './keeper-link.ts';
@@ -13,6 +17,10 @@ export class OutboxEraser {
   readonly #port: KeeperPort;
   readonly #store: { readonly shelf: string; readonly proof: Uint8Array };
   readonly #bodyKeys: readonly Uint8Array[];
+  readonly #keys: OutboxKeys;
+  /** The peers whose outboxes this device has read, and the introduction which says that it now reads nowhere. */
+  readonly #writers: readonly PeerId[];
+  readonly #farewell: IntroductionContent;
   /** The relays that may still have some of it. */
   readonly #links = new Set<KeeperLink>();
   /** Each session makes one attempt. */
@@ -21,14 +29,25 @@ export class OutboxEraser {
   #onFlushed: (() => void) | undefined;
 
   constructor(port: KeeperPort, saved: ReadonlyMap<string, unknown>) {
-    const { secret } = new OutboxKeys(port.seed, port.network);
-    const { allBodies } = new OutboxRecords(port.store, port.clock, saved);
+    this.#keys = new OutboxKeys(port.seed, port.network);
+    const { secret } = this.#keys;
+    const { allBodies, contacts, relays } = new OutboxRecords(port.store, port.clock, saved);
     this.#port = port;
     this.#store = { shelf: storeIdOf(port.our, secret), proof: proofOf(secret) };
     this.#bodyKeys = [...allBodies.values()].flatMap(({ own }) => Array.from(own.values(), ({ key }) => key));
+    this.#writers = [...contacts.all].flatMap(([peer, known]) => (known.pal === 'now' && known.secret ? peer : []));
+    this.#farewell = {
+      has: false,
+      knows: true,
+      tokens: [],
+      answers: [],
+      at: [],
+      atMs: relays.nextChangeMs(port.clock.now()),
+    };
     for (const address of port.addresses) {
       const link: KeeperLink = new KeeperLink(address, this.#store.shelf, port, {
         changed: () => void this.#erase(link),
+        siblings: () => this.#links,
       });
       this.#links.add(link);
     }
@@ -50,8 +69,10 @@ export class OutboxEraser {
       state === 'outdated' ||
       (session !== undefined && !this.#tried.has(session) && (await this.#eraseAt(session)))
     ) {
-      link.close();
-      this.#links.delete(link);
+      for (const same of [...this.#links].filter(({ keeper }) => keeper === link.keeper)) {
+        same.close();
+        this.#links.delete(same);
+      }
       // After a failure of the disk, the next start erases it again.
       if (this.#links.size === 0) await eraseAgent(this.#port.store, OUTBOX_RECORDS).catch(() => undefined);
     }
@@ -65,9 +86,16 @@ export class OutboxEraser {
       session.write({ ...this.#store, chain, after: null, mark: '', items: [] }),
     );
     const releases = await inParallel(this.#bodyKeys, BODY_WIDTH, (key) => session.releaseBody(key));
-    return [...(await Promise.all(writes)), ...releases].every(
-      (refused) => refused === undefined || refused === 'not-yours',
+    const farewells = await inParallel(this.#writers, BODY_WIDTH, (peer) => this.#sayFarewell(session, peer));
+    return [...(await Promise.all(writes)), ...releases, ...farewells].every(
+      (refused) => refused === undefined || refused === 'not-yours' || refused === 'full',
     );
+  }
+
+  async #sayFarewell(session: KeeperSession, to: PeerId): Promise<string | undefined> {
+    const key = this.#keys.pairWith(to)?.write;
+    const bytes = key && sealIntroduction(this.#farewell, key, this.#port.clock.now(), primitives().randomBytes);
+    return bytes && session.poke(INTRODUCE, { to, bytes });
   }
 
   #checkFlushed(): void {

@@ -10,7 +10,7 @@ import { MAX_CONTENT_BYTES, MAX_READERS, newHead, OwnChain } from '../../src/out
 import { FRESH, gapBefore, MAX_WANTED, newPosition, want } from '../../src/outbox/core/read-position.ts';
 import { entriesIn, type Entry, type ReferenceEntry } from '../../src/outbox/format/entries.ts';
 
-const [ann, bob, cat] = ['ann', 'bob', 'cat'] as [PeerId, PeerId, PeerId];
+const [ann, bob, cat, ray] = ['ann', 'bob', 'cat', 'ray'] as [PeerId, PeerId, PeerId, PeerId];
 const newChain = (): OwnChain => new OwnChain(newHead('epoch'), [], () => undefined);
 const draft = (to: readonly PeerId[], untilMs = 1_000, bytes = 1) => ({ to, content: new Uint8Array(bytes), untilMs });
 const slotsIn = (chain: OwnChain) => [...chain.letters].map((letter) => Object.fromEntries(chain.slotsOf(letter)));
@@ -43,14 +43,14 @@ describe('the own chain', () => {
     const chain = newChain();
     chain.add(draft([ann, bob], 10), 0);
     chain.add(draft([bob], 20), 0);
-    expect([chain.expire(9), chain.expire(10), chain.expiresMs]).toEqual([[], [ann], 20]);
+    expect([chain.expired(9), chain.delete(chain.expired(10)), chain.expiresMs]).toEqual([[], [ann], 20]);
   });
 
   test('sheds only confirmed envelopes that are on no subject', () => {
     const chain = newChain();
     for (const subject of ['gap', undefined, undefined]) chain.add({ ...draft([ann]), subject }, 0);
     chain.update({ confirmed: 2 });
-    chain.shed(Infinity);
+    chain.delete(chain.oldest(Infinity));
     expect(slotsIn(chain)).toEqual([{ ann: FRESH + 1 }, {}, { ann: 3 }]);
   });
 
@@ -119,7 +119,7 @@ describe('a mirror', () => {
         if (step === 'add') chain.add(draft(readers, 1_000, 20_000), 0);
         if (step === 'bar') chain.bar((reader) => readers.includes(reader));
         if (step === 'write') write(chain, mirror, relay);
-        if (step === 'forget') chain.forgetDeletions(mirror.revisionAt(relay));
+        if (step === 'forget') chain.forgetDeletions(mirror.progressAt(relay).changed);
         if (step === 'copy') copy = Object.assign(new Relay(), structuredClone({ ...relay }));
         if (step === 'lose' || step === 'restore')
           Object.assign(relay, structuredClone({ ...(step === 'lose' ? new Relay() : copy) }));
@@ -130,7 +130,7 @@ describe('a mirror', () => {
       expect([...relay.items].sort(([a], [b]) => a - b)).toEqual(
         live.map(({ serial, slots }) => [serial, slots.join()]),
       );
-      mirror.confirm(mirror.revisionAt(relay));
+      mirror.confirm(ray, relay, [ray]);
       expect(chain.isConfirmed).toBe(true);
     });
     fc.assert(property, { seed: 1, numRuns: 1_000 });
@@ -168,7 +168,7 @@ describe('a reader', () => {
     [FRESH + 9, 0],
     [5, 1],
   ])('that has count 5 finds before count %i a gap of %i', (count, gap) => {
-    expect(gapBefore({ ...newPosition(), count: 5 }, { serial: 1, count, content: new Uint8Array(0) })).toBe(gap);
+    expect(gapBefore({ ...newPosition(), count: 5 }, { serial: 1, count, content: new Uint8Array(0) }, [])).toBe(gap);
   });
 
   test('asks once for an absent body, and gives up the oldest beyond its bound', () => {
@@ -184,10 +184,11 @@ describe('a reader', () => {
 
 describe('contacts', () => {
   const secret = new Uint8Array(32);
+  const newContacts = (keepers: readonly PeerId[] = []) => new Contacts([], { keepers }, () => undefined);
   const hello = { secret, has: false, knows: false, tokens: [], answers: [] };
 
   test('fall silent after three introductions', () => {
-    const sides = [new Contacts([], () => undefined), new Contacts([], () => undefined)] as const;
+    const sides = [newContacts(), newContacts()] as const;
     let posted = 0;
     for (let turn = 0; turn < 10; turn += 1) {
       const [from, to] = turn % 2 === 0 ? sides : [sides[1], sides[0]];
@@ -201,7 +202,7 @@ describe('contacts', () => {
   });
 
   test('fall silent when their introductions cross each time', () => {
-    const sides = [new Contacts([], () => undefined), new Contacts([], () => undefined)];
+    const sides = [newContacts(), newContacts()];
     const rounds = Array.from({ length: 10 }, () => {
       const posts = sides.map((side) => ({
         contact: side.of(bob),
@@ -218,20 +219,23 @@ describe('contacts', () => {
   });
 
   test('hold the secrets of few strangers, follow them last, and push out no pal', () => {
-    const contacts = new Contacts([], () => undefined);
+    const contacts = newContacts();
     contacts.review(new Set([ann]), 0);
     contacts.received(ann, hello, []);
     for (let at = 0; at <= MAX_STRANGERS; at += 1) contacts.received(`${at}` as PeerId, hello, []);
-    expect([contacts.all.size, [...contacts.followed.keys()].slice(0, 2)]).toEqual([MAX_STRANGERS + 1, [ann, '1']]);
+    expect([contacts.all.size, [...contacts.followed(() => false).keys()].slice(0, 2)]).toEqual([
+      MAX_STRANGERS + 1,
+      [ann, '1'],
+    ]);
   });
 
   test('follow a former pal for as long as its pokes last', () => {
-    const contacts = new Contacts([], () => undefined);
+    const contacts = newContacts();
     contacts.received(ann, hello, []);
     contacts.review(new Set([ann]), 0);
     const isFollowed = [5, 5 + STANDING_MS, 6 + STANDING_MS].map((nowMs) => {
       contacts.review(new Set(), nowMs);
-      return contacts.followed.has(ann);
+      return contacts.followed(() => false).has(ann);
     });
     expect(isFollowed).toEqual([true, true, false]);
   });

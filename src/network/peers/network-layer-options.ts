@@ -22,6 +22,8 @@ export interface NetworkLayerConfig extends DirectAddressesConfig, Pick<LinksOpt
   /** The STUN servers that the user named. */
   readonly stun: readonly Candidate[];
   readonly bootstrap: readonly string[];
+  readonly keepers: readonly string[];
+  readonly outbox: boolean;
   readonly discover: boolean;
   readonly overlay?: OverlayChoice;
   readonly limits: NodeLimits;

@@ -1,4 +1,5 @@
 /** The references by which one app lists bodies: its own uploads, and those that friends have listed. Sans-I/O. */
+import type { PeerId } from '../../base/ids.ts';
 import { RUMOR_LIFE_MS } from './read-position.ts';
 
 /** `due`: some relay may lack the body. `erasing`: some relay may still have it. */
@@ -9,6 +10,8 @@ export interface BodyReference {
   readonly untilMs: number;
   /** Set for an own upload. */
   readonly upload?: UploadState | undefined;
+  /** The relays that have taken an own upload, or its erasure. Release 0.7 did not record them. */
+  readonly at?: readonly PeerId[] | undefined;
   /** For another's upload: this device has fetched the body, and it was the rumor. */
   readonly isChecked?: boolean | undefined;
   /** An own rumor is listed with this body, which no relay has had. */
@@ -76,14 +79,25 @@ export class BodyReferences {
   /** The rumor is over, so an own upload must be erased. */
   retract(id: string): void {
     const upload = this.of(id)?.upload;
-    if (upload === 'due' || upload === 'stored') this.update(id, { upload: 'erasing', isUnconfirmed: false });
+    if (upload === 'due' || upload === 'stored') this.update(id, { upload: 'erasing', at: [], isUnconfirmed: false });
     else if (this.#foreign.has(id)) this.set(id, undefined);
   }
 
   /** A relay has less than it once had. */
-  doubt(): void {
-    for (const [id, { upload }] of [...this.#own])
-      if (upload === 'stored' || upload === 'gone') this.update(id, { upload: upload === 'gone' ? 'erasing' : 'due' });
+  doubt(keeper: PeerId): void {
+    for (const [id, { at = [] }] of [...this.#own]) this.update(id, { at: at.filter((other) => other !== keeper) });
+  }
+
+  /** Makes the uploads and erasures due that a relay has missed. */
+  catchUp(keeper: PeerId, state: 'stored' | 'gone'): void {
+    for (const [id, { upload, at }] of [...this.#own])
+      if (upload === state && at?.includes(keeper) === false)
+        this.update(id, { upload: state === 'gone' ? 'erasing' : 'due' });
+  }
+
+  /** These relays have taken an upload or an erasure. */
+  settle(id: string, upload: 'stored' | 'gone', keepers: readonly PeerId[]): void {
+    this.update(id, { upload, isUnconfirmed: false, at: [...new Set([...(this.of(id)?.at ?? []), ...keepers])] });
   }
 
   /** Forgets the old references to the uploads of others. @returns the ids of the own ones that are over */

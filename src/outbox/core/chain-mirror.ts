@@ -1,7 +1,8 @@
 /**
- * Plans the writes that make one relay's chain equal to the device's own. The chain's mark at the relay names the
- * revision up to which that relay has all changes. So a lost disk or a backup needs no other record here. Sans-I/O.
+ * Plans the writes that make one relay's chain equal to the device's own. The chain's mark at the relay has all the
+ * progress, so an upload resumes at the next visit, and a lost disk or a backup needs no other record here. Sans-I/O.
  */
+import type { PeerId } from '../../base/ids.ts';
 import { MAX_WRITE_BYTES, MAX_WRITE_ITEMS } from '../../keepers/outbox-wire.ts';
 import { sizeOf, type Letter, type OwnChain } from './own-chain.ts';
 import { DAY_MS } from './read-position.ts';
@@ -22,25 +23,28 @@ export interface PlannedWrite {
   readonly last: number | undefined;
 }
 
+/** The relay has the letters that were added up to the revision `added`, with their changes up to `changed`. */
+export interface Progress {
+  readonly added: number;
+  readonly changed: number;
+}
+
 /** A relay must not be able to use up a reader's counts (our choice). */
 const MAX_SKIPPED = 4_096;
 
 export class ChainMirror {
   readonly #chain: OwnChain;
-  /** The revision of each letter that was written since the relay's mark last surprised this mirror. */
-  readonly #written = new Map<number, number>();
-  #expected: string | undefined;
-  /** `forgotten` at the time when this mirror emptied the relay's chain. */
-  #emptiedAt: number | undefined;
+  /** Slow start after a refusal: a full relay costs little, and a nearly full one takes what fits. */
+  #window = MAX_WRITE_ITEMS;
 
   constructor(chain: OwnChain) {
     this.#chain = chain;
   }
 
-  /** The revision up to which the relay has all changes. */
-  revisionAt({ mark }: RelayedChain): number {
-    const [epoch, revision] = partsOf(mark);
-    return epoch === this.#chain.head.epoch && revision <= this.#chain.head.sent ? revision : 0;
+  progressAt({ mark }: RelayedChain): Progress {
+    const { epoch, ...progress } = partsOf(mark);
+    const { head } = this.#chain;
+    return epoch === head.epoch && progress.changed <= head.sent ? progress : { added: 0, changed: 0 };
   }
 
   /**
@@ -50,8 +54,8 @@ export class ChainMirror {
    */
   reconcile({ last, mark }: RelayedChain, newEpoch: () => string, nowMs: number): boolean {
     const { head } = this.#chain;
-    const [epoch, revision] = partsOf(mark);
-    const unknown = epoch === head.epoch ? revision - head.sent : 0;
+    const { epoch, changed } = partsOf(mark);
+    const unknown = epoch === head.epoch ? changed - head.sent : 0;
     const isAhead = last > head.serial && last <= nowMs + DAY_MS;
     if (unknown <= 0 && !isAhead) return false;
     this.#chain.skipCounts(Math.min(Math.max(unknown, 1), MAX_SKIPPED));
@@ -59,60 +63,62 @@ export class ChainMirror {
     return true;
   }
 
-  /** Deletions go first, since they need no room. The others go in order, so a reader never finds a false gap. */
+  /** Deletions and take-backs go first, since they need no room. Additions go in order, so no reader finds a gap. */
   next(relayed: RelayedChain): PlannedWrite | undefined {
-    const { head } = this.#chain;
-    if (relayed.mark === markOf(head.epoch, head.revision) || (relayed.mark === '' && head.revision === 0))
-      return undefined;
-    const isSound = this.#isSound(relayed);
-    if (!isSound) this.#written.clear();
-    const base = isSound ? this.revisionAt(relayed) : 0;
+    const { epoch, revision, forgotten } = this.#chain.head;
+    const progress = this.progressAt(relayed);
+    const isSound = relayed.mark === markOf(epoch, progress) && progress.changed >= forgotten;
+    if ((isSound || relayed.mark === '') && progress.added === revision) return undefined;
+    const { changes, additions } = this.#dueAfter(isSound ? progress : { added: 0, changed: revision });
+    const letters = changes.length > 0 ? takeBatch(changes, MAX_WRITE_ITEMS) : takeBatch(additions, this.#window);
+    const changed = changes[0] === undefined ? revision : changes[0].revision - 1;
+    const added = Math.min(changed, (additions[0]?.added ?? Infinity) - 1);
+    const last = added < revision ? undefined : ([...this.#chain.letters].findLast(isLive)?.serial ?? 0);
+    return { after: isSound ? relayed.mark : null, mark: markOf(epoch, { added, changed }), letters, last };
+  }
+
+  wrote({ letters }: PlannedWrite): void {
+    if (letters.some(isLive)) this.#window = Math.min(2 * this.#window, MAX_WRITE_ITEMS);
+  }
+
+  foundNoRoom(): void {
+    this.#window = 1;
+  }
+
+  /** Records how far a relay is. @param keepers all relays in use */
+  confirm(keeper: PeerId, relayed: RelayedChain, keepers: readonly string[]): void {
+    const { confirmed, reached = {} } = this.#chain.head;
+    const { added } = this.progressAt(relayed);
+    if (added === reached[keeper]) return;
+    const inUse = Object.fromEntries(Object.entries(reached).filter(([other]) => keepers.includes(other)));
+    this.#chain.update({ confirmed: Math.max(confirmed, added), reached: { ...inUse, [keeper]: added } });
+  }
+
+  /** Release 0.7 uploaded letters beyond its mark, so a deletion is due wherever it lies. */
+  #dueAfter({ added, changed }: Progress): { readonly changes: Letter[]; readonly additions: Letter[] } {
     const all = [...this.#chain.letters];
-    const due = all.filter(({ serial, revision }) => revision > base && this.#written.get(serial) !== revision);
-    const deletions = due.filter(({ slots }) => slots.length === 0);
-    const letters = new Set(firstBatch(deletions.length > 0 ? deletions : due));
-    const left = due.filter((letter) => !letters.has(letter));
-    const revision = left.reduce((least, letter) => Math.min(least, letter.revision - 1), head.revision);
-    const last = left.length > 0 ? undefined : (all.findLast(({ slots }) => slots.length > 0)?.serial ?? 0);
-    return { after: isSound ? relayed.mark : null, mark: markOf(head.epoch, revision), letters: [...letters], last };
-  }
-
-  /** The relay has taken a write. */
-  wrote({ after, mark, letters }: PlannedWrite): void {
-    const { head } = this.#chain;
-    const [epoch, revision] = partsOf(mark);
-    this.#expected = mark;
-    if (after === null) this.#emptiedAt = head.forgotten;
-    for (const letter of letters) this.#written.set(letter.serial, letter.revision);
-    if (epoch === head.epoch) this.confirm(revision);
-    if (revision >= head.revision) this.#written.clear();
-  }
-
-  confirm(revision: number): void {
-    if (revision > this.#chain.head.confirmed) this.#chain.update({ confirmed: revision });
-  }
-
-  #isSound(relayed: RelayedChain): boolean {
-    const { epoch, sent, forgotten } = this.#chain.head;
-    if (relayed.mark !== this.#expected) {
-      this.#written.clear();
-      this.#emptiedAt = undefined;
-    }
-    const [theirEpoch, revision] = partsOf(relayed.mark);
-    return theirEpoch === epoch && revision <= sent && (revision >= forgotten || this.#emptiedAt === forgotten);
+    const isAddition = (letter: Letter): boolean => letter.added > added && isLive(letter);
+    const changes = all.filter((letter) => letter.revision > changed && !isAddition(letter));
+    return { changes: changes.sort((a, b) => a.revision - b.revision), additions: all.filter(isAddition) };
   }
 }
 
-function firstBatch(letters: readonly Letter[]): readonly Letter[] {
+function isLive({ slots }: Letter): boolean {
+  return slots.length > 0;
+}
+
+/** Removes the letters of one write from the start of a list. */
+function takeBatch(letters: Letter[], maxItems: number): readonly Letter[] {
   let bytes = 0;
-  return letters.slice(0, MAX_WRITE_ITEMS).filter((letter) => (bytes += sizeOf(letter)) <= MAX_WRITE_BYTES);
+  const { length } = letters.slice(0, maxItems).filter((letter) => (bytes += sizeOf(letter)) <= MAX_WRITE_BYTES);
+  return letters.splice(0, length).sort((a, b) => a.serial - b.serial);
 }
 
-function markOf(epoch: string, revision: number): string {
-  return `${epoch}.${revision}`;
+function markOf(epoch: string, { added, changed }: Progress): string {
+  return added === changed ? `${epoch}.${changed}` : `${epoch}.${changed}.${added}`;
 }
 
-function partsOf(mark: string): readonly [epoch: string, revision: number] {
-  const [, epoch = '', revision = '0'] = /^(\w+)\.(\d{1,15})$/.exec(mark) ?? [];
-  return [epoch, Number(revision)];
+function partsOf(mark: string): Progress & { readonly epoch: string } {
+  const [, epoch = '', changed = '0', added = changed] = /^(\w+)\.(\d{1,15})(?:\.(\d{1,15}))?$/.exec(mark) ?? [];
+  return { epoch, changed: Number(changed), added: Math.min(Number(added), Number(changed)) };
 }

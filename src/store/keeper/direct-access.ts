@@ -30,19 +30,24 @@ export const keeperKey = (name: string): Uint8Array => Buffer.from(PREFIX + name
 export const keeperName = (key: Uint8Array): string => textOf(key).slice(PREFIX.length);
 
 /** The first entries of a range, verified. No iterator outlives the call, so none pins what a purge has to remove. */
-export function readPage(access: DirectAccess, gte: Uint8Array, lt: Uint8Array): Promise<readonly RawEntry[]> {
+export function readPage(
+  access: DirectAccess,
+  gte: Uint8Array,
+  lt: Uint8Array,
+  pageBytes: number = PAGE_BYTES,
+): Promise<readonly RawEntry[]> {
   const read = async (): Promise<RawEntry[]> => {
-    for await (const batch of batchesOf(access.db, { gte, lt }, PAGE_BYTES)) return pageIn(batch);
+    for await (const batch of batchesOf(access.db, { gte, lt }, pageBytes)) return pageIn(batch, pageBytes);
     return [];
   };
   return access.behind.read(read).catch((error: unknown) => Promise.reject(access.unreadable(storeError(error))));
 }
 
-function pageIn(batch: readonly RawEntry[]): RawEntry[] {
+function pageIn(batch: readonly RawEntry[], pageBytes: number): RawEntry[] {
   const page: RawEntry[] = [];
   let bytes = 0;
   for (const [key, stored] of batch) {
-    if (bytes > PAGE_BYTES) break;
+    if (bytes > pageBytes) break;
     page.push([key, checkedValue(key, stored, 'a record of the keeper')]);
     bytes += stored.length;
   }

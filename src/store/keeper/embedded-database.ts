@@ -51,9 +51,9 @@ export class EmbeddedDatabase implements KeeperDatabase {
     return isDirect ? read() : this.#inTurn(() => this.#access.behind.read(read));
   }
 
-  range(from: string, to: string): Promise<readonly Entry[]> {
+  range(from: string, to: string, pageBytes?: number): Promise<readonly Entry[]> {
     return this.#inTurn(async () => {
-      const page = await readPage(this.#access, keeperKey(from), keeperKey(to));
+      const page = await readPage(this.#access, keeperKey(from), keeperKey(to), pageBytes);
       return page.map(([key, value]) => [keeperName(key), value]);
     });
   }

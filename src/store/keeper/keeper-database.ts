@@ -30,8 +30,9 @@ export interface KeeperDatabase {
   /**
    * The first entries of a range: at most {@link PAGE_ENTRIES}, and none after the one that exceeds {@link PAGE_BYTES}.
    * Only an empty page means that the range has no more.
+   * @param pageBytes a lower limit in place of the latter
    */
-  range(from: string, to: string): Promise<readonly Entry[]>;
+  range(from: string, to: string, pageBytes?: number): Promise<readonly Entry[]>;
   /** Atomic, and durable once it resolves. @returns `false` if the guard has changed */
   commit(commit: Commit): Promise<boolean>;
   /** Names the guards of other instances' commits. A hint may be lost. Absent if no other instance can write. */

@@ -2,11 +2,10 @@
 import type { PeerId } from '../../../../base/ids.ts';
 import { only, type Entry, type KeyRange } from '../../../../store/keeper/keeper-database.ts';
 import { advanced, DAY_MS, isNewUse, newChain, REPLACED_MS } from '../store-rules.ts';
-import { FILE_CHAIN, UNUSED_STORE_MS, type Put } from '../../../../keepers/wire.ts';
+import { FILE_CHAIN, ITEM_BYTES, UNUSED_STORE_MS, type Put } from '../../../../keepers/wire.ts';
 import {
   boxKey,
   contentOf,
-  ITEM_BYTES,
   itemKey,
   kindOf,
   storePath,

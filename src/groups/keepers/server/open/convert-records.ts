@@ -9,7 +9,8 @@ import type { Store } from '../../../../store/store.ts';
 import { KEPT, positionIn, type SavedChain, type SavedKeeperStore } from '../keeper-stores.ts';
 import type { StoredMailboxItem } from '../mailboxes.ts';
 import { Importer, type ImportOptions } from './importer.ts';
-import { ITEM_BYTES, itemKey, lastPartOf, storePath, summaryKey, type Chain } from './records.ts';
+import { ITEM_BYTES } from '../../../../keepers/wire.ts';
+import { itemKey, lastPartOf, storePath, summaryKey, type Chain } from './records.ts';
 
 /** Disk space is freed each time that this much has moved (our choice). */
 const RECLAIM_BYTES: number = 64 * 2 ** 20;

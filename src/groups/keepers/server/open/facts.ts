@@ -1,4 +1,5 @@
 /** The facts by which subscribers learn a head, its changes and its content. None goes beyond the given head. */
+import { ownedKindOf } from '../../../../keepers/outbox-wire.ts';
 import { OutgoingFact } from '../../../../runtime/host/subscriptions/outgoing-fact.ts';
 import type { KeeperDatabase } from '../../../../store/keeper/keeper-database.ts';
 import { firstToRead, stateOfChain } from '../store-rules.ts';
@@ -17,6 +18,8 @@ import {
 
 /** The default size of a payload, for which wire.ts chooses its limits. */
 const MAX_FACT_BYTES: number = 2 ** 16;
+/** A reader saves its position after each page, so one must fit a short visit on a slow link (our choice). */
+const OUTBOX_PAGE_BYTES: number = 128 * 1024;
 
 export function factOf(mark: string, data: unknown): OutgoingFact {
   return new OutgoingFact({ mark, data }, MAX_FACT_BYTES);
@@ -80,7 +83,8 @@ export async function itemsAfter(
   const chain = store?.chains[name];
   if (chain === undefined) return [factOf('end', after)];
   const first = Math.max(chain.first, firstToRead(chain, after));
-  const items = await database.range(itemKey(path, name, first), itemKey(path, name, chain.last + 1));
+  const pageBytes = ownedKindOf(lastPartOf(path)) === 'outbox' ? OUTBOX_PAGE_BYTES : undefined;
+  const items = await database.range(itemKey(path, name, first), itemKey(path, name, chain.last + 1), pageBytes);
   const last = items.at(-1);
   const end = last === undefined ? after : Number(lastPartOf(last[0]));
   return [...items.map(([, item]) => factOf('item', item)), factOf('end', end)];

@@ -1,20 +1,11 @@
 /** The effect of a write on an outbox or a body, and of an introduction on a mailbox. Sans-I/O. */
 import type { PeerId } from '../../../../base/ids.ts';
 import { outboxIdOf, ownedKindOf, type OutboxWrite } from '../../../../keepers/outbox-wire.ts';
-import { FILE_CHAIN } from '../../../../keepers/wire.ts';
+import { FILE_CHAIN, ITEM_BYTES } from '../../../../keepers/wire.ts';
 import { only, under, type Entry, type KeyRange } from '../../../../store/keeper/keeper-database.ts';
 import { isNewUse, MAX_CHAINS, newChain } from '../store-rules.ts';
 import { deleted, posted, withoutBoxes } from './changes.ts';
-import {
-  ITEM_BYTES,
-  itemKey,
-  storePath,
-  sum,
-  type Chain,
-  type Change,
-  type MailboxHead,
-  type StoreHead,
-} from './records.ts';
+import { itemKey, storePath, sum, type Chain, type Change, type MailboxHead, type StoreHead } from './records.ts';
 
 /** Why a store cannot take a write, whatever room there is. */
 export function refusalOfWrite(store: StoreHead | undefined, src: PeerId, write: OutboxWrite): string | undefined {

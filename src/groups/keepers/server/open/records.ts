@@ -26,7 +26,7 @@ import {
   type KeyRange,
 } from '../../../../store/keeper/keeper-database.ts';
 import type { ChainPosition } from '../store-rules.ts';
-import { FILE_CHAIN } from '../../../../keepers/wire.ts';
+import { FILE_CHAIN, OVERHEAD_BYTES } from '../../../../keepers/wire.ts';
 
 export interface Chain extends Readonly<ChainPosition> {
   /** The items from this number to `last` are there. */
@@ -78,10 +78,6 @@ export interface Change extends Pick<Commit, 'clears' | 'puts'> {
   readonly isErasure?: boolean;
 }
 
-/** Charged for each head, chain and box beside its content, so that empty ones fill a quota, too. */
-export const OVERHEAD_BYTES = 512;
-/** The same for an item: its key of 74 bytes, and about as much for the database's own bookkeeping. */
-export const ITEM_BYTES = 128;
 export const TOTALS = ['bytes', 'stores', 'boxes', 'outboxes', 'outboxBytes'] as const;
 export type Total = (typeof TOTALS)[number];
 export const HEADS: KeyRange = under('/');

@@ -63,8 +63,8 @@ export class PostgresDatabase implements KeeperDatabase {
     return keys.map((key) => found.get(key));
   }
 
-  range(from: string, to: string): Promise<readonly Entry[]> {
-    return this.#entries(RANGE, from, to, PAGE_ENTRIES, PAGE_BYTES);
+  range(from: string, to: string, pageBytes: number = PAGE_BYTES): Promise<readonly Entry[]> {
+    return this.#entries(RANGE, from, to, PAGE_ENTRIES, pageBytes);
   }
 
   async commit({ guard, was, clears = [], puts = [], adds = [] }: Commit): Promise<boolean> {
