@@ -1,22 +1,22 @@
 /**
- * Listens to a target of `events` while its app does not run, so that no event falls between two nodes. The agent
- * inside `withGossip` gets a run without a network, whose publications wait for the next real one. Each of the two
- * runs takes over within the task in which the other ends.
+ * Listens to a target of `events` while its app does not run, so that no event falls between two nodes. The standby and
+ * the running app each take over within the task in which the other ends.
  */
 import type { Agent, AgentEvent, Bowl, Effect, Effects, MarkedData, Sign } from '../../base/agent.ts';
 import { systemClock } from '../../base/clock.ts';
 import type { NodeLimits } from '../../base/limits.ts';
-import { sizeOf, UnreadQueue } from '../../base/util/unread-queue.ts';
 import { CLOSING_WIRE } from '../../marks/reserved-paths.ts';
-import { TASK_MARK } from '../../wrapper/intercept/interception.ts';
+import type { AgentParts } from '../../wrapper/intercept/intercepted.ts';
+import { Interception } from '../../wrapper/intercept/interception.ts';
 
 const CLOSING: Sign = { type: 'fact', mark: 'closing', data: null };
 
 export interface StandbyPort {
   readonly name: string;
   readonly limits: NodeLimits;
-  /** The number of waiting events has changed. */
-  changed(): void;
+  /** Whether the running app may have an event at once, since no earlier action waits. */
+  isClear(): boolean;
+  hold(event: Effect): void;
   report(event: AgentEvent): void;
 }
 
@@ -24,19 +24,17 @@ export class TargetStandby {
   /** The agent for `node.run`. */
   readonly agent: Agent;
   readonly #given: Agent;
-  readonly #inner: Agent;
+  readonly #parts: AgentParts;
   readonly #port: StandbyPort;
-  readonly #waiting: UnreadQueue<Effect>;
   /** Set while the standby listens. */
-  #bowl: Bowl | undefined;
+  #interception: Interception | undefined;
+  #pokeSelf: Bowl['pokeSelf'];
   #isEnded = false;
 
-  /** @param inner the agent that `given` wraps */
-  constructor(given: Agent, inner: Agent, port: StandbyPort) {
+  constructor(given: Agent, parts: AgentParts, port: StandbyPort) {
     this.#given = given;
-    this.#inner = inner;
+    this.#parts = parts;
     this.#port = port;
-    this.#waiting = new UnreadQueue<Effect>(port.limits, sizeOf);
     this.agent = {
       ...given,
       onInit: (bowl) => this.#start('onInit', bowl),
@@ -49,66 +47,60 @@ export class TargetStandby {
     };
   }
 
-  get count(): number {
-    return this.#waiting.length;
-  }
-
   listen(): void {
-    if (this.#bowl !== undefined || this.#isEnded) return;
+    if (this.#interception !== undefined || this.#isEnded) return;
     const { name, limits } = this.#port;
-    const pokeSelf = ({ data }: MarkedData): void => this.#take((data as () => Effect)());
-    // A target's agent reads no other field before it gets a message.
-    const bowl = { run: {}, agent: name, clock: systemClock, limits, pokeSelf } as Partial<Bowl> as Bowl;
+    const { source, outgoing } = this.#parts;
     try {
-      void this.#inner.onInit?.(bowl);
-      this.#bowl = bowl;
+      this.#interception = new Interception(source, { outgoing }, { agent: name, divert: (one) => this.#take(one) });
+      this.#interception.attach({ run: this, agent: name, clock: systemClock, limits });
     } catch {
       // Another app still has the target. The start reports that, if it lasts.
-      this.#inner.onStop?.(bowl.run);
+      this.#stopListening();
     }
   }
 
-  /** Stops listening for good. The events that wait still leave at the next start. */
+  /** Unlike `app.poke`, this does not wait for the admission to a group, so no later event overtakes it. */
+  pokeSelf(command: MarkedData): Promise<void> {
+    return new Promise((resolve, reject) =>
+      this.#pokeSelf?.(command, undefined, (_refused, error) => (error === undefined ? resolve() : reject(error))),
+    );
+  }
+
+  /** Stops listening for good. */
   end(): void {
     this.#isEnded = true;
     this.#stopListening();
   }
 
+  /** Flushes `outgoing`, and frees the target for another run. */
   #stopListening(): void {
-    if (this.#bowl !== undefined) this.#release(this.#bowl);
-    this.#bowl = undefined;
+    this.#interception?.close();
+    this.#interception?.stop();
+    this.#interception = undefined;
+    this.#parts.source.onStop?.(this);
   }
 
   #start(arm: 'onInit' | 'onLoad', bowl: Bowl): Effects {
     this.#stopListening();
-    // An event leaves the queue only when its task runs, so a failed start loses none.
-    const publishNext = (): Effects => {
-      this.#port.changed();
-      return this.#waiting.shift();
-    };
-    for (let left = this.count; left > 0; left -= 1) bowl.pokeSelf?.({ mark: TASK_MARK, data: publishNext });
-    return this.#given[arm]?.(bowl);
+    this.#pokeSelf = bowl.pokeSelf;
+    const divert = (effect: Effect): boolean => effect.type === 'fact' && !this.#port.isClear() && this.#take(effect);
+    return this.#given[arm]?.(Object.assign(bowl, { divert }));
   }
 
   /** If `incoming` gives up messages at the first closing event, the target stays attached until a second. */
   #takeOver(bowl: Bowl): Effects {
+    const { inner } = this.#parts;
     const effects = this.#given.onAgent?.(CLOSING_WIRE, CLOSING, bowl);
-    this.#release(bowl);
+    void inner.onAgent?.(CLOSING_WIRE, CLOSING, bowl);
+    inner.onStop?.(bowl.run);
     this.listen();
     return effects;
   }
 
-  /** Flushes `outgoing`, and frees the target for another run. */
-  #release(bowl: Bowl): void {
-    void this.#inner.onAgent?.(CLOSING_WIRE, CLOSING, bowl);
-    this.#inner.onStop?.(bowl.run);
-  }
-
-  #take(effect: Effect): void {
-    if (effect.type === 'report' && effect.report.type === 'event') return this.#port.report(effect.report.event);
-    this.#waiting.push(effect);
-    const count = this.#waiting.takeLost();
-    if (count > 0) this.#port.report({ name: 'lagged', count, reason: 'the node has not come to this tab' });
-    this.#port.changed();
+  #take(effect: Effect): true {
+    if (effect.type === 'report' && effect.report.type === 'event') this.#port.report(effect.report.event);
+    else this.#port.hold(effect);
+    return true;
   }
 }
