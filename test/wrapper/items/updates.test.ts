@@ -1,0 +1,94 @@
+/** The rows of the table "Items and replies" in docs/guides/changing-your-data.md, and the bounds on unread data. */
+import { describe, expect, test } from '@jest/globals';
+import * as z from 'zod';
+import { defineMarks, type RuledMark } from '../../../src/index.ts';
+import { Circles, eventsOf, shownBy } from './circles.ts';
+import { DAY_MS, marks, Offer, schemas, type Setup } from './lenders.ts';
+
+const release = (change: Partial<Pick<RuledMark, 'schema' | 'ttlMs'>>, answer: z.ZodType = z.string()): Setup => ({
+  marks: defineMarks({ offer: { ...schemas.offer, ...change }, answer }),
+});
+const narrow = release({ schema: Offer.extend({ what: z.enum(['tent']) }) }, z.enum(['yes']));
+
+/** Bob, between Ann and Cat, updates late. */
+async function late(first: Setup, second: Setup = {}) {
+  const town = new Circles();
+  const [ann, bob, cat] = [
+    await town.lender('Ann', second),
+    await town.lender('Bob', first),
+    await town.lender('Cat', second),
+  ];
+  for (const other of [ann, cat]) await town.befriend(bob, other);
+  return { town, ann, bob, cat };
+}
+
+describe('a new enum value', () => {
+  test('hides items and replies until the update, which shows and forwards the current ones', async () => {
+    const { town, ann, bob, cat } = await late(narrow);
+    for (const one of [ann, bob]) await one.post(one.name, 'tent');
+    await town.settle();
+    await ann.post('Ann', 'sofa');
+    await ann.post('gone');
+    await ann.app.reply(ann.item('Bob').address, 'answer', 'maybe');
+    await town.settle();
+    await ann.app.withdraw('offer', 'gone');
+    await town.settle();
+    await town.stop(ann);
+    await town.update(bob, {});
+    expect([shownBy(bob, cat), bob.letters, eventsOf(bob, 'invalid-data').length]).toEqual([['tent', 'tent'], [], 3]);
+    expect(bob.ended).toMatchObject([{ key: 'Ann', reason: 'replaced' }]);
+    await town.update(bob, { marks });
+    expect([shownBy(bob, cat), bob.letters]).toEqual([['sofa,tent', 'sofa,tent'], ['maybe']]);
+  });
+
+  test('does not take an item past `accept`', async () => {
+    const { town, ann, bob, cat } = await late(narrow);
+    await ann.post('spam');
+    await town.settle();
+    await town.update(bob, { marks, accept: () => false });
+    expect(shownBy(bob, cat)).toEqual(['', '']);
+  });
+
+  test('lets one friend fill only a quarter of the room with unread items', async () => {
+    const { town, ann, bob, cat } = await late({ ...narrow, node: { limits: { maxSavedBytes: 200_000 } } });
+    await cat.post('sofa');
+    for (const id of 'abcde') await ann.post(id, id.repeat(20_000));
+    await town.settle();
+    await town.stop(ann, cat);
+    await town.update(bob, { marks });
+    expect([bob.shown.map((what) => what[0]), eventsOf(bob, 'evicted').length]).toEqual([[...'des'], 3]);
+  });
+});
+
+test('a longer `ttlMs` holds at a reader whose own is shorter', async () => {
+  const { town, ann, bob, cat } = await late(release({ ttlMs: DAY_MS }));
+  await ann.post('a');
+  await town.settle();
+  expect([bob, cat].map((one) => one.item('a').expiresAt)).toEqual(Array(2).fill(ann.item('a').expiresAt));
+});
+
+test('a new required field hides earlier items, unless it has a default', async () => {
+  const town = new Circles();
+  const ann = await town.lender('Ann');
+  await ann.post('a');
+  await town.update(ann, release({ schema: Offer.extend({ size: z.number() }) }));
+  expect(ann.shown).toEqual([]);
+  await town.update(ann, release({ schema: Offer.extend({ size: z.number().default(1) }) }));
+  expect(ann.item('a').data).toMatchObject({ size: 1 });
+});
+
+test.each([
+  ['deletes it', Offer, {}],
+  ['keeps it under a loose schema', Offer.loose(), { size: 3 }],
+])('a new optional field passes an outdated friend, and an edit on an outdated device %s', async (_, schema, kept) => {
+  const first = release({ schema });
+  const { town, ann, cat } = await late(first, release({ schema: Offer.extend({ size: z.number().optional() }) }));
+  const phone = await town.secondDevice(ann, 'phone');
+  await town.update(phone, first);
+  await ann.app.publish('offer', { id: 'a', what: 'tent', size: 3 } as never);
+  await town.settle();
+  expect(cat.item('a').data).toMatchObject({ size: 3 });
+  await phone.app.publish('offer', { ...phone.item('a').data, what: 'edited' });
+  await town.settle();
+  expect(cat.item('a').data).toEqual({ id: 'a', what: 'edited', ...kept });
+});
