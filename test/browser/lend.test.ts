@@ -56,7 +56,7 @@ const dismiss = (tab: Tab): Promise<unknown> => tab.press('Escape').then(() => c
 const texts = (tab: Tab, selector: string): Promise<string[]> =>
   tab.run((query) => Array.from(document.querySelectorAll(query), ({ textContent }) => textContent), selector);
 
-async function offer(tab: Tab, what: string, photo?: string, note = ''): Promise<void> {
+async function offer(tab: Tab, what: string, photo?: string, note = '', audience?: string): Promise<void> {
   const choose = async (svg: string): Promise<void> => {
     const [image, canvas, chosen] = [new Image(), new OffscreenCanvas(1600, 1200), new DataTransfer()];
     image.src = `data:image/svg+xml,${encodeURIComponent(svg)}`;
@@ -73,6 +73,7 @@ async function offer(tab: Tab, what: string, photo?: string, note = ''): Promise
   await find(tab, 'textarea', '', 'focus');
   await tab.write(note);
   if (photo !== undefined) await tab.run(choose, photo).then(() => find(tab, '.picker img'));
+  if (audience !== undefined) await find(tab, '.choice', audience, 'click');
   await find(tab, 'dialog .main:enabled');
   await enter(tab, '[name=what]', what);
   await closed(tab);
@@ -240,7 +241,7 @@ test('the page uses hearsay in one file of at most 60 lines', () => {
     });
   });
 
-  test('a withdrawal reaches everybody after the reach was narrowed, and an offer for the family stays there', async () => {
+  test('each offer keeps its own audience through an edit, and a withdrawal reaches everybody', async () => {
     await visit(ann, async () => {
       await go(ann, 'Friends');
       await press(ann, 'Bob');
@@ -249,20 +250,32 @@ test('the page uses hearsay in one file of at most 60 lines', () => {
       await expectUsable(ann, 'friend');
       await dismiss(ann);
       await expectUsable(ann, 'friends');
-      await go(ann, 'Reach');
-      await find(ann, '.choice:has(:checked)', 'Friends of friends');
+      await offer(ann, 'Our car', undefined, '', 'Only Family');
       await find(ann, '.status', 'All sent');
-      await expectUsable(ann, 'reach');
+      await expectUsable(ann, 'audiences');
       await keepPicture(ann, 2);
-      await find(ann, '.choice', 'Only Family', 'click');
-      await find(ann, '.choice:has(:checked)', 'Only Family');
-      await offer(ann, 'Our car');
+      await offer(ann, 'Flat keys', undefined, '', 'My friends');
+      await press(ann, 'Flat keys');
+      await find(ann, '.choice:has(:checked)', 'My friends');
+      await find(ann, '.choice', 'It is taken', 'click');
+      await expectUsable(ann, 'audience');
+      await press(ann, 'Save');
+      await closed(ann);
+      await find(ann, '.taken .audience', 'My friends');
+      await find(ann, '.card:not(.taken) .audience', 'Only Family');
       await press(ann, 'Tent for two');
       await press(ann, 'Withdraw');
       await closed(ann);
     });
     const without = (count: number): string => `.cards li:nth-child(${count}):last-child`;
-    await visit(bob, async () => (await find(bob, '.card b', 'Our car'), find(bob, without(4))));
+    await visit(
+      bob,
+      async () => (
+        await find(bob, '.card b', 'Our car'),
+        await find(bob, '.taken b', 'Flat keys'),
+        find(bob, without(5))
+      ),
+    );
     await visit(cat, async () => {
       await go(cat, 'Borrow');
       await find(cat, without(3));
@@ -280,9 +293,8 @@ test('the page uses hearsay in one file of at most 60 lines', () => {
       await press(cat, 'Cordless drill');
       await press(cat, 'Block this person');
       await find(cat, '.cards li:only-child b', 'City bike');
-      await go(cat, 'Reach');
-      await press(cat, 'Unblock one person');
       await go(cat, 'Friends');
+      await press(cat, 'Unblock one person');
       await press(cat, 'I have a link');
       await enter(cat, 'dialog input', 'hearsay:invite?v=1&i=cut');
       await find(cat, '.problem', 'This link does not work.');

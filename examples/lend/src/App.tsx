@@ -6,14 +6,12 @@ import { useInvites } from './Invites.tsx';
 import { people$, ready, rename, replies$, useSending } from './lend.ts';
 import { Mine } from './Mine.tsx';
 import { Icon, useAction, useLatest } from './parts.tsx';
-import { Reach } from './Reach.tsx';
 
 const SCREENS = [
   { label: 'Borrow', icon: 'search', title: 'Things to borrow' },
   { label: 'Lend', icon: 'box', title: 'Things I lend' },
   { label: 'Chats', icon: 'chat', title: 'Chats' },
   { label: 'Friends', icon: 'people', title: 'Friends' },
-  { label: 'Reach', icon: 'reach', title: 'How far my offers go' },
 ] as const;
 
 export function App() {
@@ -69,10 +67,9 @@ function Screens({ name }: { name: string }) {
       <main>
         {invites.notices}
         {screen.label === 'Borrow' && <Borrow name={name} people={people} />}
-        {screen.label === 'Lend' && <Mine name={name} />}
+        {screen.label === 'Lend' && <Mine name={name} people={people} />}
         {screen.label === 'Chats' && <Chats name={name} chats={chats} people={people} />}
         {screen.label === 'Friends' && <Friends people={people} accept={invites.accept} />}
-        {screen.label === 'Reach' && <Reach people={people} />}
       </main>
       <nav>
         {SCREENS.map((one) => (

@@ -1,7 +1,7 @@
-import { useState } from 'react';
+import { useEffect, useState } from 'react';
 import { InviteSheet, PasteSheet } from './Invites.tsx';
-import { addLabel, block, part, removeLabel, unblock, type Friend } from './lend.ts';
-import { Empty, Icon, Sheet, useAction } from './parts.tsx';
+import { addLabel, block, blocked, part, removeLabel, unblock, type Friend } from './lend.ts';
+import { Empty, friendWith, Icon, Sheet, useAction } from './parts.tsx';
 
 const LABELS = ['Family', 'Neighbours', 'Work'];
 
@@ -46,6 +46,7 @@ export function Friends({ people, accept }: { people: readonly Friend[]; accept:
           ))}
         </ul>
       )}
+      <BlockedStrangers people={people} />
       {sheet === 'invite' && <InviteSheet onClose={close} />}
       {sheet === 'paste' && <PasteSheet accept={accept} onClose={close} />}
       {shown && (
@@ -77,7 +78,9 @@ function Details({ friend: { id, lists, isBlocked } }: { friend: Friend }) {
           ))}
         </div>
       </fieldset>
-      <p className="faint">Only you see labels. Under Reach, you can keep your offers within one.</p>
+      <p className="faint">
+        You can keep an offer within one label. Friends who get it can tell which label it is for.
+      </p>
       {problem}
       <div className="actions">
         <button onClick={act(() => (isBlocked ? unblock : block)(id))}>{isBlocked ? 'Unblock' : 'Block'}</button>
@@ -85,6 +88,25 @@ function Details({ friend: { id, lists, isBlocked } }: { friend: Friend }) {
           {isSure ? 'Really remove?' : 'Remove friend'}
         </button>
       </div>
+    </>
+  );
+}
+
+/** A blocked friend stands in the list of friends. The others have no name to show. */
+function BlockedStrangers({ people }: { people: readonly Friend[] }) {
+  const [all, setAll] = useState<Friend['devices']>([]);
+  const { act, problem } = useAction();
+  const read = async () => setAll(await blocked());
+  useEffect(() => act(read)(), []);
+  const strangers = all.filter((id) => friendWith(id, people) === undefined);
+  return (
+    <>
+      {strangers.length > 0 && (
+        <button onClick={act(() => Promise.all(strangers.map(unblock)).then(read))}>
+          Unblock {strangers.length === 1 ? 'one person' : `${strangers.length} people`}
+        </button>
+      )}
+      {problem}
     </>
   );
 }

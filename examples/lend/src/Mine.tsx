@@ -1,7 +1,8 @@
 import { useState } from 'react';
+import { AudienceField, firstChoice } from './Audience.tsx';
 import { Cards } from './Cards.tsx';
-import { publish, useOffers, withdraw, type Offer } from './lend.ts';
-import { Empty, Icon, Photo, Sheet, useAction } from './parts.tsx';
+import { config$, publish, useOffers, withdraw, type Friend, type GossipConfig, type Offer } from './lend.ts';
+import { Empty, Icon, Photo, Sheet, useAction, useLatest } from './parts.tsx';
 import { shrink } from './photo.ts';
 
 type Draft = Offer['data'];
@@ -9,10 +10,11 @@ type Draft = Offer['data'];
 const until = ({ expiresAt }: Offer) =>
   `Until ${new Date(expiresAt).toLocaleDateString('en', { month: 'short', day: 'numeric' })}`;
 
-export function Mine({ name }: { name: string }) {
+export function Mine({ name, people }: { name: string; people: readonly Friend[] }) {
   const offers = useOffers().filter(({ isMine }) => isMine);
   const [draft, setDraft] = useState<Draft>();
-  const isNew = !offers.some(({ data }) => data.id === draft?.id);
+  const config = useLatest(config$);
+  const saved = offers.find(({ data }) => data.id === draft?.id);
   const close = () => setDraft(undefined);
   const begin = () => {
     const id = crypto.getRandomValues(new Uint32Array(2)).join('-');
@@ -31,17 +33,26 @@ export function Mine({ name }: { name: string }) {
       ) : (
         <Cards offers={offers} caption={until} open={({ data }) => setDraft(data)} />
       )}
-      {draft && (
-        <Sheet title={isNew ? 'Offer something' : 'Your offer'} onClose={close}>
-          <Editor first={draft} isNew={isNew} close={close} />
+      {draft && config && (
+        <Sheet title={saved ? 'Your offer' : 'Offer something'} onClose={close}>
+          <Editor first={draft} saved={saved} config={config} people={people} close={close} />
         </Sheet>
       )}
     </>
   );
 }
 
-function Editor({ first, isNew, close }: { first: Draft; isNew: boolean; close: () => void }) {
-  const [draft, setDraft] = useState(first);
+interface EditorProps {
+  first: Draft;
+  saved: Offer | undefined;
+  config: GossipConfig;
+  people: readonly Friend[];
+  close: () => void;
+}
+
+function Editor({ first, saved, config, people, close }: EditorProps) {
+  const isNew = saved === undefined;
+  const [draft, setDraft] = useState<Draft>(isNew ? { ...first, for: firstChoice(config) } : first);
   const { act, isBusy, problem } = useAction();
   const change = (part: Partial<Draft>) => setDraft((before) => ({ ...before, ...part }));
   const pick = (file?: File) => file && act(async () => change({ photo: await shrink(file) }))();
@@ -76,6 +87,13 @@ function Editor({ first, isNew, close }: { first: Draft; isNew: boolean; close: 
           It is taken for now
         </label>
       )}
+      <AudienceField
+        config={config}
+        people={people}
+        saved={saved}
+        chosen={draft.for}
+        choose={(chosen) => change({ for: chosen })}
+      />
       <p className="faint">It shows for 30 days from when you save it.</p>
       {problem}
       <div className="actions">
