@@ -5,10 +5,13 @@
 import type { Agent, AgentEvent, Bowl, Effect, Effects, MarkedData, Sign } from '../../base/agent.ts';
 import { systemClock } from '../../base/clock.ts';
 import type { NodeLimits } from '../../base/limits.ts';
+import { rulesOf } from '../../marks/define-marks.ts';
+import type { ItemCommand } from '../../marks/item-commands.ts';
 import { CLOSING_WIRE } from '../../marks/reserved-paths.ts';
 import type { AgentParts } from '../../wrapper/intercept/intercepted.ts';
-import { Interception } from '../../wrapper/intercept/interception.ts';
-import { withdrawalsOf, type Withdrawals } from '../../wrapper/intercept/withdrawals.ts';
+import { Interception, type TabQueue } from '../../wrapper/intercept/interception.ts';
+import type { Outcome } from '../../wrapper/intercept/pipeline.ts';
+import { Withdrawals } from '../../wrapper/intercept/withdrawals.ts';
 
 const CLOSING: Sign = { type: 'fact', mark: 'closing', data: null };
 
@@ -18,27 +21,28 @@ export interface StandbyPort {
   /** Whether the running app may have an event at once, since no earlier action waits. */
   isClear(): boolean;
   hold(event: Effect): void;
+  /** Calls back once the actions that wait now have started. */
+  inTurn(callback: () => void): void;
   report(event: AgentEvent): void;
 }
 
 export class TargetStandby {
   /** The agent for `node.run`. */
   readonly agent: Agent;
-  /** In the order of the tab's calls. */
-  readonly withdrawals: Withdrawals | undefined;
   readonly #given: Agent;
   readonly #parts: AgentParts;
   readonly #port: StandbyPort;
   /** Set while the standby listens. */
   #interception: Interception | undefined;
   #pokeSelf: Bowl['pokeSelf'];
+  /** The withdrawals that wait in the tab. They beat earlier edits in `outgoing`, as they do in the agent. */
+  #withdrawals: Withdrawals | undefined;
   #isEnded = false;
 
   constructor(given: Agent, parts: AgentParts, port: StandbyPort) {
     this.#given = given;
     this.#parts = parts;
     this.#port = port;
-    this.withdrawals = withdrawalsOf(parts);
     this.agent = {
       ...given,
       onInit: (bowl) => this.#start('onInit', bowl),
@@ -51,25 +55,34 @@ export class TargetStandby {
     };
   }
 
-  isClear(): boolean {
-    return this.#port.isClear();
-  }
-
   listen(): void {
     if (this.#interception !== undefined || this.#isEnded) return;
     const { name, limits } = this.#port;
-    const { source, outgoing } = this.#parts;
+    const { source, outgoing, marks } = this.#parts;
+    const tab: TabQueue = {
+      isBlocking: () => true,
+      noteInput: (input) => this.#withdrawals?.noteInput(input),
+      hold: (effect, outcome) => this.#hold(effect, outcome),
+    };
+
     try {
-      this.#interception = new Interception(
-        source,
-        { outgoing },
-        { agent: name, tab: this, divert: (one) => this.#take(one) },
-      );
+      this.#interception = new Interception(source, { outgoing, marks }, { agent: name, tab });
       this.#interception.attach({ run: this, agent: name, clock: systemClock, limits });
     } catch {
       // Another app still has the target. The start reports that, if it lasts.
       this.#stopListening();
     }
+  }
+
+  noteWaiting(command: ItemCommand): void {
+    const rules = rulesOf(this.#parts.marks);
+    this.#withdrawals ??= rules && new Withdrawals(rules);
+    this.#withdrawals?.noteCommand(command);
+  }
+
+  /** All actions that waited are now in the agent's queue. */
+  cleared(): void {
+    this.#withdrawals = undefined;
   }
 
   /** Unlike `app.poke`, this does not wait for the admission to a group, so no later event overtakes it. */
@@ -96,8 +109,15 @@ export class TargetStandby {
   #start(arm: 'onInit' | 'onLoad', bowl: Bowl): Effects {
     this.#stopListening();
     this.#pokeSelf = bowl.pokeSelf;
-    const divert = (effect: Effect): boolean => effect.type === 'fact' && !this.#port.isClear() && this.#take(effect);
-    return this.#given[arm]?.(Object.assign(bowl, { divert, tab: this }));
+    const tab: TabQueue = {
+      isBlocking: () => !this.#port.isClear(),
+      noteInput: (input, inOrder) => {
+        this.#withdrawals?.noteInput(input);
+        this.#port.inTurn(inOrder);
+      },
+      hold: (effect, outcome) => this.#hold(effect, outcome),
+    };
+    return this.#given[arm]?.(Object.assign(bowl, { tab }));
   }
 
   /** If `incoming` gives up messages at the first closing event, the target stays attached until a second. */
@@ -110,9 +130,9 @@ export class TargetStandby {
     return effects;
   }
 
-  #take(effect: Effect): true {
-    if (effect.type === 'report' && effect.report.type === 'event') this.#port.report(effect.report.event);
-    else this.#port.hold(effect);
-    return true;
+  #hold(effect: Effect, outcome: Outcome | undefined): void {
+    if (effect.type === 'report' && effect.report.type === 'event') return this.#port.report(effect.report.event);
+    const isWithdrawn = outcome !== undefined && 'message' in outcome && this.#withdrawals?.beats(outcome) === true;
+    if (!isWithdrawn) this.#port.hold(effect);
   }
 }

@@ -1,9 +1,9 @@
 /**
  * Lets a withdrawal beat the earlier edits of its item that still wait in `outgoing`. The withdrawal itself bypasses
- * the operator, since a filter could drop it. Call the methods in the order of the user's actions.
+ * the operator, since a filter could drop it. Call the methods in the order of the agent's events.
  */
 import { keepNewest } from '../../base/util/fifo-eviction.ts';
-import { rulesOf, type MarkCodec, type RuledMark } from '../../marks/define-marks.ts';
+import type { RuledMark } from '../../marks/define-marks.ts';
 import type { ItemCommand } from '../../marks/item-commands.ts';
 import { isItemKey } from '../../marks/keyed-marks.ts';
 import { validate } from '../../marks/schema-validation.ts';
@@ -12,12 +12,6 @@ import type { Output } from './pipeline.ts';
 
 /** The latest withdrawals that are remembered (our choice). */
 const MAX_WITHDRAWALS = 16_384;
-
-/** `undefined` unless edits of items can wait. */
-export function withdrawalsOf({ outgoing, marks }: { outgoing?: unknown; marks?: MarkCodec }): Withdrawals | undefined {
-  const rules = outgoing === undefined ? undefined : marks && rulesOf(marks);
-  return rules && [...rules.values()].some(({ key }) => key !== undefined) ? new Withdrawals(rules) : undefined;
-}
 
 export class Withdrawals {
   readonly #rules: ReadonlyMap<string, RuledMark>;
@@ -41,8 +35,8 @@ export class Withdrawals {
   }
 
   noteInput(input: Message): void {
-    this.#inputs.set(input, this.#count);
     if (this.#count === 0) return;
+    this.#inputs.set(input, this.#count);
     const withdrawal = this.#latest.get(this.#nameOf(input));
     if (withdrawal !== undefined) withdrawal.isPublishedAgain = true;
   }
@@ -51,9 +45,7 @@ export class Withdrawals {
   beats({ message, origin: { input } }: Output): boolean {
     const withdrawal = this.#count === 0 ? undefined : this.#latest.get(this.#nameOf(message));
     if (withdrawal === undefined) return false;
-    return input === undefined
-      ? !withdrawal.isPublishedAgain
-      : (this.#inputs.get(input) ?? Infinity) < withdrawal.number;
+    return input === undefined ? !withdrawal.isPublishedAgain : (this.#inputs.get(input) ?? 0) < withdrawal.number;
   }
 
   /** The key is a field of the schema's output. An input need not fit the schema yet. */

@@ -61,22 +61,20 @@ describe.each([
 test('an offer for a new label goes to the relay even while a link is up, which may break', async () => {
   const { town, ann, bob } = await annAlone(addressed);
   await offer(ann, 'ring', FAMILY);
-  // Bob's app drops what the link brings, as a broken link would.
-  const { setup } = bob;
   await town.start(bob);
   await town.settle();
-  const closed = bob.app.close();
-  await town.until(Promise.all([ann.node.pals.meet(bob.node.id, ['family']), closed]));
+  town.network.memory.stall('Bob');
+  await town.until(ann.node.pals.meet(bob.node.id, ['family']));
   await town.settle();
   await town.stop(ann, bob);
-  bob.setup = setup;
+  town.network.memory.unstall('Bob');
   expect(await town.visits(bob)).toEqual(['ring']);
 });
 
 test('an item that a full relay refuses stays unconfirmed, and arrives once there is room', async () => {
-  const { town, mum, ann } = await annAlone(addressed, 40_000);
+  const { town, mum, ann } = await annAlone(addressed, 65_536);
   const published = next(ann.app.published$);
-  await offer(ann, 'a', FAMILY, 'x'.repeat(50_000));
+  await offer(ann, 'a', FAMILY, 'x'.repeat(65_000));
   const { id } = await published;
   const state = () => [
     ann.app.status.unconfirmed,
@@ -89,5 +87,5 @@ test('an item that a full relay refuses stays unconfirmed, and arrives once ther
   await town.update(ann, {});
   expect(state()).toEqual([0, 'at-keeper']);
   await town.stop(ann);
-  expect((await town.visits(mum))[0]?.length).toBe(50_000);
+  expect((await town.visits(mum))[0]?.length).toBe(65_000);
 });
