@@ -53,7 +53,11 @@ describe.each([
     const send = (text: string) =>
       kind === 'item' ? ann.post(text) : ann.app.reply(ann.item('tent').address, 'answer', text);
     await people.until(Promise.all(['deadly', 'harmless'].map(send)));
+    await people.pass(1_000);
+    // A node runs on for a moment after its copy, and must acknowledge nothing then.
+    await people.stop(ann);
     for (let start = 0; start < 8; start += 1) await crash(bob);
+    await people.start(ann);
     await people.settle();
 
     expect(heard.toSorted()).toEqual([...new Array<string>(5).fill('deadly'), 'harmless']);
