@@ -19,7 +19,7 @@ import {
 /** The default size of a payload, for which wire.ts chooses its limits. */
 const MAX_FACT_BYTES: number = 2 ** 16;
 /** A reader saves its position after each page, so one must fit a short visit on a slow link (our choice). */
-const OUTBOX_PAGE_BYTES: number = 128 * 1024;
+const OUTBOX_PAGE_BYTES: number = 64 * 1024;
 
 export function factOf(mark: string, data: unknown): OutgoingFact {
   return new OutgoingFact({ mark, data }, MAX_FACT_BYTES);
