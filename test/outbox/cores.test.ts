@@ -6,8 +6,8 @@ import { BodyReferences, MAX_FOREIGN } from '../../src/outbox/core/body-referenc
 import { ChainMirror, type PlannedWrite } from '../../src/outbox/core/chain-mirror.ts';
 import { Contacts, MAX_STRANGERS } from '../../src/outbox/core/contacts.ts';
 import { draftsOf, stand, STANDING_MS } from '../../src/outbox/core/drafts.ts';
-import { MAX_CONTENT_BYTES, MAX_READERS, newHead, OwnChain } from '../../src/outbox/core/own-chain.ts';
-import { FRESH, gapBefore, MAX_WANTED, newPosition, want } from '../../src/outbox/core/read-position.ts';
+import { MAX_CONTENT_BYTES, MAX_DELETIONS, MAX_READERS, newHead, OwnChain } from '../../src/outbox/core/own-chain.ts';
+import { BY_RUMORS, FRESH, gapBefore, MAX_WANTED, newPosition, want } from '../../src/outbox/core/read-position.ts';
 import { entriesIn, type Entry, type ReferenceEntry } from '../../src/outbox/format/entries.ts';
 
 const [ann, bob, cat, ray] = ['ann', 'bob', 'cat', 'ray'] as [PeerId, PeerId, PeerId, PeerId];
@@ -31,6 +31,23 @@ describe('the own chain', () => {
     chain.add(draft([bob]), 0);
     expect(slotsIn(chain)).toEqual([{}, { ann: FRESH + 1 }, { bob: FRESH + 3 }]);
     expect(chain.letter(1)?.content).toHaveLength(0);
+  });
+
+  test('counts rumors only for a reader who understands that', () => {
+    const chain = newChain();
+    for (const rumors of [1, 3, 0]) chain.add({ ...draft([ann, bob]), rumors }, 0, (reader) => reader === ann);
+    expect(slotsIn(chain).slice(1)).toEqual([
+      { ann: BY_RUMORS + 4, bob: 2 },
+      { ann: 5, bob: 3 },
+    ]);
+  });
+
+  test('retains a bounded number of deletions for an absent relay', () => {
+    const chain = newChain();
+    for (let made = 0; made <= MAX_DELETIONS; made += 1) chain.add(draft([ann]), 0);
+    chain.bar(() => false);
+    chain.forgetDeletions(0);
+    expect([slotsIn(chain).length, chain.head.forgotten]).toEqual([MAX_DELETIONS, MAX_DELETIONS + 2]);
   });
 
   test('divides a large audience, and counts an own rumor once', () => {
@@ -136,6 +153,15 @@ describe('a mirror', () => {
     fc.assert(property, { seed: 1, numRuns: 1_000 });
   });
 
+  test('refills a relay with one write in each visit, although old envelopes were deleted and changed', () => {
+    const [chain, relay] = [newChain(), new Relay()];
+    for (const to of [[bob], ...Array<PeerId[]>(8).fill([ann, bob]), [ann]]) chain.add(draft(to, 1_000, 20_000), 0);
+    chain.bar((reader) => reader === ann);
+    chain.forgetDeletions(Infinity);
+    const sizes = Array.from({ length: 6 }, () => write(chain, new ChainMirror(chain), relay) && relay.items.size);
+    expect(sizes).toEqual([2, 4, 6, 8, 9, false]);
+  });
+
   test('keeps a restored device from using a serial or a count again', () => {
     const chain = newChain();
     chain.add(draft([ann]), 100);
@@ -216,6 +242,22 @@ describe('contacts', () => {
       return posts.filter(({ content }) => content !== undefined).length;
     });
     expect([rounds.indexOf(0), ...sides.map((side) => side.of(bob).hasOurs)]).toEqual([3, true, true]);
+  });
+
+  test('ignore an earlier list of relays that a second relay delivers late', () => {
+    const contacts = newContacts([ray]);
+    contacts.received(ann, { ...hello, has: true }, []);
+    const isReader = (
+      [
+        [ray, 1],
+        [cat, 3],
+        [ray, 2],
+      ] as const
+    ).map(([keeper, atMs]) => {
+      contacts.located(ann, { ...hello, at: [[keeper, 'id']], atMs }, ray);
+      return contacts.isReader(ann);
+    });
+    expect(isReader).toEqual([true, false, false]);
   });
 
   test('hold the secrets of few strangers, follow them last, and push out no pal', () => {

@@ -1,5 +1,6 @@
 /** People with outboxes and a relay, on a manual clock. They run a chat under `handlers`. */
 import { afterEach } from '@jest/globals';
+import { firstValueFrom } from 'rxjs';
 import {
   handlers,
   withGossip,
@@ -16,10 +17,10 @@ import { befriend, newRemains, type Remains, type TestOptions } from '../support
 
 export const DAY_MS = 86_400_000;
 
-const towns = new Set<Town>();
+const relays = new Set<Relay>();
 afterEach(async () => {
-  for (const town of towns) await town.until(town.relay.close());
-  towns.clear();
+  for (const relay of relays) await relay.stop();
+  relays.clear();
 });
 
 export class Visitor {
@@ -49,35 +50,82 @@ export class Visitor {
   }
 }
 
-export class Town extends People {
-  relay!: HearsayNode;
-  gauges!: () => KeeperGauges;
-  readonly #relay = newRemains('relay');
+export const named = ({ events }: Visitor, name: string) =>
+  events.filter((event) => ('name' in event ? event.name : event.type) === name);
 
-  get keepers(): string[] {
-    return [this.#relay.listen];
+export class Relay {
+  node!: HearsayNode;
+  gauges!: () => KeeperGauges;
+  remains: Remains;
+  /** Its name for `MemoryNetwork.stall`. */
+  readonly host: string;
+  readonly #town: People;
+
+  constructor(town: People, host: string) {
+    this.#town = town;
+    this.host = host;
+    this.remains = newRemains(host);
   }
 
-  async startRelay(quotaBytes = 2 ** 26): Promise<this> {
-    const options = { keep: false, storeForAnybody: { maxBytes: 2 ** 30, quotaBytes } };
-    const given = {
-      ...this.#relay,
-      ...options,
-      clock: this.clock,
-      transports: [this.network.memory.transport('relay')],
-    };
-    const { node, keeper } = await this.until(startRelayNode(given, {}, {}));
-    this.relay = node;
+  get url(): string {
+    return this.remains.listen;
+  }
+
+  /** Starts or restarts it. */
+  async start({ maxBytes = 2 ** 30, quotaBytes = 2 ** 26, listen = [this.url] } = {}): Promise<this> {
+    if (relays.has(this)) await this.stop();
+    const { clock, network } = this.#town;
+    const options = { keep: false, relay: 'anybody' as const, storeForAnybody: { maxBytes, quotaBytes }, listen };
+    const given = { ...this.remains, ...options, clock, transports: [network.memory.transport(this.host)] };
+    const { node, keeper } = await this.#town.until(startRelayNode(given, {}, {}));
+    this.node = node;
     this.gauges = () => keeper!.gauges;
-    towns.add(this);
+    relays.add(this);
     return this;
   }
 
-  /** The relay is off meanwhile, so that no timer fires. */
+  stop(): Promise<void> {
+    return this.#town.until(this.node.close());
+  }
+}
+
+export class Town extends People {
+  readonly main = new Relay(this, 'relay');
+  /** The option of those who come from now on. */
+  keepers = [this.main.url];
+  readonly gauges = (): KeeperGauges => this.main.gauges();
+
+  get relay(): HearsayNode {
+    return this.main.node;
+  }
+
+  async startRelay(quotaBytes = 2 ** 26): Promise<this> {
+    await this.main.start({ quotaBytes });
+    return this;
+  }
+
+  /** The relays are off meanwhile, so that no timer fires. */
   async skipDays(days: number): Promise<void> {
-    await this.until(this.relay.close());
+    for (const relay of relays) await relay.stop();
     this.clock.advance(days * DAY_MS);
-    await this.startRelay();
+    for (const relay of relays) await relay.start();
+  }
+
+  /** Says a line in an envelope of its own. @returns its id */
+  async say(one: Visitor, text: string): Promise<string> {
+    const published = firstValueFrom(one.app.published$);
+    one.chat.say(text);
+    const { id } = await this.until(published);
+    await this.pass(5_000);
+    return id;
+  }
+
+  /** The three visits of an invite through the mailbox, and a fourth that ends the introductions. */
+  async invite(inviter: Visitor, guest: Visitor): Promise<void> {
+    let link = '';
+    await this.visit(inviter, async () => (link = await inviter.node.pals.invite()));
+    await this.visit(guest, () => void guest.node.pals.redeem(link, { wait: true }).catch(() => undefined));
+    for (const one of [inviter, guest, inviter]) await this.visit(one);
   }
 
   /** Each has met the next as a friend, and all have left. */

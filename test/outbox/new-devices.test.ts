@@ -1,0 +1,65 @@
+/** A restored or newly linked device writes before any friend has heard of it. */
+import { expect, test } from '@jest/globals';
+import { Town, Visitor } from './visitors.ts';
+
+/** Ann is Bob's mutual friend. Dan has not added Bob back, and would hear anybody. */
+async function withNewPhone(how: 'restored' | 'linked') {
+  const town = await new Town().startRelay();
+  const [ann, bob, dan, phone] = [new Visitor('ann'), new Visitor('bob'), new Visitor('dan'), new Visitor('phone')];
+  dan.sharing = { hear: 'anybody' };
+  await town.invite(ann, bob);
+  await town.visit(bob, () => bob.node.pals.meet(dan.id));
+  await town.come(bob);
+  const { me } = bob.node;
+  if (how === 'restored') phone.options = { outbox: true, backup: await town.until(me.backup()) };
+  else {
+    phone.options = { outbox: true, link: await town.until(me.link({ confirm: () => true })) };
+    await town.visit(phone);
+  }
+  await town.leave(bob);
+  return { town, ann, bob, dan, phone };
+}
+
+test.each(['restored', 'linked'] as const)('a %s phone is heard at once, and only by mutual friends', async (how) => {
+  const { town, ann, dan, phone } = await withNewPhone(how);
+  await town.visit(phone, () => phone.chat.say('first'));
+  await town.come(phone);
+  await town.say(phone, 'second');
+  expect(phone.app.status).toEqual({ online: [], unconfirmed: 0 });
+  await town.leave(phone);
+  for (const one of [ann, dan]) await town.visit(one);
+  expect([ann.got, dan.got]).toEqual([['first', 'second'], []]);
+});
+
+test('a restored phone is still heard once it has removed the lost one', async () => {
+  const { town, ann, bob, phone } = await withNewPhone('restored');
+  await town.come(phone);
+  await town.say(phone, 'before');
+  await town.until(phone.node.me.remove(bob.id, { now: true }));
+  await town.say(phone, 'after');
+  await town.leave(phone);
+  await town.visit(ann);
+  expect(ann.got).toEqual(['before', 'after']);
+});
+
+test('a phone is heard by a friend whom the other device makes later', async () => {
+  const { town, bob, phone } = await withNewPhone('linked');
+  const cat = new Visitor('cat');
+  await town.invite(bob, cat);
+  await town.come(phone);
+  await town.pass(10_000);
+  await town.say(phone, 'hello');
+  await town.leave(phone);
+  await town.visit(cat);
+  expect(cat.got).toEqual(['hello']);
+});
+
+test('a friend who has dropped the user since the backup ends the presumption', async () => {
+  const { town, ann, bob, phone } = await withNewPhone('restored');
+  await town.visit(ann, () => ann.node.pals.part(bob.id));
+  await town.visit(phone, () => phone.chat.say('unaware'));
+  await town.visit(ann);
+  await town.visit(phone, () => phone.chat.say('aware'));
+  await town.visit(ann, () => ann.app.configure({ hear: 'anybody' }));
+  expect(ann.got).toEqual([]);
+});

@@ -1,0 +1,105 @@
+/** Friends, backups and relays of release 0.7, over real sockets. */
+import { expect, test } from '@jest/globals';
+import * as today from '../../src/index.ts';
+import { closedLater, relayOptions } from '../groups/keepers/server/open/earlier-clients.ts';
+import { newDir } from '../store/keeper/embedded.ts';
+import { next } from '../support/nodes.ts';
+import { SEVENTH, versionOf } from '../support/version.ts';
+
+class Phone {
+  readonly got: string[] = [];
+  readonly losses: unknown[] = [];
+  hearsay: typeof today;
+  options: Partial<today.NodeOptions>;
+  node!: today.HearsayNode;
+  app!: today.GossipApp;
+  readonly #dir = newDir();
+
+  constructor(hearsay: typeof today, options: Partial<today.NodeOptions>) {
+    this.hearsay = hearsay;
+    this.options = options;
+  }
+
+  async come(): Promise<void> {
+    const { createNode, defineMarks, withGossip } = this.hearsay;
+    const marks = defineMarks({ line: String });
+    const onAgent: today.Agent['onAgent'] = (wire, sign) => {
+      const heard = marks.heard(wire, sign);
+      if (heard?.mark === 'line') this.got.push(heard.data);
+    };
+    this.node = closedLater(
+      await createNode({ dir: this.#dir, listen: false, direct: false, outbox: true, ...this.options }),
+    );
+    this.node.events$.subscribe((event) => event.type === 'dropped' && this.losses.push(event));
+    this.app = (await this.node.run('chat', withGossip({ onAgent }, { marks }))) as never;
+    this.app.events$.subscribe((event) => event.name === 'missed' && this.losses.push(event));
+  }
+
+  async visit<T>(work?: (phone: this) => T | Promise<T>): Promise<T> {
+    const synced = () => next(this.app.status$, ({ unconfirmed, isSyncing }) => unconfirmed === 0 && !isSyncing);
+    await this.come();
+    await synced();
+    const result = await work?.(this);
+    await synced();
+    await this.node.close();
+    return result as T;
+  }
+
+  says(...texts: string[]): Promise<unknown> {
+    return this.visit(({ app }) => Promise.all(texts.map((text) => app.publish('line', text))));
+  }
+}
+
+/** Release 0.7 has made them friends through the mailbox, and runs their relay. */
+async function friends() {
+  const earlier = await versionOf(SEVENTH);
+  const keepers = closedLater(await earlier.createNode(relayOptions())).addresses;
+  const [ann, bob] = [new Phone(earlier, { keepers }), new Phone(earlier, { keepers })];
+  const link = await ann.visit(({ node }) => node.pals.invite());
+  await bob.visit(({ node }) => void node.pals.redeem(link, { wait: true }).catch(() => undefined));
+  for (const one of [ann, bob])
+    await one.visit(({ node }) => next(node.pals.people$, ([friend]) => friend?.isMutual === true));
+  await ann.visit();
+  return { ann, bob, keepers };
+}
+
+test('friends of 0.7 lose no line while they update in turn, and then get their first link', async () => {
+  const { ann, bob } = await friends();
+  await ann.says('a', 'b');
+  ann.hearsay = today;
+  await ann.says('c', 'd');
+  expect(ann.node.metrics().outbox?.readers).toBe(1);
+  await bob.says('x', 'y');
+  bob.hearsay = today;
+  await bob.visit();
+  await ann.says('e', 'f');
+  await bob.visit();
+  expect([bob.got.join(''), ann.got.join(''), ann.losses, bob.losses]).toEqual(['abcdef', 'xy', [], []]);
+  for (const one of [ann, bob]) await one.come();
+  await next(ann.app.status$, ({ online }) => online.length === 1);
+}, 120_000);
+
+test('a friend on 0.7 is no reader after a move, until it has followed', async () => {
+  const { ann, bob } = await friends();
+  const keepers = closedLater(await today.createNode(relayOptions())).addresses;
+  Object.assign(ann, { hearsay: today, options: { keepers } });
+  await ann.says('moved');
+  expect(ann.node.metrics().outbox?.readers).toBe(0);
+  bob.options = { keepers };
+  for (const one of [bob, ann]) await one.visit();
+  expect([bob.got, ann.node.metrics().outbox?.readers]).toEqual([['moved'], 1]);
+}, 120_000);
+
+test('a phone with a backup of 0.7 presumes no mutual friend, and says so until that friend has answered', async () => {
+  const { ann, bob, keepers } = await friends();
+  const phone = new Phone(today, { keepers, backup: await bob.visit(({ node }) => node.me.backup()) });
+  await phone.come();
+  await phone.app.publish('line', 'early');
+  expect(phone.app.status).toMatchObject({ isSyncing: true, unanswered: 1 });
+  await phone.node.close();
+  expect(phone.losses).toMatchObject([{ peer: ann.node.id, reason: 'unanswered' }]);
+  await ann.visit();
+  await phone.says('later');
+  await ann.visit();
+  expect([ann.got, phone.losses.length]).toEqual([['later'], 1]);
+}, 120_000);
