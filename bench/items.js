@@ -20,7 +20,11 @@ const script = fileURLToPath(import.meta.url);
 /** @type {typeof import('hearsay')} */
 const { createNode, defineMarks, withGossip } = await importBuild();
 const Offer = z.object({ id: z.number(), what: z.string(), photo: z.instanceof(Uint8Array).optional() });
-const marks = defineMarks({ offer: { schema: Offer, signed: true, key: 'id', ttlMs: 86_400_000 } });
+const [first = '3', what, variant] = process.argv.slice(2);
+const audience = () => ({ to: [{ label: 'family' }] });
+const marks = defineMarks({
+  offer: { schema: Offer, signed: true, key: 'id', ttlMs: 86_400_000, ...(variant === 'audience' && { audience }) },
+});
 
 /** @typedef {{ node: import('hearsay').HearsayNode, app: import('hearsay').GossipApp }} Person */
 
@@ -59,12 +63,13 @@ const received = ({ app }, count) => firstValueFrom(app.received$.pipe(take(coun
 /** CPU µs of both nodes, once the code is warm. @param {string} dir @param {number} size */
 async function costsAt(dir, size) {
   const ann = await person(dir, 'ann');
-  await publish(ann, Math.max(size, WARM_EDITS), size);
+  // An edit runs other code than a first publication, so each size gets the same number of edits to warm up.
+  await publish(ann, size + WARM_EDITS, size);
   await quiet();
   const publication = (await cpuMicros(() => publish(ann, EDITS, size))) / EDITS;
   const bob = await person(dir, 'bob', ann);
-  await received(bob, size);
-  await publish(ann, Math.max(0, WARM_EDITS - size), size);
+  await Promise.all([received(bob, size), ann.node.pals.meet(bob.node.id, ['family'])]);
+  await publish(ann, WARM_EDITS, size);
   await quiet();
   const both = await cpuMicros(() => Promise.all([received(bob, EDITS), publish(ann, EDITS, size)]).then(quiet));
   const reconnections = [];
@@ -96,21 +101,27 @@ async function download(dir) {
   return [receivedBytes / (LIVE_PHOTOS * PHOTO_BYTES)];
 }
 
-/** @param {string} what @returns {number[]} */
-const measure = (what) => JSON.parse(String(execFileSync(process.execPath, [script, '--measure', what])));
+/** @param {string[]} given @returns {number[]} */
+const measure = (...given) => JSON.parse(String(execFileSync(process.execPath, [script, '--measure', ...given])));
 
-const [first = '3', what] = process.argv.slice(2);
+/** @param {'plain' | 'audience'} kind */
+function printRows(kind) {
+  const turns = Array.from({ length: Number(first) }, () => SIZES.map((size) => measure(String(size), kind)));
+  for (const [at, name] of ['a publication', 'a publication with its delivery', 'a reconnection'].entries()) {
+    const [few = NaN, many = NaN] = SIZES.map((_, size) => median(turns.map((turn) => turn[size]?.[at] ?? NaN)));
+    const row = kind === 'plain' ? name : `${name}, with \`audience\``;
+    process.stdout.write(`| ${row} | ${few.toFixed(0)} | ${many.toFixed(0)} | ${(many / few).toFixed(2)} |\n`);
+  }
+}
+
 if (first === '--measure') {
   const dir = mkdtempSync(join(tmpdir(), 'hearsay-items-'));
   const figures = await (what === 'download' ? download(dir) : costsAt(dir, Number(what)));
   rmSync(dir, { recursive: true });
   process.stdout.write(JSON.stringify(figures));
 } else {
-  const turns = Array.from({ length: Number(first) }, () => SIZES.map((size) => measure(String(size))));
   process.stdout.write('| CPU µs of | 1,000 items | 10,000 items | ratio |\n|---|--:|--:|--:|\n');
-  for (const [at, name] of ['a publication', 'a publication with its delivery', 'a reconnection'].entries()) {
-    const [few = NaN, many = NaN] = SIZES.map((_, size) => median(turns.map((turn) => turn[size]?.[at] ?? NaN)));
-    process.stdout.write(`| ${name} | ${few.toFixed(0)} | ${many.toFixed(0)} | ${(many / few).toFixed(2)} |\n`);
-  }
+  printRows('plain');
+  printRows('audience');
   process.stdout.write(`\nA new friend downloads ${measure('download')[0]?.toFixed(2)} times the live photos.\n`);
 }

@@ -25,3 +25,18 @@ test('an app with or without keyed marks is still a `GossipApp`', async () => {
   ];
   expect(apps.map(({ name }) => name)).toEqual(['keyed', 'plain']);
 });
+
+test('`audience` takes the type of its schema beside plain schemas, and leaves the other types as they are', async () => {
+  const node = await new Town().node('Ann');
+  const { offer, answer } = schemas;
+  const given = defineMarks({ answer, offer: { ...offer, audience: ({ what }) => ({ hops: what.length }) } });
+  const byMarks = await node.run('marks', withGossip({}, { marks: given }));
+  const byEvents = await node.run(
+    'events',
+    withGossip(new EventEmitter(), {
+      events: { answer, offer: { ...offer, audience: ({ what }) => ({ hops: what.length }) } },
+    }),
+  );
+  const all: readonly Item<{ what: string }>[] = [...byMarks.items('offer'), ...byEvents.items('offer')];
+  expect(all).toEqual([]);
+});
