@@ -1,6 +1,15 @@
 import { expect, test } from '@jest/globals';
 import { EventEmitter } from 'node:events';
-import { defineMarks, withGossip, type GossipApp, type Item } from '../../../src/index.ts';
+import {
+  defineMarks,
+  withGossip,
+  type EventSchemas,
+  type GossipEvents,
+  type MarkSchemas,
+  type Marks,
+  type GossipApp,
+  type Item,
+} from '../../../src/index.ts';
 import { marks, schemas, Town } from './lenders.ts';
 
 test('items and replies have the types of their schemas, in both forms', async () => {
@@ -39,4 +48,10 @@ test('`audience` takes the type of its schema beside plain schemas, and leaves t
   );
   const all: readonly Item<{ what: string }>[] = [...byMarks.items('offer'), ...byEvents.items('offer')];
   expect(all).toEqual([]);
+});
+
+test('tables whose types are generic or unknown are still accepted', () => {
+  const define = <S extends MarkSchemas>(given: S): Marks<S> => defineMarks(given);
+  const wrap = (events: EventSchemas): GossipEvents => withGossip(new EventEmitter(), { events });
+  expect([define(schemas).names.length, typeof wrap(schemas)]).toEqual([3, 'object']);
 });
