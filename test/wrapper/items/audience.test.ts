@@ -152,6 +152,13 @@ describe('nothing is published', () => {
   });
 });
 
+test('under `pass`, an item for friends alone goes to no proxy, and says so', async () => {
+  const { town, mum, ann, bob, cat } = await new Circles().household({ marks: addressed, pass: 'stem' });
+  for (const id of 'ab') await offer(ann, id, { hops: 1 });
+  await town.pass(30_000);
+  expect([shownBy(mum, bob, cat), eventsOf(ann, 'pass-hides-nothing').length]).toEqual([['a,b', 'a,b', ''], 1]);
+});
+
 test('`audience` needs a key, and takes the type of its schema', () => {
   expect(() => defineMarks({ line: { schema: String, audience: () => ({}) } })).toThrow('beside `key`');
   // @ts-expect-error -- An offer has no such field.

@@ -3,6 +3,7 @@ import { EventEmitter } from 'node:events';
 import {
   defineMarks,
   withGossip,
+  type EventMarks,
   type EventSchemas,
   type GossipEvents,
   type MarkSchemas,
@@ -52,6 +53,10 @@ test('`audience` takes the type of its schema beside plain schemas, and leaves t
 
 test('tables whose types are generic or unknown are still accepted', () => {
   const define = <S extends MarkSchemas>(given: S): Marks<S> => defineMarks(given);
-  const wrap = (events: EventSchemas): GossipEvents => withGossip(new EventEmitter(), { events });
+  const wrap = (events: EventSchemas): GossipEvents<EventMarks<EventSchemas>> =>
+    withGossip(new EventEmitter(), { events });
+  const share = <E extends EventSchemas>(events: E): GossipEvents<EventMarks<E>> =>
+    withGossip(new EventEmitter() as never, { events });
+  expect(share(schemas)).toBeDefined();
   expect([define(schemas).names.length, typeof wrap(schemas)]).toEqual([3, 'object']);
 });
