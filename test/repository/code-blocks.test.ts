@@ -72,7 +72,7 @@ const JAVASCRIPT_OPTIONS = {
   noUnusedParameters: false,
 };
 /** Errors that only a cast would remove: reading untyped data, also in a schema, and the DOM's general `Element`. */
-const NEEDS_A_CAST = /type '(unknown|Element)'|is not assignable to type 'RuledMark<Schema> \| Schema'/;
+const NEEDS_A_CAST = /type '(unknown|Element)'|is not assignable to type '[^']* \| Schema\) & AudienceOf<unknown>'/;
 
 /** @returns the errors in these blocks, each with its line in the document */
 function errorsIn(given: readonly CodeBlock[], options?: object, context: string = ''): string[] {
