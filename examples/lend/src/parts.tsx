@@ -1,5 +1,5 @@
 /** The pieces that several screens use. */
-import { useEffect, useId, useRef, useState, type ReactNode, type SyntheticEvent } from 'react';
+import { useEffect, useId, useMemo, useRef, useState, type ReactNode, type SyntheticEvent } from 'react';
 import type { Observable } from 'rxjs';
 import type { Friend } from './lend.ts';
 
@@ -25,16 +25,16 @@ export function Icon({ name }: { name: IconName }) {
   );
 }
 
+/** A data URL, since an object URL can be revoked before its image has begun to load. */
+const urlOf = (jpeg: Uint8Array) =>
+  `data:image/jpeg;base64,${btoa(Array.from(jpeg, (byte) => String.fromCharCode(byte)).join(''))}`;
+
 export function Photo({ bytes }: { bytes: Uint8Array | undefined }) {
-  const [url, setUrl] = useState<string>();
-  useEffect(() => {
-    const made = bytes && URL.createObjectURL(new Blob([bytes.slice()], { type: 'image/jpeg' }));
-    setUrl(made);
-    return () => void (made && URL.revokeObjectURL(made));
-  }, [bytes]);
+  const url = useMemo(() => bytes && urlOf(bytes), [bytes]);
+  const [broken, setBroken] = useState<string>();
   return (
     <span className="photo">
-      {url ? <img src={url} alt="" onError={() => setUrl(undefined)} /> : <Icon name="box" />}
+      {url && url !== broken ? <img src={url} alt="" onError={() => setBroken(url)} /> : <Icon name="box" />}
     </span>
   );
 }

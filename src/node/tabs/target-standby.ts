@@ -64,7 +64,6 @@ export class TargetStandby {
       noteInput: (input) => this.#withdrawals?.noteInput(input),
       hold: (effect, outcome) => this.#hold(effect, outcome),
     };
-
     try {
       this.#interception = new Interception(source, { outgoing, marks }, { agent: name, tab });
       this.#interception.attach({ run: this, agent: name, clock: systemClock, limits });
