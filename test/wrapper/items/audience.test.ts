@@ -156,8 +156,8 @@ test('`audience` needs a key, and takes the type of its schema', () => {
   expect(() => defineMarks({ line: { schema: String, audience: () => ({}) } })).toThrow('beside `key`');
   // @ts-expect-error -- An offer has no such field.
   defineMarks({ offer: { ...schemas.offer, audience: ({ hops }) => ({ hops }) } });
-  // @ts-expect-error -- Likewise.
-  defineMarks({ offer: { ...schemas.offer, audience: (data: { hops: number }) => data } });
+  // @ts-expect-error -- Hops are a number.
+  defineMarks({ offer: { ...schemas.offer, audience: ({ what }) => ({ hops: what }) } });
 });
 
 test('adding `audience` to a mark widens no item, until an edit chooses other people', async () => {
