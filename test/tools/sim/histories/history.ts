@@ -27,7 +27,8 @@ import { Picker, type Kind } from './steps/step.ts';
 import { unseenRemoval } from './steps/unseen-removal.ts';
 import { drawVanishings, VANISHINGS } from './steps/vanishings.ts';
 import { WAITING } from './steps/waiting.ts';
-import { hasVisits, runVisits } from './visits/history.ts';
+import { runVisits } from './visits/history.ts';
+import { hasVisits } from './visits/seeds.ts';
 import { World } from './world.ts';
 
 const WEIGHTED = { ...MESSAGES, ...MEMBERS, ...DEVICES, ...FRIENDS, ...FAULTS, ...SETTLING };

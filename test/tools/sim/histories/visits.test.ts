@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { expectToHold, run } from './expect-to-hold.ts';
-import { FIRST_VISIT_SEED } from './visits/history.ts';
+import { FIRST_VISIT_SEED } from './visits/seeds.ts';
 
 test('friends who rarely meet get what is due, in two histories of each theme', async () => {
   const due = new Set<string>();

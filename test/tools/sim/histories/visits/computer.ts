@@ -6,10 +6,12 @@ import { startNode } from '../../../../../src/node/node.ts';
 import type { NodeOptions } from '../../../../../src/node/options.ts';
 import { SimulatedLinks } from '../../../../../src/tools/sim/apps/simulated-links.ts';
 import { identityFromSeed, type Identity } from '../../../../../src/transport/identity.ts';
+import { Links, type AnyLinks } from '../../../../../src/transport/links/links.ts';
 import { Killed } from '../device.ts';
 import { Disk } from '../machine/disk.ts';
 import { machine } from '../machine/machine.ts';
 import type { Town } from './town.ts';
+import { Uplink } from './uplink.ts';
 
 interface Deferred {
   readonly promise: Promise<never>;
@@ -19,13 +21,14 @@ interface Deferred {
 export class Computer {
   readonly town: Town;
   readonly label: string;
-  readonly id: PeerId;
   disk: Disk = new Disk();
   copy: Disk | undefined;
   node: HearsayNode | undefined;
-  links: SimulatedLinks | undefined;
+  links: AnyLinks | undefined;
+  uplink: Uplink | undefined;
+  protected networkId = '';
   readonly #index: number;
-  readonly #identity: Identity;
+  #identity: Identity;
   #process: { isAlive: boolean; readonly ended: Deferred } | undefined;
   #starts = 0;
 
@@ -35,7 +38,14 @@ export class Computer {
     this.label = label;
     this.#index = town.computers.push(this) - 1;
     this.#identity = identityFromSeed(Uint8Array.from({ length: 32 }, () => random.below(256)));
-    this.id = this.#identity.id;
+  }
+
+  get id(): PeerId {
+    return this.#identity.id;
+  }
+
+  renewIdentity(): void {
+    this.#identity = identityFromSeed(machine.fill(new Uint8Array(32)));
   }
 
   get address(): string {
@@ -54,11 +64,24 @@ export class Computer {
       clock.after(delayMs, () => process.isAlive && machine.guarded(run));
     const given = { dir: this.label, identity: this.#identity, listen: this.address, transports: [], direct: false };
     machine.disks.set(this.label, this.disk);
-    const starting = startNode({ ...given, keep: false, clock: { now: clock.now, after }, ...options }, undefined, {
-      random: seededRandom(`node ${this.town.seed} ${this.label} ${(this.#starts += 1)}`),
-      newSecret: () => machine.fill(new Uint8Array(32)),
-      makeLinks: (ofLinks) => (this.links = new SimulatedLinks(this.town.wires, this.#index, ofLinks)),
-    });
+    this.uplink = this.town.isEveryday ? new Uplink(this.town, this.label) : undefined;
+    const asPage = this.uplink && { listen: false as const, transports: [this.uplink] };
+    const starting = startNode(
+      { ...given, ...asPage, keep: false, clock: { now: clock.now, after }, ...options },
+      undefined,
+      {
+        random: seededRandom(`node ${this.town.seed} ${this.label} ${(this.#starts += 1)}`),
+        newSecret: () => machine.fill(new Uint8Array(32)),
+        makeLinks: (ofLinks) => {
+          this.networkId = ofLinks.networkId;
+          // Simulated links are cheaper, but find each peer without an address.
+          this.links = this.town.isEveryday
+            ? new Links({ ...ofLinks, timers: { now: () => machine.time.nowMs, after } })
+            : new SimulatedLinks(this.town.wires, this.#index, ofLinks);
+          return this.links;
+        },
+      },
+    );
     return (this.node = await this.call(starting));
   }
 
@@ -67,7 +90,7 @@ export class Computer {
     this.kill();
   }
 
-  /** Ends the process at once. Its peers only notice the silence. */
+  /** Ends the process at once. Over simulated links, its peers only notice the silence. */
   kill(): void {
     const process = this.#process;
     this.node = undefined;
@@ -75,7 +98,8 @@ export class Computer {
     process.isAlive = false;
     this.disk.process += 1;
     this.disk.crash = undefined;
-    this.links?.leave();
+    if (this.links instanceof SimulatedLinks) this.links.leave();
+    this.uplink?.end();
     process.ended.reject(new Killed());
   }
 }

@@ -3,6 +3,9 @@
  * since the device got it, with one hop less. It waits until its receiver hears the sender, and an unblock skips it.
  */
 import type { Trace } from '../../../../../src/base/delivery-trace-types.ts';
+import type { Disk } from '../machine/disk.ts';
+import { DAY } from '../world.ts';
+import { QUOTA_BYTES } from './relay.ts';
 import type { Town } from './town.ts';
 import type { Visitor } from './visitor.ts';
 
@@ -15,28 +18,48 @@ interface Line {
   readonly holders: Map<Visitor, { hops: number; readonly steps: number[] }>;
   /** `publish` has resolved. */
   isSaved: boolean;
+  readonly atMs: number;
+  id?: string;
+  /** The disks of the author's relays when its status first allowed closing. One of them has the line. */
+  clearedAt?: readonly Disk[];
 }
+
+const LINE_LIFE_MS = 30 * DAY;
 
 export class LineChecker {
   readonly #town: Town;
   readonly #byText = new Map<string, Line>();
   readonly #byId = new Map<string, Line>();
   /** The last step in which a device reported `missed`, by its label and the writer's. */
-  readonly #missed = new Map<string, number>();
+  readonly #missed = new Map<string, { step: number; atMs: number }>();
+  /** The reports of `outbox-trimmed`. */
+  readonly #trims: { by: Visitor; step: number; count: number }[] = [];
+  /** The lines that those reports must account for, by the reader's label and the writer's. */
+  readonly #shed = new Map<string, Set<Line>>();
 
   constructor(town: Town) {
     this.#town = town;
   }
 
   begin(author: Visitor, text: string, isLarge: boolean): Line {
-    const { step, hops } = this.#town;
-    const line = { text, isLarge, author, step, holders: new Map([[author, { hops, steps: [step] }]]), isSaved: false };
+    const { step, hops, nowMs: atMs } = this.#town;
+    const line = {
+      text,
+      isLarge,
+      author,
+      step,
+      atMs,
+      holders: new Map([[author, { hops, steps: [step] }]]),
+      isSaved: false,
+    };
     this.#byText.set(text, line);
     return line;
   }
 
   published(id: string, text: string): void {
-    this.#byId.set(id.slice(0, 32), this.#byText.get(text)!);
+    const line = this.#byText.get(text)!;
+    line.id = id;
+    this.#byId.set(id.slice(0, 32), line);
   }
 
   handled(device: Visitor, text: string, times: number): void {
@@ -45,9 +68,43 @@ export class LineChecker {
   }
 
   missed(device: Visitor, writer: Visitor): void {
-    this.#missed.set(`${device.label} ${writer.label}`, this.#town.step);
+    this.#missed.set(`${device.label} ${writer.label}`, { step: this.#town.step, atMs: this.#town.nowMs });
     if (!this.#town.mayLose)
       this.#town.broke('no-loss', `${device.label} has missed lines of ${writer.label}, though nothing went wrong`);
+  }
+
+  trimmed(by: Visitor, reason: string, count: number): void {
+    this.#trims.push({ by, step: this.#town.step, count });
+    this.#town.count('due.trim');
+    const hasQuotaLeft = by.relays.some(({ quotaBytes }) => quotaBytes === QUOTA_BYTES);
+    if (reason === 'age' ? this.#town.nowMs < LINE_LIFE_MS : hasQuotaLeft)
+      this.#town.broke('no-loss', `${by.label} has shed ${count} messages for their ${reason}, without need`);
+  }
+
+  /** The status of this device allows closing. */
+  cleared(author: Visitor): void {
+    const lines = [...this.#byText.values()].filter((line) => line.author === author && line.isSaved);
+    for (const line of lines) line.clearedAt ??= author.relays.map(({ disk }) => disk);
+    const id = lines.at(-1)?.id;
+    for (const { peer, reason } of id === undefined ? [] : (author.app.explain(id)?.peers ?? [])) {
+      const reader = this.#town.find(peer);
+      if (reason === 'at-keeper' && !author.relays.some((relay) => reader?.visited.has(relay) === true))
+        this.#town.broke('explains', `${author.label} says at-keeper of ${reader?.label}, who reads elsewhere`);
+    }
+  }
+
+  /** A line needs no further visit of its author once that could close. Call it when the reader has read all. */
+  expectCleared(reader: Visitor): void {
+    const disks = reader.relays.filter(({ isPrompt }) => isPrompt).map(({ disk }) => disk);
+    const { handled } = reader;
+    for (const line of this.#byText.values()) {
+      const { author, step, text, atMs, clearedAt } = line;
+      if (clearedAt?.every((disk) => disks.includes(disk)) !== true || !this.#isDue(author, reader, step)) continue;
+      if (atMs + LINE_LIFE_MS <= this.#town.nowMs || this.#shedSince(author, step) > 0) continue;
+      this.#town.count('due.cleared');
+      if (!handled.has(text))
+        this.#town.broke('closing', `${reader.label} lacks "${text}", though ${author.label} was allowed to close`);
+    }
   }
 
   came(device: Visitor, { idStart, peer, hops, isCopy }: Extract<Trace, { type: 'came' }>): void {
@@ -71,9 +128,9 @@ export class LineChecker {
           const step = sender === line.author ? line.step : handled.get(sender)!.get(line.text)!.step;
           const hops = due.get(sender)! - (sender.person === reader.person ? 0 : 1);
           if (due.get(sender) === 0 || hops <= (due.get(reader) ?? -1) || !this.#isDue(sender, reader, step)) continue;
-          if (line.isLarge && sender.isFull) continue;
-          if (!handled.get(reader)!.has(line.text))
-            return this.#town.broke('reach', `${reader.label} lacks "${line.text}" from ${sender.label}`);
+          const isLacking = !handled.get(reader)!.has(line.text);
+          if ((line.isLarge && sender.isFull) || this.#isLost(line, sender, reader, step, isLacking)) continue;
+          if (isLacking) return this.#town.broke('reach', `${reader.label} lacks "${line.text}" from ${sender.label}`);
           due.set(reader, hops);
           queue.push(reader);
           this.#town.count('due.line');
@@ -89,8 +146,25 @@ export class LineChecker {
     if (trust.during(sender, 'tells', reader, step).has(false) || !trust.now(reader, 'hears', sender)) return false;
     // An unblock skips to the end of the sender's outbox at the next read.
     const unblock = trust.since(reader, 'blocks', sender);
-    if (unblock >= 0 && !this.#town.hasSynced(reader, trust.since(reader, 'hears', sender), step - 1)) return false;
-    return (this.#missed.get(`${reader.label} ${sender.label}`) ?? -1) < step;
+    return unblock < 0 || this.#town.hasSynced(reader, trust.since(reader, 'hears', sender), step - 1);
+  }
+
+  /**
+   * Whether the reader has reported a loss that may be this line's. With honest relays, the line must also be 30 days
+   * old, or among as many as its sender has reported.
+   */
+  #isLost(line: Line, sender: Visitor, reader: Visitor, step: number, isLacking: boolean): boolean {
+    const pair = `${reader.label} ${sender.label}`;
+    const missed = this.#missed.get(pair);
+    if (missed === undefined || missed.step < step) return false;
+    if (!this.#town.isEveryday || line.atMs + LINE_LIFE_MS <= missed.atMs) return true;
+    const shed = this.#shed.get(pair) ?? new Set();
+    if (isLacking) this.#shed.set(pair, shed.add(line));
+    return this.#shedSince(sender, step) > 0 && shed.size <= this.#shedSince(sender, 0);
+  }
+
+  #shedSince(sender: Visitor, from: number): number {
+    return this.#trims.reduce((sum, { by, step, count }) => sum + (by === sender && step >= from ? count : 0), 0);
   }
 
   #faultOf(line: Line, sender: Visitor, reader: Visitor, hops: number, isCopy: boolean): [string, string] | undefined {
@@ -101,10 +175,10 @@ export class LineChecker {
       return ['hops', `${sender.label} with ${hops} of ${held.hops} hops`];
     if (isCopy) return undefined;
     if (!trust.during(reader, 'hears', sender, step).has(true)) return ['hear', `${sender.label}, who is not heard`];
-    const admitted = held.steps.filter((got) => trust.during(sender, 'tells', reader, got, got).has(true));
+    const admitted = held.steps.filter((got) => trust.during(sender, 'mayTell', reader, got, got).has(true));
     if (admitted.length === 0) return ['audience', `${sender.label}, whose \`tell\` did not admit it`];
     const isTakenBack = (got: number): boolean => {
-      const barred = this.#steps(got + 1).find((at) => !trust.during(sender, 'tells', reader, at, at).has(true));
+      const barred = this.#steps(got + 1).find((at) => !trust.during(sender, 'mayTell', reader, at, at).has(true));
       return barred !== undefined && sender.restoredStep < got && this.#town.isStillSynced(sender, barred);
     };
     if (admitted.every(isTakenBack) && !this.#town.mayLose) return ['taken-back', `${sender.label}, who has barred it`];

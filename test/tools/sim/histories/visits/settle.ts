@@ -32,6 +32,9 @@ export async function settle(town: Town, { staysFull, without }: Ending): Promis
       relay.quotaBytes = QUOTA_BYTES;
       relay.kill();
     }
+    if (relay.isFilled || relay.delayMs > 0) relay.kill();
+    relay.isFilled = false;
+    relay.delayMs = 0;
     if (relay.node === undefined) await town.try(relay, () => relay.start());
   }
   const visits = new Map<Visitor, LastVisit>();

@@ -11,13 +11,13 @@ import type { Town } from './town.ts';
 import { LABEL } from './trust-log.ts';
 import { Visitor } from './visitor.ts';
 
-type Run<Args> = (town: Town, args: Args) => Promise<false | void>;
+export type Run<Args> = (town: Town, args: Args) => Promise<false | void>;
 type Whom = { whom: string };
 
 const pairOf = (one: Visitor, other: Visitor): string => [one.person, other.person].sort().join(' ');
 
 /** A call on a device that is online. */
-const call =
+export const call =
   <Args>(run: (device: Visitor, args: Args, town: Town) => false | Promise<unknown>, refusals: string[] = []) =>
   async (town: Town, args: { by: string } & Args): Promise<false | void> => {
     const device = town.online.find(({ label }) => label === args.by);
@@ -34,7 +34,7 @@ const about = <Args>(run: (device: Visitor, other: Visitor, args: Args, town: To
     return other !== undefined && other.person !== device.person && run(device, other, args, town);
   });
 
-const onVisitor =
+export const onVisitor =
   <Args>(run: (device: Visitor, args: Args, town: Town) => false | void | Promise<unknown>) =>
   async (town: Town, args: { by: string } & Args): Promise<false | void> => {
     const device = town.find(args.by);
@@ -43,7 +43,7 @@ const onVisitor =
     await town.try(device!, async () => work);
   };
 
-const onRelay =
+export const onRelay =
   <Args>(run: (relay: Relay, args: Args, town: Town) => false | void | Promise<unknown>) =>
   async (town: Town, args: { relay: string } & Args): Promise<false | void> => {
     const relay = town.relays.find(({ label }) => label === args.relay);
@@ -96,10 +96,10 @@ const MESSAGES = {
       .reply(address, 'answer', { text, ballast: '' })
       .then((sent) => Object.assign(answer, { address: sent }));
   }),
-  addToList: call<{ n: number }>((device, { n }, { added, step }) =>
+  addToList: call<{ n: number; bytes?: number }>((device, { n, bytes = 0 }, { added, step }) =>
     device.list === undefined
       ? false
-      : device.list.app.call.add(`entry ${n}`).then(() => added.set(`entry ${n}`, { by: device, step })),
+      : device.list.app.call.add(`entry ${n}`.padEnd(bytes)).then(() => added.set(`entry ${n}`, { by: device, step })),
   ),
 };
 
@@ -110,6 +110,7 @@ const TRUST = {
     if (inviter === undefined || guest === undefined || inviter.isRemoved || guest.isRemoved) return false;
     await town.try(inviter, async () => {
       if (inviter.node === undefined) await inviter.start();
+      if (town.isEveryday) await town.pass(2 * SECOND);
       const link = await inviter.call(inviter.node!.pals.invite({ ttlMs: 30 * DAY }));
       town.inviters.set(link, inviter);
       if (together !== true) await inviter.stop();
@@ -143,7 +144,10 @@ const TRUST = {
   }),
   link: onVisitor<{ device: string }>((by, { device }, town) => {
     if (by.node === undefined || by.isRemoved || by.disk.crash !== undefined || town.find(device)) return false;
+    if (town.isEveryday && !by.relays.some(({ isGood }) => isGood)) return false;
     const linked = new Visitor(town, device);
+    linked.inherited = new Set(town.mutualsOf(by));
+    linked.keepers = by.keepers;
     town.visitors.push(linked);
     return by.call(by.node.me.link({ confirm: () => true })).then((link) => linked.start({ link }));
   }),
@@ -210,6 +214,4 @@ export const FAULTS = {
   }),
 };
 
-export const STEPS = { ...VISITS, ...MESSAGES, ...TRUST, ...FAULTS };
-export type Name = keyof typeof STEPS;
-export type VisitStep = { [N in Name]: readonly [N, Parameters<(typeof STEPS)[N]>[1], pauseMs?: number] }[Name];
+export const COMMON_STEPS = { ...VISITS, ...MESSAGES, ...TRUST, ...FAULTS };

@@ -11,6 +11,7 @@ import type { Computer } from './computer.ts';
 import { LineChecker } from './line-checker.ts';
 import { OfferChecker } from './offer-checker.ts';
 import type { Relay } from './relay.ts';
+import { isEveryday } from './seeds.ts';
 import { TrustLog } from './trust-log.ts';
 import type { Visitor } from './visitor.ts';
 
@@ -19,6 +20,8 @@ export const STAY_MS = 8 * SECOND;
 
 export class Town {
   readonly seed: number;
+  /** Devices have real links through honest relays, and a loss needs a cause that its writer knows. */
+  readonly isEveryday: boolean;
   readonly hops: number;
   readonly isSigned: boolean;
   readonly hasList: boolean;
@@ -52,6 +55,7 @@ export class Town {
 
   constructor(seed: number, ignored: readonly string[]) {
     this.seed = seed;
+    this.isEveryday = isEveryday(seed);
     this.hops = 2 + (mix32(seed) % 2);
     this.isSigned = mix32(seed + 1) % 2 === 0;
     this.hasList = mix32(seed + 2) % 4 === 0;
@@ -71,6 +75,23 @@ export class Town {
 
   find(labelOrId: string): Visitor | undefined {
     return this.visitors.find(({ label, id }) => label === labelOrId || id === labelOrId);
+  }
+
+  relayAt(url: string): Relay | undefined {
+    return this.relays.find(({ urls }) => urls.includes(url));
+  }
+
+  mutualsOf(device: Visitor): readonly Visitor[] {
+    const mutuals = device.node!.pals.mutuals();
+    const isMutual = (other: Visitor): boolean => mutuals.includes(other.id) || device.inherited.has(other);
+    return this.visitors.filter((other) => other.person !== device.person && isMutual(other));
+  }
+
+  /** Lets time pass until a condition holds. @returns whether it does */
+  async until(holds: () => boolean, limitMs: number): Promise<boolean> {
+    const endMs = this.nowMs + limitMs;
+    while (!holds() && this.nowMs < endMs) await machine.time.pass(50);
+    return holds();
   }
 
   count(name: string): void {
@@ -93,6 +114,10 @@ export class Town {
     const look = (): void => void (device.node === node && device.app === app && this.look(device));
     look();
     node.pals.changes$.subscribe(look);
+    node.events$.subscribe((event) => {
+      this.logged?.push(`      ${(this.nowMs / SECOND).toFixed(2)} node of ${label}: ${this.#named(event)}`);
+      if (event.type === 'outbox-trimmed') this.lines.trimmed(device, event.reason, event.count);
+    });
     app.items$('offer').subscribe((offers) => (device.emitted.offers = offers));
     app.replies$.subscribe((replies) => (device.emitted.replies = replies));
     app.ended$.subscribe(({ key, reason }) => this.log(`${label}: "${key}" is ${reason}`));
@@ -140,8 +165,9 @@ export class Town {
     await machine.time.pass(ms);
     for (const device of this.online) {
       this.look(device);
-      const isServed = device.node!.metrics().outbox?.keepers.every(({ state }) => state === 'ready') === true;
-      if (ms >= STAY_MS && isServed && this.relays.every(({ isHonest }) => isHonest))
+      if (ms < STAY_MS) continue;
+      if (this.isEveryday && device.mayClose) this.lines.expectCleared(device);
+      if (device.isServed && this.relays.every(({ isFilled }) => !isFilled))
         this.#synced.set(device, [...(this.#synced.get(device) ?? []), this.step]);
     }
   }

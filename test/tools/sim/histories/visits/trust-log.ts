@@ -4,7 +4,8 @@ import type { Visitor } from './visitor.ts';
 
 export const LABEL = 'close';
 
-type Question = 'tells' | 'hears' | 'blocks' | 'labels' | 'adds' | 'isAdded';
+/** `tells` is what a device owes. `mayTell` also has the friends whom it may presume to be mutual. */
+type Question = 'tells' | 'mayTell' | 'hears' | 'blocks' | 'labels' | 'adds' | 'isAdded';
 /** All answers that were given during one step. */
 type Answers = ReadonlySet<boolean>;
 
@@ -28,10 +29,15 @@ export class TrustLog {
       const isOurs = me.devices.some((own) => own.id === id);
       const blocks = !isOurs && devices.some((one) => blocked.includes(one));
       const hasLabel = isOurs || devices.some((one) => labelled.includes(one));
+      const isDropped = !targets.includes(id) && this.now(device, 'adds', other);
+      if (isDropped || blocks || (targets.includes(id) && leeches.includes(id))) device.inherited.delete(other);
+      const isInherited = device.town.isEveryday && device.inherited.has(other) && typeof tell === 'string';
       const allows = (whos: Whos): boolean =>
         targets.includes(id) && !blocks && (whos === 'mutuals' ? leeches.includes(id) : whos === 'targets' || hasLabel);
+      const tells = isInherited || allows(tell === 'mutuals' && inviters.includes(other) ? 'targets' : tell);
       const answers = {
-        tells: allows(tell === 'mutuals' && inviters.includes(other) ? 'targets' : tell),
+        tells,
+        mayTell: tells || (tell === 'mutuals' && allows('targets') && (isOurs || this.#mayPresume(device, other))),
         hears: allows(hear),
         blocks,
         labels: hasLabel,
@@ -63,6 +69,12 @@ export class TrustLog {
 
   wasBlocked(one: Visitor, other: Visitor): boolean {
     return this.since(one, 'blocks', other) >= 0 || this.since(other, 'blocks', one) >= 0;
+  }
+
+  /** The device has had no gesture from a friend, who has added another device of its user. */
+  #mayPresume(device: Visitor, friend: Visitor): boolean {
+    const hasAdded = (one: Visitor): boolean => this.since(one, 'isAdded', friend) >= 0;
+    return !hasAdded(device) && device.town.visitors.some((one) => one.person === device.person && hasAdded(one));
   }
 
   #of(device: Visitor, question: Question, other: Visitor): { step: number; answer: boolean }[] {

@@ -1,6 +1,7 @@
 /** A device with `outbox: true`, and its apps: an agent with lines, offers and answers, and perhaps a list. */
 import * as z from 'zod/mini';
 import { save, type Agent } from '../../../../../src/base/agent.ts';
+import type { Backup } from '../../../../../src/groups/devices/backup/backup.ts';
 import { defineMarks } from '../../../../../src/marks/define-marks.ts';
 import type { NodeOptions } from '../../../../../src/node/options.ts';
 import type { GossipApp, ObjectApp } from '../../../../../src/node/running-app.ts';
@@ -8,6 +9,7 @@ import type { GossipConfig } from '../../../../../src/wrapper/config.ts';
 import { withGossip } from '../../../../../src/wrapper/with-gossip.ts';
 import { DAY } from '../world.ts';
 import { Computer } from './computer.ts';
+import type { Relay } from './relay.ts';
 
 export const OFFER_LIFE_MS = 50 * DAY;
 
@@ -36,6 +38,30 @@ export class Visitor extends Computer {
   /** The last step in which it returned to a copy of its disk. */
   restoredStep = -1;
 
+  /** The addresses that its page names. By default, those of all relays. */
+  keepers: readonly string[] | undefined;
+  /** The relays that it has named at any start. */
+  readonly visited = new Set<Relay>();
+  backup: { readonly file: Backup; readonly mutuals: readonly Visitor[] } | undefined;
+  /** The mutual friends of the device that it was restored or linked from, until it has news of each. */
+  inherited = new Set<Visitor>();
+
+  get relays(): readonly Relay[] {
+    return this.keepers?.flatMap((url) => this.town.relayAt(url) ?? []) ?? this.town.relays;
+  }
+
+  /** It is connected to all its relays, and they answer in time. */
+  get isServed(): boolean {
+    const isReady = this.node!.metrics().outbox?.keepers.every(({ state }) => state === 'ready') === true;
+    return isReady && this.relays.every(({ isPrompt }) => isPrompt);
+  }
+
+  /** Its page says "You can close this tab". */
+  get mayClose(): boolean {
+    const statuses = [this.app.status, ...(this.list === undefined ? [] : [this.list.app.status])];
+    return statuses.every(({ unconfirmed, isSyncing }) => unconfirmed === 0 && isSyncing !== true);
+  }
+
   get person(): string {
     return this.label.replace(/\d+$/, '');
   }
@@ -47,7 +73,8 @@ export class Visitor extends Computer {
 
   async start(options: Partial<NodeOptions> = {}): Promise<void> {
     const { town } = this;
-    const keepers = town.relays.map(({ address }) => address);
+    for (const relay of this.relays) this.visited.add(relay);
+    const keepers = this.keepers ?? town.relays.map(({ address }) => address);
     const node = await this.boot({ name: this.person, keepers, outbox: true, ...options });
     const marks = (town.isSigned ? SIGNED : PLAIN) as typeof PLAIN;
     this.app = await this.call(node.run('chat', withGossip(this.#agent(marks), { marks, hops: town.hops })));
@@ -55,7 +82,7 @@ export class Visitor extends Computer {
     town.follow(this);
     if (!town.hasList) return;
     const texts: string[] = [];
-    const object = { add: (text: string) => void texts.push(text) };
+    const object = { add: (text: string) => void texts.push(text.trimEnd()) };
     const wrapped = withGossip(object, { methods: { add: String }, reset: () => void texts.splice(0), hops: 1 });
     this.list = { app: (await this.call(node.run('list', wrapped))) as never, texts };
   }

@@ -1,0 +1,7 @@
+/** The steps of all ranges of seeds, by name. */
+import { EVERYDAY_STEPS } from './everyday-steps.ts';
+import { COMMON_STEPS } from './steps.ts';
+
+export const STEPS = { ...COMMON_STEPS, ...EVERYDAY_STEPS };
+export type Name = keyof typeof STEPS;
+export type VisitStep = { [N in Name]: readonly [N, Parameters<(typeof STEPS)[N]>[1], pauseMs?: number] }[Name];
