@@ -1,7 +1,8 @@
 /** The steps of all ranges of seeds, by name. */
 import { EVERYDAY_STEPS } from './everyday-steps.ts';
+import { POST_STEPS } from './post-steps.ts';
 import { COMMON_STEPS } from './steps.ts';
 
-export const STEPS = { ...COMMON_STEPS, ...EVERYDAY_STEPS };
+export const STEPS = { ...COMMON_STEPS, ...EVERYDAY_STEPS, ...POST_STEPS };
 export type Name = keyof typeof STEPS;
 export type VisitStep = { [N in Name]: readonly [N, Parameters<(typeof STEPS)[N]>[1], pauseMs?: number] }[Name];

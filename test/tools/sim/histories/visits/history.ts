@@ -4,10 +4,12 @@ import { STEPS, type VisitStep } from './all-steps.ts';
 import type { Drawing } from './drawing.ts';
 import { EverydayDrawing } from './everyday-drawing.ts';
 import { FaultDrawing } from './fault-drawing.ts';
+import { PostDrawing } from './post-drawing.ts';
 import { FAULTS } from './steps.ts';
 import { Town } from './town.ts';
 
 function drawingOf(town: Town): Drawing {
+  if (town.hasPosts) return new PostDrawing(town);
   return town.isEveryday ? new EverydayDrawing(town) : new FaultDrawing(town);
 }
 
@@ -22,7 +24,7 @@ export async function runVisits(seed: number, given: readonly Step[] | undefined
     if ((await STEPS[name](town, args as never)) === false) continue;
     steps.push(step);
     town.count(`${name in FAULTS ? 'fault' : 'step'}.${name}`);
-    await town.pass(pauseMs);
+    if (town.violation === undefined) await town.pass(pauseMs);
     if (town.violation !== undefined) break;
   }
   town.trace.add(town.wires.traffic.bytes);

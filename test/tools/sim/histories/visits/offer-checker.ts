@@ -1,4 +1,5 @@
 /** After enough visits, no device shows a stale offer or lacks a due one, and each answer has reached its reader. */
+import type { postsAt } from './posts.ts';
 import type { Town } from './town.ts';
 import { OFFER_LIFE_MS, type Visitor } from './visitor.ts';
 
@@ -27,6 +28,7 @@ interface Answer {
 /** What a device shows at its last visit. */
 export interface Shown {
   readonly offers: ReturnType<typeof offersAt>;
+  readonly posts: ReturnType<typeof postsAt>;
   readonly replies: ReturnType<Visitor['app']['replies']>;
 }
 

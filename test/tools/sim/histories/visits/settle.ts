@@ -2,6 +2,7 @@
 import { machine } from '../machine/machine.ts';
 import { MINUTE } from '../world.ts';
 import { offersAt, type Shown } from './offer-checker.ts';
+import { postsAt } from './posts.ts';
 import { QUOTA_BYTES } from './relay.ts';
 import { STAY_MS, type Town } from './town.ts';
 import type { Visitor } from './visitor.ts';
@@ -54,6 +55,7 @@ export async function settle(town: Town, { staysFull, without }: Ending): Promis
   expectFriends(town);
   town.lines.expectDue(new Map([...visits].map(([device, { handled }]) => [device, handled])));
   town.offers.expectSettled(visits);
+  town.posts.expectSettled(visits);
   for (const [device, last] of visits) expectLastVisit(town, device, last);
 }
 
@@ -61,6 +63,7 @@ export async function settle(town: Town, { staysFull, without }: Ending): Promis
 async function visit(town: Town, device: Visitor, writes: boolean): Promise<LastVisit> {
   town.step += 1;
   town.log(`${device.label} visits`);
+  device.isUpdated = true;
   await device.start();
   if (writes) {
     const { text } = town.lines.begin(device, `last line of ${device.label}`, false);
@@ -73,6 +76,7 @@ async function visit(town: Town, device: Visitor, writes: boolean): Promise<Last
   const last = {
     handled,
     offers: offersAt(device),
+    posts: town.hasPosts ? postsAt(device) : [],
     replies: app.replies(),
     list: [...(list?.texts ?? [])],
     unconfirmed,

@@ -10,8 +10,9 @@ import { SECOND } from '../world.ts';
 import type { Computer } from './computer.ts';
 import { LineChecker } from './line-checker.ts';
 import { OfferChecker } from './offer-checker.ts';
+import { PostChecker } from './post-checker.ts';
 import type { Relay } from './relay.ts';
-import { isEveryday } from './seeds.ts';
+import { hasPosts, isEveryday } from './seeds.ts';
 import { TrustLog } from './trust-log.ts';
 import type { Visitor } from './visitor.ts';
 
@@ -22,6 +23,7 @@ export class Town {
   readonly seed: number;
   /** Devices have real links through honest relays, and a loss needs a cause that its writer knows. */
   readonly isEveryday: boolean;
+  readonly hasPosts: boolean;
   readonly hops: number;
   readonly isSigned: boolean;
   readonly hasList: boolean;
@@ -32,6 +34,7 @@ export class Town {
   readonly trust = new TrustLog();
   readonly lines: LineChecker = new LineChecker(this);
   readonly offers: OfferChecker = new OfferChecker(this);
+  readonly posts: PostChecker = new PostChecker(this);
   /** The texts that devices have added to the list. */
   readonly added = new Map<string, { readonly by: Visitor; readonly step: number }>();
   /** Pairs of people who must end as friends, since neither has dropped or blocked the other. */
@@ -56,9 +59,10 @@ export class Town {
   constructor(seed: number, ignored: readonly string[]) {
     this.seed = seed;
     this.isEveryday = isEveryday(seed);
+    this.hasPosts = hasPosts(seed);
     this.hops = 2 + (mix32(seed) % 2);
     this.isSigned = mix32(seed + 1) % 2 === 0;
-    this.hasList = mix32(seed + 2) % 4 === 0;
+    this.hasList = !this.hasPosts && mix32(seed + 2) % 4 === 0;
     this.#ignored = new Set(ignored);
     machine.reset(seed, (error) => this.broke('no-crash', `an error that nobody catches: ${(error as Error).stack}`));
     machine.onSeal = () => undefined;
@@ -113,6 +117,7 @@ export class Town {
     const node = device.node!;
     const look = (): void => void (device.node === node && device.app === app && this.look(device));
     look();
+    if (this.hasPosts) this.posts.follow(device);
     node.pals.changes$.subscribe(look);
     node.events$.subscribe((event) => {
       this.logged?.push(`      ${(this.nowMs / SECOND).toFixed(2)} node of ${label}: ${this.#named(event)}`);
@@ -170,11 +175,17 @@ export class Town {
       if (device.isServed && this.relays.every(({ isFilled }) => !isFilled))
         this.#synced.set(device, [...(this.#synced.get(device) ?? []), this.step]);
     }
+    this.posts.expectWithinAudience();
   }
 
   /** From now on, a relay may have other data than its writers gave it last. */
   relayFailed(): void {
     this.#relayFaultStep = this.step;
+  }
+
+  /** The last step before this one at whose end the device was synced, or -1. */
+  lastSynced(device: Visitor, before: number): number {
+    return this.#synced.get(device)?.findLast((step) => step < before) ?? -1;
   }
 
   hasSynced(device: Visitor, from: number, to: number): boolean {

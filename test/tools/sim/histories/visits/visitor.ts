@@ -9,6 +9,7 @@ import type { GossipConfig } from '../../../../../src/wrapper/config.ts';
 import { withGossip } from '../../../../../src/wrapper/with-gossip.ts';
 import { DAY } from '../world.ts';
 import { Computer } from './computer.ts';
+import { postSchemas } from './posts.ts';
 import type { Relay } from './relay.ts';
 
 export const OFFER_LIFE_MS = 50 * DAY;
@@ -38,6 +39,8 @@ export class Visitor extends Computer {
   /** The last step in which it returned to a copy of its disk. */
   restoredStep = -1;
 
+  /** It runs the second version of the app with posts. */
+  isUpdated = false;
   /** The addresses that its page names. By default, those of all relays. */
   keepers: readonly string[] | undefined;
   /** The relays that it has named at any start. */
@@ -76,7 +79,8 @@ export class Visitor extends Computer {
     for (const relay of this.relays) this.visited.add(relay);
     const keepers = this.keepers ?? town.relays.map(({ address }) => address);
     const node = await this.boot({ name: this.person, keepers, outbox: true, ...options });
-    const marks = (town.isSigned ? SIGNED : PLAIN) as typeof PLAIN;
+    const withPosts = town.hasPosts && defineMarks({ ...schemas, ...postSchemas(this.isUpdated, town.isSigned) });
+    const marks = (withPosts || (town.isSigned ? SIGNED : PLAIN)) as typeof PLAIN;
     this.app = await this.call(node.run('chat', withGossip(this.#agent(marks), { marks, hops: town.hops })));
     this.app.config$.subscribe((config) => (this.config = config));
     town.follow(this);
