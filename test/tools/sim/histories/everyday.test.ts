@@ -1,0 +1,54 @@
+import { expect, test } from '@jest/globals';
+import { expectToHold, run } from './expect-to-hold.ts';
+import { FIRST_EVERYDAY_SEED, FIRST_POST_SEED } from './visits/seeds.ts';
+
+/** @returns the kinds of things that were due in these histories */
+async function dueIn(first: number, count: number): Promise<readonly string[]> {
+  const due: string[] = [];
+  for (let seed = first; seed < first + count; seed += 1) {
+    const { violation, counts } = await run({ seed });
+    expect([seed, violation]).toEqual([seed, undefined]);
+    due.push(...Object.keys(counts).flatMap((name) => /^due\.(.*)/.exec(name)?.[1] ?? []));
+  }
+  return due;
+}
+
+test('the outbox keeps its word in one everyday history of each theme', async () => {
+  const kinds = ['cleared', 'full', 'line', 'link', 'resumption', 'trim'];
+  expect(await dueIn(FIRST_EVERYDAY_SEED, 10)).toEqual(expect.arrayContaining(kinds));
+}, 600_000);
+
+test('posts reach exactly their audiences in one history of each theme', async () => {
+  expect(await dueIn(FIRST_POST_SEED, 5)).toEqual(expect.arrayContaining(['comment', 'post']));
+}, 600_000);
+
+test(
+  'a user with 150 absent friends forwards 80 withdrawals, and her app keeps working',
+  () =>
+    expectToHold(FIRST_EVERYDAY_SEED, [
+      ['addRelay', { relay: 'Ray' }],
+      ...['Ann', 'Bob', 'Cat'].map((device) => ['add', { device }]),
+      ...['Bob', 'Cat'].flatMap((whom) => [
+        ['befriend', { by: 'Ann', whom }],
+        ['close', { by: whom }],
+      ]),
+      ['come', { by: 'Bob' }],
+      ['repeat', { step: 'offer', by: 'Bob', count: 81, n: 1 }],
+      ['close', { by: 'Bob' }],
+      ['come', { by: 'Ann' }, 8_000],
+      ['configure', { by: 'Ann', tell: 'targets' }],
+      ['addAbsent', { by: 'Ann', count: 150 }],
+      ['close', { by: 'Ann' }],
+      ['come', { by: 'Cat' }],
+      ['close', { by: 'Cat' }],
+      ['come', { by: 'Bob' }],
+      ['repeat', { step: 'withdraw', by: 'Bob', count: 80, n: 1 }],
+      ['close', { by: 'Bob' }],
+      ['come', { by: 'Ann' }],
+      ['keepBusy', { by: 'Ann', offers: 1 }],
+      ['say', { by: 'Ann', n: 100 }],
+      ['close', { by: 'Ann' }],
+      ['settle', {}],
+    ] as never),
+  600_000,
+);
