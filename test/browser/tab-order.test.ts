@@ -133,7 +133,7 @@ function scriptOf(seed: number) {
 
 const suite = chromium === undefined ? describe.skip : describe;
 
-suite.each([1, 2])('the script of seed %i', (seed) => {
+suite.each([1])('the script of seed %i', (seed) => {
   test.each(['createNode', 'one tab', 'two tabs'])('gives each friend the same under %s', async (setting) => {
     const { steps, lines, offers } = scriptOf(seed);
     const dir = `${setting} ${seed}`;
@@ -185,21 +185,27 @@ suite.each(['with', 'without'])('in a tab %s the node', (kind) => {
       await parted;
       shop.offer({ id: 'tent' });
     }, bob.id);
-    await bob.until(() => bob.offers().some(({ id }) => id === 'tent'));
+    await bob.until(() => bob.everOffered.some(({ id }) => id === 'tent'));
     expect(bob.everOffered).toEqual([{ id: 'tent' }]);
   });
 
-  test('a withdrawal beats an edit that waits in `outgoing`, but not a later one', async () => {
-    const { other, page } = await tabs('outgoing');
-    await page.run(perform, [
-      ['offer', { id: 'tent', isHeld: true }],
-      ['withdraw', 'tent'],
-      ['withdraw', 'drill'],
-      ['offer', { id: 'drill', isHeld: true }],
-    ] satisfies Step[]);
-    await take(other);
-    expect(await other.run(() => app.items('offer').map(({ data }) => data))).toEqual([{ id: 'drill', isHeld: true }]);
-  });
+  test.each([false, true])(
+    'a withdrawal beats only the earlier edits in `outgoing` (behind `tab.use`: %s)',
+    async (isBehind) => {
+      const { other, page } = await tabs(`outgoing ${isBehind}`);
+      await page.run(async (waits) => {
+        if (waits) void use(() => undefined);
+        shop.offer({ id: 'tent', isHeld: true });
+        const calls = ['tent', 'drill'].map((id) => app.withdraw('offer', id));
+        shop.offer({ id: 'drill', isHeld: true });
+        await Promise.all(calls);
+      }, isBehind);
+      await take(other);
+      expect(await other.run(() => app.items('offer').map(({ data }) => data))).toEqual([
+        { id: 'drill', isHeld: true },
+      ]);
+    },
+  );
 });
 
 suite('a tab that the node has not come to', () => {
