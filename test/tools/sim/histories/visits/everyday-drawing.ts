@@ -177,7 +177,9 @@ export class EverydayDrawing extends Drawing {
     yield ['absence', { days: this.pick([1, 12, 12]) }];
     yield* this.#visit('Ann');
     yield ['resetRelay', { relay: 'Ray', toBackup: false }];
-    for (const by of ['Ann', 'Bob']) yield ['visitBriefly', { by, bytes: 150_000, totalBytes: 220_000 }];
+    yield ['visitBriefly', { by: 'Ann', bytes: 150_000, totalBytes: 220_000 }];
+    // The reader also forwards.
+    yield ['visitBriefly', { by: 'Bob', bytes: 150_000, totalBytes: 440_000 }];
   }
 
   /** Short visits bring a newcomer first answers of several bundles. */

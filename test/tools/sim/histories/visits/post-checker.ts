@@ -14,6 +14,8 @@ interface Version extends Intent {
   readonly text: string | undefined;
   readonly by: Visitor;
   readonly step: number;
+  /** The hop limits of which one holds. There are several if it has kept one that its device could not show. */
+  readonly limits: readonly number[];
   /** The text that the device showed before. */
   readonly replaces: string | undefined;
   /** For each device that has got it, the step in which it did. */
@@ -43,10 +45,12 @@ export class PostChecker {
     };
   }
 
-  begin(by: Visitor, id: string, text: string | undefined, intent: Intent): void {
+  /** @param intent without one, the item keeps its hop limit */
+  begin(by: Visitor, id: string, text: string | undefined, intent: Intent | undefined): void {
     const { step } = this.#town;
     const replaces = postsAt(by).find(({ data }) => data.id === id)?.data.text;
-    this.#versions.push({ ...intent, id, text, by, step, replaces, holders: new Map([[by, step]]) });
+    const limits = intent === undefined ? this.#keptLimits(by, id, replaces) : [hopsOf(intent)];
+    this.#versions.push({ ...intent, limits, id, text, by, step, replaces, holders: new Map([[by, step]]) });
   }
 
   /** Call it once everybody has updated, and has visited often enough. */
@@ -77,6 +81,14 @@ export class PostChecker {
         if (!has && device.person === authorOf(id))
           this.#town.broke('answers-reach', `${device.label} lacks "${text}"`);
       }
+  }
+
+  /** The limit of the version that the device shows, or of a later or concurrent one of another device. */
+  #keptLimits(by: Visitor, id: string, shown: string | undefined): readonly number[] {
+    const all = this.#versions.filter((version) => version.id === id);
+    const base = all.findLast((one) => (shown === undefined ? one.by === by : one.text === shown));
+    const open = all.filter((one) => one.step >= (base?.step ?? 0) || this.#endOf(one) === undefined);
+    return [...new Set([...open.flatMap(({ limits }) => limits), ...(base === undefined ? [Infinity] : [])])];
   }
 
   #got(device: Visitor, text: string): void {
@@ -114,7 +126,7 @@ export class PostChecker {
     const { trust } = this.#town;
     return this.#spread(version, (sender, reader, hops) => {
       const isAuthor = sender.person === version.by.person;
-      const left = isAuthor ? Math.min(hops, ...this.#hopsSince(sender, version.step)) : hops;
+      const left = isAuthor ? Math.min(hops, ...version.limits, ...this.#hopsSince(sender, version.step)) : hops;
       if (left === 0 || !trust.now(sender, 'tells', reader) || !trust.now(reader, 'hears', sender)) return -1;
       if (sender.person === reader.person) return left;
       return isAuthor && !isChosen(version, reader, trust.now(sender, 'labels', reader)) ? -1 : left - 1;
@@ -123,7 +135,7 @@ export class PostChecker {
 
   /** The devices that a version reaches. @param pass gives the hops that are left at the reader, or -1 */
   #spread(version: Version, pass: (sender: Visitor, reader: Visitor, hops: number) => number): ReadonlySet<Visitor> {
-    const reached = new Map([[version.by, hopsOf(version)]]);
+    const reached = new Map([[version.by, Math.max(...version.limits)]]);
     const queue = [version.by];
     for (const sender of queue)
       for (const reader of this.#town.visitors) {

@@ -27,14 +27,12 @@ export const POST_STEPS = {
     });
   }),
   /** Under a label, a note would keep that label, which the offers of the other histories cover. */
-  note: call<{ n: number; hops?: number }>((device, { n, hops: given }, town) => {
-    if (typeof device.config.tell === 'object' || (given ?? 0) > device.config.hops) return false;
+  note: call<{ n: number; hops?: number }>((device, { n, hops }, town) => {
+    if (typeof device.config.tell === 'object' || (hops ?? 0) > device.config.hops) return false;
     const id = `${device.person} note 0`;
     const text = `<post ${n}>`;
-    const hops = given ?? shownAt(device, id)?.data.hops;
-    town.posts.begin(device, id, text, { hops });
-    const data = { id, text, kind: kindOf(device, n), ...(hops && { hops }) } as const;
-    return feedOf(device).publish('note', data, given);
+    town.posts.begin(device, id, text, hops === undefined ? undefined : { hops });
+    return feedOf(device).publish('note', { id, text, kind: kindOf(device, n) }, hops);
   }),
   unpost: call<{ mark: PostMark; id: number }>((device, { mark, ...args }, town) => {
     const id = `${device.person} ${mark} ${args.id}`;
