@@ -52,3 +52,14 @@ test(
     ] as never),
   600_000,
 );
+
+test.each([
+  ['a visit that ends during an upload does not make the next one list its rumors again', FIRST_EVERYDAY_SEED + 89],
+  ['a removed label takes back a post that another own device has uploaded', FIRST_POST_SEED + 51],
+])(
+  '%s',
+  async (_, seed) => {
+    expect((await run({ seed })).violation).toBeUndefined();
+  },
+  600_000,
+);

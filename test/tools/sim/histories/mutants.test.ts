@@ -287,7 +287,12 @@ const SHRUNK: Readonly<Record<string, readonly Step[]>> = {
     ['close', { by: 'Ann2' }],
     ['come', { by: 'Bob' }, 8000],
   ),
-  'no-friend-addresses': withOutboxes(['meet', { by: 'Ann', whom: 'Bob' }]),
+  'no-friend-addresses': withOutboxes(
+    ['close', { by: 'Ann' }],
+    ['come', { by: 'Bob' }, 8000],
+    ['close', { by: 'Bob' }],
+    ['meet', { by: 'Ann', whom: 'Bob' }],
+  ),
   'label-takes-nothing-back': withOutboxes(
     ['label', { by: 'Ann', whom: 'Bob' }],
     ['post', { by: 'Ann', id: 1, n: 1, to: ['close'] }, 8000],
