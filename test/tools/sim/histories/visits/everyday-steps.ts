@@ -1,6 +1,7 @@
 /** The steps of the everyday histories: closing a tab, meeting, new phones, short visits, and the life of relays. */
 import { identityFromSeed } from '../../../../../src/transport/identity.ts';
 import { machine } from '../machine/machine.ts';
+import { nextTurn } from '../machine/platform.ts';
 import { MINUTE, SECOND } from '../world.ts';
 import { offersAt } from './offer-checker.ts';
 import { SMALLEST_STORE_BYTES } from './relay.ts';
@@ -13,6 +14,14 @@ import { Visitor } from './visitor.ts';
 const PATIENCE_MS = 20 * SECOND;
 
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, at) => at);
+
+/** Runs a function in each of the next turns of the event loop. */
+function inTurns(count: number, run: () => void): void {
+  nextTurn(() => {
+    run();
+    if (count > 1) inTurns(count - 1, run);
+  });
+}
 
 /** The user waits until the status allows closing, and closes the tab at once. */
 async function close(device: Visitor, town: Town): Promise<void> {
@@ -93,10 +102,11 @@ const USERS = {
   }) as Run<{ step: 'say' | 'offer' | 'withdraw' | 'addToList'; by: string; count: number; n: number; bytes?: number }>,
   /** The user keeps calling until the status allows closing. The device must then show this many offers. */
   keepBusy: onVisitor<{ offers: number }>(async (device, { offers }, town) => {
-    for (let waited = 0; waited < PATIENCE_MS && !device.mayClose; waited += 20) {
-      await device.call(device.app.withdraw('offer', 'none'));
-      await machine.time.pass(20);
-    }
+    const withdraw = (): void => void town.try(device, () => device.app.withdraw('offer', 'none'));
+    // Work takes no simulated time, so a call meets a full queue only if it comes from within that work.
+    device.uplink!.onReceived = () => inTurns(4, withdraw);
+    await town.until(() => device.mayClose, PATIENCE_MS);
+    device.uplink!.onReceived = undefined;
     const { length } = offersAt(device);
     if (length !== offers) town.broke('no-stale', `${device.label} may close, and shows ${length} offers`);
   }),

@@ -1,4 +1,4 @@
-/** The marks of an app with posts, in two versions. The second has a new kind of post and comment, and a longer life. */
+/** The marks of a feed, in two versions. The second has a new kind of post and comment, and a longer life. */
 import * as z from 'zod/mini';
 import type { PeerId } from '../../../../../src/base/ids.ts';
 import type { GossipApp } from '../../../../../src/node/running-app.ts';

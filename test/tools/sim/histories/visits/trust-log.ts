@@ -29,9 +29,7 @@ export class TrustLog {
       const isOurs = me.devices.some((own) => own.id === id);
       const blocks = !isOurs && devices.some((one) => blocked.includes(one));
       const hasLabel = isOurs || devices.some((one) => labelled.includes(one));
-      const isDropped = !targets.includes(id) && this.now(device, 'adds', other);
-      if (isDropped || blocks || (targets.includes(id) && leeches.includes(id))) device.inherited.delete(other);
-      const isInherited = device.town.isEveryday && device.inherited.has(other) && typeof tell === 'string';
+      const isInherited = this.#staysInherited(device, other, targets.includes(id), leeches.includes(id) || blocks);
       const allows = (whos: Whos): boolean =>
         targets.includes(id) && !blocks && (whos === 'mutuals' ? leeches.includes(id) : whos === 'targets' || hasLabel);
       const tells = isInherited || allows(tell === 'mutuals' && inviters.includes(other) ? 'targets' : tell);
@@ -69,6 +67,12 @@ export class TrustLog {
 
   wasBlocked(one: Visitor, other: Visitor): boolean {
     return this.since(one, 'blocks', other) >= 0 || this.since(other, 'blocks', one) >= 0;
+  }
+
+  /** A new device owes its lines to an inherited friend until it drops that friend, or knows better. */
+  #staysInherited(device: Visitor, friend: Visitor, isTarget: boolean, hasNews: boolean): boolean {
+    if (isTarget ? hasNews : this.now(device, 'adds', friend)) device.inherited.delete(friend);
+    return device.town.isEveryday && device.inherited.has(friend) && typeof device.config.tell === 'string';
   }
 
   /** The device has had no gesture from a friend, who has added another device of its user. */

@@ -6,6 +6,7 @@ export class Uplink implements Transport {
   readonly schemes = ['memory'];
   /** Once this many more bytes have passed, in either direction, all further ones are lost. */
   leftBytes = Infinity;
+  onReceived: (() => void) | undefined;
   readonly #town: Town;
   readonly #host: string;
   readonly #connections: Connection[] = [];
@@ -41,7 +42,10 @@ export class Uplink implements Transport {
     connection.send = (message) => void (passes(message) && send(message));
     connection.listen = (listener) =>
       listen({
-        onMessage: (message) => void (passes(message) && listener.onMessage(message)),
+        onMessage: (message) => {
+          if (passes(message)) listener.onMessage(message);
+          this.onReceived?.();
+        },
         onClose: (reason) => void (this.#isOver || listener.onClose(reason)),
         ...(listener.onSent && { onSent: () => listener.onSent?.() }),
       });
