@@ -37,7 +37,24 @@ export class PostDrawing extends Drawing {
       yield ['come', { by: 'Ann' }];
       yield ['link', { by: 'Ann', device: 'Ann2' }, this.pause()];
     }
+    if (this.oneIn(2)) yield* this.#regret();
     yield ['settle', {}];
+  }
+
+  /** Ann narrows a post before anybody has read it, which single steps rarely add up to. */
+  *#regret(): Iterable<VisitStep> {
+    const { town } = this;
+    const device = this.pick(town.visitors.filter(({ person }) => person === 'Ann'));
+    const by = device.label;
+    for (const { label } of town.online) yield ['leave', { by: label }];
+    yield ['come', { by }, STAY_MS];
+    if (!town.trust.now(device, 'labels', town.find('Bob')!)) yield ['label', { by, whom: 'Bob' }];
+    yield ['post', { by, id: 2, n: this.number(), to: [LABEL], hops: 2 }, this.pause()];
+    yield this.pick<VisitStep>([
+      ['label', { by, whom: 'Bob' }, STAY_MS],
+      ['setHops', { by, hops: 1 }, STAY_MS],
+      ['post', { by, id: 2, n: this.number(), to: ['Cat'] }, STAY_MS],
+    ]);
   }
 
   /** Dan is a stranger to Ann. */
