@@ -54,6 +54,13 @@ export class Audiences {
     return this.#policy.isPal('targets', peer);
   }
 
+  /** The other devices of this friend, by its signed list. */
+  siblingsOf(peer: PeerId): readonly PeerId[] {
+    const person = this.#trust.personOf?.(peer);
+    if (person === undefined || person === this.#trust.personOf?.(this.#our)) return [];
+    return this.targets.filter((other) => other !== peer && this.#trust.personOf?.(other) === person);
+  }
+
   isMutual(peer: PeerId): boolean {
     return this.#policy.isPal('mutuals', peer);
   }

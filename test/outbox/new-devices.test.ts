@@ -42,6 +42,21 @@ test('a restored phone is still heard once it has removed the lost one', async (
   expect(ann.got).toEqual(['before', 'after']);
 });
 
+test('a restored phone gets what a friend writes before reading of it, unless that was withheld', async () => {
+  const { town, ann, phone } = await withNewPhone('restored');
+  await town.visit(phone);
+  await town.main.stop();
+  await town.come(ann);
+  await town.until(ann.app.configure({ tell: { label: 'close' } }));
+  await town.say(ann, 'withheld');
+  await town.until(ann.app.configure({ tell: 'mutuals' }));
+  await town.say(ann, 'unaware');
+  await town.leave(ann);
+  await town.startRelay();
+  for (const one of [ann, phone]) await town.visit(one);
+  expect(phone.got).toEqual(['unaware']);
+});
+
 test('a phone is heard by a friend whom the other device makes later', async () => {
   const { town, bob, phone } = await withNewPhone('linked');
   const cat = new Visitor('cat');

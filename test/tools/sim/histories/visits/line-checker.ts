@@ -175,10 +175,16 @@ export class LineChecker {
       return ['hops', `${sender.label} with ${hops} of ${held.hops} hops`];
     if (isCopy) return undefined;
     if (!trust.during(reader, 'hears', sender, step).has(true)) return ['hear', `${sender.label}, who is not heard`];
-    const admitted = held.steps.filter((got) => trust.during(sender, 'mayTell', reader, got, got).has(true));
+    // A device that is no mutual yet shares the lines for its siblings.
+    const siblings = this.#town.visitors.filter(({ person }) => person === reader.person);
+    const mayTell = (at: number): boolean => {
+      const isNew = (['adds', 'isAdded'] as const).some((one) => trust.during(sender, one, reader, at, at).has(false));
+      return (isNew ? siblings : [reader]).some((one) => trust.during(sender, 'mayTell', one, at, at).has(true));
+    };
+    const admitted = held.steps.filter(mayTell);
     if (admitted.length === 0) return ['audience', `${sender.label}, whose \`tell\` did not admit it`];
     const isTakenBack = (got: number): boolean => {
-      const barred = this.#steps(got + 1).find((at) => !trust.during(sender, 'mayTell', reader, at, at).has(true));
+      const barred = this.#steps(got + 1).find((at) => !mayTell(at));
       return barred !== undefined && sender.restoredStep < got && this.#town.isStillSynced(sender, barred);
     };
     if (admitted.every(isTakenBack) && !this.#town.mayLose) return ['taken-back', `${sender.label}, who has barred it`];
