@@ -1,7 +1,7 @@
 /** The rows of the table "Items and replies" in docs/guides/changing-your-data.md, and the bounds on unread data. */
 import { describe, expect, test } from '@jest/globals';
 import * as z from 'zod';
-import { defineMarks, type RuledMark } from '../../../src/index.ts';
+import { defineMarks, withGossip, type RuledMark } from '../../../src/index.ts';
 import { Circles, eventsOf, shownBy } from './circles.ts';
 import { DAY_MS, marks, Offer, schemas, type Setup } from './lenders.ts';
 
@@ -40,6 +40,22 @@ describe('a new enum value', () => {
     expect(bob.ended).toMatchObject([{ key: 'Ann', reason: 'replaced' }]);
     await town.update(bob, { marks });
     expect([shownBy(bob, cat), bob.letters]).toEqual([['sofa,tent', 'sofa,tent'], ['maybe']]);
+  });
+
+  test('shows no unread item at the update that its author has just taken back', async () => {
+    const { town, ann, bob } = await late(narrow);
+    await town.until(ann.node.pals.meet(bob.node.id, ['family']));
+    await ann.app.configure({ tell: { label: 'family' } });
+    await ann.post('ring');
+    await town.settle();
+    await ann.node.pals.part(bob.node.id, ['family']);
+    await town.pass(1_000);
+    await bob.app.close();
+    const app = await bob.node.run('lend', withGossip({}, { marks }));
+    const shown: unknown[] = [];
+    app.items$('offer').subscribe((items) => shown.push(...items));
+    await town.settle();
+    expect(shown).toEqual([]);
   });
 
   test('does not take an item past `accept`', async () => {
