@@ -1,5 +1,7 @@
 /** A restored or newly linked device writes before any friend has heard of it. */
 import { expect, test } from '@jest/globals';
+import { restoreNotice, statementsInNotice } from '../../src/groups/devices/signed-device-lists.ts';
+import { dataIn } from '../../src/marks/payload-cbor-codec.ts';
 import { Town, Visitor } from './visitors.ts';
 
 /** Ann is Bob's mutual friend. Dan has not added Bob back, and would hear anybody. */
@@ -29,6 +31,23 @@ test.each(['restored', 'linked'] as const)('a %s phone is heard at once, and onl
   await town.leave(phone);
   for (const one of [ann, dan]) await town.visit(one);
   expect([ann.got, dan.got]).toEqual([['first', 'second'], []]);
+});
+
+test('a restored phone and the device that made its backup hear each other without a meeting', async () => {
+  const { town, bob, phone } = await withNewPhone('restored');
+  await town.visit(phone, () => phone.chat.say('from the phone'));
+  await town.visit(bob, () => town.pass(5_000).then(() => bob.chat.say('from the laptop')));
+  await town.visit(phone);
+  expect([bob.got, phone.got]).toEqual([['from the phone'], ['from the laptop']]);
+});
+
+test('a notice of a restore counts only from its sender, and with the secret of the device group', () => {
+  const [{ id: creator }, { id: phone }] = [new Visitor('bob'), new Visitor('phone')];
+  const group = { creator, secret: new Uint8Array(32), rules: 2, purpose: 'me' } as const;
+  const notice = dataIn(restoreNotice(group, phone, []));
+  const other = { ...group, secret: new Uint8Array(32).fill(1) };
+  expect(statementsInNotice(group, phone, notice)).toEqual([]);
+  expect(statementsInNotice(group, creator, notice) ?? statementsInNotice(other, phone, notice)).toBeUndefined();
 });
 
 test('a restored phone is still heard once it has removed the lost one', async () => {
