@@ -54,10 +54,15 @@ export class Audiences {
     return this.#policy.isPal('targets', peer);
   }
 
+  isOwn(peer: PeerId): boolean {
+    const person = this.#trust.personOf?.(peer);
+    return person !== undefined && person === this.#trust.personOf?.(this.#our);
+  }
+
   /** The other devices of this friend, by its signed list. */
   siblingsOf(peer: PeerId): readonly PeerId[] {
     const person = this.#trust.personOf?.(peer);
-    if (person === undefined || person === this.#trust.personOf?.(this.#our)) return [];
+    if (person === undefined || this.isOwn(peer)) return [];
     return this.targets.filter((other) => other !== peer && this.#trust.personOf?.(other) === person);
   }
 

@@ -56,6 +56,8 @@ test(
 test.each([
   ['a visit that ends during an upload does not make the next one list its rumors again', FIRST_EVERYDAY_SEED + 89],
   ['a removed label takes back a post that another own device has uploaded', FIRST_POST_SEED + 51],
+  ['an unsigned post that a friend brings to a second device stays within its audience', 192_000_069],
+  ['a restored device gets the replies that reach the device of its backup', 182_000_030],
 ])(
   '%s',
   async (_, seed) => {
