@@ -48,14 +48,14 @@ class Run {
     await one.app.configure({ hops, tell: isPrivate ? { label: 'family' } : 'mutuals' });
   }
 
-  /** The offers that are within their hops of this person. */
+  /** The offers that are within their hops of this person, and within their author's present `hops`. */
   dueAt(one: Lender): readonly string[] {
     const distances = new Map([[one, 0]]);
     for (const [near, distance] of distances)
       for (const next of this.all)
         if (!distances.has(next) && near.node.pals.mutuals().includes(next.node.id)) distances.set(next, distance + 1);
     const isDue = ({ author, hops, isPrivate }: Offer): boolean =>
-      (distances.get(author) ?? Infinity) <= (isPrivate ? 0 : hops);
+      (distances.get(author) ?? Infinity) <= (isPrivate ? 0 : Math.min(hops, this.#configs.get(author)?.hops ?? hops));
     return [...this.offers.values()].filter(isDue).map(({ what }) => what);
   }
 
