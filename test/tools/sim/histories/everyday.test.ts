@@ -58,6 +58,7 @@ test.each([
   ['a removed label takes back a post that another own device has uploaded', FIRST_POST_SEED + 51],
   ['an unsigned post that a friend brings to a second device stays within its audience', 192_000_069],
   ['a restored device gets the replies that reach the device of its backup', 182_000_030],
+  ['an invite whose acceptance the relay has lost completes after its expiry', 182_000_138],
 ])(
   '%s',
   async (_, seed) => {
