@@ -74,12 +74,17 @@ const USERS = {
     return other !== undefined && other !== device && meet(device, other, town);
   }),
   backUp: call<object>(async (device, _, town) => {
-    device.backup = { file: await device.node!.me.backup(), mutuals: town.mutualsOf(device) };
+    device.backup = {
+      file: await device.node!.me.backup(),
+      mutuals: town.mutualsOf(device),
+      ownLines: town.lines.writtenBy(device),
+    };
   }),
   restore: onVisitor<{ device: string }>(({ backup, keepers }, { device }, town) => {
     if (backup === undefined || town.find(device) !== undefined) return false;
     const phone = new Visitor(town, device);
     phone.inherited = new Set(backup.mutuals);
+    phone.ownLines = backup.ownLines;
     phone.keepers = keepers;
     town.visitors.push(phone);
     return phone.start({ backup: backup.file });

@@ -56,6 +56,11 @@ export class LineChecker {
     return line;
   }
 
+  writtenBy(device: Visitor): readonly string[] {
+    const written = [...this.#byText.values()].filter(({ author }) => author === device);
+    return [...device.ownLines, ...written.map(({ text }) => text)];
+  }
+
   published(id: string, text: string): void {
     const line = this.#byText.get(text)!;
     line.id = id;
@@ -124,7 +129,7 @@ export class LineChecker {
       const due = new Map([[line.author, this.#town.hops]]);
       const queue = [line.author];
       for (const sender of queue)
-        for (const reader of this.#town.visitors) {
+        for (const reader of this.#town.visitors.filter(({ ownLines }) => !ownLines.includes(line.text))) {
           const step = sender === line.author ? line.step : handled.get(sender)!.get(line.text)!.step;
           const hops = due.get(sender)! - (sender.person === reader.person ? 0 : 1);
           if (due.get(sender) === 0 || hops <= (due.get(reader) ?? -1) || !this.#isDue(sender, reader, step)) continue;

@@ -45,7 +45,10 @@ export class Visitor extends Computer {
   keepers: readonly string[] | undefined;
   /** The relays that it has named at any start. */
   readonly visited = new Set<Relay>();
-  backup: { readonly file: Backup; readonly mutuals: readonly Visitor[] } | undefined;
+  backup:
+    { readonly ownLines: readonly string[]; readonly file: Backup; readonly mutuals: readonly Visitor[] } | undefined;
+  /** The lines that its backup's maker had written. The restored seen-set has them, and no handler gets them. */
+  ownLines: readonly string[] = [];
   /** The mutual friends of the device that it was restored or linked from, until it has news of each. */
   inherited = new Set<Visitor>();
 
