@@ -18,10 +18,12 @@ if ([layers, modules, tiers].some((table) => table.length === 0))
 
 const within = (folders) => `^src/(${folders.join('|')})/`;
 const inGroups = (parts) => `^src/groups/(${parts.join('|')})(/|$)`;
-const importsOnly = (name, folder, allowed) => ({
+/** A module within another has its own row. */
+const modulesIn = (outer) => modules.map(([module]) => module).filter((module) => module.startsWith(`${outer}/`));
+const importsOnly = (name, folder, allowed, exempt = []) => ({
   name,
   severity: 'error',
-  from: { path: within([folder]) },
+  from: { path: within([folder]), ...(exempt.length > 0 && { pathNot: within(exempt) }) },
   to: { path: '^src/', pathNot: within(allowed) },
 });
 
@@ -36,7 +38,9 @@ export default {
       to: {},
     },
     ...layers.map((layer, at) => importsOnly(`upward-from-${layer}`, layer, layers.slice(at))),
-    ...modules.map(([module, imports]) => importsOnly(`not-for-${module}`, module, [module, 'base', ...imports])),
+    ...modules.map(([module, imports]) =>
+      importsOnly(`not-for-${module}`, module, [module, 'base', ...imports], modulesIn(module)),
+    ),
     {
       name: 'outside-the-tiers',
       severity: 'error',

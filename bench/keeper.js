@@ -18,12 +18,12 @@ import { createNode } from '../dist/index.js';
 
 // The package exports none of these, and `dist` has no types for them.
 const built = (/** @type {string} */ path) => import(new URL(`../dist/${path}.js`, import.meta.url).href);
-/** @type {typeof import('../src/groups/keepers/server/keeper-database-adapter.ts')} */
-const { keeperDisk } = await built('groups/keepers/server/keeper-database-adapter');
-/** @type {typeof import('../src/groups/keepers/server/keeper-agent.ts')} */
-const { KEEPER_STORE_LIMITS } = await built('groups/keepers/server/keeper-agent');
-/** @type {typeof import('../src/groups/keepers/server/keeper-stores.ts')} */
-const { KeeperStores } = await built('groups/keepers/server/keeper-stores');
+/** @type {typeof import('../src/keepers/server/keeper-database-adapter.ts')} */
+const { keeperDisk } = await built('keepers/server/keeper-database-adapter');
+/** @type {typeof import('../src/keepers/server/keeper-agent.ts')} */
+const { KEEPER_STORE_LIMITS } = await built('keepers/server/keeper-agent');
+/** @type {typeof import('../src/keepers/server/keeper-stores.ts')} */
+const { KeeperStores } = await built('keepers/server/keeper-stores');
 /** @type {typeof import('../src/base/limits.ts')} */
 const { DEFAULT_NODE_LIMITS } = await built('base/limits');
 /** @type {typeof import('../src/store/open-store.ts')} */
@@ -90,7 +90,7 @@ async function fill(dir) {
   const friends = Array.from({ length: FRIENDS }, () => hex(32));
   for (let number = 0; number < GROUPS; number += 1) {
     const shelf = hex(16);
-    /** @type {import('../src/groups/keepers/server/keeper-stores.ts').KeeperWrite[]} */
+    /** @type {import('../src/keepers/server/keeper-stores.ts').KeeperWrite[]} */
     const changes = [];
     for (const [items = 0, bytes = 0] of CHAINS) {
       const chain = hex(8);

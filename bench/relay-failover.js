@@ -26,8 +26,8 @@ const internal = (path) => import(`../dist/${path}.js`);
 const { implementationOf } = await internal('base/util/public-api-facade');
 /** @type {typeof import('../src/keepers/keeper-store-client.ts')} */
 const { KeeperStoreClient } = await internal('keepers/keeper-store-client');
-/** @type {typeof import('../src/groups/keepers/server/item-hash.ts')} */
-const { hashOfItem } = await internal('groups/keepers/server/item-hash');
+/** @type {typeof import('../src/keepers/server/item-hash.ts')} */
+const { hashOfItem } = await internal('keepers/server/item-hash');
 /** @type {typeof import('../src/runtime/host/broadcast-registry.ts')} */
 const { topicOf } = await internal('runtime/host/broadcast-registry');
 

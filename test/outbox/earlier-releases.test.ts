@@ -1,7 +1,7 @@
 /** Outboxes beside the nodes and relays of releases 0.5 and 0.6, over real sockets. */
 import { describe, expect, test } from '@jest/globals';
 import * as today from '../../src/index.ts';
-import { closedLater, relayOptions } from '../groups/keepers/server/open/earlier-clients.ts';
+import { closedLater, relayOptions } from '../keepers/server/open/earlier-clients.ts';
 import { newDir } from '../store/keeper/embedded.ts';
 import { befriend, next } from '../support/nodes.ts';
 import { FIFTH, SIXTH, versionOf } from '../support/version.ts';

@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { MAX_HOPS } from '../../src/base/limits.ts';
-import { outboxRequestIn } from '../../src/groups/keepers/server/requests.ts';
+import { outboxRequestIn } from '../../src/keepers/server/requests.ts';
 import { isOutboxState } from '../../src/keepers/outbox-wire.ts';
 import { encodePayload } from '../../src/marks/payload-cbor-codec.ts';
 import { bodyIn } from '../../src/outbox/format/body.ts';

@@ -1,7 +1,7 @@
 /** Friends, backups and relays of release 0.7, over real sockets. */
 import { expect, test } from '@jest/globals';
 import * as today from '../../src/index.ts';
-import { closedLater, relayOptions } from '../groups/keepers/server/open/earlier-clients.ts';
+import { closedLater, relayOptions } from '../keepers/server/open/earlier-clients.ts';
 import { newDir } from '../store/keeper/embedded.ts';
 import { next } from '../support/nodes.ts';
 import { SEVENTH, versionOf } from '../support/version.ts';

@@ -11,7 +11,7 @@ import { primitives } from '../../base/crypto/index.ts';
 import type { Attachment } from '../files/attachment.ts';
 import { readHex, type PeerId } from '../../base/ids.ts';
 import type { SharedKeeperConnections } from '../keepers/client/shared-keeper-connections.ts';
-import { hashOfItem } from '../keepers/server/item-hash.ts';
+import { hashOfItem } from '../../keepers/server/item-hash.ts';
 import { FILE_CHAIN, PART_BYTES, type KeeperStoreState } from '../../keepers/wire.ts';
 import type { Keeper } from '../group-types.ts';
 

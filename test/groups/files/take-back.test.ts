@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, expect, test } from '@jest/globals';
 import * as today from '../../../src/index.ts';
 import type { Attachment, Group, GroupOptions, HearsayNode } from '../../../src/index.ts';
-import { keeperDisk } from '../../../src/groups/keepers/server/keeper-database-adapter.ts';
+import { keeperDisk } from '../../../src/keepers/server/keeper-database-adapter.ts';
 import { nodeLimits } from '../../../src/base/limits.ts';
 import { openStore } from '../../../src/store/open-store.ts';
 import { openDoc } from '../../../src/integrations/yjs/index.ts';

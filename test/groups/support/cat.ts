@@ -4,7 +4,7 @@ import type { KeeperRequest } from '../../../src/groups/keepers/client/keeper-po
 import type { KeeperSync } from '../../../src/groups/keepers/client/keeper-sync.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
 import { MAX_MAILBOX_ITEM_BYTES } from '../../../src/keepers/wire.ts';
-import { hashOfItem } from '../../../src/groups/keepers/server/item-hash.ts';
+import { hashOfItem } from '../../../src/keepers/server/item-hash.ts';
 import { KeeperNetwork, HonestKeeper, type KeeperCodec } from '../../../src/tools/sim/keepers/keeper-network.ts';
 import type { Member } from './circle.ts';
 

@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import * as z from 'zod';
 import * as today from '../../../src/index.ts';
-import { closedLater } from '../../groups/keepers/server/open/earlier-clients.ts';
+import { closedLater } from '../../keepers/server/open/earlier-clients.ts';
 import { newDir } from '../../store/keeper/embedded.ts';
 import { befriend, next } from '../../support/nodes.ts';
 import { SIXTH, versionOf } from '../../support/version.ts';

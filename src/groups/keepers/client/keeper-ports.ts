@@ -10,7 +10,7 @@ import type { Keyring } from '../../keys/keyring.ts';
 import type { MembershipLog } from '../../membership/membership-log.ts';
 import type { AntiEntropy } from '../../sync/anti-entropy.ts';
 import type { Redacted, Redaction } from '../redaction/uploads.ts';
-import type { MemberHostedStores } from '../server/member-hosted-stores.ts';
+import type { MemberHostedStores } from '../../../keepers/server/member-hosted-stores.ts';
 import type { Post, Put, Supersession } from '../../../keepers/wire.ts';
 import type { AnnouncedKeepers } from './announced-keepers.ts';
 import type { KeeperRegistry } from './keeper-registry.ts';

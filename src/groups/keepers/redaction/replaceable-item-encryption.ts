@@ -7,8 +7,8 @@
 import { concat } from '../../../base/util/concat.ts';
 import { primitives } from '../../../base/crypto/index.ts';
 import type { PeerId } from '../../../base/ids.ts';
-import { hashOfItem } from '../server/item-hash.ts';
-import { isUploadedBy, nonceOf } from '../server/redaction-proof.ts';
+import { hashOfItem } from '../../../keepers/server/item-hash.ts';
+import { isUploadedBy, nonceOf } from '../../../keepers/server/redaction-proof.ts';
 import type { ChainKeys } from '../client/remote-store-state.ts';
 import { unwrap, wrap, type Unwrapped } from './replaceable-item.ts';
 

@@ -7,11 +7,7 @@ import { KeeperSync } from '../../../groups/keepers/client/keeper-sync.ts';
 import type { ChainCursor, KeeperStoreKeys } from '../../../groups/keepers/client/remote-store-state.ts';
 import type { Replica } from '../../../groups/sync/anti-entropy.ts';
 import type { PeerId } from '../../../base/ids.ts';
-import {
-  KeeperStores,
-  type KeeperWrite,
-  type KeeperStoreLimits,
-} from '../../../groups/keepers/server/keeper-stores.ts';
+import { KeeperStores, type KeeperWrite, type KeeperStoreLimits } from '../../../keepers/server/keeper-stores.ts';
 import type { Put, KeeperStoreState } from '../../../keepers/wire.ts';
 
 /** The encryption, hashing and serialisation that keeper clients use. */

@@ -5,7 +5,7 @@ import { newSecret, shortHash } from '../../../../src/groups/keys/keyring.ts';
 import { storeKeysAt } from '../../../../src/groups/keys/keeper-store-keys.ts';
 import type { Replica } from '../../../../src/groups/sync/anti-entropy.ts';
 import type { PeerId } from '../../../../src/base/ids.ts';
-import { hashOfItem } from '../../../../src/groups/keepers/server/item-hash.ts';
+import { hashOfItem } from '../../../../src/keepers/server/item-hash.ts';
 import { decodePayload, encodePayload } from '../../../../src/marks/payload-cbor-codec.ts';
 import { seededRandom } from '../../../../src/base/random.ts';
 import {

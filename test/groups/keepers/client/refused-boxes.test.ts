@@ -1,7 +1,7 @@
 import { expect, jest, test } from '@jest/globals';
 import { implementationOf } from '../../../../src/base/util/public-api-facade.ts';
 import type { GroupHandle } from '../../../../src/groups/api/group-handle.ts';
-import { OpenKeeper } from '../../../../src/groups/keepers/server/open/open-keeper.ts';
+import { OpenKeeper } from '../../../../src/keepers/server/open/open-keeper.ts';
 import type { NodeGroups } from '../../../../src/node/node-groups.ts';
 import { Family } from '../../invites/personal/family.ts';
 

@@ -8,7 +8,7 @@ import { filter, firstValueFrom } from 'rxjs';
 import { Joining } from '../../../../src/groups/api/joining.ts';
 import { idOf } from '../../../../src/groups/messages/message-log.ts';
 import { createNode, MemoryNetwork, type Group, type HearsayNode, type NodeOptions } from '../../../../src/index.ts';
-import { keeperDisk } from '../../../../src/groups/keepers/server/keeper-database-adapter.ts';
+import { keeperDisk } from '../../../../src/keepers/server/keeper-database-adapter.ts';
 import { nodeLimits } from '../../../../src/base/limits.ts';
 import { openStore } from '../../../../src/store/open-store.ts';
 import { openDoc } from '../../../../src/integrations/yjs/index.ts';

@@ -27,7 +27,7 @@ const MACHINE: Readonly<Record<string, string>> = {
 const UNUSED = ['ws', 'level', 'multicast-dns', 'node-datachannel', 'node-datachannel/*', '@multiformats/multiaddr'];
 /** In these files, a MiB has 16 KiB. So a keeper is full after a dozen small photos, and a history has parts. */
 const KEEPER_LIMITS = [
-  'src/groups/keepers/server/keeper-agent.ts',
+  'src/keepers/server/keeper-agent.ts',
   'src/groups/attachments/keeper-files.ts',
   'src/groups/keepers/client/chain-upload.ts',
 ];

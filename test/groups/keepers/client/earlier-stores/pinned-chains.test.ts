@@ -7,7 +7,7 @@ import type { GroupKeepersPort } from '../../../../../src/groups/keepers/client/
 import type { KeeperSyncPort } from '../../../../../src/groups/keepers/client/keeper-sync-port.ts';
 import { KeeperSync } from '../../../../../src/groups/keepers/client/keeper-sync.ts';
 import { remoteStoreOf, type RemoteStore } from '../../../../../src/groups/keepers/client/remote-store-state.ts';
-import { hashOfItem } from '../../../../../src/groups/keepers/server/item-hash.ts';
+import { hashOfItem } from '../../../../../src/keepers/server/item-hash.ts';
 import type { ChainState, Put } from '../../../../../src/keepers/wire.ts';
 import { storeKeysAt } from '../../../../../src/groups/keys/keeper-store-keys.ts';
 import { dataIn, encodePayload } from '../../../../../src/marks/payload-cbor-codec.ts';

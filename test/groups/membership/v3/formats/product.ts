@@ -23,7 +23,7 @@ import { openOwn, sealOwn } from '../../../../../src/groups/keepers/redaction/re
 import { hashOfMessage, Keyring, signed, type EnvelopeUse } from '../../../../../src/groups/keys/keyring.ts';
 import { topicOf as wireTopicOf } from '../../../../../src/runtime/host/broadcast-registry.ts';
 import type { PeerId } from '../../../../../src/base/ids.ts';
-import { hashOfItem } from '../../../../../src/groups/keepers/server/item-hash.ts';
+import { hashOfItem } from '../../../../../src/keepers/server/item-hash.ts';
 import type { Put } from '../../../../../src/keepers/wire.ts';
 import { DEFAULT_NODE_LIMITS } from '../../../../../src/base/limits.ts';
 import { dataIn, encodePayload } from '../../../../../src/marks/payload-cbor-codec.ts';
