@@ -222,3 +222,22 @@ describe('without `audience`', () => {
     expect(eventsOf(ann, 'audience-changed')).toMatchObject([{ reason: expect.stringContaining('`audience`') }]);
   });
 });
+
+test.each([2, 3])('an unsigned item with %i hops does not spread from a device that lacks its secret', async (hops) => {
+  const audience = () => ({ ...FAMILY, hops });
+  const marks = defineMarks({ offer: { schema: Addressed, key: 'id', ttlMs: schemas.offer.ttlMs, audience } });
+  const { town, mum, ann, bob } = await new Circles().household({ marks, hops });
+  const aunt = await town.lender('Aunt', ann.setup);
+  await town.befriend(mum, aunt);
+  const phone = await town.secondDevice(ann, 'phone');
+  await town.pass(30_000);
+  await town.stop(phone);
+  await ann.post('ring');
+  await town.settle();
+  await town.stop(ann);
+  for (const device of [phone, ann]) {
+    await town.start(device);
+    await town.pass(30_000);
+  }
+  expect([shownBy(phone, mum, aunt, bob), bob.ended]).toEqual([['ring', 'ring', 'ring', ''], []]);
+});

@@ -58,6 +58,23 @@ describe('a new enum value', () => {
     expect(shown).toEqual([]);
   });
 
+  test('forwards an item after the update with the hops of a copy that came second', async () => {
+    const { town, ann, bob, cat } = await late(narrow);
+    const detour = await town.lender('Dan');
+    for (const other of [ann, bob]) await town.befriend(detour, other);
+    await town.stop(bob);
+    await ann.post('sofa');
+    await town.settle();
+    await town.stop(ann);
+    for (const one of [bob, ann]) {
+      await town.start(one);
+      await town.pass(30_000);
+    }
+    await town.stop(ann, detour);
+    await town.update(bob, { marks });
+    expect(shownBy(bob, cat)).toEqual(['sofa', 'sofa']);
+  });
+
   test('does not take an item past `accept`', async () => {
     const { town, ann, bob, cat } = await late(narrow);
     await ann.post('spam');

@@ -1,5 +1,6 @@
 /** Tells an app with items which known rumors have come again with hops left, a batch in each event. I/O adapter. */
 import { HALF_ID_BYTES, readHex, type PeerId } from '../../../base/ids.ts';
+import type { Copy } from '../../../base/tracked-offers.ts';
 import { REACH_WIRE } from '../../../marks/reserved-paths.ts';
 import type { AgentRunner } from '../agent/agent-runner.ts';
 
@@ -9,23 +10,23 @@ const MAX_BATCH = 65_536;
 export class RaisedReaches {
   readonly #runner: AgentRunner;
   readonly #our: PeerId;
-  /** The reaches by the first half of the id. It grows until its event has taken it. */
-  #batch: Map<string, number> | undefined;
+  /** The copies with the most hops, by the first half of the id. It grows until its event has taken it. */
+  #batch: Map<string, Copy> | undefined;
 
   constructor(runner: AgentRunner, our: PeerId) {
     this.#runner = runner;
     this.#our = our;
   }
 
-  add(id: Uint8Array, reach: number): void {
+  add(id: Uint8Array, copy: Copy): void {
     const batch = this.#batch ?? this.#begin();
     const key = readHex(id, 0, HALF_ID_BYTES);
-    if (batch.size < MAX_BATCH) batch.set(key, Math.max(reach, batch.get(key) ?? 0));
+    if (batch.size < MAX_BATCH && copy.reach > (batch.get(key)?.reach ?? 0)) batch.set(key, copy);
   }
 
-  #begin(): Map<string, number> {
-    const batch = new Map<string, number>();
-    const take = (): ReadonlyMap<string, number> => {
+  #begin(): Map<string, Copy> {
+    const batch = new Map<string, Copy>();
+    const take = (): ReadonlyMap<string, Copy> => {
       this.#batch = undefined;
       return batch;
     };

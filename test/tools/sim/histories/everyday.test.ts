@@ -66,3 +66,23 @@ test.each([
   },
   600_000,
 );
+
+test('an edit takes back an unread version that a friend had uploaded before its author did', () =>
+  expectToHold(192_000_188, [
+    ['addRelay', { relay: 'Ray' }],
+    ['add', { device: 'Ann' }],
+    ['add', { device: 'Bob' }],
+    ['add', { device: 'Cat' }],
+    ['add', { device: 'Dan' }],
+    ['befriend', { by: 'Ann', whom: 'Bob', together: true }],
+    ['befriend', { by: 'Ann', whom: 'Cat', together: true }],
+    ['befriend', { by: 'Bob', whom: 'Dan', together: false }],
+    ['befriend', { by: 'Cat', whom: 'Dan', together: false }],
+    ['leave', { by: 'Dan' }],
+    ['note', { by: 'Ann', n: 2 }],
+    ['come', { by: 'Bob' }],
+    ['note', { by: 'Bob', n: 6 }, 8000],
+    ['leave', { by: 'Ann' }],
+    ['note', { by: 'Bob', n: 12 }, 8000],
+    ['come', { by: 'Dan' }, 8000],
+  ] as never));
