@@ -8,7 +8,7 @@
  * rumor is lost. Until then the node behaves as if it had never seen the rumor. Sans-I/O.
  */
 import type { PeerId, RumorId } from '../../base/ids.ts';
-import type { GossipContext } from './gossip-context.ts';
+import type { Exposure, GossipContext } from './gossip-context.ts';
 import { EMBARGO_MAX_MS, EMBARGO_MIN_MS, embargoMs, leaveMs } from './proxy-passing-delays.ts';
 import { HeldRumors, type HeldLimits, type HeldRumor, type HeldRoute } from './held-rumors.ts';
 import { ProxySelector } from './proxy-selector.ts';
@@ -27,7 +27,6 @@ export class ProxyPassing<Body> {
   readonly #limits: HeldLimits;
   readonly #held: HeldRumors<Body>;
   readonly proxies: ProxySelector<Body>;
-  #hasSaidUnhidden = false;
 
   constructor(context: GossipContext<Body>, limits: HeldLimits, restored: readonly RestoredRumor<Body>[]) {
     this.#context = context;
@@ -102,6 +101,7 @@ export class ProxyPassing<Body> {
       return held.isToPass;
     }
     if (given.bytes > this.#limits.maxHeldBytes) {
+      this.#warn(given, 'full');
       this.#publish({ ...given, delivered: given.delivered || isBeingDelivered });
       return false;
     }
@@ -168,8 +168,10 @@ export class ProxyPassing<Body> {
     const proxy = config.pass === false ? undefined : this.proxies.next(rumor);
     if (proxy === undefined) {
       // Without subscribers, as right after a start, the rumor would be lost. So it stays until the embargo ends.
-      if (subscribers.size > 0) this.#release(rumor);
-      return;
+      if (subscribers.size === 0) return;
+      // The coin's choice to publish is deniable only while the node could have been somebody's proxy.
+      if (config.pass !== false && (rumor.isToPass || !this.proxies.hasAny)) this.#warn(rumor, 'alone');
+      return this.#release(rumor);
     }
     rumor.successor = proxy;
     rumor.tried.add(proxy);
@@ -190,15 +192,12 @@ export class ProxyPassing<Body> {
     if (leftMs > 0 && leftMs <= EMBARGO_MAX_MS) return this.#setEmbargo(id, rumor.deadlineMs);
     if (tellers.some((peer) => peer !== rumor.successor)) return this.#arrived(rumor);
     if (rumor.successor !== undefined && tellers.length === 0) this.proxies.failed(rumor.successor);
-    if (rumor.successor === undefined && rumor.from === this.#context.our) this.#sayUnhidden();
+    this.#warn(rumor, rumor.successor === undefined ? 'alone' : 'dropped');
     this.#release(rumor);
   }
 
-  #sayUnhidden(): void {
-    if (this.#hasSaidUnhidden) return;
-    this.#hasSaidUnhidden = true;
-    const reason = 'no proxy was online, so this node has published a message itself';
-    this.#context.notice({ name: 'pass-hides-nothing', reason });
+  #warn({ from }: Passed<Body>, cause: Exposure): void {
+    if (from === this.#context.our && this.#context.config.hops > 0) this.#context.exposed(cause);
   }
 
   /** Stops holding a rumor that other peers have, and credits its proxy. */
@@ -227,8 +226,10 @@ export class ProxyPassing<Body> {
       let next = this.#held.surplus(our);
       next !== undefined && !this.#held.fits(bytes);
       next = this.#held.surplus(our)
-    )
+    ) {
+      this.#warn(next, 'full');
       this.#release(next);
+    }
   }
 
   #release(rumor: HeldRumor<Body>): void {

@@ -132,12 +132,13 @@ export class ProxySelector<Body> {
 
   /**
    * The possible proxies: current subscribers that `tell` allows, so they run the agent and are online. With an offline
-   * proxy this node would be alone with the rumor, and would have to publish it itself after a timeout.
+   * proxy this node would be alone with the rumor, and would have to publish it itself after a timeout. Another device
+   * of the user would hide nothing.
    */
   #candidates(): readonly PeerId[] {
     const { peers: circle, subscribers, nowMs } = this.#context;
     return circle.everybody().filter((peer) => {
-      if (!this.#context.mayTell(peer) || !subscribers.has(peer)) return false;
+      if (!this.#context.mayTell(peer) || !subscribers.has(peer) || circle.isOwn(peer)) return false;
       const failures = this.#failures.get(peer);
       const blocked =
         failures !== undefined && failures.count >= MAX_FAILURES && !isOver(failures.untilMs, nowMs, BLOCKED_MS);

@@ -7,6 +7,7 @@ import type { Seen } from '../../../src/base/agent.ts';
 import type { PeerId } from '../../../src/base/ids.ts';
 import { seededRandom, type Random } from '../../../src/base/random.ts';
 import { gossipConfig, type GossipConfig } from '../../../src/wrapper/config.ts';
+import { EXPOSURES, type Exposure } from '../../../src/wrapper/core/gossip-context.ts';
 import { GossipCore, type CoreSetup } from '../../../src/wrapper/core/gossip-core.ts';
 import {
   EMBARGO_MAX_MS,
@@ -80,6 +81,10 @@ function coreOf(
   return core;
 }
 
+const warns = (cause: Exposure): Out => ({
+  type: 'Notice',
+  event: { name: 'pass-hides-nothing', reason: EXPOSURES[cause] },
+});
 const mine: In = { type: 'Published', id: ID, body: 'news', bytes: 4 };
 const leaves: In = { type: 'TimerFired', timer: { of: 'leave', id: ID } };
 const embargoed: In = { type: 'TimerFired', timer: { of: 'embargo', id: ID } };
@@ -344,7 +349,7 @@ rows('the embargo', [
     before: [mine, leaves],
     atMs: DEADLINE,
     input: embargoed,
-    effects: publishes(ANN, true),
+    effects: [warns('dropped'), ...publishes(ANN, true)],
   },
   {
     name: 'when the embargo ends, a rumor that was passed to us is published, too',
@@ -368,7 +373,7 @@ rows('the embargo', [
     before: [mine, leaves],
     atMs: DEADLINE - EMBARGO_MAX_MS - 1,
     input: embargoed,
-    effects: publishes(ANN, true),
+    effects: [warns('dropped'), ...publishes(ANN, true)],
   },
   {
     name: 'an embargo timer of a rumor that is no longer held does nothing',
@@ -419,7 +424,7 @@ rows('the embargo', [
     before: [mine, leaves, copy(BOB, 0)],
     atMs: DEADLINE,
     input: embargoedAfter(BOB),
-    effects: publishes(ANN, true),
+    effects: [warns('dropped'), ...publishes(ANN, true)],
   },
   {
     name: 'with `hops: 0` the end of the embargo sends nothing',
@@ -614,7 +619,25 @@ rows('rumors to pass on', [
     config: STEM,
     setup: { maxHeldBytes: 3 },
     input: mine,
-    effects: [publish(ANN, true), { ...published, passed: false }],
+    effects: [warns('full'), publish(ANN, true), { ...published, passed: false }],
+  },
+  {
+    name: 'a message with one hop takes no proxy, and the app is told',
+    config: STEM,
+    input: { ...mine, hops: 1 },
+    effects: [
+      { type: 'Publish', id: ID, hops: 0, body: 'news', from: ANN, had: true, isHidden: false },
+      warns('oneHop'),
+      { ...published, hops: 0, passed: false },
+    ],
+  },
+  {
+    name: "the user's other devices are no proxies, and the app is told",
+    config: STEM,
+    setup: { trust: { isBlocked: () => false, hasLabel: () => true, personOf: () => ANN } },
+    before: [mine],
+    input: leaves,
+    effects: [warns('alone'), ...publishes(ANN, true)],
   },
 ]);
 
@@ -688,7 +711,7 @@ rows('after a restart', [
     setup: { held: [restored] },
     atMs: NOW + 60_000,
     input: embargoed,
-    effects: publishes(ANN, false),
+    effects: [warns('dropped'), ...publishes(ANN, false)],
   },
   {
     name: 'a rumor delivered before a restart is not delivered again',
@@ -696,7 +719,7 @@ rows('after a restart', [
     setup: { held: [{ ...restored, delivered: true }] },
     atMs: NOW + 60_000,
     input: embargoed,
-    effects: publishes(ANN, true),
+    effects: [warns('dropped'), ...publishes(ANN, true)],
   },
 ]);
 
