@@ -3,8 +3,10 @@ import { expect, test } from '@jest/globals';
 import { MAX_MAILBOX_ITEM_BYTES } from '../../src/keepers/wire.ts';
 import {
   encodeIntroduction,
+  fitted,
   introductionIn,
   MAX_LISTED,
+  MAX_MAILED,
   MAX_TOKENS,
   sealIntroduction,
   type IntroductionContent,
@@ -29,6 +31,16 @@ test('the largest introduction is well-formed, and fits a box', () => {
   expect(sealIntroduction(largest, new Uint8Array(32), 0, randomBytes).length).toBeLessThanOrEqual(
     MAX_MAILBOX_ITEM_BYTES,
   );
+});
+
+test('an introduction lists fewer pokes only if all would not fit its box', () => {
+  const mail = { pokes: times(MAX_MAILED, new Uint8Array(20)), took: times(MAX_MAILED, 2 ** 32 - 1) };
+  const crowded = fitted({ ...largest, ...mail });
+  expect(introductionIn(encodeIntroduction(crowded))).toMatchObject({ ...largest, isListFull: true });
+  expect(sealIntroduction(crowded, new Uint8Array(32), 0, randomBytes).length).toBeLessThanOrEqual(
+    MAX_MAILBOX_ITEM_BYTES,
+  );
+  expect(fitted({ ...largest, ...mail, answers: [] })).toMatchObject(mail);
 });
 
 test('an introduction cannot put a path into the address that its reader dials', () => {

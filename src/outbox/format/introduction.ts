@@ -6,9 +6,11 @@ import * as z from 'zod/mini';
 import { isPeerId, type PeerId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
 import { tupleOf } from '../../base/util/zod-tuple.ts';
+import { MAX_MAILBOX_ITEM_BYTES } from '../../keepers/wire.ts';
 import { dataIn, encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { TOKEN_BYTES } from '../../pals/messages.ts';
-import { seal } from './envelope.ts';
+import { TICKET_BYTES } from '../mail/mailed-poke.ts';
+import { envelopeBytes, seal } from './envelope.ts';
 import { SECRET_BYTES } from './outbox-keys.ts';
 
 export const INTRODUCTION_CONTEXT = 'introduction';
@@ -16,6 +18,8 @@ export const INTRODUCTION_CONTEXT = 'introduction';
 export const MAX_TOKENS = 16;
 /** The most relays, and the most chains, that an introduction names. The largest one then fits a box. */
 export const MAX_LISTED = 4;
+/** The most tickets, and the most receipts, in one introduction. */
+export const MAX_MAILED = 48;
 
 /** The inviter's answer to a redemption. `refused` is `null` for an acceptance. */
 export interface RedemptionAnswer {
@@ -23,8 +27,19 @@ export interface RedemptionAnswer {
   readonly refused: string | null;
 }
 
-export interface IntroductionContent {
-  /** The secret of the sender's outbox. Absent for a peer who only gets a refusal. */
+/** Release 0.7 knows none of these fields. */
+export interface MailFields {
+  /** The tickets of the sender's mailed pokes, oldest first. */
+  readonly pokes?: readonly Uint8Array[] | undefined;
+  /** Further pokes would have to wait for receipts. */
+  readonly isListFull?: boolean | undefined;
+  /** The receipts for the recipient's pokes that an app has handled, and for those that it has refused. */
+  readonly took?: readonly number[] | undefined;
+  readonly declined?: readonly number[] | undefined;
+}
+
+export interface IntroductionContent extends MailFields {
+  /** The secret of the sender's outbox. Absent for a peer who only gets a refusal or mailed pokes. */
   readonly secret?: Uint8Array | undefined;
   /** The sender has the recipient's secret. */
   readonly has: boolean;
@@ -45,6 +60,7 @@ const bytes = (length: number): z.ZodMiniType<Uint8Array> =>
 const text = z.string().check(z.maxLength(64));
 const hex = (digits: number): z.ZodMiniType<string> => z.string().check(z.length(digits), z.regex(/^[0-9a-f]*$/));
 const natural = z.int().check(z.minimum(0));
+const receipts = z.optional(z.array(natural).check(z.maxLength(MAX_MAILED)));
 const content = z.object({
   secret: z.optional(bytes(SECRET_BYTES)),
   has: z.boolean(),
@@ -54,10 +70,22 @@ const content = z.object({
   at: z.optional(z.array(tupleOf(z.custom<PeerId>(isPeerId), hex(32))).check(z.maxLength(MAX_LISTED))),
   atMs: z.optional(natural),
   after: z.optional(z.array(tupleOf(hex(16), natural)).check(z.maxLength(MAX_LISTED))),
+  pokes: z.optional(z.array(bytes(TICKET_BYTES)).check(z.maxLength(MAX_MAILED))),
+  isListFull: z.optional(z.boolean()),
+  took: receipts,
+  declined: receipts,
 }) satisfies z.ZodMiniType<IntroductionContent, unknown>;
 
 export function encodeIntroduction(introduction: IntroductionContent): Uint8Array {
   return encodePayload(introduction);
+}
+
+/** Leaves out the newest tickets, and then receipts, until the introduction fits a box. */
+export function fitted(introduction: IntroductionContent): IntroductionContent {
+  const field = (['pokes', 'took', 'declined'] as const).find((name) => (introduction[name]?.length ?? 0) > 0);
+  if (field === undefined || envelopeBytes(1, encodeIntroduction(introduction).length) <= MAX_MAILBOX_ITEM_BYTES)
+    return introduction;
+  return fitted({ ...introduction, [field]: introduction[field]?.slice(0, -1), isListFull: true });
 }
 
 /** @param key the pair key towards the recipient */
