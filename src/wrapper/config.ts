@@ -72,6 +72,17 @@ export function hopCeiling(maxHops: unknown = MAX_HOPS): number {
  */
 export const MIN_HOPS_TO_PASS = 2;
 
+/** A relay keeps a stem for no longer. */
+const MAX_PASS_WAIT_MS = 2_592_000_000;
+
+/** @throws HearsayError `HEARSAY_BAD_CONFIG` */
+export function expectPassWait(waitMs: unknown, isDurable: boolean): void {
+  if (waitMs === undefined) return;
+  const rule = `to be an integer from 1000 to ${MAX_PASS_WAIT_MS} (30 days)`;
+  expect(isInteger(waitMs, 1_000, MAX_PASS_WAIT_MS), 'passWaitMs', rule, waitMs);
+  expect(isDurable, 'passWaitMs', 'to be left out with `durable: false`, since such an app has no outbox', waitMs);
+}
+
 /**
  * Validates the config given in code, and fills in defaults.
  * @throws HearsayError as {@link configChange} does

@@ -2,7 +2,18 @@
 import { expect, HearsayError } from '../base/errors.ts';
 import type { FormName, SharingOptions } from './option-types.ts';
 
-const SHARING = ['hops', 'hear', 'tell', 'pass', 'durable', 'maxHops', 'pinConfig', 'pinAudience', 'passWithOneHop'];
+const SHARING = [
+  'hops',
+  'hear',
+  'tell',
+  'pass',
+  'passWaitMs',
+  'durable',
+  'maxHops',
+  'pinConfig',
+  'pinAudience',
+  'passWithOneHop',
+];
 const INTERCEPTORS = ['outgoing', 'incoming', 'accept'];
 const FORMS: Readonly<Record<FormName, readonly string[]>> = {
   events: ['events', ...INTERCEPTORS],

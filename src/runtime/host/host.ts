@@ -105,6 +105,7 @@ export class Host {
         message: `The agent \`${name}\` gossips, but cannot hear. A wrapper around \`withGossip\` has to pass on all handlers of its agent, also \`readRumor\` and \`onRumor\`.`,
       });
     }
+    this.#expectOutboxFor(agent);
     const start = {};
     this.#starting.set(name, start);
     let running: HostedAgent | undefined;
@@ -393,6 +394,11 @@ export class Host {
     const running = this.#running.get(name);
     if (running !== undefined) this.#deliverSign(running, wire, { type: 'fact', mark, data }, this.#port.our);
     this.after(name, done);
+  }
+
+  #expectOutboxFor({ passWaitMs }: Agent): void {
+    const rule = 'to be left out unless the node has `outbox: true`, since messages wait for their proxies at a relay';
+    expect(passWaitMs === undefined || this.#port.outbox?.() !== undefined, 'passWaitMs', rule, passWaitMs);
   }
 
   #perform(from: HostedAgent, effect: OutgoingEffect, answering: Subscriber | undefined): void {

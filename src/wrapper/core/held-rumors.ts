@@ -10,12 +10,12 @@ export interface HeldRumor<Body> {
   readonly bytes: number;
   /**
    * The time at which this node stops waiting for a proxy to publish the rumor, and publishes the rumor itself (the end
-   * of the embargo), in ms since 1970.
+   * of the embargo), in ms since 1970. With `passWaitMs`, it tries another proxy then.
    */
   deadlineMs: number;
   /** The hops that the rumor will have left at its receivers. */
   hops: number;
-  /** The peer that passed the rumor here. It is this node's id for its own rumors, and after a restart. */
+  /** The peer that passed the rumor here. It is this node's id for its own rumors, and if the disk does not say. */
   from: PeerId;
   /** The proxy to which the rumor was passed. */
   successor: PeerId | undefined;
@@ -26,10 +26,19 @@ export interface HeldRumor<Body> {
   readonly tried: Set<PeerId>;
   /** The local agent has received or published the rumor, so it must not be delivered again. */
   delivered: boolean;
-  /** The rumor's random delay before it leaves is still running. */
-  leaving: boolean;
   /** After its delay, the rumor goes to a proxy if there is one. */
   isToPass: boolean;
+}
+
+/** What the disk also has of a rumor with `passWaitMs`, whose walk outlasts many restarts. */
+export interface Walk {
+  readonly from: PeerId;
+  readonly tried: readonly PeerId[];
+  readonly isToPass: boolean;
+  /** When this node gives up on proxies. */
+  readonly untilMs: number;
+  /** Set if the successor gets the rumor through its mailbox: when it was chosen. */
+  readonly mailedMs?: number | undefined;
 }
 
 /** Where a rumor that this node holds for proxy passing came from and went to, for `app.explain`. */
@@ -50,17 +59,17 @@ export interface HeldLimits {
   readonly maxHeldBytes: number;
 }
 
-export class HeldRumors<Body> {
+export class HeldRumors<Rumor extends HeldRumor<unknown>> {
   readonly #limits: HeldLimits;
   /** The held rumors, oldest first. */
-  readonly #rumors: Map<RumorId, HeldRumor<Body>> = new Map();
+  readonly #rumors: Map<RumorId, Rumor> = new Map();
   #bytes = 0;
 
   constructor(limits: HeldLimits) {
     this.#limits = limits;
   }
 
-  all(): readonly HeldRumor<Body>[] {
+  all(): readonly Rumor[] {
     return [...this.#rumors.values()];
   }
 
@@ -68,7 +77,7 @@ export class HeldRumors<Body> {
     return this.#rumors.size === 0;
   }
 
-  get(id: RumorId): HeldRumor<Body> | undefined {
+  get(id: RumorId): Rumor | undefined {
     // A fast path: every received rumor is looked up here, and even an empty `Map` would hash the id.
     if (this.#rumors.size === 0) return undefined;
     return this.#rumors.get(id);
@@ -93,12 +102,12 @@ export class HeldRumors<Body> {
   }
 
   /** The next rumor to evict: the oldest that came from a peer, or else the oldest. */
-  surplus(our: PeerId): HeldRumor<Body> | undefined {
+  surplus(our: PeerId): Rumor | undefined {
     for (const rumor of this.#rumors.values()) if (rumor.from !== our) return rumor;
     return this.#rumors.values().next().value;
   }
 
-  add(rumor: HeldRumor<Body>): void {
+  add(rumor: Rumor): void {
     this.#rumors.set(rumor.id, rumor);
     this.#bytes += rumor.bytes;
   }

@@ -4,7 +4,9 @@
  */
 import type { AgentEvent, Seen } from '../../base/agent.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
+import type { OutboxSurvey } from '../../base/stems.ts';
 import type { GossipConfig } from '../config.ts';
+import type { Walk } from './held-rumors.ts';
 
 /** `targets` are the peers that the user added, and `leeches` the peers that added the user (Urbit's words). */
 export type PalsList = 'targets' | 'leeches';
@@ -67,6 +69,8 @@ export type Input<Body> =
       readonly body: Body;
       readonly bytes: number;
       readonly hops?: number;
+      /** With `passWaitMs`, the proxy to try first. */
+      readonly preferred?: PeerId | undefined;
     }
   /** The inner agent's `onWatch` returned a rumor that is meant only for the new subscriber `to`. */
   | {
@@ -104,6 +108,10 @@ export type Input<Body> =
     }
   /** The agent has received a rumor that this node holds for proxy passing. */
   | { readonly type: 'HeldDelivered'; readonly id: RumorId }
+  /** A held rumor is the version of an item that has ended. */
+  | { readonly type: 'HeldEnded'; readonly id: RumorId }
+  /** `known` are the held rumors that the seen-set has. */
+  | { readonly type: 'OutboxSurveyed'; readonly survey: OutboxSurvey; readonly known: readonly RumorId[] }
   /** The proxy accepted or refused the rumor. */
   | { readonly type: 'PassAnswered'; readonly id: RumorId; readonly peer: PeerId; readonly refused: boolean }
   /** The agent has received a quarantined rumor, so the saved copy can be deleted. */
@@ -174,6 +182,7 @@ export type GossipEffect<Body> =
       readonly hops: number;
       readonly successor: PeerId | undefined;
       readonly deadlineMs: number;
+      readonly walk?: Walk;
       readonly delivered: boolean;
       readonly body: Body;
     }

@@ -30,6 +30,11 @@ export function leaveMs(random: Random): number {
   return Math.min(LEAVE_MAX_MS, exponentialMs(random, LEAVE_MEAN_MS));
 }
 
+/** With `passWaitMs`, a proxy has a twelfth to a quarter of it (our choice: 6 to 18 hours of three days). */
+export function retryMs(random: Random, waitMs: number): number {
+  return Math.ceil(waitMs / 12) + random.below(Math.ceil(waitMs / 6));
+}
+
 /** Inverse transform sampling of an exponential distribution. The divisor is never 0, so the result is finite. */
 function exponentialMs(random: Random, meanMs: number): number {
   return Math.round(Math.log(RANDOM_RANGE / (random.below(RANDOM_RANGE) + 1)) * meanMs);

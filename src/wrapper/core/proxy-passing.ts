@@ -1,6 +1,6 @@
 /**
  * Proxy passing, which hides a rumor's author: holds rumors, sends them through proxies, and guarantees that they are
- * published. See test/rules.md#passing.
+ * published. Its proxies are online, unlike those of mailbox-passing.ts. See test/rules.md#passing.
  *
  * A node holds a rumor until it knows that the rumor was published. A proxy's acknowledgement does not prove that. Nor
  * does a copy from the proxy with few hops left, which perhaps no other node received. Each holder therefore sets a
@@ -10,32 +10,20 @@
 import type { PeerId, RumorId } from '../../base/ids.ts';
 import type { Exposure, GossipContext } from './gossip-context.ts';
 import { EMBARGO_MAX_MS, EMBARGO_MIN_MS, embargoMs, leaveMs } from './proxy-passing-delays.ts';
-import { HeldRumors, type HeldLimits, type HeldRumor, type HeldRoute } from './held-rumors.ts';
-import { ProxySelector } from './proxy-selector.ts';
+import type { HeldLimits, HeldRumor } from './held-rumors.ts';
+import { RumorHolder, type Passed, type RestoredRumor } from './rumor-holder.ts';
 
-/** A rumor that was held for proxy passing before a restart, as read from disk. */
-export type RestoredRumor<Body> = Pick<
-  HeldRumor<Body>,
-  'id' | 'body' | 'bytes' | 'deadlineMs' | 'hops' | 'successor' | 'delivered'
->;
+interface Embargoed<Body> extends HeldRumor<Body> {
+  /** The rumor's random delay before it leaves is still running. */
+  leaving: boolean;
+}
 
-/** A rumor to pass. `from` is this node's id for its own rumors. */
-export type Passed<Body> = Pick<HeldRumor<Body>, 'id' | 'body' | 'bytes' | 'hops' | 'from' | 'delivered'>;
-
-export class ProxyPassing<Body> {
-  readonly #context: GossipContext<Body>;
-  readonly #limits: HeldLimits;
-  readonly #held: HeldRumors<Body>;
-  readonly proxies: ProxySelector<Body>;
-
+export class ProxyPassing<Body> extends RumorHolder<Body, Embargoed<Body>> {
   constructor(context: GossipContext<Body>, limits: HeldLimits, restored: readonly RestoredRumor<Body>[]) {
-    this.#context = context;
-    this.#limits = limits;
-    this.#held = new HeldRumors(limits);
-    this.proxies = new ProxySelector(context);
+    super(context, limits);
     const { our } = context;
     for (const rumor of [...restored].sort((a, b) => a.deadlineMs - b.deadlineMs)) {
-      this.#held.add({
+      this.held.add({
         ...rumor,
         from: our,
         tried: new Set(rumor.successor === undefined ? [] : [rumor.successor]),
@@ -45,41 +33,14 @@ export class ProxyPassing<Body> {
     }
   }
 
-  has(id: RumorId): boolean {
-    return this.#held.get(id) !== undefined;
-  }
-
-  get isHoldingAny(): boolean {
-    return !this.#held.isEmpty;
-  }
-
-  routeOf(id: RumorId): HeldRoute | undefined {
-    const rumor = this.#held.get(id);
-    return (
-      rumor && {
-        hops: rumor.hops + 1,
-        from: rumor.from === this.#context.our ? undefined : rumor.from,
-        proxy: rumor.successor,
-      }
-    );
-  }
-
-  /**
-   * Whether the peer may pass one more rumor to this node. If not, it finds another proxy. Without a quota, a peer
-   * could force the early publication of held rumors by filling the capacity.
-   */
-  admits(from: PeerId, bytes: number): boolean {
-    return this.#held.admits(from, bytes);
-  }
-
-  isDelivered(id: RumorId): boolean {
-    return this.#held.get(id)?.delivered === true;
+  get hasUnsent(): boolean {
+    return this.isHoldingAny;
   }
 
   /** Resumes the embargoes after a restart, with enough time for subscribers to reconnect. */
   started(): void {
-    const { nowMs } = this.#context;
-    for (const rumor of this.#held.all()) {
+    const { nowMs } = this.context;
+    for (const rumor of this.held.all()) {
       rumor.deadlineMs = Math.max(rumor.deadlineMs, nowMs + EMBARGO_MIN_MS);
       this.#setEmbargo(rumor.id, rumor.deadlineMs);
     }
@@ -87,27 +48,22 @@ export class ProxyPassing<Body> {
     this.#makeRoom(0);
   }
 
-  /**
-   * Holds a rumor. After a random delay it goes to a proxy, or to all subscribers. A rumor that is already held came
-   * back in a loop, and takes another route.
-   * @param isBeingDelivered the agent is about to receive the rumor, and {@link delivered} follows
-   * @returns whether the rumor goes to a proxy first
-   */
+  /** After a random delay, the rumor goes to a proxy or to all subscribers. */
   take(given: Passed<Body>, isBeingDelivered = false): boolean {
-    const { our, nowMs, random } = this.#context;
-    const held = this.#held.get(given.id);
+    const { our, nowMs, random } = this.context;
+    const held = this.held.get(given.id);
     if (held !== undefined) {
       this.#again(held, given);
       return held.isToPass;
     }
-    if (given.bytes > this.#limits.maxHeldBytes) {
+    if (given.bytes > this.limits.maxHeldBytes) {
       this.#warn(given, 'full');
-      this.#publish({ ...given, delivered: given.delivered || isBeingDelivered });
+      this.publish({ ...given, delivered: given.delivered || isBeingDelivered });
       return false;
     }
     this.#makeRoom(given.bytes);
     const { id, from } = given;
-    const rumor: HeldRumor<Body> = {
+    const rumor: Embargoed<Body> = {
       ...given,
       deadlineMs: nowMs + embargoMs(random),
       successor: undefined,
@@ -115,8 +71,8 @@ export class ProxyPassing<Body> {
       leaving: false,
       isToPass: false,
     };
-    this.#held.add(rumor);
-    this.#save(rumor);
+    this.held.add(rumor);
+    this.save(rumor);
     rumor.delivered ||= isBeingDelivered;
     this.#setEmbargo(id, rumor.deadlineMs);
     this.#leaveLater(rumor);
@@ -135,15 +91,9 @@ export class ProxyPassing<Body> {
    * ten if a copy needed the full hop count, and happens to one in 200 with half.
    */
   publishedCopyReceived(id: RumorId, from: PeerId, hops: number): void {
-    const rumor = this.#held.get(id);
+    const rumor = this.held.get(id);
     if (rumor === undefined || (rumor.successor === from && hops * 2 < rumor.hops)) return;
     this.#arrived(rumor);
-  }
-
-  /** Records on disk that the local agent has received a rumor which this node holds for proxy passing. */
-  delivered(id: RumorId): void {
-    const rumor = this.#held.get(id);
-    if (rumor !== undefined) this.#save(rumor);
   }
 
   /**
@@ -153,62 +103,67 @@ export class ProxyPassing<Body> {
   answered(id: RumorId, peer: PeerId, refused: boolean): void {
     if (!refused) return this.proxies.responded(peer);
     this.proxies.missed(peer);
-    const rumor = this.#held.get(id);
+    const rumor = this.held.get(id);
     if (rumor === undefined || rumor.successor !== peer) return;
     rumor.successor = undefined;
     this.#leaveLater(rumor);
   }
 
+  timerFired(timer: 'leave' | 'embargo', id: RumorId, tellers: readonly PeerId[]): void {
+    if (timer === 'leave') this.#due(id);
+    else this.#embargoEnded(id, tellers);
+  }
+
   /** Passes or publishes a rumor whose random delay is over. Does nothing if the rumor was not waiting. */
-  due(id: RumorId): void {
-    const rumor = this.#held.get(id);
+  #due(id: RumorId): void {
+    const rumor = this.held.get(id);
     if (rumor?.leaving !== true) return;
     rumor.leaving = false;
-    const { config, subscribers } = this.#context;
+    const { config, subscribers } = this.context;
     const proxy = config.pass === false ? undefined : this.proxies.next(rumor);
     if (proxy === undefined) {
       // Without subscribers, as right after a start, the rumor would be lost. So it stays until the embargo ends.
       if (subscribers.size === 0) return;
       // The coin's choice to publish is deniable only while the node could have been somebody's proxy.
       if (config.pass !== false && (rumor.isToPass || !this.proxies.hasAny)) this.#warn(rumor, 'alone');
-      return this.#release(rumor);
+      return this.release(rumor);
     }
     rumor.successor = proxy;
     rumor.tried.add(proxy);
-    this.#save(rumor);
-    this.#context.emit({ type: 'Pass', id, to: proxy, hops: rumor.hops, body: rumor.body });
+    this.save(rumor);
+    this.context.emit({ type: 'Pass', id, to: proxy, hops: rumor.hops, body: rumor.body });
   }
 
   /**
    * Publishes a held rumor, unless others have it.
    * @param tellers the peers that sent or offered the rumor meanwhile
    */
-  embargoEnded(id: RumorId, tellers: readonly PeerId[]): void {
-    const rumor = this.#held.get(id);
+  #embargoEnded(id: RumorId, tellers: readonly PeerId[]): void {
+    const rumor = this.held.get(id);
     if (rumor === undefined) return;
     // If the timer fired a little early, set it again. If the deadline is further away than any timeout can be, the
     // clock was set back: then publish now, since no rumor may be held for ever.
-    const leftMs = rumor.deadlineMs - this.#context.nowMs;
+    const leftMs = rumor.deadlineMs - this.context.nowMs;
     if (leftMs > 0 && leftMs <= EMBARGO_MAX_MS) return this.#setEmbargo(id, rumor.deadlineMs);
     if (tellers.some((peer) => peer !== rumor.successor)) return this.#arrived(rumor);
     if (rumor.successor !== undefined && tellers.length === 0) this.proxies.failed(rumor.successor);
     this.#warn(rumor, rumor.successor === undefined ? 'alone' : 'dropped');
-    this.#release(rumor);
+    this.release(rumor);
   }
 
   #warn({ from }: Passed<Body>, cause: Exposure): void {
-    if (from === this.#context.our && this.#context.config.hops > 0) this.#context.exposed(cause);
+    if (from === this.context.our && this.context.config.hops > 0) this.context.exposed(cause);
   }
 
   /** Stops holding a rumor that other peers have, and credits its proxy. */
-  #arrived({ id, successor }: HeldRumor<Body>): void {
+  #arrived({ id, successor }: Embargoed<Body>): void {
     if (successor !== undefined) this.proxies.succeeded(successor);
-    this.#drop(id);
+    this.drop(id);
   }
 
-  #again(rumor: HeldRumor<Body>, { from, hops }: Passed<Body>): void {
+  #again(rumor: Embargoed<Body>, { from, hops }: Passed<Body>): void {
     // The local agent published a rumor that is already being passed.
-    if (from === this.#context.our) {
+    if (from === this.context.our) {
       rumor.delivered = true;
       return;
     }
@@ -216,71 +171,52 @@ export class ProxyPassing<Body> {
     rumor.hops = Math.max(rumor.hops, hops);
     rumor.tried.add(from);
     // Save as for a new rumor, so that the timing of the reply does not reveal that this node had it.
-    this.#save(rumor);
+    this.save(rumor);
     this.#leaveLater(rumor);
   }
 
   #makeRoom(bytes: number): void {
-    const { our } = this.#context;
+    const { our } = this.context;
     for (
-      let next = this.#held.surplus(our);
-      next !== undefined && !this.#held.fits(bytes);
-      next = this.#held.surplus(our)
+      let next = this.held.surplus(our);
+      next !== undefined && !this.held.fits(bytes);
+      next = this.held.surplus(our)
     ) {
       this.#warn(next, 'full');
-      this.#release(next);
+      this.release(next);
     }
-  }
-
-  #release(rumor: HeldRumor<Body>): void {
-    this.#drop(rumor.id);
-    this.#publish(rumor);
-  }
-
-  #publish({ id, hops, body, from, delivered }: Passed<Body>): void {
-    const { config } = this.#context;
-    if (config.hops > 0)
-      return this.#context.emit({ type: 'Publish', id, hops, body, from, had: delivered, isHidden: true });
-    this.#context.emit({ type: 'Remember', id, hops: 0, delivered: true, relayed: false });
-    if (!delivered) this.#context.emit({ type: 'Deliver', id, from, body });
-  }
-
-  #drop(id: RumorId): void {
-    this.#held.delete(id);
-    this.#context.emit({ type: 'ForgetHeld', id });
-    this.#context.emit({ type: 'CancelTimer', timer: { of: 'embargo', id } });
   }
 
   /**
    * Saves a held rumor without revealing its author. So under `stem`, `delivered` is never saved, and after a restart
    * the agent receives its own rumor.
    */
-  #save({ id, hops, successor, deadlineMs, delivered, body }: HeldRumor<Body>): void {
-    this.#context.emit({
+  protected save({ id, hops, successor, deadlineMs, delivered, body }: Embargoed<Body>): void {
+    this.context.emit({
       type: 'SaveHeld',
       id,
       hops,
       successor,
       deadlineMs,
-      delivered: delivered && this.#context.config.pass !== 'stem',
+      delivered: delivered && this.context.config.pass !== 'stem',
       body,
     });
   }
 
-  #leaveLater(rumor: HeldRumor<Body>): void {
+  #leaveLater(rumor: Embargoed<Body>): void {
     if (rumor.leaving) return;
     rumor.leaving = true;
     // Toss the coin now, so that the report of the publication can include the result.
     rumor.isToPass = this.proxies.toss();
-    this.#context.emit({
+    this.context.emit({
       type: 'SetTimer',
       timer: { of: 'leave', id: rumor.id },
-      delayMs: leaveMs(this.#context.random),
+      delayMs: leaveMs(this.context.random),
     });
   }
 
   #setEmbargo(id: RumorId, deadlineMs: number): void {
-    const delayMs = Math.min(EMBARGO_MAX_MS, Math.max(0, deadlineMs - this.#context.nowMs));
-    this.#context.emit({ type: 'SetTimer', timer: { of: 'embargo', id }, delayMs });
+    const delayMs = Math.min(EMBARGO_MAX_MS, Math.max(0, deadlineMs - this.context.nowMs));
+    this.context.emit({ type: 'SetTimer', timer: { of: 'embargo', id }, delayMs });
   }
 }

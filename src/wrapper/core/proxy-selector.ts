@@ -67,7 +67,7 @@ export class ProxySelector<Body> {
 
   /** Whether any peer could be the proxy for a rumor that this node writes. */
   get hasAny(): boolean {
-    return this.#candidates().length > 0;
+    return this.online.length > 0;
   }
 
   /** Chooses the next proxy; `undefined` means that the rumor is published. Each call may draw from the RNG. */
@@ -98,14 +98,14 @@ export class ProxySelector<Body> {
   }
 
   #coin({ tried, isToPass }: HeldRumor<Body>): PeerId | undefined {
-    return isToPass ? this.#any(this.#candidates().filter((peer) => !tried.has(peer))) : undefined;
+    return isToPass ? this.#any(this.online.filter((peer) => !tried.has(peer))) : undefined;
   }
 
   #stem({ from, tried }: HeldRumor<Body>): PeerId | undefined {
     const epoch = this.#current();
     const own = from === this.#context.our;
     if (!own && epoch.diffuses) return undefined;
-    const candidates = this.#candidates().filter((peer) => peer !== from);
+    const candidates = this.online.filter((peer) => peer !== from);
     const fixed = epoch.successors.get(from);
     const stands = fixed !== undefined && candidates.includes(fixed);
     if (stands && !tried.has(fixed)) return fixed;
@@ -135,7 +135,7 @@ export class ProxySelector<Body> {
    * proxy this node would be alone with the rumor, and would have to publish it itself after a timeout. Another device
    * of the user would hide nothing.
    */
-  #candidates(): readonly PeerId[] {
+  get online(): readonly PeerId[] {
     const { peers: circle, subscribers, nowMs } = this.#context;
     return circle.everybody().filter((peer) => {
       if (!this.#context.mayTell(peer) || !subscribers.has(peer) || circle.isOwn(peer)) return false;

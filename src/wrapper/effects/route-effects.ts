@@ -39,6 +39,7 @@ export interface StaticSettings {
   readonly given: GossipConfig;
   /** The lowest hop limit with which proxy passing (`pass`) may be turned on. */
   readonly hopsToPass: number;
+  readonly passWaitMs?: number | undefined;
   readonly pinConfig: boolean;
   readonly durable: boolean;
   readonly pinAudience: boolean;
@@ -101,6 +102,12 @@ export function routeEffects(
   }
   const report = greeting?.report();
   return report === undefined ? routed : [...routed, { effect: report }];
+}
+
+export function publicationsIn(
+  routed: readonly RoutedEffect[],
+): readonly Extract<Input<Body>, { type: 'Published' }>[] {
+  return routed.flatMap((order) => ('input' in order && order.input.type === 'Published' ? order.input : []));
 }
 
 function routeFact(

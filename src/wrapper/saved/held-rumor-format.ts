@@ -1,10 +1,12 @@
 /**
- * The disk format of rumors that are held for proxy passing. An entry does not reveal whether this node is the author.
+ * The disk format of rumors that are held for proxy passing. Only with `passWaitMs` does an entry reveal whether this
+ * node is the author.
  */
 import type { Bowl } from '../../base/agent.ts';
 import { isPeerId } from '../../base/ids.ts';
+import type { Walk } from '../core/held-rumors.ts';
 import type { GossipEffect } from '../core/inputs-and-effects.ts';
-import type { RestoredRumor } from '../core/proxy-passing.ts';
+import type { RestoredRumor } from '../core/rumor-holder.ts';
 import { bytesOf, readBody, type Body, type Codecs } from '../rumor/decode-body.ts';
 import { KNOWN_KINDS } from '../../marks/rumor-format.ts';
 import { parsePassed, passedRumor } from '../rumor/proxy-passing-format.ts';
@@ -16,8 +18,10 @@ export function heldValue({
   deadlineMs,
   delivered,
   body,
+  walk,
 }: Extract<GossipEffect<Body>, { type: 'SaveHeld' }>): unknown {
-  return { rumor: passedRumor(bytesOf(body), hops), successor: successor ?? null, deadlineMs, delivered };
+  const value = { rumor: passedRumor(bytesOf(body), hops), successor: successor ?? null, deadlineMs, delivered };
+  return walk === undefined ? value : { ...value, walk: { ...walk, mailedMs: walk.mailedMs ?? null } };
 }
 
 /** The held rumors, and the keys of entries that are damaged or invalid for this code. */
@@ -44,7 +48,7 @@ function readEntry(
   agent: string,
 ): Omit<RestoredRumor<Body>, 'id'> | undefined {
   if (typeof value !== 'object' || value === null) return undefined;
-  const { rumor: data, successor, deadlineMs, delivered } = value as Readonly<Record<string, unknown>>;
+  const { rumor: data, successor, deadlineMs, delivered, walk } = value as Readonly<Record<string, unknown>>;
   const passed = parsePassed(data, maxPayloadBytes);
   if (
     typeof passed === 'string' ||
@@ -64,5 +68,13 @@ function readEntry(
     hops,
     successor: successor ?? undefined,
     delivered: delivered === true,
+    ...walkIn(walk),
   };
+}
+
+function walkIn(value: unknown): { readonly walk: Walk } | undefined {
+  const { from, tried, isToPass, untilMs, mailedMs } = Object(value) as Readonly<Record<string, unknown>>;
+  if (!isPeerId(from) || !Array.isArray(tried) || typeof untilMs !== 'number') return undefined;
+  const walk = { from, tried: tried.filter(isPeerId), isToPass: isToPass !== false, untilMs };
+  return { walk: typeof mailedMs === 'number' ? { ...walk, mailedMs } : walk };
 }

@@ -10,7 +10,7 @@ import { PrefixedNames } from './prefixed-names.ts';
 
 /** The path at which a read-only query to the agent (a peek) returns the gossip config in effect. */
 export const CONFIG_PEEK: Path = `/x${CONFIG_PATH}`;
-/** Whether proxy passing holds any rumor. */
+/** Whether proxy passing holds a rumor that still needs this node to be online. */
 export const HOLDING_PEEK: Path = '/x/~/gossip/holding';
 /** Peeking here says why `tell` excludes a peer. */
 export const REFUSAL_PEEKS: PrefixedNames<PeerId> = new PrefixedNames('/x/~/gossip/refusal/', isPeerId);

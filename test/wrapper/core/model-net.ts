@@ -20,7 +20,7 @@ import { DiscreteEventQueue } from '../../../src/tools/sim/discrete-event-queue.
 import { gossipConfig, type GossipConfig } from '../../../src/wrapper/config.ts';
 import { GossipCore } from '../../../src/wrapper/core/gossip-core.ts';
 import type { GossipEffect, Input, Timer } from '../../../src/wrapper/core/inputs-and-effects.ts';
-import type { RestoredRumor } from '../../../src/wrapper/core/proxy-passing.ts';
+import type { RestoredRumor } from '../../../src/wrapper/core/rumor-holder.ts';
 import { BOUNDS, NOW, peerOf, rumorOf } from './names.ts';
 
 type Out = GossipEffect<string>;

@@ -21,7 +21,6 @@ function rumorFrom(from: PeerId): HeldRumor<string> {
     successor: undefined,
     tried: new Set(),
     delivered: false,
-    leaving: true,
     isToPass: true,
   };
 }

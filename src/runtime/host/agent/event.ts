@@ -10,6 +10,7 @@ import {
   type Sign,
 } from '../../../base/agent.ts';
 import type { PeerId } from '../../../base/ids.ts';
+import { STEMS_WIRE } from '../../../base/stems.ts';
 import { SENDING_WIRE, TRUST_WIRE } from '../../../marks/reserved-paths.ts';
 import type { Transaction } from '../state/transaction.ts';
 import type { Subscriber } from '../subscriptions/incoming-subscriptions.ts';
@@ -124,7 +125,9 @@ export function followsDelivery(event: AgentInput): boolean {
       return event.isDelivery === true;
     case 'onAgent':
       return (
-        event.sign.type === 'fact' && event.watch === undefined && ![TRUST_WIRE, SENDING_WIRE].includes(event.wire)
+        event.sign.type === 'fact' &&
+        event.watch === undefined &&
+        ![TRUST_WIRE, SENDING_WIRE, STEMS_WIRE].includes(event.wire)
       );
     default:
       return false;

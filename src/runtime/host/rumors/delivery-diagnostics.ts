@@ -44,9 +44,14 @@ export function explain(
   for (const each of route?.peers ?? rumors.waitingFor())
     found.set(each.peer, each.state === 'away' ? ofAway(each, port) : each);
   addWhereabouts(found, whereabouts);
-  if (waits?.proxy !== undefined) found.set(waits.proxy, { peer: waits.proxy, state: 'sent', reason: 'passing' });
+  if (waits?.proxy !== undefined) found.set(waits.proxy, ofProxy(waits.proxy, whereabouts));
   const { hops, from } = route ?? waits!;
   return { from: route?.isOurs === true ? our : from, at: route?.at, hops, peers: [...found.values()] };
+}
+
+/** The outbox names a proxy whose stem no relay has yet. */
+function ofProxy(peer: PeerId, whereabouts?: ReadonlyMap<PeerId, WhyNot>): PeerExplanation {
+  return { peer, state: whereabouts?.has(peer) === true ? 'waiting' : 'sent', reason: 'passing' };
 }
 
 /** The outbox also admits an inviter who is no mutual yet. */

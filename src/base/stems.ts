@@ -1,0 +1,33 @@
+/**
+ * What proxy passing with `passWaitMs` and the outbox know of each other. A stem is a rumor on its way to a proxy.
+ * Sans-I/O.
+ */
+import type { PeerId, RumorId } from './ids.ts';
+
+/** The data of a fact on {@link STEMS_WIRE}, which lets the wrapper decide on the rumors that are due. */
+export interface OutboxSurvey {
+  /** The app has had all that its friends' outboxes hold, and so knows which of its rumors are published. */
+  readonly isRead: boolean;
+  /** The pals whose mailboxes take stems, each with the time of its last upload for this app, or 0. */
+  readonly uploads: ReadonlyMap<PeerId, number>;
+}
+
+/** What a held rumor waits for: any survey, one with `isRead`, or a friend who can be its proxy. */
+export type StemNeed = 'survey' | 'read' | 'proxy';
+
+export interface MailedStem {
+  readonly id: RumorId;
+  readonly to: PeerId;
+  readonly mailedMs: number;
+  /** The data of the poke that a link would carry. */
+  data(): Uint8Array;
+}
+
+/** The value at {@link STEMS_PEEK}. */
+export interface StemsView {
+  needs(): ReadonlySet<StemNeed>;
+  mailed(): readonly MailedStem[];
+}
+
+export const STEMS_WIRE = '/~/gossip/stems';
+export const STEMS_PEEK = '/x/~/gossip/stems';
