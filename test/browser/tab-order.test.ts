@@ -32,7 +32,7 @@ interface Offer {
 }
 type Step = ['say' | 'publish' | 'withdraw', string] | ['offer' | 'post', Offer] | ['configure' | 'use', number];
 declare const app: TabGossipApp;
-declare const shop: { say(text: string): void; offer(offer: Offer): void };
+declare const shop: { say(text: string): void; offer(offer: Offer): void; dropped?: Promise<unknown> };
 declare const start: (dir: string, isTab?: boolean) => Promise<void>;
 declare const use: <T>(work: (node: HearsayNode) => T) => Promise<T>;
 declare const online: (count: number) => Promise<unknown>;
@@ -189,6 +189,16 @@ suite.each(['with', 'without'])('in a tab %s the node', (kind) => {
     expect(bob.everOffered).toEqual([{ id: 'tent' }]);
   });
 
+  test('an event stays behind an earlier `publish` that `outgoing` delays', async () => {
+    const { other, page } = await tabs('delayed');
+    await page.run(perform, [
+      ['post', { id: 'tent', edit: 1, isHeld: true }],
+      ['offer', { id: 'tent', edit: 2, isHeld: true }],
+    ]);
+    await take(other);
+    expect(await other.run(() => app.items('offer').map(({ data }) => data))).toMatchObject([{ edit: 2 }]);
+  });
+
   test.each([false, true])(
     'a withdrawal beats only the earlier edits in `outgoing` (behind `tab.use`: %s)',
     async (isBehind) => {
@@ -209,6 +219,26 @@ suite.each(['with', 'without'])('in a tab %s the node', (kind) => {
 });
 
 suite('a tab that the node has not come to', () => {
+  test('closes, and another tab hands back the event behind its `use`', async () => {
+    const [page, holder] = [await open('dropped'), await open('dropped')];
+    await holder.run(
+      () =>
+        void Object.assign(shop, {
+          dropped: new Promise((end) =>
+            app.events$.subscribe(({ name, value }) => name === 'actions-dropped' && end(value)),
+          ),
+        }),
+    );
+    await holder.setPaused(true);
+    await page.run(() => {
+      void use(() => undefined);
+      shop.say('secret');
+    });
+    await page.load("location.replace('about:blank')");
+    await holder.setPaused(false);
+    expect(await holder.run(() => shop.dropped)).toEqual([{ method: 'publish', args: ['line', 'secret'] }]);
+  });
+
   test.each(['closes', 'freezes'])('%s, and another tab performs its actions once, in their order', async (end) => {
     const [page, holder] = [await open(end), await open(end)];
     const bob = await friendOf(holder, 'family');

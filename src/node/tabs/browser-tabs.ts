@@ -12,14 +12,21 @@ export function joinTabs<Message>(dir: string, listener: TabsListener<Message>):
   if (!('document' in globalThis)) return undefined;
   const channel = new BroadcastChannel(TABS_CHANNEL + dir);
   let isGoing = false;
+  let isUnloading = false;
   const going = (): void => ((isGoing = true), listener.hiding());
   channel.onmessage = ({ data }) => (heardOtherTab(), listener.heard(data as Message));
   addEventListener('focus', () => listener.focused());
   document.addEventListener('visibilitychange', () => listener.hiding());
   document.addEventListener('freeze', () => (going(), listener.freezing()));
   document.addEventListener('resume', () => ((isGoing = false), listener.thawed()));
-  addEventListener('pagehide', going);
-  addEventListener('pageshow', () => (isGoing = false));
+  addEventListener('pagehide', () => {
+    isUnloading = true;
+    going();
+  });
+  addEventListener('pageshow', () => {
+    isUnloading = false;
+    isGoing = false;
+  });
   const lock = async (): Promise<LockState> => {
     const isFree = await isLockFree(dir).catch(() => false);
     return isLockedHere(dir) ? 'here' : isFree ? 'free' : 'elsewhere';
@@ -28,6 +35,9 @@ export function joinTabs<Message>(dir: string, listener: TabsListener<Message>):
   return {
     get mayEnd() {
       return isGoing || document.hidden;
+    },
+    get isUnloading() {
+      return isUnloading;
     },
     get mayStall() {
       return document.hidden && !('onfreeze' in document);

@@ -2,7 +2,7 @@
  * Listens to a target of `events` while its app does not run, so that no event falls between two nodes. The standby and
  * the running app each take over within the task in which the other ends.
  */
-import type { Agent, AgentEvent, Bowl, Effect, Effects, MarkedData, Sign } from '../../base/agent.ts';
+import type { Agent, AgentEvent, Bowl, Effect, Effects, OwnCommand, Sign } from '../../base/agent.ts';
 import { systemClock } from '../../base/clock.ts';
 import type { NodeLimits } from '../../base/limits.ts';
 import { rulesOf } from '../../marks/define-marks.ts';
@@ -10,12 +10,13 @@ import type { ItemCommand } from '../../marks/item-commands.ts';
 import { CLOSING_WIRE } from '../../marks/reserved-paths.ts';
 import type { AgentParts } from '../../wrapper/intercept/intercepted.ts';
 import { Interception, type TabQueue } from '../../wrapper/intercept/interception.ts';
+import type { Message } from '../../wrapper/intercept/operator-types.ts';
 import type { Outcome } from '../../wrapper/intercept/pipeline.ts';
 import { Withdrawals } from '../../wrapper/intercept/withdrawals.ts';
 
 const CLOSING: Sign = { type: 'fact', mark: 'closing', data: null };
 
-export interface StandbyPort {
+export interface StandbyPort extends Pick<TabQueue, 'hasPublication' | 'holdInput'> {
   readonly name: string;
   readonly limits: NodeLimits;
   /** Whether the running app may have an event at once, since no earlier action waits. */
@@ -62,7 +63,7 @@ export class TargetStandby {
     const tab: TabQueue = {
       isBlocking: () => true,
       noteInput: (input) => this.#withdrawals?.noteInput(input),
-      hold: (effect, outcome) => this.#hold(effect, outcome),
+      ...this.#holding(),
     };
     try {
       this.#interception = new Interception(source, { outgoing, marks }, { agent: name, tab });
@@ -75,7 +76,7 @@ export class TargetStandby {
 
   noteWaiting(command: ItemCommand): void {
     const rules = rulesOf(this.#parts.marks);
-    this.#withdrawals ??= rules && new Withdrawals(rules);
+    this.#withdrawals ??= rules && new Withdrawals(rules, (report) => this.#hold(report, undefined));
     this.#withdrawals?.noteCommand(command);
   }
 
@@ -85,7 +86,7 @@ export class TargetStandby {
   }
 
   /** Unlike `app.poke`, this does not wait for the admission to a group, so no later event overtakes it. */
-  pokeSelf(command: MarkedData): Promise<void> {
+  pokeSelf(command: OwnCommand): Promise<void> {
     return new Promise((resolve, reject) =>
       this.#pokeSelf?.(command, undefined, (_refused, error) => (error === undefined ? resolve() : reject(error))),
     );
@@ -114,7 +115,7 @@ export class TargetStandby {
         this.#withdrawals?.noteInput(input);
         this.#port.inTurn(inOrder);
       },
-      hold: (effect, outcome) => this.#hold(effect, outcome),
+      ...this.#holding(),
     };
     return this.#given[arm]?.(Object.assign(bowl, { tab }));
   }
@@ -127,6 +128,17 @@ export class TargetStandby {
     inner.onStop?.(bowl.run);
     this.listen();
     return effects;
+  }
+
+  #holding(): Pick<TabQueue, 'hold' | 'hasPublication' | 'holdInput'> {
+    return {
+      hold: (effect, outcome) => this.#hold(effect, outcome),
+      hasPublication: () => this.#port.hasPublication(),
+      holdInput: (input: Message) => {
+        this.#withdrawals?.noteInput(input);
+        this.#port.holdInput(input);
+      },
+    };
   }
 
   #hold(effect: Effect, outcome: Outcome | undefined): void {

@@ -57,6 +57,11 @@ export class EchoGuard {
     [this.#echoes, this.#keyOf] = [echoes, keyOf];
   }
 
+  /** Whether the listeners of a delivery are running, and it may still come back. */
+  get awaitsEcho(): boolean {
+    return this.#current !== undefined && this.#echoes !== false;
+  }
+
   /** Runs `dispatch`, which calls `note` with an object that only a delivery's echo can have. */
   deliver<T>(event: Message, nowMs: number, dispatch: (note: (token: object) => void) => T): T {
     const delivery: Delivery = (this.#current = { event, atMs: nowMs });

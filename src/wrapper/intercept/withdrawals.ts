@@ -2,26 +2,36 @@
  * Lets a withdrawal beat the earlier edits of its item that still wait in `outgoing`. The withdrawal itself bypasses
  * the operator, since a filter could drop it. Call the methods in the order of the agent's events.
  */
-import { keepNewest } from '../../base/util/fifo-eviction.ts';
+import type { Effect } from '../../base/agent.ts';
 import type { RuledMark } from '../../marks/define-marks.ts';
 import type { ItemCommand } from '../../marks/item-commands.ts';
 import { isItemKey } from '../../marks/keyed-marks.ts';
 import { validate } from '../../marks/schema-validation.ts';
+import { maybeWithdrawnReport } from './operator-reports.ts';
 import type { Message } from './operator-types.ts';
 import type { Output } from './pipeline.ts';
 
 /** The latest withdrawals that are remembered (our choice). */
-const MAX_WITHDRAWALS = 16_384;
+export const MAX_WITHDRAWALS = 16_384;
+
+interface Withdrawal {
+  readonly number: number;
+  readonly isPublishedAgain: boolean;
+}
 
 export class Withdrawals {
   readonly #rules: ReadonlyMap<string, RuledMark>;
-  readonly #latest = new Map<string | undefined, { readonly number: number; isPublishedAgain: boolean }>();
+  readonly #report: (report: Effect) => void;
+  readonly #latest = new Map<string, Withdrawal>();
   /** The number of withdrawals before each input. */
   readonly #inputs = new WeakMap<Message, number>();
   #count = 0;
+  /** The highest number of a forgotten withdrawal. Each key without a record counts as withdrawn then. */
+  #forgotten = 0;
 
-  constructor(rules: ReadonlyMap<string, RuledMark>) {
+  constructor(rules: ReadonlyMap<string, RuledMark>, report: (report: Effect) => void) {
     this.#rules = rules;
+    this.#report = report;
   }
 
   noteCommand(given: unknown): void {
@@ -29,23 +39,43 @@ export class Withdrawals {
     if (command.type !== 'withdraw' || !isItemKey(command.key)) return;
     const name = JSON.stringify([command.mark, command.key]);
     this.#count += 1;
-    this.#latest.delete(name);
-    this.#latest.set(name, { number: this.#count, isPublishedAgain: false });
-    keepNewest(this.#latest, MAX_WITHDRAWALS);
+    this.#remember(name, { number: this.#count, isPublishedAgain: false });
   }
 
   noteInput(input: Message): void {
     if (this.#count === 0) return;
     this.#inputs.set(input, this.#count);
-    const withdrawal = this.#latest.get(this.#nameOf(input));
-    if (withdrawal !== undefined) withdrawal.isPublishedAgain = true;
+    const name = this.#nameOf(input);
+    if (name === undefined) return;
+    const { number } = this.#latestOf(name);
+    if (number > 0) this.#remember(name, { number, isPublishedAgain: true });
   }
 
-  /** An output of unknown origin counts as earlier until the app publishes its key again. */
+  /**
+   * An output of unknown origin counts as earlier until the app publishes its key again. One that is only in doubt is
+   * handed back to the app.
+   */
   beats({ message, origin: { input } }: Output): boolean {
-    const withdrawal = this.#count === 0 ? undefined : this.#latest.get(this.#nameOf(message));
-    if (withdrawal === undefined) return false;
-    return input === undefined ? !withdrawal.isPublishedAgain : (this.#inputs.get(input) ?? 0) < withdrawal.number;
+    const name = this.#count === 0 ? undefined : this.#nameOf(message);
+    if (name === undefined) return false;
+    const { number, isPublishedAgain } = this.#latestOf(name);
+    const isEarlier = input === undefined ? number > 0 && !isPublishedAgain : (this.#inputs.get(input) ?? 0) < number;
+    if (isEarlier && !this.#latest.has(name)) this.#report(maybeWithdrawnReport(message));
+    return isEarlier;
+  }
+
+  #latestOf(name: string): Withdrawal {
+    return this.#latest.get(name) ?? { number: this.#forgotten, isPublishedAgain: false };
+  }
+
+  #remember(name: string, withdrawal: Withdrawal): void {
+    this.#latest.delete(name);
+    this.#latest.set(name, withdrawal);
+    for (const [oldest, { number }] of this.#latest) {
+      if (this.#latest.size <= MAX_WITHDRAWALS) return;
+      this.#latest.delete(oldest);
+      this.#forgotten = Math.max(this.#forgotten, number);
+    }
   }
 
   /** The key is a field of the schema's output. An input need not fit the schema yet. */

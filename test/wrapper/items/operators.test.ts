@@ -3,7 +3,8 @@ import { describe, expect, test } from '@jest/globals';
 import { EventEmitter } from 'node:events';
 import { delayWhen, identity, map, mergeMap, NEVER, Subject, take } from 'rxjs';
 import { withGossip, type Agent } from '../../../src/index.ts';
-import { Circles } from './circles.ts';
+import { MAX_WITHDRAWALS } from '../../../src/wrapper/intercept/withdrawals.ts';
+import { Circles, eventsOf } from './circles.ts';
 import { marks, schemas, type Setup } from './lenders.ts';
 
 describe('a withdrawal beats the earlier edits in `outgoing`, and no later one', () => {
@@ -34,6 +35,25 @@ describe('a withdrawal beats the earlier edits in `outgoing`, and no later one',
     expect(ann.shown).toEqual(['again', 'c']);
   });
 
+  test.each([
+    ['known', waiting],
+    ['unknown', untraced],
+  ])('once it is forgotten, for outputs of %s origin', async (_, outgoing) => {
+    const town = new Circles();
+    const onPoke = () => Array.from({ length: MAX_WITHDRAWALS }, (_, key) => marks.withdraw('offer', String(key)));
+    const ann = await town.lender('Ann', { outgoing, agent: { onPoke } });
+    await ann.post('early');
+    await ann.app.withdraw('offer', 'early');
+    await ann.app.poke('many', null);
+    await ann.post('late');
+    gate.next();
+    await town.settle();
+    expect([ann.shown, eventsOf(ann, 'operator-dropped')]).toMatchObject([
+      ['late'],
+      [{ value: [{ data: { id: 'early' } }] }],
+    ]);
+  });
+
   test('for the events of a target, when nothing is awaited', async () => {
     const [town, shop] = [new Circles(), new EventEmitter()];
     const app = await (
@@ -46,6 +66,19 @@ describe('a withdrawal beats the earlier edits in `outgoing`, and no later one',
     await town.settle();
     expect(app.items('offer').map(({ data }) => data.what)).toEqual(['after']);
   });
+});
+
+test('events and calls of `publish` enter `outgoing` in their order, when nothing is awaited', async () => {
+  const [town, shop, gate] = [new Circles(), new EventEmitter(), new Subject<void>()];
+  const node = await town.node('Ann');
+  const app = await node.run('lend', withGossip(shop, { events: { line: String }, outgoing: delayWhen(() => gate) }));
+  const lines: unknown[] = [];
+  app.published$.subscribe(({ data }) => lines.push(data));
+  for (const text of 'aBcdEf') void (text < 'a' ? app.publish('line', text) : shop.emit('line', text));
+  await town.settle();
+  gate.next();
+  await town.settle();
+  expect(lines.join('')).toBe('aBcdEf');
 });
 
 async function withIncoming(incoming: NonNullable<Setup['incoming']>) {

@@ -1,0 +1,31 @@
+/** Hands the actions of a closed tab back to the app, as the calls that would repeat them. */
+import type { AgentEvent, FactEffect, MarkedData } from '../../base/agent.ts';
+import { GOSSIP_ITEMS_MARK, type ItemCommand } from '../../marks/item-commands.ts';
+import { GOSSIP_CONFIG_MARK, GOSSIP_PUBLISH_MARK } from '../../marks/reserved-paths.ts';
+import { TASK_MARK } from '../../wrapper/intercept/interception.ts';
+
+/** The mark of a target's event that has yet to enter `outgoing`. Only a tab's queue and its stash have it. */
+export const INPUT_MARK = 'gossip-operator-input';
+
+interface Call {
+  readonly method: string;
+  readonly args: readonly unknown[];
+}
+
+export function droppedActionsReport(actions: readonly MarkedData[]): AgentEvent {
+  const reason =
+    'A tab closed while these actions waited behind one that cannot be stored, such as `use`. They were not performed, since that one may have narrowed their audience.';
+  return { name: 'actions-dropped', reason, count: actions.length, value: actions.map(callOf) };
+}
+
+function callOf(action: MarkedData): Call {
+  const { mark, data, hops } = Object(action.data) as FactEffect;
+  if ([GOSSIP_PUBLISH_MARK, TASK_MARK, INPUT_MARK].includes(action.mark))
+    return { method: 'publish', args: hops === undefined ? [mark, data] : [mark, data, hops] };
+  if (action.mark === GOSSIP_CONFIG_MARK) return { method: 'configure', args: [action.data] };
+  if (action.mark !== GOSSIP_ITEMS_MARK) return { method: 'poke', args: [action.mark, action.data] };
+  const command = Object(data) as ItemCommand;
+  if (command.type === 'withdraw') return { method: 'withdraw', args: [command.mark, command.key] };
+  if (command.type === 'reply') return { method: 'reply', args: [command.address, command.mark, command.data] };
+  return { method: 'remove', args: [command.address] };
+}
