@@ -2,6 +2,7 @@
 import { primitives } from '../base/crypto/index.ts';
 import type { PeerId } from '../base/ids.ts';
 import { INTRODUCE } from '../keepers/outbox-wire.ts';
+import { PUSH_REGISTER } from '../keepers/push-wire.ts';
 import { eraseAgent } from '../store/agent-state-deletion.ts';
 import { BODY_WIDTH } from './body-uploads.ts';
 import { sealIntroduction, type IntroductionContent } from './format/introduction.ts';
@@ -87,6 +88,9 @@ export class OutboxEraser {
     );
     const releases = await inParallel(this.#bodyKeys, BODY_WIDTH, (key) => session.releaseBody(key));
     const farewells = await inParallel(this.#writers, BODY_WIDTH, (peer) => this.#sayFarewell(session, peer));
+    const pushRefusal = await session.poke(PUSH_REGISTER, null);
+    // A relay of release 0.7 does not know this request.
+    if (pushRefusal !== undefined && pushRefusal !== 'forbidden') return false;
     return [...(await Promise.all(writes)), ...releases, ...farewells].every(
       (refused) => refused === undefined || refused === 'not-yours' || refused === 'full',
     );

@@ -12,6 +12,7 @@ import {
 } from '../../src/index.ts';
 import type { Clock } from '../../src/base/clock.ts';
 import { startRelayNode, type KeeperGauges } from '../../src/node/relay-node.ts';
+import type { FakePush } from '../keepers/server/open/fake-push.ts';
 import { People } from '../node/status/lists.ts';
 import { befriend, newRemains, type Remains, type TestOptions } from '../support/nodes.ts';
 
@@ -24,6 +25,7 @@ afterEach(async () => {
 });
 
 export class Visitor {
+  readonly name: string;
   readonly remains: Remains;
   readonly got: string[] = [];
   readonly events: (AgentEvent | NodeEvent)[] = [];
@@ -42,6 +44,7 @@ export class Visitor {
   };
 
   constructor(name: string) {
+    this.name = name;
     this.remains = newRemains(name);
   }
 
@@ -56,6 +59,8 @@ export const named = ({ events }: Visitor, name: string) =>
 export class Relay {
   node!: HearsayNode;
   gauges!: () => KeeperGauges;
+  /** Counts from the next start. */
+  push: FakePush | undefined;
   remains: Remains;
   /** Its name for `MemoryNetwork.stall`. */
   readonly host: string;
@@ -77,7 +82,8 @@ export class Relay {
     const { clock, network } = this.#town;
     const options = { keep: false, relay: 'anybody' as const, storeForAnybody: { maxBytes, quotaBytes }, listen };
     const given = { ...this.remains, ...options, clock, transports: [network.memory.transport(this.host)] };
-    const { node, keeper } = await this.#town.until(startRelayNode(given, {}, {}));
+    const { push } = this;
+    const { node, keeper } = await this.#town.until(startRelayNode(given, {}, { pushSenderFor: push && (() => push) }));
     this.node = node;
     this.gauges = () => keeper!.gauges;
     relays.add(this);

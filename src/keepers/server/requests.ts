@@ -17,6 +17,15 @@ import {
   type Introduction,
   type OutboxWrite,
 } from '../outbox-wire.ts';
+import {
+  MAX_MUTED,
+  MAX_RUNG,
+  MUTED_ID_DIGITS,
+  PUSH_REGISTER,
+  PUSH_RING,
+  type PushRegistration,
+  type Ring,
+} from '../push-wire.ts';
 import { stubbedLength } from '../../store/cold-values.ts';
 import { MAILBOX_LIMITS } from './mailboxes.ts';
 import {
@@ -51,6 +60,10 @@ export type OutboxRequest =
   | { readonly mark: typeof FOLLOW; readonly data: Uint8Array }
   | { readonly mark: typeof INTRODUCE; readonly data: Introduction }
   | { readonly mark: typeof TOOK_INTRODUCTIONS; readonly data: readonly number[] };
+
+export type PushRequest =
+  | { readonly mark: typeof PUSH_REGISTER; readonly data: PushRegistration | null }
+  | { readonly mark: typeof PUSH_RING; readonly data: Ring };
 
 export type WatchTarget =
   | { readonly kind: 'mailbox' }
@@ -124,6 +137,26 @@ const OUTBOX_FORMS = new Map<string, z.ZodMiniType>([
   [TOOK_INTRODUCTIONS, numbers],
 ]);
 
+const text = (form: RegExp): z.ZodMiniString<string> => z.string().check(z.regex(form));
+const muted = z.array(text(/^[0-9a-f]*$/).check(z.length(MUTED_ID_DIGITS))).check(z.maxLength(MAX_MUTED));
+const registration = z.object({
+  // A point of 65 bytes, and a secret of 16.
+  target: z.object({
+    endpoint: text(/^[!-~]{1,2048}$/),
+    p256dh: text(/^[\w-]{87}=?$/),
+    auth: text(/^[\w-]{22}(==)?$/),
+  }),
+  isVisible: z.boolean(),
+  hasSeen: z.boolean(),
+  blocked: muted,
+  unheard: muted,
+}) satisfies z.ZodMiniType<PushRegistration, unknown>;
+
+const PUSH_FORMS = new Map<string, z.ZodMiniType>([
+  [PUSH_REGISTER, z.nullable(registration)],
+  [PUSH_RING, z.object({ to: z.array(post.shape.to).check(z.maxLength(MAX_RUNG)), isRumor: z.boolean() })],
+]);
+
 export function requestIn(mark: string, data: unknown): KeeperRequest | 'forbidden' | 'bad-form' {
   return parsed(FORMS, mark, data) as KeeperRequest | 'forbidden' | 'bad-form';
 }
@@ -131,6 +164,10 @@ export function requestIn(mark: string, data: unknown): KeeperRequest | 'forbidd
 /** `undefined` for a mark that has nothing to do with outboxes. */
 export function outboxRequestIn(mark: string, data: unknown): OutboxRequest | 'bad-form' | undefined {
   return OUTBOX_FORMS.has(mark) ? (parsed(OUTBOX_FORMS, mark, data) as OutboxRequest | 'bad-form') : undefined;
+}
+
+export function pushRequestIn(mark: string, data: unknown): PushRequest | 'bad-form' | undefined {
+  return PUSH_FORMS.has(mark) ? (parsed(PUSH_FORMS, mark, data) as PushRequest | 'bad-form') : undefined;
 }
 
 function parsed(forms: ReadonlyMap<string, z.ZodMiniType>, mark: string, data: unknown): object | string {

@@ -407,6 +407,8 @@ export class Host {
         return this.#fact(from, effect, answering);
       case 'answer':
         return from.rumors?.answer(effect);
+      case 'notify':
+        return from.rumors?.outbox?.notify(effect.id, effect.insteadOf);
       case 'retract':
         return from.rumors?.retract(effect.id);
       case 'relay':

@@ -1,11 +1,13 @@
 /**
- * The daily pass that expires stores, boxes and replaced items. Its cursor is in the database, so any instance resumes
- * it after a crash. Each step may be repeated, and of two instances at the same page, the slower one stops.
+ * The daily pass that expires stores, boxes, replaced items and registrations for push. Its cursor is in the database,
+ * so any instance resumes it after a crash. Each step may be repeated, and of two instances at the same page, the
+ * slower one stops.
  */
 import { bytesOf, past, textOf } from '../../../store/keeper/keeper-database.ts';
 import { DAY_MS } from '../store-rules.ts';
 import { expired } from './changes.ts';
 import type { Heads } from './heads.ts';
+import { Registrations } from './push/registrations.ts';
 import { headIn, HEADS } from './records.ts';
 
 const CURSOR = 'k/cleanup';
@@ -33,6 +35,7 @@ export async function cleanUp(heads: Heads, retainedMs: number, nowMs: number, s
         await heads.update(path, (head) => expired(path, head, retainedMs, nowMs));
     }
     const last = page.at(-1);
+    if (last === undefined) await new Registrations(heads).expire(nowMs - retainedMs, signal);
     cursor = { day: cursor.day, ...(last !== undefined && { from: past(last[0]) }) };
     const record = bytesOf(JSON.stringify(cursor));
     if (!(await database.commit({ guard: CURSOR, was, puts: [[CURSOR, record]] }))) return;

@@ -8,7 +8,9 @@ import {
   type Entry,
   type KeeperDatabase,
 } from '../../../store/keeper/keeper-database.ts';
+import { Heads } from './heads.ts';
 import { Importer, type ImportOptions } from './importer.ts';
+import { Registrations } from './push/registrations.ts';
 import { asMailbox, asStore, boxKey, contentOf, headIn, HEADS, lastPartOf } from './records.ts';
 
 /** The prefix of the cursors of unfinished copies. */
@@ -32,7 +34,9 @@ export async function copyDatabase(
   const cursorKey = COPYING + name;
   const doneKey = COPIED + name;
   const [cursor = bytesOf(HEADS[0]), done] = await target.get([cursorKey, doneKey]);
-  if (done !== undefined || (await source.range(...HEADS)).length === 0) return;
+  if (done !== undefined) return;
+  const registrations = await new Registrations(new Heads(target)).copyFrom(source, options.signal);
+  if (registrations === 0 && (await source.range(...HEADS)).length === 0) return;
   const unlessDone = { guard: doneKey, was: undefined };
   const importer = new Importer(target, 'copy', options);
   importer.report(false);

@@ -25,12 +25,19 @@ interface Followed {
 }
 
 /** Each lost race is another instance's progress, so only a flood on one head gets this far (our choice). */
-const MAX_RACES = 64;
+export const MAX_RACES = 64;
 const HEADS_PER_READ = 256;
 
 export class Heads {
   /** Those of the last {@link recount}, with this instance's changes since. */
-  readonly totals: Record<Total, number> = { bytes: 0, stores: 0, boxes: 0, outboxes: 0, outboxBytes: 0 };
+  readonly totals: Record<Total, number> = {
+    bytes: 0,
+    stores: 0,
+    boxes: 0,
+    outboxes: 0,
+    outboxBytes: 0,
+    registrations: 0,
+  };
   readonly database: KeeperDatabase;
   readonly outboxes: OutboxFollowers;
   readonly #mutex = new KeyedMutex();

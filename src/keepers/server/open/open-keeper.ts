@@ -9,9 +9,10 @@ import { dataIn } from '../../../marks/payload-cbor-codec.ts';
 import type { Subscriber } from '../../../runtime/host/subscriptions/incoming-subscriptions.ts';
 import type { OutgoingFact } from '../../../runtime/host/subscriptions/outgoing-fact.ts';
 import type { KeeperDatabase } from '../../../store/keeper/keeper-database.ts';
-import { outboxRequestIn, outboxTargetIn, requestIn, targetIn, type WatchTarget } from '../requests.ts';
+import { outboxRequestIn, outboxTargetIn, pushRequestIn, requestIn, targetIn, type WatchTarget } from '../requests.ts';
 import { DAY_MS } from '../store-rules.ts';
 import type { KeeperStoreState, KeeperUsage } from '../../wire.ts';
+import { PUSH_KEY, PUSH_REGISTER, PUSH_RING } from '../../push-wire.ts';
 import { Availability, type AvailabilityPort } from './availability.ts';
 import { used } from './changes.ts';
 import { cleanUp } from './cleanup.ts';
@@ -20,21 +21,26 @@ import { UNRATIONED_SHARE } from './headroom.ts';
 import { Heads, type Decide } from './heads.ts';
 import type { OpenKeeperOptions } from './options.ts';
 import { forget, ownersIn, type Forgotten, type Owner } from './owners.ts';
+import type { PushSender } from './push/push-sender.ts';
+import { Pushes, type PushGauges } from './push/pushes.ts';
+import { Registrations } from './push/registrations.ts';
 import { asStore, isStorePath, storePath, summaryKey, type Head } from './records.ts';
 import { MAX_WAITING, Writes, type WritesPort } from './writes.ts';
 
 export interface OpenKeeperPort extends WritesPort, AvailabilityPort {
+  readonly pushSender?: PushSender | undefined;
   /** The name and the addresses that the keeper reveals to this peer. */
   about(peer: PeerId): Pick<KeeperStoreState, 'name' | 'addresses'>;
 }
 
 export interface KeeperGauges {
-  /** These five cover all instances. `bytes` and `stores` include outboxes and their bodies. */
+  /** These six cover all instances. `bytes` and `stores` include outboxes and their bodies. */
   readonly bytes: number;
   readonly stores: number;
   readonly boxes: number;
   readonly outboxes: number;
   readonly outboxBytes: number;
+  readonly registrations: number;
   readonly maxBytes: number;
   /** Above this, each address range may add one quota a day. */
   readonly rationedFromBytes: number;
@@ -48,6 +54,8 @@ export interface KeeperGauges {
   readonly followed: number;
   /** The attempts that the database has failed since the start. */
   readonly failures: number;
+  /** Set if the keeper sends pushes. */
+  readonly push: PushGauges | undefined;
 }
 
 type Answer = (refused?: string) => void;
@@ -62,6 +70,7 @@ export class OpenKeeper {
   readonly #port: OpenKeeperPort;
   readonly #heads: Heads;
   readonly #writes: Writes;
+  readonly #pushes: Pushes;
   readonly #availability: Availability;
   readonly #peers = new KeyedMutex();
   readonly #closed = new AbortController();
@@ -73,18 +82,29 @@ export class OpenKeeper {
     this.#heads = new Heads(database);
     this.#writes = new Writes(this.#heads, sizes, port);
     this.#availability = new Availability(this.#heads, port);
+    this.#pushes = new Pushes(port.pushSender, {
+      clock: port.clock,
+      registrations: new Registrations(this.#heads),
+      isShared: database.onHint !== undefined,
+      closed: this.#closed.signal,
+      fits: (src, bytes) => this.#writes.fits(src, bytes),
+      refused: (src, reason) => port.refused(src, reason),
+      failed: (error) => this.#availability.failed(error),
+    });
     this.#renewedMs = port.clock.now();
   }
 
   /** Reads only the totals. A cleanup that is due runs beside the requests. */
   async start(): Promise<void> {
     await this.#availability.start();
+    this.#pushes.start();
     void this.#keepUp();
   }
 
   /** Waits for nothing: a request in progress is committed or not, and its sender asks again. */
   close(): void {
     this.#closed.abort();
+    this.#pushes.close();
     this.#availability.close();
   }
 
@@ -103,6 +123,7 @@ export class OpenKeeper {
       maxMailbox: MAX_WAITING,
       followed: this.#heads.followed.length,
       failures: this.#availability.failures,
+      push: this.#pushes.gauges,
     };
   }
 
@@ -123,21 +144,28 @@ export class OpenKeeper {
 
   poked(_topic: string | undefined, src: PeerId, mark: string, payload: Uint8Array, answer: Answer): void {
     const data = dataIn(payload);
-    const request = outboxRequestIn(mark, data) ?? requestIn(mark, data);
+    const request = outboxRequestIn(mark, data) ?? pushRequestIn(mark, data) ?? requestIn(mark, data);
     if (typeof request === 'string') return answer(request);
     const { clock } = this.#port;
     const sinceMs = clock.now();
     const isWanted = (): boolean => Math.abs(clock.now() - sinceMs) < POKE_WAIT_MS;
-    const run = (): Promise<string | undefined> => this.#writes.run(src, request);
+    const run = (): Promise<string | undefined> =>
+      request.mark === PUSH_REGISTER || request.mark === PUSH_RING
+        ? this.#pushes.run(src, request)
+        : this.#writes.run(src, request);
     void this.#peers.run(src, () => this.#availability.persist(run, isWanted)).then(answer);
   }
 
   watched(_topic: string | undefined, subscriber: Subscriber, answer: Answer): void {
     const target = outboxTargetIn(subscriber.path, subscriber.peer) ?? targetIn(subscriber.path, subscriber.peer);
     if (typeof target === 'string') return answer(target);
+    const acceptFollower = (): void => {
+      answer();
+      if (this.#port.pushSender !== undefined) subscriber.give(factOf(PUSH_KEY, this.#port.pushSender.key));
+    };
     const serve = (): Promise<string | undefined> =>
       target.kind === 'outboxes'
-        ? this.#heads.outboxes.subscribe(subscriber, answer)
+        ? this.#heads.outboxes.subscribe(subscriber, acceptFollower)
         : this.#serve(subscriber, target, answer);
     // A client takes a refusal as final. So it waits while the database is away, and hears nothing of a stop.
     void this.#peers.run(subscriber.peer, async () => {

@@ -3,6 +3,7 @@ import type { PeerId } from '../../../base/ids.ts';
 import { countIn, pagesOf, under, type KeeperDatabase } from '../../../store/keeper/keeper-database.ts';
 import { deleted } from './changes.ts';
 import type { Heads } from './heads.ts';
+import { Registrations } from './push/registrations.ts';
 import { asStore, lastPartOf, ownerIndex, OWNERS, sizeOf, storePath } from './records.ts';
 
 export interface Owner {
@@ -28,13 +29,13 @@ export async function ownersIn(database: KeeperDatabase): Promise<{ count: numbe
   return { count, largest };
 }
 
-/** Deletes the stores that a device began. Members who are online, or who return, upload theirs again. */
+/** Deletes the stores that a device began, and its registration for push. Members upload theirs again. */
 export async function forget(heads: Heads, device: PeerId): Promise<Forgotten> {
   // Listed first, so that the call ends although the device begins new stores. Its quota bounds the list.
   const paths: string[] = [];
   for await (const page of pagesOf(heads.database, under(ownerIndex(device))))
     paths.push(...page.map(([key]) => storePath(lastPartOf(key))));
-  const forgotten = { stores: 0, bytes: 0 };
+  const forgotten = { stores: 0, bytes: await new Registrations(heads).delete(device) };
   for (const path of paths) {
     let bytes = 0;
     await heads.insist(path, (head) => {

@@ -14,6 +14,7 @@
  *     w/<sender>/<number>/<device>         indexes the boxes of a sender
  *
  * Introductions are boxes whose sender and recipient have an `o` before their ids.
+ * push/registrations.ts has the records of Web Push.
  */
 import type { PeerId } from '../../../base/ids.ts';
 import {
@@ -78,7 +79,7 @@ export interface Change extends Pick<Commit, 'clears' | 'puts'> {
   readonly isErasure?: boolean;
 }
 
-export const TOTALS = ['bytes', 'stores', 'boxes', 'outboxes', 'outboxBytes'] as const;
+export const TOTALS = ['bytes', 'stores', 'boxes', 'outboxes', 'outboxBytes', 'registrations'] as const;
 export type Total = (typeof TOTALS)[number];
 export const HEADS: KeyRange = under('/');
 export const OWNERS = 'n/';
@@ -141,6 +142,7 @@ function totalsOf(head: Head | undefined): Record<Total, number> {
     boxes: asMailbox(head).boxes.length,
     outboxes: Number(store?.isOwned === true && kindOf(store) !== 'file'),
     outboxBytes: store?.isOwned === true ? bytes : 0,
+    registrations: 0,
   };
 }
 

@@ -52,7 +52,7 @@ export interface WritesPort {
   readonly clock: Clock;
   rangeOf(peer: PeerId): string;
   /** Tells the operator which limit a peer has met. The peer only hears `full`. */
-  refused(peer: PeerId, reason: Limit): void;
+  refused(peer: PeerId, reason: Limit | 'unknown-push-service'): void;
 }
 
 /** A request that may take room. */
@@ -82,6 +82,11 @@ export class Writes {
   renew(): void {
     this.#headroom.renew();
     this.peaks = { fullestQuotaBytes: 0, fullestMailbox: 0 };
+  }
+
+  /** Whether the store has room for bytes that count against no quota. They count against the address's ration. */
+  fits(src: PeerId, bytes: number, heldBytes = 0): boolean {
+    return this.#headroom.take(this.#port.rangeOf(src), this.#heads.totals.bytes - heldBytes, bytes);
   }
 
   /** @returns the reason for a refusal, or `undefined` once the change is committed */
@@ -257,10 +262,8 @@ export class Writes {
 
   /** The sender's held stores do not count: they can go only once the boxes of their successor's key are here. */
   async #admitBox(src: PeerId, bytes: number): Promise<'full' | undefined> {
-    const { database, totals } = this.#heads;
-    const fits = (heldBytes: number): boolean =>
-      this.#headroom.take(this.#port.rangeOf(src), totals.bytes - heldBytes, bytes);
-    return fits(0) || fits(await heldBytesOf(database, src)) ? undefined : this.#refuse(src, 'store-full');
+    const fits = this.fits(src, bytes) || this.fits(src, bytes, await heldBytesOf(this.#heads.database, src));
+    return fits ? undefined : this.#refuse(src, 'store-full');
   }
 
   #refuse(src: PeerId, limit: Limit): 'full' {

@@ -93,6 +93,10 @@ const RULES: { readonly [T in Effect['type']]: Readonly<Record<string, FieldRule
   publish: { id, body: bytes, hops, had: flag, from: peerOrNone, isHidden: flag },
   answer: { id, body: bytes, hops, to: peerOrNone },
   retract: { id },
+  notify: {
+    id,
+    insteadOf: { rule: 'is a rumor id, if given', holds: (value) => value === undefined || isRumorId(value) },
+  },
   relay: { maxHops: hops, isSilent: flag, isDiscreet: flag, isPublic: flag },
   deliver: { wire: text, sign, src: peer, bytes: count },
   report: { report },

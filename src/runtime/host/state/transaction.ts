@@ -7,7 +7,10 @@ import type { Remembered, ValueChange, TimerChange } from '../../../store/store.
 
 export type OutgoingEffect =
   | FactEffect
-  | Extract<Effect, { type: 'answer' | 'retract' | 'kick' | 'poke' | 'watch' | 'leave' | 'reconsider' | 'relay' }>;
+  | Extract<
+      Effect,
+      { type: 'answer' | 'retract' | 'notify' | 'kick' | 'poke' | 'watch' | 'leave' | 'reconsider' | 'relay' }
+    >;
 /** The effects of an agent's handler that are performed only after the state changes of the same event are on disk. */
 export type LaterEffect = OutgoingEffect | Extract<Effect, { type: 'deliver' | 'report' }>;
 

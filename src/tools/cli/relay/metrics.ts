@@ -21,14 +21,21 @@ const PREFIX = 'hearsay_relay_';
 const MAX_SCRAPERS = 32;
 const IDLE_MS = 10_000;
 
-/** @param refused counts by reason. The relay chooses the reasons, never a peer. */
-export function exposition(gauges: readonly Gauge[], refused: Readonly<Record<string, number>>): string {
-  const refusals = Object.entries(refused).map(([reason, count]) => `{reason=${JSON.stringify(reason)}} ${count}`);
+type Counts = Readonly<Record<string, number>>;
+
+/** The relay chooses the reasons of `refused` and the outcomes of `pushes`, never a peer. */
+export function exposition(gauges: readonly Gauge[], refused: Counts, pushes?: Counts): string {
   const families = gauges.flatMap(({ name, help, value, limit }) => [
     family(name, 'gauge', help, [` ${value}`]),
     limit === undefined ? '' : family(`max_${name}`, 'gauge', `The limit from ${limit.flag}`, [` ${limit.max}`]),
   ]);
-  return families.join('') + family('refused_total', 'counter', 'Refusals and evictions', refusals);
+  if (pushes !== undefined) families.push(counter('pushes_total', 'Attempts to send a push', 'outcome', pushes));
+  return families.join('') + counter('refused_total', 'Refusals and evictions', 'reason', refused);
+}
+
+function counter(name: string, help: string, label: string, counts: Counts): string {
+  const samples = Object.entries(counts).map(([value, count]) => `{${label}=${JSON.stringify(value)}} ${count}`);
+  return family(name, 'counter', help, samples);
 }
 
 function family(name: string, type: string, help: string, samples: readonly string[]): string {

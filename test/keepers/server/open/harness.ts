@@ -3,6 +3,7 @@ import { expect } from '@jest/globals';
 import type { PeerId } from '../../../../src/base/ids.ts';
 import { hashOfItem } from '../../../../src/keepers/server/item-hash.ts';
 import { OpenKeeper } from '../../../../src/keepers/server/open/open-keeper.ts';
+import type { PushSender } from '../../../../src/keepers/server/open/push/push-sender.ts';
 import { FILE_CHAIN, type Put } from '../../../../src/keepers/wire.ts';
 import { dataIn, encodePayload } from '../../../../src/marks/payload-cbor-codec.ts';
 import { Subscriber } from '../../../../src/runtime/host/subscriptions/incoming-subscriptions.ts';
@@ -50,7 +51,16 @@ export async function expectExactBooks(database: KeeperDatabase): Promise<void> 
   const [stores, boxes, storeBytes] = [await count('/shelf/'), await count('d/letters/'), await sizeOf('shelf')];
   expect([await total('t/stores/'), await count('o/')]).toEqual([stores, stores]);
   expect([await total('t/boxes/'), await count('w/')]).toEqual([boxes, boxes]);
-  expect([await total('n/'), await total('t/bytes/')]).toEqual([storeBytes, storeBytes + (await sizeOf('letters'))]);
+  const registrations = await entriesUnder(database, 'p/');
+  const pushBytes = registrations.reduce((sum, [, record]) => {
+    const { target, blocked, unheard } = JSON.parse(Buffer.from(record).toString()) as Record<string, unknown>;
+    return sum + 512 + JSON.stringify([target, blocked, unheard]).length;
+  }, 0);
+  expect([await total('t/registrations/'), await count('r/')]).toEqual([registrations.length, registrations.length]);
+  expect([await total('n/'), await total('t/bytes/')]).toEqual([
+    storeBytes,
+    storeBytes + pushBytes + (await sizeOf('letters')),
+  ]);
 }
 
 export class Instance {
@@ -69,10 +79,11 @@ export class Instance {
     this.database = { ...viewOf(database), onHint: (listener) => (this.hint = listener) };
   }
 
-  async start(sizes = SIZES): Promise<this> {
+  async start(sizes = SIZES, pushSender?: PushSender): Promise<this> {
     (this.running as OpenKeeper | undefined)?.close();
     this.running = new OpenKeeper(this.database, sizes, {
       clock: this.clock,
+      pushSender,
       about: () => ({}),
       rangeOf: (id) => id.slice(0, 2),
       refused: (_peer, reason) => this.reported.add(reason),

@@ -11,6 +11,7 @@ import { openEmbedded, viewOf } from '../../../store/keeper/embedded.ts';
 import { CHAIN } from '../fixtures/items.ts';
 import { ANN, BOB, expectExactBooks, FLOOD, Instance, ITEM, NONE, peer, SIZES, storeOf, until } from './harness.ts';
 import { outboxes } from './outbox-suite.ts';
+import { pushes } from './push-suite.ts';
 
 const PATH = `/shelf/${storeOf(ANN)}`;
 const AWAY = new Error('away');
@@ -40,6 +41,7 @@ export function openKeeperSuite(create: CreateDatabase): void {
     describe('failures', failures);
     describe('operation', operation);
     describe('outboxes', () => outboxes(() => [keeper, other]));
+    describe('push', () => pushes(() => [keeper, other]));
   });
 }
 

@@ -1,0 +1,85 @@
+/** Decides when a device gets a push. Each rule returns its argument if nothing changes. Sans-I/O. */
+import type { PeerId } from '../../../../base/ids.ts';
+import { backoff } from '../../../../base/util/backoff.ts';
+import { MUTED_ID_DIGITS, VISIBLE_MS, type Muted, type PushRegistration, type PushTarget } from '../../../push-wire.ts';
+import { DAY_MS } from '../../store-rules.ts';
+import type { PushResult } from './push-sender.ts';
+
+export interface Registered extends Muted {
+  readonly target: PushTarget;
+  readonly service: string;
+  /** The day since 1970 on which the device last registered. */
+  readonly day: number;
+  readonly isGone: boolean;
+  /** Any number of requests make one push. */
+  readonly isDue: boolean;
+  readonly visibleUntilMs: number;
+  /** The end of the pause after a push, of a back-off, or of an instance's claim. */
+  readonly fromMs: number;
+  /** The pushes since the last visit, and the attempts at the next one. */
+  readonly sent: number;
+  readonly attempts: number;
+}
+
+/** The pause after a push. It doubles until the next visit, up to a day (our choice). */
+export const PAUSE_MS = 600_000;
+/** After this, an attempt whose instance has died is repeated. It exceeds the sender's timeout. */
+export const CLAIM_MS = 15_000;
+/** Without `Retry-After`, the attempts span an hour (our choices). */
+export const MAX_ATTEMPTS = 12;
+const FIRST_RETRY_MS = 2_000;
+
+export function dueMsOf(one: Registered | undefined): number {
+  return one?.isDue === true ? Math.ceil(Math.max(one.fromMs, one.visibleUntilMs)) : Infinity;
+}
+
+/** A hidden page that reconnects is no visit, and so ends no pause. */
+export function registered(
+  was: Registered | undefined,
+  { isVisible, hasSeen, ...given }: PushRegistration,
+  service: string,
+  nowMs: number,
+): Registered {
+  const same = was?.target.endpoint === given.target.endpoint ? was : undefined;
+  const unseen = hasSeen ? undefined : same;
+  const { fromMs = 0, attempts = 0, sent = 0, isDue = false } = unseen ?? {};
+  return {
+    ...given,
+    service,
+    day: Math.floor(nowMs / DAY_MS),
+    isGone: same?.isGone === true,
+    isDue,
+    visibleUntilMs: isVisible ? nowMs + VISIBLE_MS : 0,
+    fromMs: isVisible && attempts === 0 ? 0 : fromMs,
+    sent: isVisible ? 0 : sent,
+    attempts,
+  };
+}
+
+export function rung(was: Registered | undefined, by: PeerId, isRumor: boolean, nowMs: number): Registered | undefined {
+  if (was === undefined || was.isDue || was.isGone) return was;
+  const id = by.slice(0, MUTED_ID_DIGITS);
+  if (was.blocked.includes(id) || (isRumor && was.unheard.includes(id))) return was;
+  return { ...was, isDue: true, fromMs: Math.max(was.fromMs, Math.floor(nowMs)) };
+}
+
+export function claimed(was: Registered | undefined, nowMs: number): Registered | undefined {
+  if (was === undefined || dueMsOf(was) > nowMs) return was;
+  return { ...was, fromMs: nowMs + CLAIM_MS, attempts: was.attempts + 1 };
+}
+
+/** A visit, a new subscription or another instance's claim makes the result void. */
+export function answered(
+  was: Registered | undefined,
+  claim: Registered,
+  { outcome, retryMs = 0 }: PushResult,
+  nowMs: number,
+): Registered | undefined {
+  if (was?.fromMs !== claim.fromMs || was.attempts !== claim.attempts) return was;
+  if (outcome === 'busy' && was.attempts < MAX_ATTEMPTS) {
+    const waitMs = Math.max(Math.min(retryMs, DAY_MS), backoff(FIRST_RETRY_MS, was.attempts - 1, DAY_MS));
+    return { ...was, fromMs: nowMs + waitMs };
+  }
+  const fromMs = nowMs + backoff(PAUSE_MS, was.sent, DAY_MS);
+  return { ...was, isDue: false, isGone: outcome === 'gone', fromMs, sent: was.sent + 1, attempts: 0 };
+}
