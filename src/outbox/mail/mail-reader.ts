@@ -7,6 +7,7 @@ import { MAX_LASTING_BYTES } from '../../runtime/host/lasting/lasting-poke-table
 import { GOSSIP_RUMOR } from '../../wrapper/rumor/proxy-passing-format.ts';
 import type { AttachedApp } from '../attached-app.ts';
 import type { Audiences } from '../audiences.ts';
+import { BODY_WIDTH } from '../body-uploads.ts';
 import { inParallel } from '../in-parallel.ts';
 import type { KeeperSession } from '../keeper-session.ts';
 import type { OutboxPort } from '../outbox-port.ts';
@@ -34,6 +35,9 @@ const KINDS = [
 
 /** A running app, and a kind of poke that it takes. */
 type Taker = (typeof KINDS)[number] & { readonly app: AttachedApp; readonly tag: Uint8Array };
+
+/** `later`: some relay has not answered. */
+type Fetched = Uint8Array | 'gone' | 'absent' | 'too-large' | 'later';
 
 interface Unread {
   readonly ticket: Uint8Array;
@@ -103,24 +107,29 @@ export class MailReader {
   }
 
   async #readFrom(from: PeerId, all: readonly Unread[]): Promise<void> {
-    const { records, audiences, clock } = this.#port;
     let isHonest = true;
-    for (const unread of all) {
-      const verdict = isHonest && !audiences.isShutOut(from) ? await this.#take(from, unread) : 'taken';
-      if (this.#isClosed) return;
-      if (verdict === 'too-large') isHonest = false;
-      if (verdict === 'later') {
-        this.#postponed.add(unread.ticket);
-        this.#retry.set(clock.now() + backoff(FIRST_RETRY_MS, this.#failures, MAX_RETRY_MS));
-      } else records.mail.read(from, unread.ticket, verdict === 'too-large' ? 'taken' : verdict);
-      records.write();
+    for (let start = 0; start < all.length && !this.#isClosed; start += BODY_WIDTH) {
+      const some = all.slice(start, start + BODY_WIDTH);
+      const isWelcome: boolean = isHonest && !this.#port.audiences.isShutOut(from);
+      const bodies = isWelcome ? await Promise.all(some.map((unread) => this.#fetch(unread))) : [];
+      if (bodies.includes('too-large')) isHonest = false;
+      const take = async ({ ticket, taker }: Unread, at: number): Promise<void> =>
+        this.#settle(from, ticket, await this.#take(from, taker, bodies[at] ?? 'gone'));
+      await Promise.all(some.map(take));
+      this.#port.records.write();
     }
   }
 
-  async #take(from: PeerId, unread: Unread): Promise<Verdict | 'absent' | 'too-large' | 'later'> {
-    const { app, mark } = unread.taker;
-    const body = await this.#fetch(unread);
-    if (typeof body === 'string') return body === 'gone' ? 'taken' : body;
+  #settle(from: PeerId, ticket: Uint8Array, verdict: Verdict | 'absent' | 'later'): void {
+    const { records, clock } = this.#port;
+    if (this.#isClosed) return;
+    if (verdict !== 'later') return records.mail.read(from, ticket, verdict);
+    this.#postponed.add(ticket);
+    this.#retry.set(clock.now() + backoff(FIRST_RETRY_MS, this.#failures, MAX_RETRY_MS));
+  }
+
+  async #take(from: PeerId, { app, mark }: Taker, body: Fetched): Promise<Verdict | 'absent' | 'later'> {
+    if (typeof body === 'string') return body === 'gone' || body === 'too-large' ? 'taken' : body;
     if (this.#isClosed || app.isDetached) return 'later';
     const refused = await new Promise((answer) => this.#port.host.poked(app.topic, from, mark, body, answer));
     if (refused === undefined) return 'taken';
@@ -130,7 +139,7 @@ export class MailReader {
     return isPassing || !app.isTaking ? 'later' : 'refused';
   }
 
-  async #fetch({ ticket, taker }: Unread): Promise<Uint8Array | 'gone' | 'absent' | 'too-large' | 'later'> {
+  async #fetch({ ticket, taker }: Unread): Promise<Fetched> {
     const asked: KeeperSession[] = [];
     for (const session of this.#port.sessions()) {
       const body = await session.fetchSmallBody(keyIn(ticket), taker.maxBytes);

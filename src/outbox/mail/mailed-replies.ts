@@ -23,7 +23,7 @@ export class MailedReplies {
       to: peer,
       mark: poke.mark,
       untilMs: poke.untilMs,
-      // The item core counts the replies that have no other way.
+      // The item core counts the replies that have not left.
       isSpare: true,
       payload: () => poke.payload,
       left: () => this.#lasting.mailHasLeft(delivery),

@@ -1,10 +1,12 @@
 /** The part of items that `withGossip` always has: it finds the keyed marks, and loads the rest on demand. */
-import type { Bowl } from '../../base/agent.ts';
+import type { Bowl, Mark } from '../../base/agent.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
 import { rulesOf, type MarkCodec } from '../../marks/define-marks.ts';
+import { DIRECT_POKE } from '../../marks/reserved-paths.ts';
 import type { Keyed, StaticSettings } from '../effects/route-effects.ts';
 import type { InnerAgent } from '../inner-agent.ts';
+import { ITEM_POKES } from './format/item-names.ts';
 import type { ItemRun } from './item-run.ts';
 
 let Run: typeof ItemRun | undefined;
@@ -24,6 +26,11 @@ export function keyedOf(marks: MarkCodec, isDurable: boolean, isFiltered: boolea
   const taken = [...rules.keys()].find((mark) => mark.includes('~'));
   expect(taken === undefined, 'marks', 'to have no `~` in their names, since one has a `key`', taken);
   return { rules, isFiltered };
+}
+
+/** An app without a `direct` mark is not open to direct replies, so its outbox downloads none. */
+export function pokesOf({ rules }: Keyed): readonly Mark[] {
+  return [...rules.values()].some(({ direct }) => direct === true) ? [...ITEM_POKES, DIRECT_POKE] : ITEM_POKES;
 }
 
 export function beginItems(inner: InnerAgent, code: StaticSettings, keyed: Keyed, bowl: Bowl): ItemRun {

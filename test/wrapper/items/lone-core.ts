@@ -26,6 +26,7 @@ export const [OUR, PHONE, BOB, CAT, STRANGER] = [...'12345'].map((digit) => digi
 
 export class LoneCore {
   readonly saved = new Map<string, unknown>();
+  readonly config = { ...DEFAULT_GOSSIP_CONFIG };
   core: ItemCore = this.#start();
   #draws = 0;
 
@@ -56,11 +57,13 @@ export class LoneCore {
       maxBytes: 1e6,
       ttlMs: TTL_MS,
       isFiltered: false,
+      ruleOf: (mark) => (mark === 'direct' ? { direct: true } : {}),
       draw: (length) => seedOf(`draw ${(this.#draws += 1)}`).subarray(0, length),
       peers: {
         mayTell: () => true,
         admitted: () => [BOB, CAT],
         mutuals: () => [BOB, CAT],
+        isMutual: (peer) => peer === BOB || peer === CAT,
         isPal: (peer) => peer !== STRANGER,
         isBarred: () => false,
         isBlocked: () => false,
@@ -71,7 +74,7 @@ export class LoneCore {
         hasLabel: () => false,
       },
       gossip: {
-        config: DEFAULT_GOSSIP_CONFIG,
+        config: this.config,
         maxHops: 15,
         reachOf: () => 0,
         isPassing: () => false,

@@ -97,13 +97,14 @@ test('a friend can bring only so many replies, and the sender learns of the refu
   expect(ann.letters).toHaveLength(501);
   expect(bob.app.replies().filter(({ reason }) => reason === 'full')).toHaveLength(9);
   expect(ann.events.filter(({ name }) => name === 'nearly-full')).toMatchObject([{ peer: bob.node.id }]);
+  expect(ann.events.filter(({ name }) => name === 'missed')[0]).toMatchObject({ peer: bob.node.id, count: 1 });
   await ann.app.remove(lastAt(ann));
   const address = await send();
   await town.settle();
   expect(lastAt(ann)).toBe(address);
 });
 
-test('under `pass`, nobody records a way, and yet replies, answers and withdrawals arrive', async () => {
+test('under `pass`, no app sees a way, and yet replies, answers and withdrawals arrive', async () => {
   const town = new Town();
   const all = await town.line(['Ann', 'Bob', 'Cat', 'Dan'], { pass: 'stem', marks: unsigned });
   const [ann, ...others] = all;

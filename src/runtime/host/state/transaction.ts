@@ -113,7 +113,11 @@ export function transaction(effects: readonly Effect[], clock: Pick<Clock, 'now'
         reply = effect.value;
         break;
       case 'refuse':
-        return { ...NOTHING, refused: effect.reason };
+        return {
+          ...NOTHING,
+          refused: effect.reason,
+          ...(effect.event && { later: [{ type: 'report', report: { type: 'event', event: effect.event } }] }),
+        };
       case 'report':
         if (effect.report.type === 'counted') counted = appended(counted, effect.report);
         else later = appended(later, effect);

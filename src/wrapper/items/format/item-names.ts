@@ -1,6 +1,6 @@
 /** The marks and wires of items. Sans-I/O. */
 import type { Mark, Wire } from '../../../base/agent.ts';
-import { ITEMS_PATH } from '../../../marks/reserved-paths.ts';
+import { ITEMS_PATH, REPLY_POKE } from '../../../marks/reserved-paths.ts';
 
 /** The marks of rumors. Release 0.6 forwards them as unknown, which it would not if they began with `gossip-`. */
 export const TOMBSTONE_RUMOR: Mark = '~tombstone';
@@ -8,12 +8,12 @@ export const REPLY_RUMOR: Mark = '~reply';
 
 /** The marks of lasting pokes. */
 export const HEAD_POKE: Mark = 'gossip-item-head';
-export const REPLY_POKE: Mark = 'gossip-item-reply';
+export { REPLY_POKE };
 export const OWN_POKE: Mark = 'gossip-item-own';
 export const ITEM_POKES: readonly Mark[] = [HEAD_POKE, REPLY_POKE, OWN_POKE];
 
-/** `head`, `reply` and `own` label pokes, `notice` the event that tells the agent of news, and `expiry` the timer. */
-export type Purpose = 'head' | 'reply' | 'own' | 'notice' | 'expiry';
+/** `notice` labels the event that tells the agent of news, `expiry` the timer, and the others label pokes. */
+export type Purpose = 'head' | 'reply' | 'direct' | 'own' | 'notice' | 'expiry';
 
 export function wireOf(purpose: Purpose, address = ''): Wire {
   return `${ITEMS_PATH}/${purpose}/${address}`;

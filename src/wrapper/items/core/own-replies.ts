@@ -1,0 +1,128 @@
+/** Seals the user's replies, sends them through friends and mailboxes, and tracks their states. Sans-I/O. */
+import type { Mark } from '../../../base/agent.ts';
+import type { PeerId } from '../../../base/ids.ts';
+import type { Author } from '../../../marks/define-marks.ts';
+import { DIRECT_POKE } from '../../../marks/reserved-paths.ts';
+import { wireOf } from '../format/item-names.ts';
+import { MAX_TIME, NONCE_BYTES, parseReply, sealReply, type ConversationKeys } from '../format/reply-format.ts';
+import type { DeviceSync } from './device-sync.ts';
+import type { ItemContext } from './item-context.ts';
+import type { LocalLetter, Thread } from './records.ts';
+import type { ReplyRoutes, Way } from './reply-routes.ts';
+import { Shares } from './shares.ts';
+
+/** All that sealing a reply needs. Making one changes nothing. */
+export interface Addressee {
+  readonly keys: ConversationKeys;
+  readonly to: string;
+  readonly way: Way;
+  /** Set if the user is the replier. */
+  readonly thread?: Thread;
+}
+
+/** The reasons with which this node or the peer gives up a poke. With any other, the peer may take no such pokes. */
+export const GIVEN_UP: readonly string[] = ['expired', 'blocked', 'full', 'no-route'];
+/** The most devices of the other end that get a direct copy (our choice). */
+const MAX_MAILBOXES = 3;
+
+export class OwnReplies {
+  readonly #context: ItemContext;
+  readonly #routes: ReplyRoutes;
+  readonly #sync: DeviceSync;
+  readonly #byConversation = new Shares();
+  readonly #waiting = new Set<string>();
+
+  constructor(context: ItemContext, routes: ReplyRoutes, sync: DeviceSync) {
+    this.#context = context;
+    this.#routes = routes;
+    this.#sync = sync;
+    context.letters.follow((id, letter) => {
+      this.#byConversation.set(id, letter?.conversation);
+      if (letter?.state === 'waiting') this.#waiting.add(id);
+      else this.#waiting.delete(id);
+    });
+  }
+
+  get unconfirmed(): number {
+    return this.#waiting.size;
+  }
+
+  /** @returns the reply's address */
+  send(addressee: Addressee, mark: Mark, payload: Uint8Array, author: Author | undefined): string {
+    const context = this.#context;
+    const { letters, peers, setup } = context;
+    const { keys, to, way, thread } = addressee;
+    const { item, conversation } = keys;
+    const { until } = way;
+    const keptUntil = context.endWith(item, until);
+    const content = { mark, payload, sentAt: this.#nextTime(conversation), by: author?.our };
+    const reply = sealReply(keys, { to, expires: until, nonce: setup.draw(NONCE_BYTES) }, content, author);
+    const ends = context.hasOutbox === true && context.isDirect(mark) ? this.#signersOf(addressee) : [];
+    // A sibling that has the question from its mailbox knows no better way.
+    const leadsOn = (peer: PeerId): boolean => thread !== undefined || ends.length === 0 || !peers.isOwn(peer);
+    const ways = this.#routes.poke(reply, this.#routes.peersOn(way).filter(leadsOn), item);
+    const others = ends.filter((end) => !ways.includes(end));
+    const mailboxes = context.poke(others, wireOf('direct', reply.id), DIRECT_POKE, reply.bytes, keptUntil);
+    // The friend's copy of a direct question is still to come, and brings a way.
+    const hasWay = ways.length + mailboxes.length > 0 || (way.via === setup.our && !peers.isBlocked(way.by));
+    const outcome = hasWay ? { state: 'waiting' as const } : { state: 'failed' as const, reason: 'no-route' };
+    const letter = { ...content, item, conversation, isMine: true, via: setup.our, until, keptUntil };
+    this.#routes.remember(reply, setup.our, { item, bytes: hasWay ? reply.bytes : undefined, isOpened: true });
+    letters.set(reply.id, { ...letter, ...outcome, isShown: true, ways, mailboxes });
+    return reply.id;
+  }
+
+  /** Sends the answers so far to a question through one more friend, who has brought a copy of it. */
+  follow(question: string, { conversation, item }: LocalLetter, friend: PeerId): void {
+    const { letters, routes, peers } = this.#context;
+    for (const id of this.#byConversation.keysOf(conversation)) {
+      const { ways, state } = letters.get(id) ?? {};
+      const answer = parseReply(routes.get(id)?.bytes);
+      if (answer?.to !== question || ways === undefined || state === 'failed') continue;
+      letters.patch(id, { ways: [...ways, ...this.#routes.poke(answer, peers.devicesOf(friend), item)] });
+    }
+  }
+
+  /**
+   * Handles the end of a reply's poke to one peer. A refusal can follow an acknowledgement. Once all ways of one kind
+   * have refused, the reply shows the reason, even while the other kind may still bring it.
+   */
+  acknowledged(id: string, kind: 'ways' | 'mailboxes', peer: PeerId, refused: string | undefined): void {
+    const { letters } = this.#context;
+    const isPassedOn = (reason: string): boolean =>
+      kind === 'ways' && !GIVEN_UP.includes(reason) && this.#routes.refused(id, peer);
+    const hasLeft = refused === undefined || isPassedOn(refused);
+    const letter = letters.get(id);
+    const before = letter?.[kind] ?? [];
+    if (letter === undefined || !before.includes(peer) || (hasLeft && letter.state === 'left')) return;
+    if (hasLeft) {
+      letters.patch(id, { state: 'left' });
+      return this.#sync.share('letter', id);
+    }
+    const rest = before.filter((other) => other !== peer);
+    const { ways = [], mailboxes = [] }: LocalLetter = { ...letter, [kind]: rest };
+    const state = ways.length + mailboxes.length === 0 ? 'failed' : letter.state;
+    letters.patch(id, { ways, mailboxes, state, reason: rest.length === 0 ? refused : letter.reason });
+  }
+
+  /** The devices of the other end that have last signed a reply, or the item. A block of one stands for all. */
+  #signersOf({ keys: { item, conversation }, thread }: Addressee): readonly PeerId[] {
+    const { entries, peers } = this.#context;
+    const theirs = this.#lettersOf(conversation).filter(({ isMine }) => !isMine);
+    const ofReplies = theirs.sort((a, b) => b.sentAt - a.sentAt).flatMap(({ by }) => by ?? []);
+    const ofItem = thread === undefined ? [] : (entries.get(item)?.signers ?? []).toReversed();
+    const all = [...new Set([...ofReplies, ...ofItem])];
+    return all.some((device) => peers.isBlocked(device)) ? [] : all.slice(0, MAX_MAILBOXES);
+  }
+
+  #lettersOf(conversation: string): readonly LocalLetter[] {
+    return this.#byConversation.keysOf(conversation).flatMap((id) => this.#context.letters.get(id) ?? []);
+  }
+
+  /** An answer sorts after its question, whatever the two clocks say. */
+  #nextTime(conversation: string): number {
+    const nowMs = this.#context.coarseNowMs(this.#context.setup.ttlMs);
+    const nextMs = this.#lettersOf(conversation).reduce((latest, { sentAt }) => Math.max(latest, sentAt + 1), nowMs);
+    return Math.min(MAX_TIME, nextMs);
+  }
+}
