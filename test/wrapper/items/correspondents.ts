@@ -1,9 +1,10 @@
 /** People who talk about Ann's tent through a relay, and visit one at a time. */
 import { defineMarks } from '../../../src/index.ts';
+import { FakePush } from '../../keepers/server/open/fake-push.ts';
 import { Relay } from '../../outbox/visitors.ts';
 import { DAY_MS, schemas, Town, type Lender, type Setup } from './lenders.ts';
 
-export const direct = defineMarks({ ...schemas, claim: { ...schemas.claim, direct: true } });
+export const direct = defineMarks({ ...schemas, claim: { ...schemas.claim, direct: true, notify: true } });
 
 /** Answers the other end's latest message, or else asks about the tent. */
 export function write(one: Lender, text: string, mark: 'claim' | 'answer' = 'claim'): Promise<string> {
@@ -13,6 +14,7 @@ export function write(one: Lender, text: string, mark: 'claim' | 'answer' = 'cla
 
 export class Correspondents extends Town {
   readonly relay = new Relay(this, 'relay');
+  readonly push = (this.relay.push = new FakePush());
 
   /** Ann's offer has reached Cat through Bob, and all have left. */
   static async meet(setup: Setup = { marks: direct }) {

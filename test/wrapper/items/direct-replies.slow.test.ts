@@ -2,6 +2,7 @@
 import { afterEach, expect, jest, test } from '@jest/globals';
 import { INTRODUCE } from '../../../src/keepers/outbox-wire.ts';
 import { KeeperSession } from '../../../src/outbox/keeper-session.ts';
+import { registerForPush } from '../../outbox/ringing.ts';
 import { newRemains } from '../../support/nodes.ts';
 import { eventsOf } from './circles.ts';
 import { Correspondents, write } from './correspondents.ts';
@@ -171,3 +172,18 @@ test.each(['before', 'after'])('a friend whose copy came %s her visit carries a 
   await town.visit(spare);
   expect(await town.visit(cat)).toBe('May I?,Yes');
 });
+
+test('a reply rings its recipient once, and neither its forwarder nor anybody for its copies or receipts', async () => {
+  const { town, ann, bob, cat } = await Correspondents.meet();
+  const rungAfter = async (one: Lender, work?: () => unknown): Promise<string[]> => {
+    await town.visit(one, () => (registerForPush(one.node, one.name), work?.()));
+    await town.pass(60_000);
+    return town.push.take();
+  };
+  for (const one of [ann, bob]) await rungAfter(one);
+  expect(await rungAfter(cat, () => write(cat, 'May I?'))).toEqual(['Ann']);
+  for (const one of [ann, cat, bob, ann]) expect(await rungAfter(one)).toEqual([]);
+  expect(await rungAfter(ann, () => write(ann, 'Yes'))).toEqual(['Cat']);
+  expect(await rungAfter(bob, () => write(bob, 'quietly', 'answer'))).toEqual([]);
+  expect(await rungAfter(bob, () => write(bob, 'And I?'))).toEqual(['Ann']);
+}, 60_000);

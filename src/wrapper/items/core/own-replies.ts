@@ -60,9 +60,10 @@ export class OwnReplies {
     const ends = context.hasOutbox === true && context.isDirect(mark) ? this.#signersOf(addressee) : [];
     // A sibling that has the question from its mailbox knows no better way.
     const leadsOn = (peer: PeerId): boolean => thread !== undefined || ends.length === 0 || !peers.isOwn(peer);
-    const ways = this.#routes.poke(reply, this.#routes.peersOn(way).filter(leadsOn), item);
+    const rung = this.#rungBy(mark, way, ends);
+    const ways = this.#routes.poke(reply, this.#routes.peersOn(way).filter(leadsOn), item, rung);
     const others = ends.filter((end) => !ways.includes(end));
-    const mailboxes = context.poke(others, wireOf('direct', reply.id), DIRECT_POKE, reply.bytes, keptUntil);
+    const mailboxes = context.poke(others, wireOf('direct', reply.id), DIRECT_POKE, reply.bytes, keptUntil, rung);
     // The friend's copy of a direct question is still to come, and brings a way.
     const hasWay = ways.length + mailboxes.length > 0 || (way.via === setup.our && !peers.isBlocked(way.by));
     const outcome = hasWay ? { state: 'waiting' as const } : { state: 'failed' as const, reason: 'no-route' };
@@ -103,6 +104,13 @@ export class OwnReplies {
     const { ways = [], mailboxes = [] }: LocalLetter = { ...letter, [kind]: rest };
     const state = ways.length + mailboxes.length === 0 ? 'failed' : letter.state;
     letters.patch(id, { ways, mailboxes, state, reason: rest.length === 0 ? refused : letter.reason });
+  }
+
+  /** A forwarder's page stays silent, and only a signature tells the recipient from one. */
+  #rungBy(mark: Mark, { by }: Way, ends: readonly PeerId[]): readonly PeerId[] {
+    const { setup, peers, isDiscreet } = this.#context;
+    if (isDiscreet || setup.ruleOf(mark)?.notify !== true) return [];
+    return by === undefined ? ends : [...ends, ...peers.devicesOf(by)];
   }
 
   /** The devices of the other end that have last signed a reply, or the item. A block of one stands for all. */
