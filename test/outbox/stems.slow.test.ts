@@ -1,5 +1,6 @@
 /** Proxy passing with `passWaitMs`, among whole nodes that are never online together. */
 import { describe, expect, test } from '@jest/globals';
+import { BehaviorSubject } from 'rxjs';
 import { defineMarks, withGossip, type ItemAudience, type SharingOptions } from '../../src/index.ts';
 import { runList } from '../node/status/lists.ts';
 import { DAY_MS, named, Town, type Visitor } from './visitors.ts';
@@ -143,6 +144,41 @@ describe('a message with `passWaitMs`', () => {
     await expect(town.until(add(1))).rejects.toMatchObject({ code: 'HEARSAY_OVERLOADED' });
     await town.pass(5_000);
     expect(list.items).toHaveLength(2);
+  });
+
+  test("warns ahead of `maxHeld`, and then tells of a target's event that was refused", async () => {
+    const { town, ann } = await circle();
+    ann.options = { outbox: true, limits: { maxHeld: 2 } };
+    await town.visit(ann, () => ['a', 'b', 'c'].forEach((line) => ann.chat.say(line)));
+    expect(named(ann, 'many-held')).toHaveLength(1);
+    expect(named(ann, 'failed')).toMatchObject([{ error: { code: 'HEARSAY_OVERLOADED' } }]);
+  });
+
+  test('of a store travels, and is rejected beyond `maxHeld`', async () => {
+    const { town, ann, bob } = await circle();
+    bob.options = { outbox: true, limits: { maxHeld: 2 } };
+    const visit = async (one: Visitor, keys = '') => {
+      const store = new BehaviorSubject<Record<string, boolean>>({});
+      const state = {
+        initial: {},
+        get: () => store.value,
+        set: (next: Record<string, boolean>) => store.next(next),
+        subscribe: (changed: () => void) => store.subscribe(changed),
+      };
+      await town.visit(one, async () => {
+        const app = await one.node.run('store', withGossip(store, { state, ...STEM }));
+        app.events$.subscribe((event) => one.events.push(event));
+        if (one === ann) await app.configure({ pass: false });
+        await town.pass(2_000);
+        for (const key of keys) {
+          store.next({ ...store.value, [key]: true });
+          await town.pass(2_000);
+        }
+      });
+      return Object.keys(store.value).sort().join('');
+    };
+    expect([await visit(bob, 'abc'), named(bob, 'call-rejected').length]).toEqual(['ab', 1]);
+    expect([await visit(ann), await visit(bob, 'd'), await visit(ann)]).toEqual(['ab', 'abd', 'abd']);
   });
 
   test('needs an outbox, and a wait that a relay can keep', async () => {

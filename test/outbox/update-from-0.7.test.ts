@@ -9,6 +9,7 @@ import { SEVENTH, versionOf } from '../support/version.ts';
 class Phone {
   readonly got: string[] = [];
   readonly losses: unknown[] = [];
+  sharing: today.SharingOptions = {};
   hearsay: typeof today;
   options: Partial<today.NodeOptions>;
   node!: today.HearsayNode;
@@ -31,7 +32,7 @@ class Phone {
       await createNode({ dir: this.#dir, listen: false, direct: false, outbox: true, ...this.options }),
     );
     this.node.events$.subscribe((event) => event.type === 'dropped' && this.losses.push(event));
-    this.app = (await this.node.run('chat', withGossip({ onAgent }, { marks }))) as never;
+    this.app = (await this.node.run('chat', withGossip({ onAgent }, { marks, ...this.sharing }))) as never;
     this.app.events$.subscribe((event) => event.name === 'missed' && this.losses.push(event));
   }
 
@@ -103,3 +104,31 @@ test('a phone with a backup of 0.7 presumes no mutual friend, and says so until 
   await ann.visit();
   expect([ann.got, phone.losses.length]).toEqual([['later'], 1]);
 }, 120_000);
+
+test('a friend on 0.7 is a proxy only while online, and an absent one after the update', async () => {
+  const { ann, bob } = await friends();
+  bob.sharing = { hops: 2, pass: 'stem' };
+  ann.sharing = { ...bob.sharing, passWaitMs: 86_400_000 };
+  ann.hearsay = today;
+  await ann.come();
+  await Promise.all([next(ann.app.events$, ({ name }) => name === 'no-proxy'), ann.app.publish('line', 'a')]);
+  expect(ann.app.status.unconfirmed).toBe(1);
+  await ann.node.close();
+  await bob.visit();
+  expect(bob.got).toEqual([]);
+
+  bob.options = { ...bob.options, listen: 'ws://127.0.0.1:0' };
+  await bob.come();
+  const link = await bob.node.pals.invite();
+  const received = next(bob.app.received$);
+  await ann.come();
+  await Promise.all([received, next(ann.app.relayed$), ann.node.pals.redeem(link)]);
+  for (const { node } of [ann, bob]) await node.close();
+
+  bob.hearsay = today;
+  bob.sharing = ann.sharing;
+  await bob.visit();
+  await ann.says('b');
+  await bob.visit();
+  expect([ann.got, bob.got]).toEqual([[], ['a', 'b']]);
+}, 60_000);

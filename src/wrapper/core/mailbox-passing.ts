@@ -5,6 +5,7 @@
  * A rumor is due once its `deadlineMs` has passed. Only a survey of the outbox moves a due rumor on, because a node
  * that was away must first learn whether the rumor was published meanwhile. Sans-I/O.
  */
+import type { AgentEvent } from '../../base/agent.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
 import type { OutboxSurvey, StemNeed } from '../../base/stems.ts';
 import type { GossipContext } from './gossip-context.ts';
@@ -24,11 +25,14 @@ interface Stem<Body> extends HeldRumor<Body> {
 
 /** The longest sleep (our choice). A timer does not follow a clock that is set, or a device that was suspended. */
 const MAX_SLEEP_MS = 3_600_000;
+/** The app is warned when less than this share of the room is left (our choice). */
+const SPARE_SHARE = 0.2;
 const AT_ONCE = 0;
 
 export class MailboxPassing<Body> extends RumorHolder<Body, Stem<Body>> {
   readonly #waitMs: number;
-  #hasSaidNoProxy = false;
+  /** The names of the warnings so far. */
+  readonly #said = new Set<string>();
 
   constructor(
     context: GossipContext<Body>,
@@ -100,6 +104,7 @@ export class MailboxPassing<Body> extends RumorHolder<Body, Stem<Body>> {
     this.held.add(rumor);
     this.save(rumor);
     rumor.delivered ||= isBeingDelivered;
+    if (isOwn) this.#warnIfNearlyFull();
     return rumor.isToPass;
   }
 
@@ -237,7 +242,18 @@ export class MailboxPassing<Body> extends RumorHolder<Body, Stem<Body>> {
 
   #sayNoProxy(): void {
     const reason = 'no friend can be a proxy, so a message waits on this device until one can, or `passWaitMs` ends';
-    if (!this.#hasSaidNoProxy) this.context.notice({ name: 'no-proxy', reason });
-    this.#hasSaidNoProxy = true;
+    this.#sayOnce({ name: 'no-proxy', reason });
+  }
+
+  #warnIfNearlyFull(): void {
+    const { maxHeld, maxHeldBytes } = this.limits;
+    const reason = 'the messages that wait for proxies take most of limits.maxHeld or limits.maxHeldBytes';
+    if (!this.hasRoomFor(maxHeld * SPARE_SHARE, maxHeldBytes * SPARE_SHARE))
+      this.#sayOnce({ name: 'many-held', reason });
+  }
+
+  #sayOnce(event: AgentEvent): void {
+    if (!this.#said.has(event.name)) this.context.notice(event);
+    this.#said.add(event.name);
   }
 }
