@@ -35,12 +35,14 @@ export class MailWriter {
     this.#port = port;
   }
 
-  /** Whether the app's pokes have changed since the last round. */
+  /** Whether the app's pokes have changed since the last round, which may have been in an earlier visit. */
   hasNews(app: AttachedApp): boolean {
     const { mailed, topic } = app;
     const wanted = this.#wanted.get(app);
     if (wanted !== undefined) return wanted.size !== mailed.length || mailed.some(({ id }) => !wanted.has(id));
-    return mailed.some((poke) => !this.hasLeft(topic, poke));
+    const sent = [...this.#port.records.mail.all.values()].flatMap((record) => record.sent);
+    const ofApp = sent.filter((poke) => poke.topic === topic);
+    return ofApp.length !== mailed.length || mailed.some((poke) => !this.hasLeft(topic, poke));
   }
 
   unconfirmed({ mailed, topic }: AttachedApp): number {
