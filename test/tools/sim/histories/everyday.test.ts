@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { expectToHold, run } from './expect-to-hold.ts';
-import { FIRST_EVERYDAY_SEED, FIRST_POST_SEED } from './visits/seeds.ts';
+import { FIRST_DIRECT_SEED, FIRST_EVERYDAY_SEED, FIRST_PASS_SEED, FIRST_POST_SEED } from './visits/seeds.ts';
 
 /** @returns the kinds of things that were due in these histories */
 async function dueIn(first: number, count: number): Promise<readonly string[]> {
@@ -20,6 +20,14 @@ test('the outbox keeps its word in one everyday history of each theme', async ()
 
 test('posts reach exactly their audiences in one history of each theme', async () => {
   expect(await dueIn(FIRST_POST_SEED, 5)).toEqual(expect.arrayContaining(['comment', 'post']));
+}, 600_000);
+
+test('nothing is lost or repeated under each setting of `pass`', async () => {
+  expect(await dueIn(FIRST_PASS_SEED, 4)).toEqual(expect.arrayContaining(['post', 'rest', 'rumor', 'word']));
+}, 600_000);
+
+test('direct replies arrive once in one history of each theme', async () => {
+  expect(await dueIn(FIRST_DIRECT_SEED, 3)).toEqual(expect.arrayContaining(['block', 'rest', 'word']));
 }, 600_000);
 
 test(
@@ -85,4 +93,17 @@ test('an edit takes back an unread version that a friend had uploaded before its
     ['leave', { by: 'Ann' }],
     ['note', { by: 'Bob', n: 12 }, 8000],
     ['come', { by: 'Dan' }, 8000],
+  ] as never));
+
+test('a post survives that one device narrows, and another widens before the first address is withdrawn there', () =>
+  expectToHold(FIRST_PASS_SEED, [
+    ['addRelay', { relay: 'Ray' }],
+    ...['Ann', 'Bob'].map((device) => ['add', { device }]),
+    ['befriend', { by: 'Ann', whom: 'Bob', together: true }, 8_000],
+    ['link', { by: 'Ann', device: 'Ann2' }, 8_000],
+    ['post', { by: 'Ann', id: 0, n: 1 }, 30_000],
+    ['leave', { by: 'Bob' }, 8_000],
+    ['post', { by: 'Ann', id: 0, n: 2, hops: 1 }, 8_000],
+    ['post', { by: 'Ann2', id: 0, n: 3 }, 8_000],
+    ['settle', {}],
   ] as never));

@@ -30,6 +30,17 @@ const withOutboxes = (...steps: readonly VisitStep[]): readonly Step[] =>
     ...steps,
     ['settle', {}],
   ] as never;
+const WITH_PROXY: readonly VisitStep[] = [
+  ['come', { by: 'Bob' }, 8000],
+  ['leave', { by: 'Bob' }, 8000],
+];
+const WITHOUT_FORWARDER = withOutboxes(
+  ['add', { device: 'Cat' }],
+  ['befriend', { by: 'Bob', whom: 'Cat', together: true }, 8000],
+  ['post', { by: 'Ann', id: 1, n: 1 }, 8000],
+  ['quit', { by: 'Bob' }],
+  ['reply', { by: 'Cat', to: 'Ann post 1', n: 2 }, 8000],
+);
 const REMOVAL: readonly Step[] = [
   ...TRIO,
   ['remove', { by: 'Ann', group: 'trip', whom: 'Cat', now: true }],
@@ -298,6 +309,14 @@ const SHRUNK: Readonly<Record<string, readonly Step[]>> = {
     ['post', { by: 'Ann', id: 1, n: 1, to: ['close'] }, 8000],
     ['label', { by: 'Ann', whom: 'Bob' }, 8000],
   ),
+  'stem-outlives-item': withOutboxes(
+    ...WITH_PROXY,
+    ['post', { by: 'Ann', id: 1, n: 1 }, 8000],
+    ['unpost', { by: 'Ann', id: 1, mark: 'post' }, 8000],
+  ),
+  'stem-forgets-delivery': withOutboxes(...WITH_PROXY, ['whisper', { by: 'Ann', n: 1 }, 8000]),
+  'no-direct-copy': WITHOUT_FORWARDER,
+  'no-receipts': WITHOUT_FORWARDER,
 };
 
 /** Other ids and latencies, in case a change of the sources has shifted a race. */

@@ -6,9 +6,12 @@ import { EverydayDrawing } from './everyday-drawing.ts';
 import { FaultDrawing } from './fault-drawing.ts';
 import { PostDrawing } from './post-drawing.ts';
 import { FAULTS } from './steps.ts';
+import { DirectDrawing, PassDrawing } from './talk-drawing.ts';
 import { Town } from './town.ts';
 
 function drawingOf(town: Town): Drawing {
+  if (town.isDirect) return new DirectDrawing(town);
+  if (town.passing !== undefined) return new PassDrawing(town);
   if (town.hasPosts) return new PostDrawing(town);
   return town.isEveryday ? new EverydayDrawing(town) : new FaultDrawing(town);
 }

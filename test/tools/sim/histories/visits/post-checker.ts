@@ -101,10 +101,22 @@ export class PostChecker {
   /** Call it after each step, when the changes of trust in that step are known. */
   expectWithinAudience(): void {
     for (const version of this.#versions.filter(({ holders }) => [...holders.values()].includes(this.#town.step))) {
-      const allowed = this.#spread(version, (sender, reader, hops) => this.#mostHops(version, sender, reader, hops));
+      const allowed = this.#town.passing
+        ? this.#allowedUnderPass(version)
+        : this.#spread(version, (sender, reader, hops) => this.#mostHops(version, sender, reader, hops));
       for (const { label } of [...version.holders.keys()].filter((device) => !allowed.has(device)))
         this.#town.broke('audience', `${label} got "${version.text}" of ${version.by.label}`);
     }
+  }
+
+  /** A stem may lead anywhere, unless the post is for friends, or was taken back before anybody had read it. */
+  #allowedUnderPass(version: Version): ReadonlySet<Visitor> {
+    const town = this.#town;
+    const { by, holders, hops } = version;
+    const end = this.#endOf(version);
+    const firstRead = Math.min(...[...holders].flatMap(([device, step]) => (device === by ? [] : step)));
+    if (end?.by === by && town.hasSynced(by, end.step, firstRead - 1)) return new Set([by]);
+    return new Set(town.visitors.filter((device) => hops !== 1 || town.areClose(by, device)));
   }
 
   /** The most hops that the reader may have from this sender, or -1. A change takes back what is unread. */
@@ -123,7 +135,8 @@ export class PostChecker {
   }
 
   #dueTo(version: Version): ReadonlySet<Visitor> {
-    const { trust } = this.#town;
+    const { trust, passing, visitors } = this.#town;
+    if (passing !== undefined) return new Set(visitors.filter((device) => this.#town.areClose(version.by, device)));
     return this.#spread(version, (sender, reader, hops) => {
       const isAuthor = sender.person === version.by.person;
       const left = isAuthor ? Math.min(hops, ...version.limits, ...this.#hopsSince(sender, version.step)) : hops;

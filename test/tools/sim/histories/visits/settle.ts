@@ -4,18 +4,28 @@ import { MINUTE } from '../world.ts';
 import { offersAt, type Shown } from './offer-checker.ts';
 import { postsAt } from './posts.ts';
 import { QUOTA_BYTES } from './relay.ts';
+import { expectRest } from './rest.ts';
 import { STAY_MS, type Town } from './town.ts';
 import type { Visitor } from './visitor.ts';
 
-interface LastVisit extends Shown {
+export interface LastVisit extends Shown {
   readonly handled: Visitor['handled'];
   readonly list: readonly string[];
   readonly unconfirmed: number;
 }
 
-/** A request and its answer take two rounds, in which no app sees a change. */
-const QUIET_ROUNDS = 3;
 const MAX_ROUNDS = 16;
+
+function paceOf({ passing }: Town) {
+  // A request and its answer take two rounds, in which no app sees a change.
+  const usual = { quietRounds: 3, stayMs: STAY_MS, pauseMs: 15 * MINUTE };
+  if (passing === undefined) return usual;
+  // The quiet rounds outlast `passWaitMs`. Without that, each visit outlasts an embargo.
+  const { passWaitMs } = passing;
+  return passWaitMs === undefined
+    ? { ...usual, stayMs: MINUTE }
+    : { ...usual, quietRounds: 5, pauseMs: passWaitMs / 4 };
+}
 
 interface Ending {
   /** A relay with a small quota keeps it. Then only small messages are due from a device that says so. */
@@ -39,8 +49,9 @@ export async function settle(town: Town, { staysFull, without }: Ending): Promis
     if (relay.node === undefined) await town.try(relay, () => relay.start());
   }
   const visits = new Map<Visitor, LastVisit>();
+  const { quietRounds, pauseMs } = paceOf(town);
   let before = '';
-  for (let round = 0, quiet = 0; quiet < QUIET_ROUNDS && town.violation === undefined; round += 1) {
+  for (let round = 0, quiet = 0; quiet < quietRounds && town.violation === undefined; round += 1) {
     if (round === MAX_ROUNDS) return town.broke('settles', 'the devices still change each other');
     for (const device of town.visitors)
       await town.try(device, async () =>
@@ -49,14 +60,17 @@ export async function settle(town: Town, { staysFull, without }: Ending): Promis
     const now = JSON.stringify([town.trust.changes, ...[...visits.values()].map((one) => [one, one.handled.size])]);
     quiet = now === before ? quiet + 1 : 0;
     before = now;
-    machine.time.jump(15 * MINUTE);
+    machine.time.jump(pauseMs);
   }
   if (town.violation !== undefined) return;
   expectFriends(town);
   town.lines.expectDue(new Map([...visits].map(([device, { handled }]) => [device, handled])));
   town.offers.expectSettled(visits);
-  town.posts.expectSettled(visits);
+  // Posts go stale once their forwarder has quit.
+  if (!town.isDirect) town.posts.expectSettled(visits);
+  town.talk.expectSettled(visits);
   for (const [device, last] of visits) expectLastVisit(town, device, last);
+  if (town.hasTalk && staysFull !== true) await expectRest(town);
 }
 
 /** @param writes only a later envelope shows a reader that the relay has withheld the newest one */
@@ -69,7 +83,7 @@ async function visit(town: Town, device: Visitor, writes: boolean): Promise<Last
     const { text } = town.lines.begin(device, `last line of ${device.label}`, false);
     await device.call(device.app.publish('line', { text, ballast: '' }));
   }
-  await town.pass(STAY_MS);
+  await town.pass(paceOf(town).stayMs);
   const { handled, app, list } = device;
   device.isFull = app.status.isKeeperFull === true;
   const unconfirmed = device.isFull ? 0 : app.status.unconfirmed;

@@ -12,7 +12,9 @@ import { LineChecker } from './line-checker.ts';
 import { OfferChecker } from './offer-checker.ts';
 import { PostChecker } from './post-checker.ts';
 import type { Relay } from './relay.ts';
-import { hasPosts, isEveryday } from './seeds.ts';
+import { hasPosts, isDirect, isEveryday } from './seeds.ts';
+import { TalkChecker } from './talk-checker.ts';
+import { passingOf, type Passing } from './talk.ts';
 import { TrustLog } from './trust-log.ts';
 import type { Visitor } from './visitor.ts';
 
@@ -24,6 +26,8 @@ export class Town {
   /** Devices have real links through honest relays, and a loss needs a cause that its writer knows. */
   readonly isEveryday: boolean;
   readonly hasPosts: boolean;
+  readonly passing: Passing | undefined;
+  readonly isDirect: boolean;
   readonly hops: number;
   readonly isSigned: boolean;
   readonly hasList: boolean;
@@ -35,6 +39,7 @@ export class Town {
   readonly lines: LineChecker = new LineChecker(this);
   readonly offers: OfferChecker = new OfferChecker(this);
   readonly posts: PostChecker = new PostChecker(this);
+  readonly talk: TalkChecker = new TalkChecker(this);
   /** The texts that devices have added to the list. */
   readonly added = new Map<string, { readonly by: Visitor; readonly step: number }>();
   /** Pairs of people who must end as friends, since neither has dropped or blocked the other. */
@@ -60,13 +65,19 @@ export class Town {
     this.seed = seed;
     this.isEveryday = isEveryday(seed);
     this.hasPosts = hasPosts(seed);
+    this.passing = passingOf(seed);
+    this.isDirect = isDirect(seed);
     this.hops = 2 + (mix32(seed) % 2);
-    this.isSigned = mix32(seed + 1) % 2 === 0;
+    this.isSigned = this.hasTalk ? this.isDirect : mix32(seed + 1) % 2 === 0;
     this.hasList = !this.hasPosts && mix32(seed + 2) % 4 === 0;
     this.#ignored = new Set(ignored);
     machine.reset(seed, (error) => this.broke('no-crash', `an error that nobody catches: ${(error as Error).stack}`));
     machine.onSeal = () => undefined;
     this.wires = new LinkNetwork(machine.time, (a, b) => 20 * (1 + (mix32(seed + a + b) % 3)));
+  }
+
+  get hasTalk(): boolean {
+    return this.isDirect || this.passing !== undefined;
   }
 
   get nowMs(): number {
@@ -83,6 +94,11 @@ export class Town {
 
   relayAt(url: string): Relay | undefined {
     return this.relays.find(({ urls }) => urls.includes(url));
+  }
+
+  /** Whether two devices belong to one person, or to friends. */
+  areClose(one: Visitor, other: Visitor): boolean {
+    return one.person === other.person || this.friendships.has([one.person, other.person].sort().join(' '));
   }
 
   mutualsOf(device: Visitor): readonly Visitor[] {
@@ -141,9 +157,10 @@ export class Town {
     });
   }
 
-  handled(device: Visitor, mark: 'line' | 'answer', text: string, times: number): void {
+  handled(device: Visitor, mark: string, text: string, times: number): void {
     this.log(`${device.label} handles "${text}"`);
-    (mark === 'line' ? this.lines : this.offers).handled(device, text, times);
+    if (this.hasTalk) this.talk.handled(device, text, times);
+    else (mark === 'line' ? this.lines : this.offers).handled(device, text, times);
   }
 
   look(device: Visitor): void {
@@ -175,7 +192,7 @@ export class Town {
       if (device.isServed && this.relays.every(({ isFilled }) => !isFilled))
         this.#synced.set(device, [...(this.#synced.get(device) ?? []), this.step]);
     }
-    this.posts.expectWithinAudience();
+    if (!this.isDirect) this.posts.expectWithinAudience();
   }
 
   /** From now on, a relay may have other data than its writers gave it last. */

@@ -11,12 +11,14 @@ import { DAY } from '../world.ts';
 import { Computer } from './computer.ts';
 import { postSchemas } from './posts.ts';
 import type { Relay } from './relay.ts';
+import { talkSchemas } from './talk.ts';
 
 export const OFFER_LIFE_MS = 50 * DAY;
 
 const Text = z.object({ text: z.string(), ballast: z.string() });
 const Offer = z.object({ id: z.string(), text: z.string(), ballast: z.string() });
 const schemas = { line: Text, offer: { schema: Offer, key: 'id', ttlMs: OFFER_LIFE_MS }, answer: Text } as const;
+const COUNTED_MARKS = ['line', 'answer', 'rumor', 'word'];
 const PLAIN = defineMarks(schemas);
 const SIGNED = defineMarks({ ...schemas, offer: { ...schemas.offer, signed: true } });
 
@@ -82,9 +84,13 @@ export class Visitor extends Computer {
     for (const relay of this.relays) this.visited.add(relay);
     const keepers = this.keepers ?? town.relays.map(({ address }) => address);
     const node = await this.boot({ name: this.person, keepers, outbox: true, ...options });
-    const withPosts = town.hasPosts && defineMarks({ ...schemas, ...postSchemas(this.isUpdated, town.isSigned) });
+    const talk = town.hasTalk && talkSchemas(town.isDirect);
+    const withPosts =
+      town.hasPosts && defineMarks({ ...schemas, ...postSchemas(this.isUpdated, town.isSigned), ...talk });
     const marks = (withPosts || (town.isSigned ? SIGNED : PLAIN)) as typeof PLAIN;
-    this.app = await this.call(node.run('chat', withGossip(this.#agent(marks), { marks, hops: town.hops })));
+    this.app = await this.call(
+      node.run('chat', withGossip(this.#agent(marks), { marks, hops: town.hops, ...town.passing })),
+    );
     this.app.config$.subscribe((config) => (this.config = config));
     town.follow(this);
     if (!town.hasList) return;
@@ -98,8 +104,8 @@ export class Visitor extends Computer {
     return {
       onAgent: (wire, sign, { saved }) => {
         const heard = marks.heard(wire, sign);
-        if (heard?.mark !== 'line' && heard?.mark !== 'answer') return undefined;
-        const { text } = heard.data;
+        if (heard === undefined || !COUNTED_MARKS.includes(heard.mark)) return undefined;
+        const { text } = heard.data as z.infer<typeof Text>;
         const times = ((saved.get(text) as Handled | undefined)?.times ?? 0) + 1;
         this.town.handled(this, heard.mark, text, times);
         return save(text, { times, step: this.town.step });
