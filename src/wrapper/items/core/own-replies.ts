@@ -96,14 +96,20 @@ export class OwnReplies {
     const letter = letters.get(id);
     const before = letter?.[kind] ?? [];
     if (letter === undefined || !before.includes(peer) || (hasLeft && letter.state === 'left')) return;
-    if (hasLeft) {
-      letters.patch(id, { state: 'left' });
-      return this.#sync.share('letter', id);
-    }
+    // The friend may be gone for good, so a direct reply goes on waiting for a mailbox.
+    if (hasLeft && kind === 'ways' && (letter.mailboxes?.length ?? 0) > 0)
+      return letters.patch(id, { isWithFriend: true });
+    if (hasLeft) return this.#markLeft(id);
     const rest = before.filter((other) => other !== peer);
     const { ways = [], mailboxes = [] }: LocalLetter = { ...letter, [kind]: rest };
     const state = ways.length + mailboxes.length === 0 ? 'failed' : letter.state;
     letters.patch(id, { ways, mailboxes, state, reason: rest.length === 0 ? refused : letter.reason });
+    if (state === 'waiting' && mailboxes.length === 0 && letter.isWithFriend === true) this.#markLeft(id);
+  }
+
+  #markLeft(id: string): void {
+    this.#context.letters.patch(id, { state: 'left', isWithFriend: undefined });
+    this.#sync.share('letter', id);
   }
 
   /** A forwarder's page stays silent, and only a signature tells the recipient from one. */
