@@ -91,10 +91,11 @@ export class KeeperStoreClient {
     chain: string,
     after: number,
     done: (items: readonly Uint8Array[], last: number) => void,
+    kicked?: () => void,
   ): () => void {
     const items: Uint8Array[] = [];
     let bytes = 0;
-    return this.#once(keeper, `/shelf/${storeId}/${chain}/${after}`, (mark, data) => {
+    const heard = (mark: string, data: unknown): boolean => {
       if (mark === 'item' && isBytes(data) && bytes <= MAX_READ_BYTES) {
         items.push(data);
         bytes += data.length;
@@ -102,7 +103,8 @@ export class KeeperStoreClient {
       }
       done(items, Number.isSafeInteger(data) ? (data as number) : after);
       return true;
-    });
+    };
+    return this.#once(keeper, `/shelf/${storeId}/${chain}/${after}`, heard, kicked);
   }
 
   put(keeper: PeerId, put: Put, done: (refused: string | undefined) => void): void {
@@ -127,7 +129,12 @@ export class KeeperStoreClient {
    * Subscribes to `path` until `heard` returns true for the fact that completes the response.
    * @returns a function that cancels the request
    */
-  #once(keeper: PeerId, path: string, heard: (mark: string, data: unknown) => boolean): () => void {
+  #once(
+    keeper: PeerId,
+    path: string,
+    heard: (mark: string, data: unknown) => boolean,
+    kicked?: () => void,
+  ): () => void {
     let isOver = false;
     const end = (): void => {
       if (isOver) return;
@@ -142,7 +149,10 @@ export class KeeperStoreClient {
       rumors: () => undefined,
       // A lost link ends the request. The caller repeats it once the keeper is connected again.
       lost: end,
-      kicked: end,
+      kicked: () => {
+        end();
+        kicked?.();
+      },
     });
     return end;
   }

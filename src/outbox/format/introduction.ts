@@ -11,7 +11,6 @@ import { dataIn, encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { TOKEN_BYTES } from '../../pals/messages.ts';
 import { TICKET_BYTES } from '../mail/mailed-poke.ts';
 import { envelopeBytes, seal } from './envelope.ts';
-import { SECRET_BYTES } from './outbox-keys.ts';
 
 export const INTRODUCTION_CONTEXT = 'introduction';
 /** The most tokens, and the most answers, in one introduction: as many invites as a node waits for. */
@@ -20,6 +19,7 @@ export const MAX_TOKENS = 16;
 export const MAX_LISTED = 4;
 /** The most tickets, and the most receipts, in one introduction. */
 export const MAX_MAILED = 48;
+const SECRET_BYTES = 32;
 
 /** The inviter's answer to a redemption. `refused` is `null` for an acceptance. */
 export interface RedemptionAnswer {
