@@ -1,4 +1,5 @@
-// Serves the page and runs a relay, both on loopback: node start.mjs [port]. The relay takes the next port.
+// Serves the page and runs a relay, both on loopback: node start.mjs [port] [flags of the relay]
+// The relay takes the next port.
 import { spawn } from 'node:child_process';
 import { createServer } from 'node:http';
 import { extname } from 'node:path';
@@ -27,7 +28,17 @@ const server = createServer(({ url }, response) => {
 server.listen(port, '127.0.0.1', () => {
   const command = fileURLToPath(new URL('dist/cli/bin.js', import.meta.resolve('hearsay/package.json')));
   const dir = fileURLToPath(new URL('relay-data', import.meta.url));
-  const flags = ['--host', '127.0.0.1', '--port', `${port + 1}`, '--store', '256MB', '--dir', dir];
+  const flags = [
+    '--host',
+    '127.0.0.1',
+    '--port',
+    `${port + 1}`,
+    '--store',
+    '256MB',
+    '--dir',
+    dir,
+    ...process.argv.slice(3),
+  ];
   const relay = spawn(process.execPath, [command, 'relay', ...flags], { stdio: ['ignore', 'ignore', 'inherit'] });
   relay.on('exit', (code) => process.exit(code ?? 1));
   for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => relay.kill(signal));

@@ -1,7 +1,7 @@
 FROM node:24-slim
 WORKDIR /app
 COPY hearsay-*.tgz ./
-RUN npm install --ignore-scripts ./hearsay-*.tgz pg@8
+RUN npm install --ignore-scripts ./hearsay-*.tgz pg@8 web-push@4
 # For --dir /data. A named volume takes over this owner.
 RUN install -d -o node -g node -m 700 /data
 USER node

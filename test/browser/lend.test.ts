@@ -6,8 +6,9 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { expectAccessible } from '../tools/web/support.ts';
 import { findChromium, type Tab } from './chromium.ts';
+import { lendFiles } from './lend-files.ts';
 import { PHOTOS } from './lend-photos.ts';
-import { enter, find, FONT_STYLE, openSite, PHONE, press, ROOT, type Site } from './shared-page.ts';
+import { enter, find, openSite, PHONE, press, ROOT, type Site } from './shared-page.ts';
 
 const LEND = `${ROOT}examples/lend/`;
 const MARKUP = '<img src=x onerror=alert(1)>';
@@ -129,13 +130,7 @@ test('the page uses hearsay in one file of at most 60 lines', () => {
 (chromium === undefined ? describe.skip : describe)('the page for lending', () => {
   beforeAll(async () => {
     site = await openSite(chromium!);
-    const { buildSite } = (await import(`${LEND}build.mjs`)) as {
-      buildSite: (relay: string, options: object) => Promise<Map<string, Uint8Array>>;
-    };
-    const alias = { hearsay: `${ROOT}src/index.ts`, 'hearsay/react': `${ROOT}src/integrations/react.ts` };
-    const options = { alias, tsconfig: `${ROOT}config/tsconfig.browser.json`, footer: { css: FONT_STYLE } };
-    for (const [name, content] of await buildSite(site.relay.url, options))
-      site.files.set(`/${name.replace('index.html', '')}`, content);
+    for (const [path, content] of await lendFiles(site.relay.url)) site.files.set(path, content);
     site.files.set('/away', '<!doctype html><p id="away">Away</p>');
     [ann, bob, cat] = [await person('Ann'), await person('Bob'), await person('Cat')];
   });

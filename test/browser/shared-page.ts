@@ -51,6 +51,21 @@ function withFonts(chromium: Chromium): Chromium {
   return { ...chromium, env: { ...chromium.env, FONTCONFIG_PATH: dir } };
 }
 
+export async function serveFiles(files: ReadonlyMap<string, string | Uint8Array>, policy?: string) {
+  const server = createServer((request, response) => {
+    const path = request.url!.split('?')[0]!;
+    if (!files.has(path)) return void request.socket.destroy();
+    if (policy !== undefined) response.setHeader('Content-Security-Policy', policy);
+    response.writeHead(200, { 'Content-Type': TYPES[extname(path)] ?? 'text/html', 'Cache-Control': 'no-store' });
+    response.end(files.get(path));
+  });
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  return {
+    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/`,
+    close: () => server.close().closeAllConnections(),
+  };
+}
+
 /** Starts a storing relay, a static host and a browser. @param policy makes the pages' Content-Security-Policy */
 export async function openSite(
   chromium: Chromium,
@@ -67,14 +82,7 @@ export async function openSite(
     ['/font.css', FONT_STYLE],
     ['/favicon.ico', ''],
   ]);
-  const server = createServer((request, response) => {
-    const path = request.url!.split('?')[0]!;
-    if (!files.has(path)) return void request.socket.destroy();
-    if (policy !== undefined) response.setHeader('Content-Security-Policy', policy(relay.url));
-    response.writeHead(200, { 'Content-Type': TYPES[extname(path)] ?? 'text/html', 'Cache-Control': 'no-store' });
-    response.end(files.get(path));
-  });
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  const host = await serveFiles(files, policy?.(relay.url));
   let running = relay;
   const withoutRelay = async (work: () => Promise<void>): Promise<void> => {
     await end(running);
@@ -86,11 +94,11 @@ export async function openSite(
   };
   const close = async (): Promise<void> => {
     await browser.close();
-    server.close().closeAllConnections();
+    host.close();
     await end(running);
   };
   return {
-    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/`,
+    url: host.url,
     relay,
     browser,
     files,

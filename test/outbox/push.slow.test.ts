@@ -155,3 +155,12 @@ test('an event takes `notify`, which must be a boolean', async () => {
   expect(push.take()).toEqual(['bob']);
   expect(() => defineMarks({ line: { schema: String, notify: 'yes' as never } })).toThrow('marks.line.notify');
 });
+
+test('a page says that it is hidden within the same task, which is the last of one that closes', async () => {
+  const { town, ann } = await friends();
+  await town.come(ann);
+  const { sentBytes } = ann.node.metrics();
+  town.pages.get(ann)!.setVisible(false);
+  expect(ann.node.metrics().sentBytes).toBeGreaterThan(sentBytes);
+  await town.leave(ann);
+});

@@ -5,6 +5,7 @@ import { closedLater, relayOptions } from '../keepers/server/open/earlier-client
 import { newDir } from '../store/keeper/embedded.ts';
 import { next } from '../support/nodes.ts';
 import { SEVENTH, versionOf } from '../support/version.ts';
+import { registerForPush } from './ringing.ts';
 
 class Phone {
   readonly got: string[] = [];
@@ -132,3 +133,12 @@ test('a friend on 0.7 is a proxy only while online, and an absent one after the 
   await bob.visit();
   expect([ann.got, bob.got]).toEqual([[], ['a', 'b']]);
 }, 60_000);
+
+test('a relay of 0.7 shows no key for push, and carries a message with `notify` to a friend of 0.7', async () => {
+  const { ann, bob } = await friends();
+  ann.hearsay = { ...today, defineMarks: () => today.defineMarks({ line: { schema: String, notify: true } }) as never };
+  await ann.visit(({ node }) => expect(registerForPush(node, 'ann').key).toBeNull());
+  await ann.says('hello');
+  await bob.visit();
+  expect(bob.got).toEqual(['hello']);
+});

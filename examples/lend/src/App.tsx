@@ -5,6 +5,7 @@ import { Friends } from './Friends.tsx';
 import { useInvites } from './Invites.tsx';
 import { people$, ready, rename, replies$, useSending } from './lend.ts';
 import { Mine } from './Mine.tsx';
+import { NotifyOffer, NotifySwitch } from './Notifications.tsx';
 import { Icon, useAction, useLatest } from './parts.tsx';
 
 const SCREENS = [
@@ -66,9 +67,11 @@ function Screens({ name }: { name: string }) {
       </header>
       <main>
         {invites.notices}
+        <NotifyOffer hasWritten={chats.some(({ first }) => first.isMine)} />
         {screen.label === 'Borrow' && <Borrow name={name} people={people} />}
         {screen.label === 'Lend' && <Mine name={name} people={people} />}
         {screen.label === 'Chats' && <Chats name={name} chats={chats} people={people} />}
+        {screen.label === 'Chats' && <NotifySwitch />}
         {screen.label === 'Friends' && <Friends people={people} accept={invites.accept} />}
       </main>
       <nav>

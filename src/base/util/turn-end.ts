@@ -22,6 +22,19 @@ export function atTurnEnd(run: () => void): void {
   else waiting.push(run);
 }
 
+/** Calls `work`, and sends its messages before returning. A page that is being closed gets no next turn. */
+export function inLastTurn(work: () => void): void {
+  if (waiting !== undefined) return work();
+  const calls: (() => void)[] = [];
+  waiting = calls;
+  try {
+    work();
+  } finally {
+    waiting = undefined;
+    for (const run of calls) run();
+  }
+}
+
 /** Defers the flush by one turn, because this turn has caused work whose messages must leave in the same batch. */
 export function postponeTurnEnd(): void {
   isPostponed = waiting !== undefined;

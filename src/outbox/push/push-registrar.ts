@@ -1,6 +1,7 @@
 /** Tells the first of `keepers` where to push, whom to ignore, and whether the page is visible. I/O adapter. */
 import type { PeerId } from '../../base/ids.ts';
 import { Alarm } from '../../base/util/alarm.ts';
+import { inLastTurn } from '../../base/util/turn-end.ts';
 import {
   MAX_MUTED,
   MUTED_ID_DIGITS,
@@ -12,11 +13,13 @@ import {
 import type { KeeperSession } from '../keeper-session.ts';
 import type { PushPort } from './push-port.ts';
 
+export type PushRefusal = (typeof REFUSALS)[number];
+
 export interface RegistrarEvents {
   /** {@link PushRegistrar.key} is known, and a new session needs {@link PushRegistrar.register}. */
   connected(): void;
   /** The relay has taken or refused a registration, or its renewal. */
-  answered(target: PushTarget, refused: 'gone' | 'unknown-service' | 'bad-form' | 'full' | undefined): void;
+  answered(target: PushTarget, refused: PushRefusal | undefined): void;
 }
 
 const RENEWAL_MS: number = (2 * VISIBLE_MS) / 3;
@@ -62,7 +65,7 @@ export class PushRegistrar {
   setVisible(isVisible: boolean): void {
     if (isVisible === this.#isVisible) return;
     this.#isVisible = isVisible;
-    void this.#send(true);
+    inLastTurn(() => void this.#send(true));
   }
 
   review(): void {
@@ -94,7 +97,6 @@ export class PushRegistrar {
     return this.#relay === 'outdated' ? undefined : this.#relay;
   }
 
-  /** The request leaves within this task, since a page that is being closed gets no other. */
   async #send(wasVisible = this.#isVisible): Promise<void> {
     const target = this.#target;
     const isVisible = this.#isVisible;

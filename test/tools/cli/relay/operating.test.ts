@@ -26,6 +26,9 @@ test.each([
   [['--instance-url', 'ws://0.0.0.0:7700'], '`--instance-url`'],
   [['--metrics-port', '65536'], '`--metrics-port`'],
   [['--metrics-host', 'localhost'], '`--metrics-host`'],
+  [['--push', 'operator@app.example'], '`--push`'],
+  [['--push', 'mailto:operator@app.example'], '`--store`'],
+  [['--push-origin', 'https://push.example'], '`--push`'],
   [['--replaces', 'abc'], '`--replaces`'],
   [['forget', 'abcd1234'], '`device`'],
   [['forget', 'a'.repeat(64)], '`--dir`'],
@@ -41,15 +44,18 @@ test("a unit reads the database's URL from a file", async () => {
   expect([...output, ...errors].join()).not.toMatch(/hunter2|--database/);
 });
 
-test('without the package pg, --database says how to install it', async () => {
+test.each([
+  ['pg', '--database', DATABASE],
+  ['web-push', '--push', 'mailto:operator@app.example'],
+])('without the package %s, %s says how to install it', async (name, flag, value) => {
   file(
     'hooks.mjs',
-    "export const resolve = (name, context, next) => next(name === 'pg' ? './absent' : name, context);",
+    `export const resolve = (name, context, next) => next(name === '${name}' ? './absent' : name, context);`,
   );
-  const preload = file('no-pg.mjs', "(await import('node:module')).register('./hooks.mjs', import.meta.url);");
+  const preload = file('no-package.mjs', "(await import('node:module')).register('./hooks.mjs', import.meta.url);");
   const env = { HEARSAY_SEED: SEED, NODE_OPTIONS: `--import=${pathToFileURL(preload).href}` };
-  const relay = spawnRelay(['--store', '1GB', '--database', DATABASE], env);
-  expect([(await relay.ended).code, relay.errors]).toEqual([1, expect.stringContaining('`npm install pg`')]);
+  const relay = spawnRelay(['--store', '1GB', '--dir', newDir(), flag, value], env);
+  expect([(await relay.ended).code, relay.errors]).toEqual([1, expect.stringContaining(`\`npm install ${name}\``)]);
 });
 
 test('without a temporary directory, it says how to provide one', async () => {
