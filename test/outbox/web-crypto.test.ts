@@ -4,12 +4,7 @@ import { primitives } from '../../src/base/crypto/index.ts';
 import { makePrimitives } from '../../src/base/crypto/noble.ts';
 import type { PeerId } from '../../src/base/ids.ts';
 import { OutboxKeys } from '../../src/outbox/format/outbox-keys.ts';
-import {
-  isTrueVersion,
-  parseVersion,
-  preverifyHead,
-  preverifyVersion,
-} from '../../src/wrapper/items/format/item-format.ts';
+import { isTrueVersion, parseVersion, headProofOf, bodyProofOf } from '../../src/wrapper/items/format/item-format.ts';
 import { toHex } from '../support/vectors.ts';
 import { candidateOf, scope, seedOf } from '../wrapper/items/lone-core.ts';
 
@@ -44,7 +39,8 @@ test('a verified version vouches for no changed one', async () => {
   for (let at = -1; at < rumor.bytes.length; at += 8) {
     const changed = parseVersion(rumor.bytes.map((byte, index) => (index === at ? byte ^ 1 : byte)));
     for (const one of [version, changed ?? version])
-      await Promise.all([preverifyHead(scope, one.head), preverifyVersion(scope, { mark, by }, one)]);
+      for (const proof of [headProofOf(scope, one.head), bodyProofOf(scope, { mark, by }, one)])
+        await primitives().ed25519Preverify!(...proof);
     verdicts.push(changed !== undefined && isTrueVersion(scope, { mark, by }, changed));
   }
   expect(verdicts.lastIndexOf(true)).toBe(0);
