@@ -1,10 +1,10 @@
 import { expect, test } from '@jest/globals';
 import type { PeerId } from '../../../src/base/ids.ts';
 import { MAX_STRANGER_BYTES, ReplyRoom } from '../../../src/wrapper/items/core/reply-room.ts';
-import { REPLY_POKE } from '../../../src/wrapper/items/format/item-names.ts';
+import { OWN_POKE, REPLY_POKE } from '../../../src/wrapper/items/format/item-names.ts';
 import { replierKeys, sealReply } from '../../../src/wrapper/items/format/reply-format.ts';
 import { DIRECT_POKE } from '../../../src/marks/reserved-paths.ts';
-import { BOB, candidateOf, CAT, LoneCore, NOW, OUR, scope, seedOf, STRANGER, TTL_MS } from './lone-core.ts';
+import { BOB, candidateOf, CAT, LoneCore, NOW, OUR, PHONE, scope, seedOf, STRANGER, TTL_MS } from './lone-core.ts';
 
 const [DAN, EVE, FAY] = [...'678'].map((digit) => digit.repeat(64)) as [PeerId, PeerId, PeerId];
 const offer = candidateOf('tent', 1);
@@ -44,6 +44,16 @@ test.each([
   expect(poked(node)).toEqual(own);
   node.core.poked(REPLY_POKE, question(), FAY);
   expect(poked(node)).toEqual(forwarded);
+});
+
+test("a device forwards its sibling's question once, although it has the record of it", () => {
+  const [sibling, node] = [holder(undefined, true), holder(undefined, true)];
+  sibling.core.acknowledged('reply', ask(sibling), BOB, undefined);
+  const pokes = sibling.take().filter((effect) => effect.type === 'poke');
+  for (const { mark, data } of pokes) if (mark === OWN_POKE) node.core.poked(mark, data, PHONE);
+  const sealed = pokes.find(({ mark }) => mark === REPLY_POKE)?.data;
+  for (const from of [CAT, DAN]) for (const one of [sibling, node]) one.core.poked(REPLY_POKE, sealed, from);
+  expect([poked(sibling), poked(node)]).toEqual([[], [BOB]]);
 });
 
 test('one way confirms a reply, and a mailbox hides no refusal by all friends', () => {

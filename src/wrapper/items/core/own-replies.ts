@@ -4,7 +4,14 @@ import type { PeerId } from '../../../base/ids.ts';
 import type { Author } from '../../../marks/define-marks.ts';
 import { DIRECT_POKE } from '../../../marks/reserved-paths.ts';
 import { wireOf } from '../format/item-names.ts';
-import { MAX_TIME, NONCE_BYTES, parseReply, sealReply, type ConversationKeys } from '../format/reply-format.ts';
+import {
+  MAX_TIME,
+  NONCE_BYTES,
+  parseReply,
+  sealReply,
+  type ConversationKeys,
+  type SealedReply,
+} from '../format/reply-format.ts';
 import type { DeviceSync } from './device-sync.ts';
 import type { ItemContext } from './item-context.ts';
 import type { LocalLetter, Thread } from './records.ts';
@@ -71,6 +78,17 @@ export class OwnReplies {
     this.#routes.remember(reply, setup.our, { item, bytes: hasWay ? reply.bytes : undefined, isOpened: true });
     letters.set(reply.id, { ...letter, ...outcome, isShown: true, ways, mailboxes });
     return reply.id;
+  }
+
+  /** The way of a sibling's question may lead through this device, which has had its record first. */
+  cameBack(reply: SealedReply, from: PeerId | undefined): void {
+    const { letters, entries } = this.#context;
+    const way = entries.has(reply.to) ? this.#routes.wayTo(reply.to) : undefined;
+    if (way === undefined || letters.get(reply.id)?.ways !== undefined) return;
+    const next = this.#routes.peersOn(way).filter((peer) => peer !== from);
+    this.#routes.poke(reply, next, way.item);
+    // It goes on only once, and its state stays the sibling's matter.
+    letters.patch(reply.id, { ways: [] });
   }
 
   /** Sends the answers so far to a question through one more friend, who has brought a copy of it. */

@@ -153,7 +153,9 @@ export class Town {
     });
     app.events$.subscribe((event) => {
       this.log(`${label}: ${this.#named(event)}`);
-      if (event.name === 'missed') this.lines.missed(device, this.find(event.peer!)!);
+      // Beside direct replies, a small quota sheds the rumors that fill it, whose writer may have quit since.
+      if (event.name === 'missed' && !(this.isDirect && this.mayLose))
+        this.lines.missed(device, this.find(event.peer!)!);
     });
   }
 
