@@ -61,22 +61,6 @@ test('a box that a full mailbox has refused is posted again during the visit', a
   expect([ann.app.replies()[1]?.state, ann.app.status.unconfirmed]).toEqual(['left', 0]);
 });
 
-test.each(['has room', 'is blocked'])(
-  'a question that only the friend has waits until the other end %s',
-  async (end) => {
-    const { town, ann, cat } = await Correspondents.meet();
-    await town.start(cat);
-    await town.settle();
-    interceptBox('full');
-    await write(cat, 'May I?');
-    await town.pass(300);
-    expect([cat.app.replies()[0]?.state, cat.app.status.unconfirmed]).toEqual(['waiting', 1]);
-    if (end === 'is blocked') await town.until(cat.node.pals.block(ann.node.id));
-    await town.settle();
-    expect([cat.app.replies()[0]?.state, cat.app.status.unconfirmed]).toEqual(['left', 0]);
-  },
-);
-
 test.each(['a box', 'its disk'])("the sender's next visit repairs a relay that has lost %s", async (lost) => {
   const { town, ann, cat } = await Correspondents.meet();
   await town.visit(cat, () => (lost === 'a box' && interceptBox(undefined), write(cat, 'May I?')));

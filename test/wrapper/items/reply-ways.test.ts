@@ -56,6 +56,19 @@ test("a device forwards its sibling's question once, although it has the record 
   expect([poked(sibling), poked(node)]).toEqual([[], [BOB]]);
 });
 
+test.each([undefined, 'blocked'])(
+  'a direct reply that only a friend has waits for its mailbox (refusal: %s)',
+  (refused) => {
+    const node = holder(STRANGER);
+    const { core } = node;
+    const id = ask(node);
+    core.acknowledged('reply', id, BOB, undefined);
+    expect([core.context.letters.get(id)?.state, core.conversations.own.unconfirmed]).toEqual(['waiting', 0]);
+    core.acknowledged('direct', id, STRANGER, refused);
+    expect(core.context.letters.get(id)?.state).toBe('left');
+  },
+);
+
 test('one way confirms a reply, and a mailbox hides no refusal by all friends', () => {
   const node = holder(STRANGER);
   const { core } = node;

@@ -45,7 +45,8 @@ export class OwnReplies {
     this.#sync = sync;
     context.letters.follow((id, letter) => {
       this.#byConversation.set(id, letter?.conversation);
-      if (letter?.state === 'waiting') this.#waiting.add(id);
+      // Keeping the page open makes no room for a direct copy.
+      if (letter?.state === 'waiting' && letter.isWithFriend !== true) this.#waiting.add(id);
       else this.#waiting.delete(id);
     });
   }
@@ -118,7 +119,24 @@ export class OwnReplies {
     if (hasLeft && kind === 'ways' && (letter.mailboxes?.length ?? 0) > 0)
       return letters.patch(id, { isWithFriend: true });
     if (hasLeft) return this.#markLeft(id);
-    const rest = before.filter((other) => other !== peer);
+    this.#noteRefusal(
+      id,
+      letter,
+      kind,
+      before.filter((other) => other !== peer),
+      refused,
+    );
+  }
+
+  /** @param rest the ways of that kind which have not refused */
+  #noteRefusal(
+    id: string,
+    letter: LocalLetter,
+    kind: 'ways' | 'mailboxes',
+    rest: readonly PeerId[],
+    refused: string,
+  ): void {
+    const { letters } = this.#context;
     const { ways = [], mailboxes = [] }: LocalLetter = { ...letter, [kind]: rest };
     const state = ways.length + mailboxes.length === 0 ? 'failed' : letter.state;
     letters.patch(id, { ways, mailboxes, state, reason: rest.length === 0 ? refused : letter.reason });
