@@ -204,17 +204,17 @@ describe('an item with `passWaitMs`', () => {
       audience: (post: Post) => post.for,
     },
   });
-  const run = ({ node }: Visitor) => node.run('board', withGossip({}, { marks, ...STEM }));
+  const run = ({ node }: Visitor, texts: string[]) =>
+    node.run('board', withGossip({}, { marks, ...STEM, accept: ({ data }) => texts.push(data.text) > 0 }));
 
-  /** @returns the texts that the visitor has received */
+  /** @returns the texts that have reached the visitor's node, also as stems */
   async function visit(town: Town, one: Visitor, work?: (app: Awaited<ReturnType<typeof run>>) => unknown) {
     const texts: string[] = [];
     await town.visit(one, async () => {
-      const app = await run(one);
-      app.received$.subscribe(({ data }) => texts.push((data as Post).text));
+      const app = await run(one, texts);
       await work?.(app);
     });
-    return texts.sort();
+    return [...new Set(texts)].sort();
   }
 
   test('loses its unread stem when it is edited, narrowed or withdrawn', async () => {
@@ -228,7 +228,7 @@ describe('an item with `passWaitMs`', () => {
       await app.withdraw('post', 3);
     });
     // Without `pass`, Ann publishes each stem as she reads it.
-    await visit(town, ann, (app) => app.configure({ pass: false }));
+    expect(await visit(town, ann, (app) => app.configure({ pass: false }))).toEqual(['edited', 'narrowed']);
     expect(await visit(town, cat)).toEqual(['edited']);
   });
 
