@@ -98,6 +98,7 @@ for (let draw = 0; draw < DRAWS; draw += 1) {
   const isSpy = rates.map((rate) => rate > 0 && below(10) === 0);
   const spies = new Spies(friends, isSpy, isDaily, sharing.pass === true);
   for (const author of [...authors].filter((one) => !isSpy[one])) {
+    add('the author has a spy as a friend', friends[author]?.some((friend) => isSpy[friend]) === true);
     const linked = posts.filter((post) => post.author === author).map(({ seen }) => spies.pooled(seen));
     for (const estimator of /** @type {const} */ (['firstSpy', 'likelihood'])) {
       const scores = linked.map((seen) => spies[estimator](seen));

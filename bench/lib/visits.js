@@ -77,6 +77,7 @@ export async function simulateVisits({ checkout, outbox, friends, visits, run })
 
   const relay = await time.until(start(friends.length, { listen: RELAY, storeForAnybody: { maxBytes: 2 ** 32 } }));
   // On the day before, all are online together, and become friends.
+  /** @type {any[]} */
   const all = await time.until(Promise.all(friends.map((_, person) => open(person))));
   for (const [person, { node }] of all.entries())
     await time.until(Promise.all(friends[person]?.map((friend) => node.pals.meet(all[friend].node.id)) ?? []));
