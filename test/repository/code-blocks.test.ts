@@ -38,6 +38,9 @@ const CONTEXT = `
   declare const HearsayProvider: typeof import('hearsay/yjs').HearsayProvider, Y: typeof import('yjs');
   declare const handlers: Hearsay['handlers'];
   declare const z: typeof import('zod');
+  // The scope of a service worker, whose library cannot stand beside the DOM's.
+  interface Window { registration: ServiceWorkerRegistration; clients: any; onpush: any; onnotificationclick: any }
+  interface NotificationOptions { renotify?: boolean }
   ${Object.entries({
     "import('hearsay').HearsayNode": 'node ann bob',
     "import('hearsay').Group<any>": 'group trip chat club street',

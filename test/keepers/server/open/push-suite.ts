@@ -26,6 +26,11 @@ function sent(count: number): Promise<void> {
   );
 }
 
+/** Runs only the timers that are due. If time passed, a claim could expire during a slow query. */
+function atOnce({ timers }: Instance, holds: () => boolean): Promise<void> {
+  return until(holds, () => timers.advance(0));
+}
+
 function advance(ms: number): void {
   for (const { timers } of [keeper, other]) timers.advance(ms);
 }
@@ -56,13 +61,11 @@ function sending(): void {
     push.answer = never;
     await register();
     await ring();
-    await until(
-      () => push.sent.length === 1,
-      () => keeper.timers.advance(0),
-    );
+    await atOnce(keeper, () => push.sent.length === 1);
     keeper.running.close();
-    await other.until(() => push.sent.length === 2);
-    expect(push.sent[1]!.atMs - push.sent[0]!.atMs).toBeGreaterThanOrEqual(15_000);
+    other.timers.advance(15_000);
+    await atOnce(other, () => push.sent.length === 2);
+    expect(push.take()).toEqual(['ann', 'ann']);
   });
 
   test('a service that never answers gets a bounded number of requests, and holds up nothing else', async () => {
@@ -70,11 +73,13 @@ function sending(): void {
     const slow = Array.from({ length: MAX_SENDING + 8 }, (_, at) => peer(3, at));
     await Promise.all([register(), ...slow.map((device) => register({ target: targetOf('slow', 'b') }, device))]);
     await ring(slow);
-    await keeper.until(() => push.sent.length >= MAX_SENDING);
+    await atOnce(keeper, () => push.sent.length >= MAX_SENDING);
     expect([await ring(), await keeper.put(BOB)]).toEqual([undefined, undefined]);
-    await keeper.until(() => push.sent.some(({ to }) => to === 'ann') && keeper.running.gauges.push!.outcomes.sent > 0);
+    await atOnce(
+      keeper,
+      () => push.sent.some(({ to }) => to === 'ann') && keeper.running.gauges.push!.outcomes.sent > 0,
+    );
     expect(push.sent).toHaveLength(MAX_SENDING + 1);
-    await keeper.poke(ANN, 'push-register', null);
   });
 
   test('an endpoint that is gone is refused at the next visit, and a new one is taken', async () => {
@@ -93,7 +98,9 @@ function sending(): void {
     await register();
     await ring();
     jest.spyOn(keeper.database, 'range').mockRejectedValueOnce(new Error('away'));
-    await keeper.until(() => push.sent.length > 0 && keeper.running.gauges.push!.sending === 0);
+    await atOnce(keeper, () => keeper.running.gauges.failures > 0);
+    keeper.timers.advance(5_000);
+    await atOnce(keeper, () => push.sent.length > 0 && keeper.running.gauges.push!.sending === 0);
     expect(await entriesUnder(keeper.database, 'q/')).toEqual([]);
   });
 }
