@@ -82,13 +82,11 @@ export class MailWriter {
     return outcomes.includes('failed') ? 'failed' : 'done';
   }
 
-  /** Whether this relay needs a new box for the peer. */
+  /** Whether this relay needs a new box for the peer. A blocked one gets receipts too, or it would go on asking. */
   isDue(to: PeerId, session: KeeperSession): boolean {
-    const { records, audiences } = this.#port;
+    const { mail } = this.#port.records;
     const isMissing = (poke: SentPoke): boolean => this.#checked.has(poke.body) && lacks(session, to, poke);
-    return (
-      (records.mail.of(to).owesReceipts || records.mail.unanswered(to).some(isMissing)) && !audiences.isShutOut(to)
-    );
+    return mail.of(to).owesReceipts || mail.unanswered(to).some(isMissing);
   }
 
   /** Tells the apps how far their pokes have come. */

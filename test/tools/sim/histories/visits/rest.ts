@@ -22,9 +22,7 @@ export async function expectRest(town: Town): Promise<void> {
 
 /** It holds until the device stops. */
 function expectSilence(town: Town, device: Visitor): void {
-  // A blocked sender gets no receipts: docs/internals/rare-faults.md#outboxes.
-  const isBlocked = town.talk.blocks.some(({ signer }) => signer === device);
-  const uploads = isBlocked ? [WRITE, PUT] : [WRITE, PUT, INTRODUCE];
+  const uploads = [WRITE, PUT, INTRODUCE];
   const links = device.links!;
   const send = links.send.bind(links);
   device.app.trace$.subscribe(
