@@ -227,6 +227,19 @@ describe('contacts', () => {
     expect([posted, ...sides.map((side) => side.of(bob).hasOurs)]).toEqual([3, true, true]);
   });
 
+  test('answer once more when a pal has updated from 0.7, which has not kept whether this device takes mail', () => {
+    const contacts = newContacts();
+    const answers = [{}, {}, { at: [], atMs: 1 }, { at: [], atMs: 1 }].map((fields) => {
+      const content = { ...hello, has: true, knows: true, ...fields };
+      contacts.received(bob, content, []);
+      contacts.located(bob, content, 'relay' as PeerId);
+      const answer = contacts.introductionFor(bob, secret, [], false);
+      contacts.posted(bob, contacts.of(bob), true);
+      return answer !== undefined;
+    });
+    expect(answers).toEqual([true, false, true, false]);
+  });
+
   test('fall silent when their introductions cross each time', () => {
     const sides = [newContacts(), newContacts()];
     const rounds = Array.from({ length: 10 }, () => {
