@@ -232,6 +232,22 @@ describe('an item with `passWaitMs`', () => {
     expect(await visit(town, cat)).toEqual(['edited']);
   });
 
+  test('takes the same walk for an edit, and so reaches the same readers', async () => {
+    const town = await new Town().startRelay();
+    // Eve is within two hops only if Bob passes on.
+    const [ann, bob, cat, dan, eve] = await town.line(['ann', 'bob', 'cat', 'dan', 'eve']);
+    const reachingEve = async (text: string) => {
+      await visit(town, ann, async (app) => {
+        for (let id = 0; id < 24; id += 1) await app.publish('post', { id, text: `${id} ${text}`, for: {} });
+      });
+      for (const one of [bob, cat, dan]) await visit(town, one);
+      return (await visit(town, eve)).map((got) => parseInt(got));
+    };
+    const first = await reachingEve('first');
+    expect(first).not.toEqual([]);
+    expect(await reachingEve('edited')).toEqual(first);
+  });
+
   test('keeps its proxy for all edits, and tells only its day', async () => {
     const { town, ann } = await circle();
     const proxies = new Set();

@@ -98,6 +98,7 @@ export type Input<Body> =
   /** A peer asks this node to be the proxy for a rumor. */
   | {
       readonly type: 'RumorPoked';
+      readonly preferred?: PeerId | undefined;
       readonly id: RumorId;
       readonly from: PeerId;
       readonly hops: number;

@@ -86,7 +86,7 @@ export class MailboxPassing<Body> extends RumorHolder<Body, Stem<Body>> {
   }
 
   take(given: Passed<Body>, isBeingDelivered = false): boolean {
-    const { nowMs, random, config } = this.context;
+    const { nowMs, random, config, our } = this.context;
     const held = this.held.get(given.id);
     if (held !== undefined) return this.#again(held, given);
     this.#makeRoom(given.bytes);
@@ -99,7 +99,9 @@ export class MailboxPassing<Body> extends RumorHolder<Body, Stem<Body>> {
       mailedMs: undefined,
       isUnanswered: false,
       tried: new Set(),
-      isToPass: (isOwn && (config.pass === 'stem' || given.preferred !== undefined)) || random.below(2) === 1,
+      isToPass:
+        (isOwn && config.pass === 'stem') ||
+        (given.preferred === undefined ? random.below(2) === 1 : given.preferred !== our),
     };
     this.held.add(rumor);
     this.save(rumor);

@@ -12,7 +12,7 @@ export type RestoredRumor<Body> = Omit<HeldRumor<Body>, 'from' | 'tried' | 'isTo
 
 /** A rumor to pass. `from` is this node's id for its own rumors. */
 export type Passed<Body> = Pick<HeldRumor<Body>, 'id' | 'body' | 'bytes' | 'hops' | 'from' | 'delivered'> & {
-  /** The proxy of the item's earlier version. */
+  /** The proxy of the item's earlier version, or this node if it published that. */
   readonly preferred?: PeerId | undefined;
 };
 

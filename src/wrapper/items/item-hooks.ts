@@ -1,6 +1,6 @@
 /** The calls of `GossipRun` into the code of items, which only an app with a keyed mark loads. Types only. */
 import type { Bowl, Effect, FactEffect } from '../../base/agent.ts';
-import type { RumorId } from '../../base/ids.ts';
+import type { PeerId, RumorId } from '../../base/ids.ts';
 import type { GossipEffect, Input } from '../core/inputs-and-effects.ts';
 import type { Body, Carried, Codecs } from '../rumor/decode-body.ts';
 
@@ -15,6 +15,8 @@ export interface ItemHooks extends NonNullable<Codecs['items']> {
    * @throws HearsayError for an invalid command
    */
   check(fact: FactEffect, bowl: Bowl): CheckedCommand | undefined;
+  /** Where this node has passed the item's earlier version. */
+  proxyOf(body: Body): PeerId | undefined;
   /** Sees each step of the gossip core. */
   follow(input: Input<Body>, effects: readonly GossipEffect<Body>[]): void;
 }
