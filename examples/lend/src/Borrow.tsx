@@ -2,6 +2,7 @@ import { useState } from 'react';
 import { Cards } from './Cards.tsx';
 import { Composer, Lines } from './Chats.tsx';
 import { block, hide, reply, useOffers, type Friend, type Offer } from './lend.ts';
+import { NotifyOffer } from './Notifications.tsx';
 import { Empty, friendWith, Photo, Sheet, useAction } from './parts.tsx';
 
 /** A signature proves that an offer is a friend's. Anybody else's name is only what they say. */
@@ -51,6 +52,7 @@ function Details({ offer, origin, name }: { offer: Offer; origin: string; name: 
         send={(text) => reply(address, { name, about: data.what, text })}
       />
       <p className="faint">Only {data.name} can read your message.</p>
+      {replies.length > 0 && <NotifyOffer hasWritten />}
       {problem}
       <div className="actions">
         <button className="quiet" onClick={act(() => hide(address))}>

@@ -1,8 +1,11 @@
 import { useState } from 'react';
+import { BehaviorSubject } from 'rxjs';
 import { notifications, useOffers } from './lend.ts';
 import { useAction, useLatest } from './parts.tsx';
 
 const ASKED = 'lend-asked-to-notify';
+/** The question shows both on the screen and in an open sheet. */
+const wasAsked$ = new BehaviorSubject(false);
 const STATES = {
   unsupported: 'This browser cannot notify you. An iPhone can, if you use Lend from its Home Screen.',
   denied: 'Notifications are blocked in your browser’s settings.',
@@ -16,19 +19,25 @@ const STATES = {
 export function NotifyOffer({ hasWritten }: { hasWritten: boolean }) {
   const state = useLatest(notifications.state$);
   const hasOffered = useOffers().some(({ isMine }) => isMine);
-  const [wasAsked, setAsked] = useState(() => localStorage.getItem(ASKED) !== null);
+  const wasAsked = useLatest(wasAsked$) || localStorage.getItem(ASKED) !== null;
   const { act, isBusy, problem } = useAction();
   const close = () => {
-    setAsked(true);
+    wasAsked$.next(true);
     localStorage.setItem(ASKED, 'yes');
   };
-  if (wasAsked || state !== 'off' || !(hasOffered || hasWritten)) return problem;
+  // It stays until `enable` has an outcome, and after a failure.
+  const [hasTried, setTried] = useState(false);
+  const enable = () => {
+    setTried(true);
+    return notifications.enable().then(close);
+  };
+  if (wasAsked || (state !== 'off' && !hasTried) || !(hasOffered || hasWritten)) return problem;
   return (
     <section className="notice stack" aria-label="Notifications">
       <p>Want to know when somebody writes to you, even while Lend is closed?</p>
       <div className="row">
-        <button className="main grow" disabled={isBusy} onClick={act(() => notifications.enable().then(close))}>
-          Notify me
+        <button className="main grow" disabled={isBusy} onClick={act(enable)}>
+          {isBusy ? 'Turning on …' : 'Notify me'}
         </button>
         <button onClick={close}>Not now</button>
       </div>
@@ -40,14 +49,18 @@ export function NotifyOffer({ hasWritten }: { hasWritten: boolean }) {
 export function NotifySwitch() {
   const state = useLatest(notifications.state$) ?? notifications.state;
   const { act, isBusy, problem } = useAction();
-  const isOn = state === 'on' || state === 'pending';
   return (
     <>
       <div className="row">
         <p className="faint grow">{STATES[state]}</p>
-        {(isOn || state === 'off') && (
-          <button disabled={isBusy} onClick={act(isOn ? notifications.disable : notifications.enable)}>
-            {isOn ? 'Turn off' : 'Turn on'}
+        {['off', 'unavailable'].includes(state) && (
+          <button disabled={isBusy} onClick={act(notifications.enable)}>
+            Turn on
+          </button>
+        )}
+        {['on', 'pending', 'unavailable'].includes(state) && (
+          <button disabled={isBusy} onClick={act(notifications.disable)}>
+            Turn off
           </button>
         )}
       </div>
