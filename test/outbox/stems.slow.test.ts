@@ -248,6 +248,30 @@ describe('an item with `passWaitMs`', () => {
     expect(await reachingEve('edited')).toEqual(first);
   });
 
+  test('reaches its readers with an edit that another friend publishes, unless that edit has fewer hops', async () => {
+    const town = await new Town().startRelay();
+    const [eve, ann, bob, cat] = await town.line(['eve', 'ann', 'bob', 'cat']);
+    const post = (text: string, hops?: number) =>
+      visit(town, ann, (app) => app.publish('post', { id: 1, text, for: {} }, hops));
+    /** Ann tries both of her friends within three days, and only this one comes. */
+    const through = async (proxy: Visitor) => {
+      for (const _ of [1, 2]) {
+        await visit(town, proxy);
+        await town.skipDays(1);
+        await visit(town, ann);
+      }
+      await visit(town, bob);
+      return visit(town, cat);
+    };
+    await visit(town, bob, (app) => app.configure({ pass: false }));
+    await post('first');
+    expect(await through(bob)).toEqual(['first']);
+    await post('edited');
+    expect(await through(eve)).toEqual(['edited']);
+    await post('narrowed', 1);
+    expect(await through(eve)).toEqual([]);
+  }, 60_000);
+
   test('keeps its proxy for all edits, and tells only its day', async () => {
     const { town, ann } = await circle();
     const proxies = new Set();

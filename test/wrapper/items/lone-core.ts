@@ -76,6 +76,7 @@ export class LoneCore {
       gossip: {
         config: this.config,
         maxHops: 15,
+        givenHops: 3,
         reachOf: () => 0,
         isPassing: () => false,
         versionIn: parseVersion,
