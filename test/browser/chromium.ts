@@ -244,7 +244,10 @@ export async function openBrowser(
         };
         events.add(listener);
       });
-      await tell(method, params);
+      // The navigation that a script begins can overtake that script's result.
+      await tell(method, params).catch((error: Error) => {
+        if (!error.message.startsWith('Runtime.evaluate: Inspected target navigated')) throw error;
+      });
       await Promise.race([load, crashed, ended]);
     };
     events.add((event) => {
