@@ -270,7 +270,7 @@ describe('an item with `passWaitMs`', () => {
     expect(await through(eve)).toEqual(['edited']);
     await post('narrowed', 1);
     expect(await through(eve)).toEqual([]);
-  }, 60_000);
+  });
 
   test('keeps its proxy for all edits, and tells only its day', async () => {
     const { town, ann } = await circle();

@@ -40,7 +40,7 @@ test('neither a greeting of 130 items nor its reader needs a round trip for ever
   const flights = await flightsOf(town, 'read', () => town.start(cat));
   expect([cat.shown.length, Math.max(...flights)]).toEqual([131, 64]);
   expect(flights.length).toBeLessThanOrEqual(8);
-}, 120_000);
+});
 
 test('the bodies of many envelopes come in one round trip', async () => {
   const { town, ann, bob } = await Correspondents.meet();

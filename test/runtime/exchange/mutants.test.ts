@@ -51,8 +51,8 @@ test.each<Mutation & { readonly without: string; readonly diskMs?: number }>([
   {
     without: 'that the longer reach wins',
     file: 'exchange/exchange.ts',
-    code: 'if (reach <= rumors.reach[slot]! ||',
-    changed: 'if (true ||',
+    code: 'if (reach <= rumors.reach[slot]!) return;',
+    changed: 'if (true) return;',
   },
   {
     without: 'that absent pals are owed a longer reach',

@@ -37,4 +37,4 @@ test("an author of 0.7 gets the friend's copy, and after her update the direct o
   const [updated, back] = [await start(today, ann.given), await start(today, cat.given)];
   await updated.answer('When?', 'Noon');
   expect((await back.gets('Noon')).map(({ data }) => data)).toEqual(['May I?', 'Yes', 'When?', 'Noon']);
-}, 120_000);
+});

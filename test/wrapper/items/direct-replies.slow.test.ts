@@ -83,7 +83,7 @@ test("a running node whose boxes once took the strangers' allowance counts them 
   expect(await town.visit(ann)).toBe('');
   await town.pass(75 * 60_000);
   expect(await town.visit(ann)).toBe('May I?');
-}, 120_000);
+});
 
 test('both ends learn of a direct reply that finds no room', async () => {
   const { town, ann, cat } = await Correspondents.meet();
@@ -186,4 +186,4 @@ test('a reply rings its recipient once, and neither its forwarder nor anybody fo
   expect(await rungAfter(ann, () => write(ann, 'Yes'))).toEqual(['Cat']);
   expect(await rungAfter(bob, () => write(bob, 'quietly', 'answer'))).toEqual([]);
   expect(await rungAfter(bob, () => write(bob, 'And I?'))).toEqual(['Ann']);
-}, 60_000);
+});
