@@ -244,10 +244,7 @@ export async function openBrowser(
         };
         events.add(listener);
       });
-      // The navigation that a script begins can overtake that script's result.
-      await tell(method, params).catch((error: Error) => {
-        if (!error.message.startsWith('Runtime.evaluate: Inspected target navigated')) throw error;
-      });
+      await tell(method, params);
       await Promise.race([load, crashed, ended]);
     };
     events.add((event) => {

@@ -44,6 +44,7 @@ async function person(name: string): Promise<Tab> {
 /** Opens the page, does `work`, and leaves as soon as the page says that its tab may be closed. */
 async function visit<T>(tab: Tab, work: () => Promise<T>, url = site.url): Promise<T> {
   await tab.load(`location.replace(${JSON.stringify(url)})`);
+  await find(tab, 'main');
   const result = await work();
   await find(tab, '.status', 'All sent');
   await tab.load("location.replace('away')");
