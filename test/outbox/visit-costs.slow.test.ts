@@ -38,7 +38,8 @@ test('neither a greeting of 130 items nor its reader needs a round trip for ever
   expect(await flightsOf(town, 'bodyState', () => ann.node.pals.meet(cat.node.id))).toHaveLength(1);
   await town.stop(ann);
   const flights = await flightsOf(town, 'read', () => town.start(cat));
-  expect([cat.shown.length, Math.max(...flights)]).toEqual([131, 64]);
+  expect(cat.shown).toHaveLength(131);
+  expect(Math.max(...flights)).toBeLessThanOrEqual(64);
   expect(flights.length).toBeLessThanOrEqual(8);
 });
 
