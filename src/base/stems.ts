@@ -1,5 +1,5 @@
 /**
- * What proxy passing with `passWaitMs` and the outbox know of each other. A stem is a rumor on its way to a proxy.
+ * The interface between proxy passing with `passWaitMs` and the outbox. A stem is a rumor on its way to a proxy.
  * Sans-I/O.
  */
 import type { PeerId, RumorId } from './ids.ts';
@@ -12,7 +12,7 @@ export interface OutboxSurvey {
   readonly uploads: ReadonlyMap<PeerId, number>;
 }
 
-/** What a held rumor waits for: any survey, one with `isRead`, or a friend who can be its proxy. */
+/** A held rumor waits for any survey, one with `isRead`, or a friend who can be its proxy. */
 export type StemNeed = 'survey' | 'read' | 'proxy';
 
 export interface MailedStem {

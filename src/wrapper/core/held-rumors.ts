@@ -30,7 +30,7 @@ export interface HeldRumor<Body> {
   isToPass: boolean;
 }
 
-/** What the disk also has of a rumor with `passWaitMs`, whose walk outlasts many restarts. */
+/** The further saved fields of a rumor with `passWaitMs`, whose walk outlasts many restarts. */
 export interface Walk {
   readonly from: PeerId;
   readonly tried: readonly PeerId[];

@@ -1,5 +1,5 @@
 /**
- * What the two ways of proxy passing share: a node holds a rumor until it knows that the rumor was published, and
+ * The base of both kinds of proxy passing: a node holds a rumor until it knows that the rumor was published, and
  * meanwhile behaves as if it had never seen it. Sans-I/O.
  */
 import type { PeerId, RumorId } from '../../base/ids.ts';
