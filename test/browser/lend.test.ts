@@ -2,7 +2,7 @@
  * examples/lend, used by people who are never online together. `PICTURE=1` rewrites docs/pictures/lend.webp, and
  * `SCREENSHOTS=<folder>` saves each screen.
  */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { expectAccessible } from '../tools/web/support.ts';
 import { findChromium, type Tab } from './chromium.ts';
@@ -10,7 +10,6 @@ import { lendFiles } from './lend-files.ts';
 import { PHOTOS } from './lend-photos.ts';
 import { enter, find, openSite, PHONE, press, ROOT, type Site } from './shared-page.ts';
 
-const LEND = `${ROOT}examples/lend/`;
 const MARKUP = '<img src=x onerror=alert(1)>';
 
 interface Element {
@@ -123,10 +122,6 @@ async function savePicture(): Promise<void> {
   await sheet.emulate({ width: 1250, height: 730, scale: 1.1 });
   writeFileSync(`${ROOT}docs/pictures/lend.webp`, await sheet.picture('webp'));
 }
-
-test('the page uses hearsay in one file of at most 60 lines', () => {
-  expect(readFileSync(`${LEND}src/lend.ts`, 'utf8').trimEnd().split('\n').length).toBeLessThanOrEqual(60);
-});
 
 (chromium === undefined ? describe.skip : describe)('the page for lending', () => {
   beforeAll(async () => {

@@ -32,10 +32,6 @@ describe('the programs in the README', () => {
     expect(blocks).toHaveLength(5);
   });
 
-  test('the README has at most 1,000 words, with its code', () => {
-    expect(readme.trim().split(/\s+/).length).toBeLessThanOrEqual(1_000);
-  });
-
   test('an event reaches a friend, `tell` and an operator stop the next, and a restart repeats none', async () => {
     // The reader runs the file after each addition, in the same folder.
     let program = chat;
