@@ -43,7 +43,7 @@ export interface Site {
 }
 
 /** The packaged Chromium does not find the fonts that it has unpacked, and dies when an input needs one. */
-function withFonts(chromium: Chromium): Chromium {
+export function withFonts(chromium: Chromium): Chromium {
   const [fonts, dir] = [chromium.env['FONTCONFIG_PATH'], newDir()];
   if (fonts === undefined) return chromium;
   mkdirSync(dir, { recursive: true });

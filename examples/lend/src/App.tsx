@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'react';
+import { useEffect, useMemo, useState } from 'react';
 import { Borrow } from './Borrow.tsx';
 import { chatsOf, Chats } from './Chats.tsx';
 import { Friends } from './Friends.tsx';
@@ -56,7 +56,8 @@ function Welcome({ choose }: { choose: (name: string) => Promise<void> }) {
 function Screens({ name }: { name: string }) {
   const [screen, setScreen] = useState<(typeof SCREENS)[number]>(SCREENS[0]);
   const people = useLatest(people$) ?? [];
-  const chats = chatsOf(useLatest(replies$) ?? []);
+  const replies = useLatest(replies$);
+  const chats = useMemo(() => chatsOf(replies ?? []), [replies]);
   const invites = useInvites(() => setScreen(SCREENS[3]));
   const toAnswer = chats.filter(({ last }) => !last.isMine).length;
   return (

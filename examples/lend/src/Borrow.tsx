@@ -1,4 +1,4 @@
-import { useState } from 'react';
+import { useCallback, useState } from 'react';
 import { Cards } from './Cards.tsx';
 import { Composer, Lines } from './Chats.tsx';
 import { block, hide, reply, useOffers, type Friend, type Offer } from './lend.ts';
@@ -15,7 +15,8 @@ function originOf({ by, via, data }: Offer, people: readonly Friend[]): string {
 export function Borrow({ name, people }: { name: string; people: readonly Friend[] }) {
   const offers = useOffers().filter(({ isMine }) => !isMine);
   const [address, setAddress] = useState<string>();
-  const shown = offers.find((offer) => offer.address === address);
+  const open = useCallback((offer: Offer) => setAddress(offer.address), []);
+  const shown = address && offers.find((offer) => offer.address === address);
   if (offers.length === 0)
     return (
       <Empty icon="search" title="Nothing to borrow yet">
@@ -26,7 +27,7 @@ export function Borrow({ name, people }: { name: string; people: readonly Friend
     );
   return (
     <>
-      <Cards offers={offers} caption={(offer) => originOf(offer, people)} open={(offer) => setAddress(offer.address)} />
+      <Cards offers={offers} caption={(offer) => originOf(offer, people)} open={open} />
       {shown && (
         <Sheet title={shown.data.what} onClose={() => setAddress(undefined)}>
           <Details offer={shown} origin={originOf(shown, people)} name={name} />

@@ -1,4 +1,4 @@
-import { useState } from 'react';
+import { useMemo, useState } from 'react';
 import { block, reply, useOffers, type Answer, type Friend, type Offer } from './lend.ts';
 import { Empty, friendWith, Icon, Photo, Sheet, useAction } from './parts.tsx';
 
@@ -26,7 +26,8 @@ export function Chats({ name, chats, people }: { name: string; chats: readonly C
   const offers = useOffers();
   const [conversation, setConversation] = useState<string>();
   const shown = chats.find(({ first }) => first.conversation === conversation);
-  const offerOf = ({ first }: Chat) => offers.find(({ address }) => address === first.item);
+  const byAddress = useMemo(() => new Map(offers.map((offer) => [offer.address, offer])), [offers]);
+  const offerOf = ({ first }: Chat) => byAddress.get(first.item);
   const titleOf = (chat: Chat) => {
     const { what = chat.first.data.about, name: lender = 'Somebody' } = offerOf(chat)?.data ?? {};
     return `${friendWith(chat.theirs?.by, people)?.name ?? chat.theirs?.data.name ?? lender}: ${what}`;

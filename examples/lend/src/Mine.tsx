@@ -1,5 +1,5 @@
-import { useState } from 'react';
-import { AudienceField, firstChoice } from './Audience.tsx';
+import { useCallback, useState } from 'react';
+import { answerOf, AudienceField, firstChoice } from './Audience.tsx';
 import { Cards } from './Cards.tsx';
 import { config$, publish, useOffers, withdraw, type Friend, type GossipConfig, type Offer } from './lend.ts';
 import { Empty, Icon, Photo, Sheet, useAction, useLatest } from './parts.tsx';
@@ -7,14 +7,19 @@ import { shrink } from './photo.ts';
 
 type Draft = Offer['data'];
 
-const until = ({ expiresAt }: Offer) =>
-  `Until ${new Date(expiresAt).toLocaleDateString('en', { month: 'short', day: 'numeric' })}`;
+let days: Intl.DateTimeFormat | undefined;
+
+function until({ expiresAt }: Offer): string {
+  days ??= new Intl.DateTimeFormat('en', { month: 'short', day: 'numeric' });
+  return `Until ${days.format(expiresAt)}`;
+}
 
 export function Mine({ name, people }: { name: string; people: readonly Friend[] }) {
   const offers = useOffers().filter(({ isMine }) => isMine);
   const [draft, setDraft] = useState<Draft>();
   const config = useLatest(config$);
   const saved = offers.find(({ data }) => data.id === draft?.id);
+  const open = useCallback(({ data }: Offer) => setDraft(data), []);
   const close = () => setDraft(undefined);
   const begin = () => {
     const id = crypto.getRandomValues(new Uint32Array(2)).join('-');
@@ -31,7 +36,7 @@ export function Mine({ name, people }: { name: string; people: readonly Friend[]
           A drill, a tent, a cake tin: anything that mostly sits on a shelf.
         </Empty>
       ) : (
-        <Cards offers={offers} caption={until} open={({ data }) => setDraft(data)} />
+        <Cards offers={offers} caption={until} tag={answerOf} open={open} />
       )}
       {draft && config && (
         <Sheet title={saved ? 'Your offer' : 'Offer something'} onClose={close}>

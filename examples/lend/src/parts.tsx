@@ -116,6 +116,14 @@ export function useLatest<T>(values$: Observable<T>): T | undefined {
   return value;
 }
 
+const indexes = new WeakMap<readonly Friend[], ReadonlyMap<string | undefined, Friend>>();
+
+/** Indexes each list of friends once, since every card asks. */
 export function friendWith(device: string | undefined, people: readonly Friend[]): Friend | undefined {
-  return people.find(({ person, devices }) => [person, ...devices].some((one) => one === device));
+  let index = indexes.get(people);
+  if (index === undefined) {
+    index = new Map(people.flatMap((friend) => [friend.person, ...friend.devices].map((id) => [id, friend] as const)));
+    indexes.set(people, index);
+  }
+  return index.get(device);
 }
