@@ -1,6 +1,8 @@
 // What items cost: node bench/items.js [turns]
-import { execFileSync } from 'node:child_process';
+// Each size has a process of its own. They take turns, since a machine's speed changes within seconds.
+import { fork } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,17 +12,17 @@ import { fileURLToPath } from 'node:url';
 import { filter, firstValueFrom, take, toArray } from 'rxjs';
 import * as z from 'zod';
 import { importBuild } from './lib/baseline.js';
-import { median } from './lib/statistics.js';
+import { median, spread } from './lib/statistics.js';
 
 const SIZES = [1_000, 10_000];
-const [BATCH, EDITS, WARM_EDITS, RECONNECTIONS] = [100, 1_000, 3_000, 5];
+const [BATCH, EDITS, WARM_EDITS] = [100, 500, 3_000];
 const [PHOTOS, LIVE_PHOTOS, PHOTO_BYTES] = [200, 50, 20_000];
 const script = fileURLToPath(import.meta.url);
 
 /** @type {typeof import('hearsay')} */
 const { createNode, defineMarks, withGossip } = await importBuild();
 const Offer = z.object({ id: z.number(), what: z.string(), photo: z.instanceof(Uint8Array).optional() });
-const [first = '3', what, variant] = process.argv.slice(2);
+const [first = '9', what, variant] = process.argv.slice(2);
 const audience = () => ({ to: [{ label: 'family' }] });
 const marks = defineMarks({
   offer: { schema: Offer, signed: true, key: 'id', ttlMs: 86_400_000, ...(variant === 'audience' && { audience }) },
@@ -49,10 +51,12 @@ async function cpuMicros(work) {
   return user + system;
 }
 
-/** Publishes the ids from 0 on, in batches. @param {Person} author @param {number} count @param {number} ids */
+let published = 0;
+
+/** Publishes the ids in a circle, in batches. @param {Person} author @param {number} count @param {number} ids */
 async function publish({ app }, count, ids) {
-  for (let first = 0; first < count; first += BATCH) {
-    const batch = Array.from({ length: BATCH }, (_, at) => ({ id: (first + at) % ids, what: 'A ladder' }));
+  for (const end = published + count; published < end; published += BATCH) {
+    const batch = Array.from({ length: BATCH }, (_, at) => ({ id: (published + at) % ids, what: 'A ladder' }));
     await Promise.all(batch.map((offer) => app.publish('offer', offer)));
   }
 }
@@ -60,26 +64,32 @@ async function publish({ app }, count, ids) {
 /** @param {Person} reader @param {number} count */
 const received = ({ app }, count) => firstValueFrom(app.received$.pipe(take(count), toArray()));
 
-/** CPU µs of both nodes, once the code is warm. @param {string} dir @param {number} size */
-async function costsAt(dir, size) {
-  const ann = await person(dir, 'ann');
-  // An edit runs other code than a first publication, so each size gets the same number of edits to warm up.
-  await publish(ann, size + WARM_EDITS, size);
-  await quiet();
-  const publication = (await cpuMicros(() => publish(ann, EDITS, size))) / EDITS;
-  const bob = await person(dir, 'bob', ann);
-  await Promise.all([received(bob, size), ann.node.pals.meet(bob.node.id, ['family'])]);
-  await publish(ann, WARM_EDITS, size);
-  await quiet();
-  const both = await cpuMicros(() => Promise.all([received(bob, EDITS), publish(ann, EDITS, size)]).then(quiet));
-  const reconnections = [];
-  for (let at = 0; at < RECONNECTIONS; at += 1) {
-    await bob.app.configure({ hear: { label: 'nobody' } });
-    await quiet();
-    reconnections.push(await cpuMicros(() => bob.app.configure({ hear: 'mutuals' }).then(quiet)));
-  }
-  await Promise.all([ann, bob].map(({ node }) => node.close()));
-  return [publication, both / EDITS, median(reconnections)];
+/** The steps of one size. Those that measure give the CPU µs of both nodes. @param {string} dir @param {number} size */
+function stepsAt(dir, size) {
+  /** @type {Person} */
+  let ann;
+  /** @type {Person} */
+  let bob;
+  const deliver = () => Promise.all([received(bob, EDITS), publish(ann, EDITS, size)]).then(quiet);
+  return {
+    async fill() {
+      ann = await person(dir, 'ann');
+      // An edit runs other code than a first publication, so each size gets the same number of edits to warm up.
+      await publish(ann, size + WARM_EDITS, size).then(quiet);
+    },
+    async befriend() {
+      bob = await person(dir, 'bob', ann);
+      await Promise.all([received(bob, size), ann.node.pals.meet(bob.node.id, ['family'])]);
+      await publish(ann, WARM_EDITS, size).then(quiet);
+    },
+    'a publication': async () => (await cpuMicros(() => publish(ann, EDITS, size).then(quiet))) / EDITS,
+    'a publication with its delivery': async () => (await cpuMicros(deliver)) / EDITS,
+    async 'a reconnection'() {
+      await bob.app.configure({ hear: { label: 'nobody' } }).then(quiet);
+      return cpuMicros(() => bob.app.configure({ hear: 'mutuals' }).then(quiet));
+    },
+    download: () => download(dir),
+  };
 }
 
 /** The bytes that a new friend receives, beside those of the live photos. @param {string} dir */
@@ -98,30 +108,57 @@ async function download(dir) {
   await quiet();
   const { receivedBytes } = cat.node.metrics();
   await Promise.all([bob, cat].map(({ node }) => node.close()));
-  return [receivedBytes / (LIVE_PHOTOS * PHOTO_BYTES)];
+  return receivedBytes / (LIVE_PHOTOS * PHOTO_BYTES);
 }
 
-/** @param {string[]} given @returns {number[]} */
-const measure = (...given) => JSON.parse(String(execFileSync(process.execPath, [script, '--measure', ...given])));
+/** @typedef {keyof ReturnType<typeof stepsAt>} Step */
+
+/** @param {number} size @param {string} kind */
+async function startProcess(size, kind) {
+  const child = fork(script, ['--measure', String(size), kind]);
+  await once(child, 'message');
+  /** @param {Step} step @returns {Promise<number>} */
+  const run = async (step) => (child.send(step), (await once(child, 'message'))[0]);
+  return { run, end: () => (child.disconnect(), once(child, 'exit')) };
+}
 
 /** @param {'plain' | 'audience'} kind */
-function printRows(kind) {
-  const turns = Array.from({ length: Number(first) }, () => SIZES.map((size) => measure(String(size), kind)));
-  for (const [at, name] of ['a publication', 'a publication with its delivery', 'a reconnection'].entries()) {
-    const [few = NaN, many = NaN] = SIZES.map((_, size) => median(turns.map((turn) => turn[size]?.[at] ?? NaN)));
-    const row = kind === 'plain' ? name : `${name}, with \`audience\``;
-    process.stdout.write(`| ${row} | ${few.toFixed(0)} | ${many.toFixed(0)} | ${(many / few).toFixed(2)} |\n`);
-  }
+async function printRows(kind) {
+  const processes = await Promise.all(SIZES.map((size) => startProcess(size, kind)));
+  /** @param {Step} step */
+  const printRow = async (step) => {
+    const sizes = processes.map(({ run }) => ({ run, costs: /** @type {number[]} */ ([]) }));
+    for (let turn = 0; turn < Number(first); turn += 1)
+      for (const { run, costs } of turn % 2 === 0 ? sizes : sizes.toReversed()) costs.push(await run(step));
+    const [few = [], many = []] = sizes.map(({ costs }) => costs);
+    const ratios = many.map((cost, turn) => cost / Number(few[turn]));
+    const row = kind === 'plain' ? step : `${step}, with \`audience\``;
+    process.stdout.write(
+      `| ${row} | ${median(few).toFixed(0)} | ${median(many).toFixed(0)} | ${spread(ratios, 2)} |\n`,
+    );
+  };
+  await Promise.all(processes.map(({ run }) => run('fill')));
+  await printRow('a publication');
+  await Promise.all(processes.map(({ run }) => run('befriend')));
+  await printRow('a publication with its delivery');
+  await printRow('a reconnection');
+  await Promise.all(processes.map(({ end }) => end()));
 }
 
 if (first === '--measure') {
   const dir = mkdtempSync(join(tmpdir(), 'hearsay-items-'));
-  const figures = await (what === 'download' ? download(dir) : costsAt(dir, Number(what)));
-  rmSync(dir, { recursive: true });
-  process.stdout.write(JSON.stringify(figures));
+  const steps = stepsAt(dir, Number(what));
+  process.on('message', async (/** @type {Step} */ step) => process.send?.((await steps[step]()) ?? 0));
+  process.on('disconnect', () => {
+    rmSync(dir, { recursive: true, maxRetries: 5 });
+    process.exit();
+  });
+  process.send?.('ready');
 } else {
   process.stdout.write('| CPU µs of | 1,000 items | 10,000 items | ratio |\n|---|--:|--:|--:|\n');
-  printRows('plain');
-  printRows('audience');
-  process.stdout.write(`\nA new friend downloads ${measure('download')[0]?.toFixed(2)} times the live photos.\n`);
+  await printRows('plain');
+  await printRows('audience');
+  const { run, end } = await startProcess(PHOTOS, 'plain');
+  process.stdout.write(`\nA new friend downloads ${(await run('download')).toFixed(2)} times the live photos.\n`);
+  await end();
 }
