@@ -75,7 +75,10 @@ export async function simulateVisits({ checkout, outbox, friends, visits, run })
   const sleepUntil = (/** @type {number} */ atMs, /** @type {number} */ person) =>
     new Promise((wake) => time.after(DAY + atMs - time.nowMs, person, wake));
 
-  const relay = await time.until(start(friends.length, { listen: RELAY, storeForAnybody: { maxBytes: 2 ** 32 } }));
+  const limits = { maxLinks: 2_000 };
+  const relay = await time.until(
+    start(friends.length, { listen: RELAY, limits, storeForAnybody: { maxBytes: 2 ** 32 } }),
+  );
   // On the day before, all are online together, and become friends.
   /** @type {any[]} */
   const all = await time.until(Promise.all(friends.map((_, person) => open(person))));
