@@ -3,6 +3,7 @@ import { HearsayError } from '../errors.ts';
 import { IndexedDbLevel } from './indexed-db-level.ts';
 
 export { Buffer } from './browser-buffer.ts';
+export { crc32 } from './browser-crc32.ts';
 
 /** The handle of a callback that is scheduled for the next turn of the event loop. */
 export interface Turn {
@@ -146,20 +147,6 @@ export function resolveTxt(
 ): Promise<readonly (readonly string[])[]> {
   const message = `A browser cannot look up the TXT records of ${name}. Use an address that starts with ws:// or wss://.`;
   return Promise.reject(new HearsayError('HEARSAY_NOT_SUPPORTED', { field: 'address', message, value: name }));
-}
-
-const CRC_TABLE: Uint32Array = Uint32Array.from({ length: 256 }, (_, byte) => {
-  let remainder = byte;
-  for (let bit = 0; bit < 8; bit += 1) remainder = (remainder >>> 1) ^ (remainder & 1 ? 0xedb88320 : 0);
-  return remainder;
-});
-
-/** The CRC-32 of zlib. @param start the checksum of the data that precede `bytes` */
-export function crc32(bytes: Uint8Array, start: number = 0): number {
-  let crc = ~start;
-  // Indexed, because `for…of` over a typed array takes several times as long.
-  for (let i = 0; i < bytes.length; i += 1) crc = (crc >>> 8) ^ CRC_TABLE[(crc ^ bytes[i]!) & 0xff]!;
-  return ~crc >>> 0;
 }
 
 /** The only key of the IndexedDB database that holds the seed of the node's identity: `seed` in ASCII. */

@@ -22,6 +22,8 @@ export class JournalInDatabase implements Journal {
   #end = 0;
   #dropping: Promise<void> | undefined;
   #hasFailed = false;
+  /** The records before `to` that the start has not read, until they are verified. */
+  #skipped: { readonly to: number; readonly records: Set<number>; readonly damaged: () => void } | undefined;
 
   /**
    * @param keptBytes the minimum size of the newest records that the journal retains
@@ -50,17 +52,26 @@ export class JournalInDatabase implements Journal {
     return this.#segments[1];
   }
 
+  async skip(from: number, to: number, damaged: () => void): Promise<ReadonlySet<number>> {
+    const range = { gte: journalKey(from), lte: journalKey(to), keyEncoding: VIEW.keyEncoding };
+    const records = new Set((await this.#db.keys<Uint8Array>(range).all()).map(journalPosition));
+    if (!records.delete(to)) return new Set();
+    this.#skipped = { to, records, damaged };
+    return records;
+  }
+
   async open(end: number, reader: (position: number) => JournalVisitor, needed = 0): Promise<number> {
     let damaged = 0;
     const gone: Uint8Array[] = [];
     const [first] = await this.#db.keys<Uint8Array>({ ...JOURNAL_RANGE, limit: 1, keyEncoding: 'view' }).all();
     if (first !== undefined) for (const from of [journalPosition(first), needed]) this.#added(from, 0);
+    for (const position of this.#skipped?.records ?? []) this.#added(position, 0);
     await this.#each((position, record) => {
       this.#added(position, record.length);
       if (readRecords(record, this.#secret, (at) => reader(position + at)).end === record.length) return;
       damaged += record.length;
       gone.push(journalKey(position));
-    }, needed);
+    }, this.#skipped?.to ?? needed);
     if (gone.length > 0)
       await this.#db.batch<Uint8Array, Uint8Array>(
         gone.map((key) => ({ type: 'del', key })),
@@ -71,7 +82,9 @@ export class JournalInDatabase implements Journal {
   }
 
   scan(reader: (position: number) => JournalVisitor): Promise<void> {
-    return this.#each((position, record) => void readRecords(record, this.#secret, (at) => reader(position + at)));
+    return this.#each((position, record) => {
+      if (this.#isSound(position, record)) readRecords(record, this.#secret, (at) => reader(position + at));
+    });
   }
 
   write(changes: JournalRecord, done: Written): void {
@@ -95,7 +108,8 @@ export class JournalInDatabase implements Journal {
     const range = { gte: JOURNAL_RANGE.gte, lte: journalKey(position), reverse: true, limit: 1, ...VIEW };
     const bytesOf = ([key, record]: readonly [Uint8Array, Uint8Array]): Uint8Array | undefined => {
       const at = position - journalPosition(key);
-      return at + length <= record.length ? record.slice(at, at + length) : undefined;
+      const isThere = at + length <= record.length;
+      return this.#isSound(position - at, record) && isThere ? record.slice(at, at + length) : undefined;
     };
     const find = (): Promise<[Uint8Array, Uint8Array][]> => this.#db.iterator<Uint8Array, Uint8Array>(range).all();
     find()
@@ -151,6 +165,15 @@ export class JournalInDatabase implements Journal {
   async close(): Promise<void> {
     await this.#dropping;
     await this.#space.stop();
+  }
+
+  #isSound(position: number, record: Uint8Array): boolean {
+    const skipped = this.#skipped;
+    if (skipped?.records.has(position) !== true) return true;
+    const isSound = readRecords(record, this.#secret, () => ({ rumors: () => undefined })).end === record.length;
+    if (isSound) skipped.records.delete(position);
+    else skipped.damaged();
+    return isSound;
   }
 
   #added(position: number, length: number): void {

@@ -16,7 +16,13 @@ export interface Rewritten {
 
 export interface Journal {
   /**
-   * Replays the records, oldest first, and truncates a torn record at the end. Call it once, before any other method.
+   * Makes {@link open} leave out the records from `from` to `to`. Each is verified when it is first read instead.
+   * @param damaged is called when one of them proves corrupt
+   * @returns their positions. There are none unless a record begins at `to`
+   */
+  skip?(from: number, to: number, damaged: () => void): Promise<ReadonlySet<number>>;
+  /**
+   * Replays the records, oldest first, and truncates a torn record at the end. Call it once, before the methods below.
    * @param end a lower bound for the position of the next record
    * @param reader is called for each record, with its position
    * @param needed the position of the first record that must be read
@@ -29,7 +35,7 @@ export interface Journal {
   readonly end: number;
   /** Appends a record. Only one write may be in progress. `done` may be called before this returns. */
   write(record: JournalRecord, done: Written): void;
-  /** Reads bytes of a record. `done` gets `undefined` if their segment was dropped. */
+  /** Reads bytes of a record. `done` gets `undefined` if the record was dropped, or is corrupt. */
   read(position: number, length: number, done: (bytes: Uint8Array | undefined) => void): void;
   /** Replaces records, except dropped ones. Each replacement is atomic, even on a power cut. Calls must not overlap. */
   rewrite(records: readonly Rewritten[]): Promise<void>;

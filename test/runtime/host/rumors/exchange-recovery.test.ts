@@ -16,9 +16,10 @@ import { SECOND, THIRD, versionOf } from '../../../support/version.ts';
 type Library = typeof today;
 
 /** A poke publishes all its lines. */
-function says({ defineMarks, withGossip }: Library): Agent {
+function says({ defineMarks, withGossip }: Library, atStart: readonly string[] = []): Agent {
   const marks = defineMarks({ line: String });
-  return withGossip({ onPoke: ({ data }) => (data as string[]).map((line) => marks.invent('line', line)) }, { marks });
+  const publish = (all: readonly string[]) => all.map((line) => marks.invent('line', line));
+  return withGossip({ onLoad: () => publish(atStart), onPoke: ({ data }) => publish(data as string[]) }, { marks });
 }
 
 function lines(name: string, count: number): string[] {
@@ -86,6 +87,17 @@ describe('the start of an agent', () => {
     await say(second, 'new', 2, 10);
     const third = await start(await killed(second));
     expect([second.reads, third.reads, knows(third, first), knows(third, second)]).toEqual([6, 3, true, true]);
+  });
+
+  test('writes its checkpoint even if other entries have to go first, since a tab never stops', async () => {
+    const first = await start(new MemoryLevel());
+    await say(first, 'old', 6, 100);
+    const second = await loneHost({ level: await killed(first) });
+    await second.host.run('lines', says(today, ['back again']));
+    await say(second, 'new', 1, 1);
+    const third = await start(await killed(second));
+    expect(third.reads).toBeLessThanOrEqual(2);
+    expect([knows(third, first), knows(third, second)]).toEqual([true, true]);
   });
 
   test('after a crash in a long run replays at most twice the rumors of its table', async () => {
