@@ -160,7 +160,11 @@ describe('blocks and labels', () => {
       [`/blocked/${laptop}`, true],
       [`/labels/${laptop}`, ['family']],
     ]);
-    const trust = trustOf((path) => said.get(path) ?? (path.startsWith('/blocked') ? false : []), known);
+    const trust = trustOf(
+      (path) => said.get(path) ?? (path.startsWith('/blocked') ? false : []),
+      known,
+      () => said,
+    );
     expect([trust.isBlocked(phone), trust.hasLabel(phone, 'family'), trust.hasLabel(phone, 'work')]).toEqual([
       true,
       true,
@@ -170,8 +174,25 @@ describe('blocks and labels', () => {
   });
 
   test('fail closed while the friend graph cannot be read', () => {
-    const trust = trustOf(() => undefined, known);
+    const trust = trustOf(
+      () => undefined,
+      known,
+      () => undefined,
+    );
     expect([trust.isBlocked(phone), trust.hasLabel(phone, 'family')]).toEqual([true, false]);
+  });
+
+  test('are looked up once for all deliveries, and no answer outlives a block, a new device or a stop', () => {
+    const state = { blocked: [] as PeerId[] | undefined, devices: [phone], peeks: 0 };
+    const peek = (path: string) => ((state.peeks += 1), state.blocked?.some((id) => path.endsWith(id)));
+    const trust = trustOf(peek, { ...known, devicesOf: () => state.devices }, () => state.blocked);
+    const after = (change: Partial<typeof state>) => (Object.assign(state, change), trust.isBlocked(phone));
+    expect([after({}), after({}), state.peeks]).toEqual([false, false, 1]);
+    expect(after({ blocked: [phone] })).toBe(true);
+    expect(after({ blocked: [laptop] })).toBe(false);
+    expect(after({ devices: [laptop, phone] })).toBe(true);
+    expect(after({ blocked: [] })).toBe(false);
+    expect(after({ blocked: undefined })).toBe(true);
   });
 
   test('a block past the bound is refused', () => {
