@@ -53,8 +53,8 @@ const published = new Slab();
  * `maxBytes`. The result may be a pooled buffer: the caller that copies it may give it back (base/util/buffer-pool.ts).
  * @throws HearsayError as {@link encodePayload} does
  */
-export function encodeWithHeadroom(headroom: number, value: unknown, maxBytes: number): Uint8Array {
-  return encodeWith(value, maxBytes, MAX_DEPTH, headroom, lentCopyOf);
+export function encodeWithHeadroom(headroom: number, value: unknown, maxBytes: number, around = 0): Uint8Array {
+  return encodeWith(value, maxBytes, MAX_DEPTH - around, headroom, lentCopyOf);
 }
 
 /** @param take receives the encoded bytes, which are valid until it returns. It may retain them only if `isLent` */
