@@ -2,10 +2,27 @@
 import type { Bowl } from '../base/agent.ts';
 import { HearsayError } from '../base/errors.ts';
 import type { OutboxSurvey, StemsView } from '../base/stems.ts';
-import type { GossipCore } from './core/gossip-core.ts';
+import { lazily } from '../base/util/lazy-import.ts';
+import type { CoreSetup, GossipCore } from './core/gossip-core.ts';
 import type { Input } from './core/inputs-and-effects.ts';
+import type { MailboxPassing } from './core/mailbox-passing.ts';
+import { fieldsMissing } from './items/keyed.ts';
 import { bytesOf, type Body } from './rumor/decode-body.ts';
 import { passedRumor } from './rumor/proxy-passing-format.ts';
+
+let Passing: typeof MailboxPassing | undefined;
+
+export const loadStems: () => Promise<void> = /* @__PURE__ */ lazily(async () => {
+  Passing = (await import('./core/mailbox-passing.ts')).MailboxPassing;
+});
+
+export function stemsWaiting(waitMs: number | undefined): CoreSetup<Body>['makeStems'] {
+  if (waitMs === undefined) return undefined;
+  return (context, setup) => {
+    if (Passing === undefined) throw fieldsMissing('with `passWaitMs`');
+    return new Passing(context, setup, setup.held, waitMs);
+  };
+}
 
 export function stemsView({ stems }: GossipCore<Body>, { now }: Bowl): StemsView | undefined {
   if (stems === undefined) return undefined;

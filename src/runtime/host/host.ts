@@ -113,6 +113,7 @@ export class Host {
       const { store } = this.#port;
       const code = agent.onRumor === undefined ? undefined : await loadRumors();
       if (agent.loadItems !== undefined) await agent.loadItems();
+      if (agent.loadStems !== undefined) await agent.loadStems();
       const state = visibleState(agent, await store.readAgent(name, 'stubs'));
       const hosted = new HostedAgent(name, agent, open, state, this.#port, this.#agentHost, code);
       await Promise.all([hosted.rumors?.load(name, state), hosted.lasting?.load()]);

@@ -9,6 +9,7 @@ import type { PeerId } from '../../base/ids.ts';
 import { CONFIG_PATH, GOSSIP_CONFIG_MARK, SOURCE_PATH, isReserved } from '../../marks/reserved-paths.ts';
 import { encodeRumor, encodeRumorInPlace, rumorId } from '../../marks/rumor-format.ts';
 import { configChange, type GossipConfig } from '../config.ts';
+import type { CoreSetup } from '../core/gossip-core.ts';
 import type { Input } from '../core/inputs-and-effects.ts';
 import type { Message } from '../intercept/operator-types.ts';
 import type { CheckedCommand, ItemHooks } from '../items/item-hooks.ts';
@@ -39,7 +40,7 @@ export interface StaticSettings {
   readonly given: GossipConfig;
   /** The lowest hop limit with which proxy passing (`pass`) may be turned on. */
   readonly hopsToPass: number;
-  readonly passWaitMs?: number | undefined;
+  readonly makeStems?: CoreSetup<Body>['makeStems'];
   readonly pinConfig: boolean;
   readonly durable: boolean;
   readonly pinAudience: boolean;

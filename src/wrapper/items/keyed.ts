@@ -35,6 +35,11 @@ export function pokesOf({ rules }: Keyed): readonly Mark[] {
 
 export function beginItems(inner: InnerAgent, code: StaticSettings, keyed: Keyed, bowl: Bowl): ItemRun {
   if (Run !== undefined) return new Run(inner, code, keyed, bowl);
-  const message = `A wrapper around the agent \`${bowl.agent}\` has to pass on all its fields, as in \`{ ...agent, onPoke }\`.`;
-  throw new HearsayError('HEARSAY_BAD_CONFIG', { field: 'agent', message });
+  throw fieldsMissing(`\`${bowl.agent}\``);
+}
+
+/** The host has not loaded an agent's code, since a wrapper has dropped the field that asks for it. */
+export function fieldsMissing(agent: string): HearsayError {
+  const message = `A wrapper around the agent ${agent} has to pass on all its fields, as in \`{ ...agent, onPoke }\`.`;
+  return new HearsayError('HEARSAY_BAD_CONFIG', { field: 'agent', message });
 }

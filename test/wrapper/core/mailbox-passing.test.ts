@@ -5,12 +5,15 @@ import { seededRandom } from '../../../src/base/random.ts';
 import { gossipConfig } from '../../../src/wrapper/config.ts';
 import { GossipCore, type CoreSetup } from '../../../src/wrapper/core/gossip-core.ts';
 import type { GossipEffect, Input } from '../../../src/wrapper/core/inputs-and-effects.ts';
+import { MailboxPassing } from '../../../src/wrapper/core/mailbox-passing.ts';
 import { ANN, BOB, BOUNDS, CAT, DAN, rumorOf } from './names.ts';
 
 const HOUR = 3_600_000;
 const DAY = 24 * HOUR;
 const START = 20_000 * DAY;
 const ID = rumorOf(0);
+const makeStems: CoreSetup<string>['makeStems'] = (context, setup) =>
+  new MailboxPassing(context, setup, setup.held, 3 * DAY);
 
 /** Ann's core. Bob, Cat and Dan are her mutuals. */
 class Holder {
@@ -21,7 +24,7 @@ class Holder {
 
   constructor(pass: true | 'stem' = 'stem', setup: Partial<CoreSetup<string>> = {}) {
     const given = gossipConfig({ hops: 2, pass }, 15);
-    const code = { given, maxHops: 15, maxHeld: 4_000, maxHeldBytes: 1e6, passWaitMs: 3 * DAY };
+    const code = { given, maxHops: 15, maxHeld: 4_000, maxHeldBytes: 1e6, makeStems };
     this.core = new GossipCore({ ...BOUNDS, ...code, our: ANN, persisted: given, random: seededRandom(1), ...setup });
     for (const peer of [BOB, CAT, DAN])
       for (const change of ['meet', 'near'] as const) this.step({ type: 'PalChanged', change, peer });
