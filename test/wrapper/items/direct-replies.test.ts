@@ -50,6 +50,13 @@ test("without `outbox`, the friend's way alone decides a reply's state", async (
   expect(cat.app.replies()).toMatchObject([{ state: 'failed', reason: 'no-route' }]);
 });
 
+test.each([{ schema: String }, schemas.offer, schemas.claim])(
+  'any mark takes `direct: false` and `notify: false`',
+  (rule) => {
+    expect(defineMarks({ one: { ...rule, direct: false, notify: false } }).names).toEqual(['one']);
+  },
+);
+
 test.each([{ schema: String }, schemas.offer, { ...schemas.claim, direct: 'yes' }])(
   '`direct` is refused in rule %#',
   (rule) => {
