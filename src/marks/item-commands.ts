@@ -1,5 +1,6 @@
 /** The commands of an app for its items, as effects. Sans-I/O. */
 import { fact, type Effect, type Mark } from '../base/agent.ts';
+import { HearsayError } from '../base/errors.ts';
 import type { ItemKey } from './item-types.ts';
 import { ITEMS_PATH } from './reserved-paths.ts';
 
@@ -13,4 +14,10 @@ export type ItemCommand =
 
 export function itemEffect(command: ItemCommand): Effect {
   return fact([ITEMS_PATH], GOSSIP_ITEMS_MARK, command);
+}
+
+/** @internal */
+export function expectItems(app: string, hasItems: boolean): void {
+  const message = `No mark of the app \`${app}\` has a \`key\`, so it has no items or replies.`;
+  if (!hasItems) throw new HearsayError('HEARSAY_NOT_SUPPORTED', { field: 'key', message });
 }

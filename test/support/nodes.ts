@@ -5,6 +5,7 @@ import { firstValueFrom, filter, type Observable } from 'rxjs';
 import type { HearsayNode, Identity, NodeOptions } from '../../src/index.ts';
 import type { NodeLimits } from '../../src/base/limits.ts';
 import { startNode } from '../../src/node/node.ts';
+import { quietly } from '../../src/node/problems/problems-option.ts';
 import { createIdentity } from '../../src/transport/identity.ts';
 import { MemoryNetwork } from '../../src/transport/memory-transport.ts';
 import { ManualClock } from './clock.ts';
@@ -48,7 +49,10 @@ export class TestNetwork {
     { limits, ...options }: TestOptions = {},
     remains: Remains = newRemains(name),
   ): Promise<HearsayNode & { readonly remains: Remains }> {
-    const node = await startNode({ ...remains, transports: [this.memory.transport(name)], ...options }, limits);
+    const node = await startNode(
+      { ...quietly(), ...remains, transports: [this.memory.transport(name)], ...options },
+      limits,
+    );
     open.push([node, options.clock]);
     return Object.assign(node, { remains });
   }

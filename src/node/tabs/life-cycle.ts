@@ -1,6 +1,7 @@
 /** The life cycle of an app in one tab: it opens, outlives hand-overs and passing failures, closes, and ends once. */
 import { Subject } from 'rxjs';
 import { nextTurn } from '#platform';
+import type { AgentEvent } from '../../base/agent.ts';
 import { appClosed } from '../../wrapper/layer/session.ts';
 import { AppEvents } from '../app-events.ts';
 import type { App } from '../running-app.ts';
@@ -57,6 +58,12 @@ export class LifeCycle {
       close: () => this.#port.close(),
     };
     return Object.freeze(Object.defineProperties(shared, Object.getOwnPropertyDescriptors(own))) as typeof shared & Own;
+  }
+
+  /** For an event that arises in this tab, and so passes no node. */
+  report(app: string, event: AgentEvent): void {
+    this.#holder.problems.shared?.note(app, event);
+    this.events.emit(event);
   }
 
   requestStart(): void {

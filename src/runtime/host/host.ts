@@ -2,7 +2,7 @@
  * The agent runtime, modelled on Urbit's Gall: runs all agents and broadcasts of a node, and routes pokes, watches and
  * facts between them, the app and peers. See docs/reference/agents.md.
  */
-import type { Agent, Sign } from '../../base/agent.ts';
+import type { Agent, MarkedData, Sign } from '../../base/agent.ts';
 import { assert, expect, HearsayError } from '../../base/errors.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
@@ -195,7 +195,7 @@ export class Host {
    */
   poke<Reply = void>(name: string, mark: string, data: unknown): Promise<Reply> {
     return new Promise((resolve, reject) => {
-      this.#pokeLocal(name, mark, data, (refused, error, reply) =>
+      this.#pokeLocal(name, { mark, data }, true, (refused, error, reply) =>
         refused === undefined ? resolve(reply as Reply) : reject(error ?? refusal(name, refused)),
       );
     });
@@ -439,7 +439,7 @@ export class Host {
   #poke(from: HostedAgent, { wire, peer, agent, mark, data }: Extract<OutgoingEffect, { type: 'poke' }>): void {
     const acked = (refused?: string): void =>
       this.#deliverSign(from, wire, { type: 'poke-ack', ...(refused !== undefined && { refused }) }, peer);
-    if (peer === this.#port.our) return this.#pokeLocal(agent, mark, data, acked);
+    if (peer === this.#port.our) return this.#pokeLocal(agent, { mark, data }, false, acked);
     const { payload, fault } = new OutgoingFact({ mark, data }, this.#maxWireBytes);
     if (payload !== undefined)
       return this.#peers.poke(peer, topicOf(this.#port.networkId, agent), mark, payload, acked);
@@ -538,10 +538,10 @@ export class Host {
     });
   }
 
-  #pokeLocal(name: string, mark: string, data: unknown, answer: EventCallback): void {
+  #pokeLocal(name: string, command: MarkedData, rejects: boolean, answer: EventCallback): void {
     const running = this.#running.get(name);
     if (running === undefined) return answer('no-such-agent', notRunning(name));
-    running.runner.enqueue({ handler: 'onPoke', command: { mark, data }, bytes: 0, src: this.#port.our, answer });
+    running.runner.enqueue({ handler: 'onPoke', command, bytes: 0, src: this.#port.our, answer, rejects });
   }
 
   /**

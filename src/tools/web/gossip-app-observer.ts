@@ -18,7 +18,8 @@ import { textOf } from './text-of.ts';
  * The members of a running `withGossip` app that the web page needs in order to show it. The type fits any such app,
  * whichever message types (marks) it declares.
  */
-export type ShownApp = Pick<GossipApp, 'name' | 'poke' | 'config$' | 'events$' | 'trace$' | 'explain'> & {
+export type ShownApp = Pick<GossipApp, 'name' | 'poke' | 'config$' | 'events$' | 'trace$'> & {
+  explain(id: string): ReturnType<GossipApp['explain']>;
   readonly published$: Observable<Rumor>;
   readonly received$: Observable<Rumor>;
 };

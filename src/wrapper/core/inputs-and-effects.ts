@@ -44,7 +44,7 @@ export type Verdict =
    * The rumor is set aside on disk for a later version (quarantined).
    */
   | { readonly type: 'unknown'; readonly what: 'kind' | 'mark' }
-  | { readonly type: 'invalid'; readonly reason: string; readonly error?: Error };
+  | { readonly type: 'invalid'; readonly mark?: string; readonly reason: string; readonly error?: Error };
 
 /** An input of the gossip core's state machine. */
 export type Input<Body> =

@@ -22,7 +22,12 @@ import type { Watch } from '../subscriptions/outgoing-subscriptions.ts';
  */
 export type EventCallback = (refused?: string, error?: Error, reply?: unknown) => void;
 
-export type AgentInput = { readonly src: PeerId; readonly answer?: EventCallback } & (
+export type AgentInput = {
+  readonly src: PeerId;
+  readonly answer?: EventCallback;
+  /** A failure rejects the promise of a caller, so the node need not print it. */
+  readonly rejects?: boolean;
+} & (
   | { readonly handler: 'onInit' | 'onLoad' }
   /** `isDelivery` marks a task of the agent itself that may hand its target a message. */
   | { readonly handler: 'onPoke'; readonly command: MarkedData; readonly bytes: number; readonly isDelivery?: boolean }

@@ -29,6 +29,7 @@ import { randomMessage } from './random-message-generator.ts';
 import { ConsoleOutput } from './console-output.ts';
 import { settingsAgent, type PeerLists, type UpSettings } from './settings-agent.ts';
 import { rm } from '../../../base/util/retry-while-held.ts';
+import { quietly } from '../../../node/problems/problems-option.ts';
 
 /** The default seconds between random messages, as in p2pgossip, the command that `hearsay up` replaces. */
 const DEFAULT_PERIOD_S = 5;
@@ -50,7 +51,11 @@ export async function up(given: UpOptions, terminal: Terminal): Promise<boolean>
     const keepers = options.keepers?.filter((address) => options.bootstrap?.includes(address) !== true) ?? [];
     const output = new ConsoleOutput(terminal, given.json, options.bootstrap ?? []);
     for (const text of await passwordWarnings(given.passwordFile, options.password)) output.warn(text);
-    const node = await createNode({ ...options, ...(given.verbose === true && { logger: verboseLogger(terminal) }) });
+    const node = await createNode({
+      ...options,
+      ...quietly(),
+      ...(given.verbose === true && { logger: verboseLogger(terminal) }),
+    });
     try {
       await settleName(node, dir, given.name);
       return await new UpSession(node, { ...given, keeper: keepers }, dir, terminal, output, shutdown).run();

@@ -17,6 +17,7 @@ import { NodeBackend } from '../node-backend.ts';
 import { answerTo, RESPONDERS, SCRIPT, FRIENDSHIPS, YOU, type DemoName } from './demo-script.ts';
 import { textOf } from '../text-of.ts';
 import { rm } from '../../../base/util/retry-while-held.ts';
+import { quietly } from '../../../node/problems/problems-option.ts';
 
 const HOPS = 3;
 /** The interval between two of the prewritten messages that the demo's pretend friends post. */
@@ -133,6 +134,7 @@ class DemoNetwork {
 
   async #startPeer(name: DemoName, network: MemoryNetwork): Promise<void> {
     const node = await createNode({
+      ...quietly(),
       dir: join(this.#dir, name),
       transports: [network.transport(name)],
       listen: `memory://${name}`,

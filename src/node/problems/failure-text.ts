@@ -1,0 +1,38 @@
+/** The text of a `failed` event. Unlike the other sentences, it is always loaded: the process may be about to exit. */
+import { HearsayError } from '../../base/errors.ts';
+
+/** The most characters of one text, and the most lines of a stack (our choices). */
+const MAX_CHARACTERS = 400;
+const MAX_FRAMES = 10;
+/** A line of a stack in V8, or in Firefox and Safari. */
+const FRAME = /^\s+at |@.*:\d+$/;
+
+/** Cuts a text that a peer may have chosen, and escapes all that could control a terminal or begin a line. */
+export function escaped(text: string): string {
+  const cut = text.length > MAX_CHARACTERS ? `${text.slice(0, MAX_CHARACTERS)}…` : text;
+  return cut.replace(/[\p{C}\u2028\u2029]/gu, (one) => `\\u{${one.codePointAt(0)?.toString(16)}}`);
+}
+
+/**
+ * @param isOfHandler an error of hearsay then comes from a call in the handler, to which its own stack leads
+ * @returns as `place`, what the failures of one mistake have in common. Their messages may vary with the data
+ */
+export function failureText(error: Error, isOfHandler: boolean): { readonly place: string; readonly text: string } {
+  const ours = error instanceof HearsayError ? error : undefined;
+  const frames = framesOf(ours?.cause ?? ((ours === undefined || isOfHandler) && error));
+  // The value that broke a rule may be a message's data. For bad data, the error has only their kind.
+  const hidesValue = ours?.rule !== undefined && !/BAD_DATA|UNKNOWN_MARK/.test(ours.code);
+  const message = hidesValue ? `Expected \`${ours.field}\` ${ours.rule}` : String(error.message);
+  return {
+    place: [ours?.code, ours?.field, ours?.rule?.split(' (')[0], frames[0]].join(),
+    text: [message, ...frames].map(escaped).join('\n    '),
+  };
+}
+
+function framesOf(thrown: unknown): readonly string[] {
+  const { stack, message } = Object(thrown) as Partial<Error>;
+  if (typeof stack !== 'string') return [];
+  // In V8 a stack begins with the message, whose lines could pose as frames.
+  const lines = stack.replace(`: ${String(message)}`, '').split('\n');
+  return lines.flatMap((line) => (FRAME.test(line) ? line.trim() : [])).slice(0, MAX_FRAMES);
+}
