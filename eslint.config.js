@@ -22,7 +22,7 @@ export default tseslint.config(
           './config/tsconfig.page.json',
           './config/tsconfig.examples.json',
           './config/tsconfig.board.json',
-          './examples/lend/tsconfig.json',
+          './examples/phones/tsconfig.json',
         ],
         tsconfigRootDir: import.meta.dirname,
       },

@@ -35,6 +35,8 @@ interface Point {
 export interface Tab {
   /** Runs a function in the page. It sees nothing of the test but `args`, which are JSON, as is its result. */
   run<A extends readonly unknown[], T>(work: (...args: A) => T | Promise<T>, ...args: A): Promise<T>;
+  /** The frame of the same site whose URL contains `part`. Functions see its DOM, but not its globals. */
+  frame?(part: string): Pick<Tab, 'run'>;
   /** Runs the text of a script. */
   load(script: string): Promise<void>;
   reload(): Promise<void>;
@@ -260,13 +262,15 @@ export async function openBrowser(
     });
     for (const domain of ['Inspector', 'Page', 'Network', 'Log', 'Runtime']) await tell(`${domain}.enable`);
     await loaded('Page.navigate', { url });
-    return {
-      async run(work, ...given) {
+    const runIn =
+      (context: () => Promise<unknown>): Tab['run'] =>
+      async (work, ...given) => {
         // V8's inspector holds the promise weakly, and fails if it is collected between settling and being reported.
         const retain = `(result) => ((globalThis[Symbol.for('results')] ??= []).push(result), result)`;
         const expression = `(${retain})((${work.toString()})(...${JSON.stringify(given)}))`;
         const { result, exceptionDetails } = (await tell('Runtime.evaluate', {
           expression,
+          contextId: await context(),
           awaitPromise: true,
           returnByValue: true,
         })) as unknown as {
@@ -276,7 +280,18 @@ export async function openBrowser(
         if (exceptionDetails !== undefined)
           throw new Error(exceptionDetails.exception?.description ?? exceptionDetails.text);
         return result.value;
-      },
+      };
+    const contextOf = async (part: string): Promise<unknown> => {
+      const { frameTree } = (await tell('Page.getFrameTree')) as {
+        frameTree?: { childFrames?: { frame: { id: string; url: string } }[] };
+      };
+      const frameId = frameTree?.childFrames?.find(({ frame }) => frame.url.includes(part))?.frame.id;
+      if (frameId === undefined) throw new Error(`Cannot find context: no frame has ${part} in its URL.`);
+      return (await tell('Page.createIsolatedWorld', { frameId }))['executionContextId'];
+    };
+    return {
+      run: runIn(async () => undefined),
+      frame: (part) => ({ run: runIn(() => contextOf(part)) }),
       load: async (script) => void (await tell('Runtime.evaluate', { expression: script })),
       reload: () => loaded('Page.reload'),
       clearDatabases: async () => {

@@ -1,18 +1,18 @@
-/**
- * examples/lend, used by people who are never online together. `PICTURE=1` rewrites docs/pictures/lend.webp, and
- * `SCREENSHOTS=<folder>` saves each screen.
- */
+/** examples/lend, used by people who are never online together. `SCREENSHOTS=<folder>` saves each screen. */
 import { writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { DRAWINGS } from '../../examples/phones/drawings.ts';
 import { expectAccessible } from '../tools/web/support.ts';
 import { findChromium, type Tab } from './chromium.ts';
 import { lendFiles } from './lend-files.ts';
-import { PHOTOS } from './lend-photos.ts';
-import { enter, find, openSite, PHONE, press, ROOT, type Site } from './shared-page.ts';
+import { enter, find, openSite, PHONE, press, type Site } from './shared-page.ts';
 
 const MARKUP = '<img src=x onerror=alert(1)>';
+const ARABIC = 'شكرا!';
 
 interface Element {
+  readonly href: string;
+  decode(): Promise<void>;
   readonly textContent: string;
   readonly scrollWidth: number;
   readonly clientWidth: number;
@@ -21,17 +21,24 @@ interface Element {
 }
 declare const document: { querySelectorAll(selector: string): Iterable<Element> };
 declare const navigator: { readonly serviceWorker: { readonly ready: Promise<unknown> } };
+declare const localStorage: Readonly<Record<string, string>>;
+declare const indexedDB: { databases(): Promise<unknown> };
 declare const Image: new () => { src: string; decode(): Promise<void> };
 declare const DataTransfer: new () => { readonly items: { add(file: File): void }; readonly files: unknown };
 declare const OffscreenCanvas: new (
   width: number,
   height: number,
-) => { getContext(kind: '2d'): { drawImage(image: object, x: 0, y: 0): void }; convertToBlob(): Promise<Blob> };
+) => {
+  getContext(kind: '2d'): {
+    drawImage(image: object, x: 0, y: 0): void;
+    getImageData(...area: number[]): { data: Uint8Array };
+  };
+  convertToBlob(): Promise<Blob>;
+};
 
 const chromium = await findChromium();
 let site: Site;
 let [ann, bob, cat] = [] as unknown as [Tab, Tab, Tab];
-const pictures: string[] = [];
 
 /** A person with a browser of their own, whose tab shows another page. */
 async function person(name: string): Promise<Tab> {
@@ -90,6 +97,24 @@ async function invite(tab: Tab, screen?: string): Promise<string> {
   return text;
 }
 
+async function restore(tab: Tab, bytes: number[], words: string, problem?: string): Promise<void> {
+  await press(tab, 'Restore a backup');
+  await find(tab, '[type=file]');
+  await tab.run((content) => {
+    const chosen = new DataTransfer();
+    chosen.items.add(new File([new Uint8Array(content)], 'lend.hearsay'));
+    for (const input of document.querySelectorAll('[type=file]')) {
+      input.files = chosen.files;
+      input.dispatchEvent(new Event('change', { bubbles: true }));
+    }
+  }, bytes);
+  await enter(tab, '[name=words]', words);
+  if (problem === undefined) return;
+  await find(tab, 'dialog .problem', problem);
+  if (bytes.length === 3) await expectUsable(tab, 'restore');
+  await dismiss(tab);
+}
+
 /** Checks the screen with axe, and that nothing is wider than a phone. */
 async function expectUsable(tab: Tab, name: string): Promise<void> {
   const folder = process.env['SCREENSHOTS'];
@@ -103,24 +128,6 @@ async function expectUsable(tab: Tab, name: string): Promise<void> {
       expect({ name, width, tooWide: await tab.run(tooWide) }).toEqual({ name, width, tooWide: 0 });
       if (isDark === (width === 320)) await expectAccessible(tab);
     }
-}
-
-async function keepPicture(tab: Tab, at: number): Promise<void> {
-  if (!process.env['PICTURE']) return;
-  await tab.emulate({ ...PHONE, height: 690, isDark: at === 1 });
-  pictures[at] = Buffer.from(await tab.picture('png')).toString('base64');
-  await tab.emulate(PHONE);
-}
-
-async function savePicture(): Promise<void> {
-  const images = pictures.map(
-    (data) => `<img width=390 style="border-radius: 20px" src="data:image/png;base64,${data}">`,
-  );
-  const html = `<body style="margin: 20px; display: flex; gap: 20px; background: #b9d3c6">${images.join('')}`;
-  site.files.set('/picture', html);
-  const sheet = await site.browser.open(`${site.url}picture`);
-  await sheet.emulate({ width: 1250, height: 730, scale: 1.1 });
-  writeFileSync(`${ROOT}docs/pictures/lend.webp`, await sheet.picture('webp'));
 }
 
 (chromium === undefined ? describe.skip : describe)('the page for lending', () => {
@@ -139,24 +146,29 @@ async function savePicture(): Promise<void> {
       await expectUsable(ann, 'welcome');
       await enter(ann, '.welcome input', 'Ann');
       await find(ann, '.empty');
+      await find(ann, '.status', 'Ready for your first friend');
       await expectUsable(ann, 'empty');
-      await offer(ann, 'Tent for two', PHOTOS.tent, 'Dry, and up in five minutes. Pegs are in the bag.');
-      await offer(ann, 'Step ladder', PHOTOS.ladder);
-      await offer(ann, 'Cordless drill', PHOTOS.drill);
+      await offer(ann, 'Tent for two', DRAWINGS.tent, 'Dry, and up in five minutes. Pegs are in the bag.');
+      await offer(ann, 'Step ladder', DRAWINGS.ladder);
+      await offer(ann, 'Cordless drill', DRAWINGS.drill);
       await expectUsable(ann, 'mine');
       return invite(ann, 'invite');
     });
     const accept = async (tab: Tab, name: string): Promise<void> => {
       await enter(tab, '.welcome input', name);
       await find(tab, 'dialog h2', 'You are invited');
+      await find(tab, 'dialog b', tab === bob ? 'Ann' : 'Bob');
       if (tab === bob) await expectUsable(bob, 'invited');
-      await press(tab, 'Become friends');
+      if (tab === bob) await press(tab, 'Become friends');
+      // Cat reloads before her node can have saved the link.
+      else await tab.load("document.querySelector('dialog .main').click(), document.body.remove(), location.reload()");
+      await go(tab, 'Friends');
       await find(tab, '.entry');
     };
     const join = async (): Promise<string> => {
       await accept(bob, 'Bob');
       await expectUsable(bob, 'waiting');
-      await offer(bob, 'City bike', PHOTOS.bike);
+      await offer(bob, 'City bike', DRAWINGS.bike);
       return invite(bob);
     };
     const forCat = await visit(bob, join, forBob);
@@ -209,10 +221,8 @@ async function savePicture(): Promise<void> {
       await find(cat, 'nav .count', '1');
       await find(cat, '.status', 'All sent');
       await expectUsable(cat, 'borrow');
-      await keepPicture(cat, 0);
       await press(cat, 'Tent for two');
       await find(cat, '.lines p', 'Of course.');
-      await keepPicture(cat, 1);
       await enter(cat, '[aria-label=Message]', MARKUP);
       await find(cat, '.lines p', MARKUP);
       await dismiss(cat);
@@ -244,7 +254,6 @@ async function savePicture(): Promise<void> {
       await offer(ann, 'Our car', undefined, '', 'Only Family');
       await find(ann, '.status', 'All sent');
       await expectUsable(ann, 'audiences');
-      await keepPicture(ann, 2);
       await offer(ann, 'Flat keys', undefined, '', 'My friends');
       await press(ann, 'Flat keys');
       await find(ann, '.choice:has(:checked)', 'My friends');
@@ -275,7 +284,6 @@ async function savePicture(): Promise<void> {
       await press(cat, 'Ann: Tent for two');
       await find(cat, '.notice', 'This is no longer on offer.');
     });
-    if (process.env['PICTURE']) await savePicture();
   });
 
   test('blocking a stranger hides their offers, and a broken link says so', async () => {
@@ -290,6 +298,130 @@ async function savePicture(): Promise<void> {
       await enter(cat, 'dialog input', 'hearsay:invite?v=1&i=cut');
       await find(cat, '.problem', 'This link does not work.');
     });
+  });
+
+  test('Back closes a sheet, and leaves the page if none is open', async () => {
+    await visit(bob, async () => {
+      await press(bob, 'Our car');
+      await find(bob, 'dialog');
+      await bob.load('history.back()');
+      await find(bob, 'body:not(:has(dialog)) .card');
+    });
+    const tab = await person('Dan');
+    await tab.load(`location.assign('${site.url}')`);
+    await press(tab, 'Restore a backup');
+    await find(tab, 'dialog');
+    await dismiss(tab);
+    await tab.load('history.back()');
+    await find(tab, '#away');
+    await tab.close();
+  });
+
+  test('a transparent picture gets a white ground, and Arabic runs from right to left', async () => {
+    await visit(ann, async () => {
+      await offer(ann, 'Glass', '<svg xmlns="http://www.w3.org/2000/svg" width="9" height="9"/>', ARABIC);
+      await find(ann, '.card b', 'Glass');
+      const corner = await ann.run(async () => {
+        const [image] = document.querySelectorAll('.card img');
+        const context = new OffscreenCanvas(1, 1).getContext('2d');
+        await image!.decode();
+        context.drawImage(image!, 0, 0);
+        return [...context.getImageData(0, 0, 1, 1).data];
+      });
+      expect(corner).toEqual([255, 255, 255, 255]);
+    });
+    await visit(bob, async () => {
+      await press(bob, 'Glass');
+      await find(bob, 'dialog p:dir(rtl)', ARABIC);
+      await enter(bob, '[aria-label=Message]', ARABIC);
+      await find(bob, '.lines p:dir(rtl)', ARABIC);
+    });
+  });
+
+  test('a borrower and a lender become friends once each has added the other', async () => {
+    await visit(cat, async () => {
+      await press(cat, 'Glass');
+      await press(cat, 'Add as a friend');
+      await find(cat, '.lines .faint', 'On its way');
+    });
+    await visit(ann, async () => {
+      await go(ann, 'Chats');
+      await press(ann, 'Cat: Glass');
+      await press(ann, 'Add as a friend');
+      await find(ann, '.lines .faint', 'On its way');
+    });
+    await visit(cat, async () => (await go(cat, 'Friends'), find(cat, '.entry b', 'Ann')));
+    await visit(ann, async () => (await go(ann, 'Friends'), find(ann, '.entry b', 'Cat')));
+    await visit(cat, () => find(cat, '.card b', 'Flat keys'));
+  });
+
+  test('a backup brings friends and offers to a new phone, and a failed restore loses nothing', async () => {
+    const backup = await visit(ann, async () => {
+      await go(ann, 'Me');
+      await press(ann, 'Make a backup');
+      const { text: words } = await find(ann, '.secret');
+      await expectUsable(ann, 'backup');
+      const bytes = await ann.run(async () => {
+        const [link] = document.querySelectorAll('a[download]');
+        return [...new Uint8Array(await (await fetch(link!.href)).arrayBuffer())];
+      });
+      return { words, bytes };
+    });
+    ann = await person('Ann');
+    const stored = (): Promise<unknown> => ann.run(async () => [{ ...localStorage }, await indexedDB.databases()]);
+    await visit(ann, async () => {
+      await enter(ann, '.welcome input', 'Somebody');
+      await offer(ann, 'Kite');
+      await go(ann, 'Me');
+      await restore(ann, backup.bytes, backup.words, 'You have friends or offers here');
+      await go(ann, 'Lend');
+      await press(ann, 'Kite');
+      await press(ann, 'Withdraw');
+      await closed(ann);
+      await go(ann, 'Me');
+      const before = await stored();
+      await restore(ann, backup.bytes, 'zoo '.repeat(6), 'These words do not open');
+      await restore(ann, [1, 2, 3], backup.words, 'This file is no backup');
+      await restore(ann, backup.bytes.slice(0, -1), backup.words, 'This file is no backup');
+      expect(await stored()).toEqual(before);
+      await restore(ann, backup.bytes, backup.words);
+      await find(ann, '.notice', 'Your backup of');
+      await expectUsable(ann, 'me');
+      await press(ann, 'Remove');
+      await press(ann, 'Remove the device');
+      await find(ann, 'body:not(:has(dialog)) .list li:only-child');
+      await go(ann, 'Lend');
+      await find(ann, '.card b', 'Our car');
+      await offer(ann, 'Sledge');
+    });
+    await visit(bob, () => find(bob, '.card', 'SledgeAnn'));
+  });
+
+  test('a second device gets the name, the friends and the offers, once the first has said yes', async () => {
+    const laptop = await person('Cat');
+    const ask = async (): Promise<void> => {
+      await press(cat, 'Link another device');
+      const { text: url } = await find(cat, 'input[readonly]');
+      await laptop.load(`location.replace('${url}')`);
+      await find(laptop, 'dialog input', url.slice(url.indexOf('#') + 1));
+      await press(laptop, 'Join', 'dialog');
+      await find(cat, '.secret', (await find(laptop, '.secret')).text);
+    };
+    await visit(cat, async () => {
+      await go(cat, 'Me');
+      await ask();
+      await press(cat, 'No', 'dialog');
+      await find(laptop, '.problem', 'Your other device said no');
+      await ask();
+      await press(cat, 'Yes, it is mine');
+      await find(cat, '.list button', 'Remove');
+      await go(laptop, 'Friends');
+      await find(laptop, '.entry b', 'Bob');
+      await go(laptop, 'Lend');
+      await find(laptop, '.card b', MARKUP);
+      expect(await laptop.run(() => localStorage['lend-name'])).toBe('Cat');
+    });
+    await laptop.close();
   });
 
   test('the page starts without the host and the relay, and sends an offer later', async () => {

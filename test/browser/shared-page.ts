@@ -146,7 +146,12 @@ export interface Found {
 }
 
 /** Waits until a visible element of the page or its bar begins with a text, also across reloads, and acts on it. */
-export async function find(tab: Tab, selector: string, start = '', action?: 'click' | 'focus'): Promise<Found> {
+export async function find(
+  tab: Pick<Tab, 'run'>,
+  selector: string,
+  start = '',
+  action?: 'click' | 'focus',
+): Promise<Found> {
   const look = async (query: string, text: string, act: typeof action | null): Promise<Found> => {
     const textOf = (element: Element): string => element.value || element.textContent;
     for (const endMs = Date.now() + 90_000; ; await new Promise((next) => setTimeout(next, 25))) {
@@ -168,7 +173,7 @@ export async function find(tab: Tab, selector: string, start = '', action?: 'cli
   });
 }
 
-export async function press(tab: Tab, label: string, within = ''): Promise<void> {
+export async function press(tab: Pick<Tab, 'run'>, label: string, within = ''): Promise<void> {
   await find(tab, `${within} button`, label, 'click');
 }
 

@@ -4,25 +4,37 @@ import { chatsOf, Chats } from './Chats.tsx';
 import { Friends } from './Friends.tsx';
 import { useInvites } from './Invites.tsx';
 import { people$, ready, rename, replies$, useSending } from './lend.ts';
+import { Me } from './Me.tsx';
 import { Mine } from './Mine.tsx';
+import { MoveIn, OpenedDeviceLink } from './MoveIn.tsx';
 import { NotifyOffer, NotifySwitch } from './Notifications.tsx';
 import { Icon, useAction, useLatest } from './parts.tsx';
+import { FIRST_SCREEN, NAME } from './stored.ts';
 
 const SCREENS = [
   { label: 'Borrow', icon: 'search', title: 'Things to borrow' },
   { label: 'Lend', icon: 'box', title: 'Things I lend' },
   { label: 'Chats', icon: 'chat', title: 'Chats' },
   { label: 'Friends', icon: 'people', title: 'Friends' },
+  { label: 'Me', icon: 'person', title: 'Backup and devices' },
 ] as const;
 
+const firstScreen = SCREENS.find(({ label }) => label === sessionStorage.getItem(FIRST_SCREEN)) ?? SCREENS[0];
+sessionStorage.removeItem(FIRST_SCREEN);
+
 export function App() {
-  const [name, setName] = useState(() => localStorage.getItem('lend-name'));
+  const [name, setName] = useState(() => localStorage.getItem(NAME));
   const choose = async (chosen: string) => {
     await rename(chosen);
-    localStorage.setItem('lend-name', chosen);
+    localStorage.setItem(NAME, chosen);
     setName(chosen);
   };
-  return name === null ? <Welcome choose={choose} /> : <Screens name={name} />;
+  return (
+    <>
+      {name === null ? <Welcome choose={choose} /> : <Screens name={name} />}
+      <OpenedDeviceLink />
+    </>
+  );
 }
 
 function Welcome({ choose }: { choose: (name: string) => Promise<void> }) {
@@ -49,12 +61,13 @@ function Welcome({ choose }: { choose: (name: string) => Promise<void> }) {
           Start
         </button>
       </form>
+      <MoveIn />
     </main>
   );
 }
 
 function Screens({ name }: { name: string }) {
-  const [screen, setScreen] = useState<(typeof SCREENS)[number]>(SCREENS[0]);
+  const [screen, setScreen] = useState(firstScreen);
   const people = useLatest(people$) ?? [];
   const replies = useLatest(replies$);
   const chats = useMemo(() => chatsOf(replies ?? []), [replies]);
@@ -64,7 +77,7 @@ function Screens({ name }: { name: string }) {
     <>
       <header>
         <h1>{screen.title}</h1>
-        <Status />
+        <Status isNew={people.length === 0 && screen.label === 'Borrow'} />
       </header>
       <main>
         {invites.notices}
@@ -73,7 +86,8 @@ function Screens({ name }: { name: string }) {
         {screen.label === 'Lend' && <Mine name={name} people={people} />}
         {screen.label === 'Chats' && <Chats name={name} chats={chats} people={people} />}
         {screen.label === 'Chats' && <NotifySwitch />}
-        {screen.label === 'Friends' && <Friends people={people} accept={invites.accept} />}
+        {screen.label === 'Friends' && <Friends name={name} people={people} accept={invites.accept} />}
+        {screen.label === 'Me' && <Me hasFriends={people.length > 0} />}
       </main>
       <nav>
         {SCREENS.map((one) => (
@@ -93,6 +107,9 @@ function Screens({ name }: { name: string }) {
   );
 }
 
+/** A page in a frame has no tab of its own. */
+const ALL_SENT = top === self ? 'All sent. You can close this tab.' : 'All sent.';
+
 /** `undefined` once the tab may be closed. */
 function warningOf(status: ReturnType<typeof useSending>, isReady: boolean): string | undefined {
   if (status.isStorageFull) return 'This device is full. Make some room.';
@@ -106,14 +123,15 @@ function warningOf(status: ReturnType<typeof useSending>, isReady: boolean): str
   return status.isSyncing && 'Catching up. Keep this tab open.';
 }
 
-function Status() {
+/** @param isNew a newcomer's first screen must not send them away */
+function Status({ isNew }: { isNew: boolean }) {
   const [isReady, setReady] = useState(false);
   useEffect(() => void ready.then(() => setReady(true), console.warn), []);
   const warning = warningOf(useSending(), isReady);
   return (
     <p className={warning ? 'status busy' : 'status'} role="status">
       <Icon name={warning ? 'clock' : 'check'} />
-      {warning ?? 'All sent. You can close this tab.'}
+      {warning ?? (isNew ? 'Ready for your first friend.' : ALL_SENT)}
     </p>
   );
 }

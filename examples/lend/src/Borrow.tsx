@@ -1,6 +1,6 @@
 import { useCallback, useState } from 'react';
 import { Cards } from './Cards.tsx';
-import { Composer, Lines } from './Chats.tsx';
+import { AddFriend, Composer, Lines } from './Chats.tsx';
 import { block, hide, reply, useOffers, type Friend, type Offer } from './lend.ts';
 import { NotifyOffer } from './Notifications.tsx';
 import { Empty, friendWith, Photo, Sheet, useAction } from './parts.tsx';
@@ -30,30 +30,29 @@ export function Borrow({ name, people }: { name: string; people: readonly Friend
       <Cards offers={offers} caption={(offer) => originOf(offer, people)} open={open} />
       {shown && (
         <Sheet title={shown.data.what} onClose={() => setAddress(undefined)}>
-          <Details offer={shown} origin={originOf(shown, people)} name={name} />
+          <Details offer={shown} people={people} name={name} />
         </Sheet>
       )}
     </>
   );
 }
 
-function Details({ offer, origin, name }: { offer: Offer; origin: string; name: string }) {
+function Details({ offer, people, name }: { offer: Offer; people: readonly Friend[]; name: string }) {
   const { address, by, data, replies } = offer;
   const { act, problem } = useAction();
+  const send = (text: string) => reply(address, { name, about: data.what, text });
   return (
     <>
       {data.photo && <Photo bytes={data.photo} />}
       <p>
-        <b>From {origin}</b> {data.isTaken && <span className="tag warm">Taken</span>}
+        <b>From {originOf(offer, people)}</b> {data.isTaken && <span className="tag warm">Taken</span>}
       </p>
-      {data.note && <p>{data.note}</p>}
+      {data.note && <p dir="auto">{data.note}</p>}
       <Lines lines={replies} />
-      <Composer
-        hint={replies.length === 0 ? 'May I borrow it?' : 'Your answer'}
-        send={(text) => reply(address, { name, about: data.what, text })}
-      />
+      <Composer hint={replies.length === 0 ? 'May I borrow it?' : 'Your answer'} send={send} />
       <p className="faint">Only {data.name} can read your message.</p>
       {replies.length > 0 && <NotifyOffer hasWritten />}
+      <AddFriend id={by} people={people} send={send} />
       {problem}
       <div className="actions">
         <button className="quiet" onClick={act(() => hide(address))}>

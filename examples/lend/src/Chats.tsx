@@ -1,5 +1,5 @@
 import { useMemo, useState } from 'react';
-import { block, reply, useOffers, type Answer, type Friend, type Offer } from './lend.ts';
+import { befriend, block, reply, useOffers, type Answer, type Friend, type Offer } from './lend.ts';
 import { Empty, friendWith, Icon, Photo, Sheet, useAction } from './parts.tsx';
 
 const STATES = { waiting: 'Not sent yet', left: 'On its way', failed: 'Could not be sent' };
@@ -47,7 +47,10 @@ export function Chats({ name, chats, people }: { name: string; chats: readonly C
               <Photo bytes={offerOf(chat)?.data.photo} />
               <span className="grow">
                 <b>{titleOf(chat)}</b>
-                <span className="faint">{(chat.last.isMine ? 'You: ' : '') + chat.last.data.text}</span>
+                <span className="faint">
+                  {chat.last.isMine && 'You: '}
+                  <bdi>{chat.last.data.text}</bdi>
+                </span>
               </span>
             </button>
           </li>
@@ -55,27 +58,58 @@ export function Chats({ name, chats, people }: { name: string; chats: readonly C
       </ul>
       {shown && (
         <Sheet title={titleOf(shown)} onClose={() => setConversation(undefined)}>
-          <Conversation chat={shown} offer={offerOf(shown)} name={name} />
+          <Conversation chat={shown} offer={offerOf(shown)} name={name} people={people} />
         </Sheet>
       )}
     </>
   );
 }
 
-function Conversation({ chat, offer, name }: { chat: Chat; offer: Offer | undefined; name: string }) {
+interface ConversationProps {
+  chat: Chat;
+  offer: Offer | undefined;
+  name: string;
+  people: readonly Friend[];
+}
+
+function Conversation({ chat, offer, name, people }: ConversationProps) {
   const { act, problem } = useAction();
   const { address = chat.first.item, by } = chat.theirs ?? {};
+  const send = (text: string) => reply(address, { name, about: chat.first.data.about, text });
   return (
     <>
       {offer === undefined && <p className="notice">This is no longer on offer.</p>}
       <Lines lines={chat.lines} />
-      <Composer hint="Your answer" send={(text) => reply(address, { name, about: chat.first.data.about, text })} />
+      <Composer hint="Your answer" send={send} />
+      <AddFriend id={by} people={people} send={send} />
       {problem}
       {by && (
         <button className="quiet" onClick={act(() => block(by))}>
           Block this person
         </button>
       )}
+    </>
+  );
+}
+
+interface AddFriendProps {
+  id: Answer['by'];
+  people: readonly Friend[];
+  send: (text: string) => Promise<unknown>;
+}
+
+/** Two people are friends once each has added the other. The message leads the other one to this button. */
+export function AddFriend({ id, people, send }: AddFriendProps) {
+  const { act, isBusy, problem } = useAction();
+  if (id === undefined || friendWith(id, people) !== undefined) return problem;
+  const add = () => befriend(id).then(() => send('I have added you as a friend.'));
+  return (
+    <>
+      <button disabled={isBusy} onClick={act(add)}>
+        <Icon name="plus" />
+        Add as a friend
+      </button>
+      {problem}
     </>
   );
 }
@@ -87,7 +121,7 @@ export function Lines({ lines }: { lines: readonly Answer[] }) {
       {lines.map(({ address, isMine, data, state }, at) => (
         <li key={address} className={isMine ? 'mine' : undefined}>
           <span className="unseen">{isMine ? 'You' : data.name}:</span>
-          <p>{data.text}</p>
+          <p dir="auto">{data.text}</p>
           {state && (state !== 'left' || at === lines.length - 1) && <span className="faint">{STATES[state]}</span>}
         </li>
       ))}
@@ -108,6 +142,7 @@ export function Composer({ hint, send }: { hint: string; send: (text: string) =>
         <input
           required
           maxLength={1000}
+          dir="auto"
           aria-label="Message"
           placeholder={hint}
           value={text}

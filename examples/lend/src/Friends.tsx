@@ -13,7 +13,13 @@ function noteOf({ name, isBlocked, isMutual, lists }: Friend): string {
   return name === undefined ? 'Waiting for their answer' : 'Does not list you as a friend';
 }
 
-export function Friends({ people, accept }: { people: readonly Friend[]; accept: (link: string) => void }) {
+interface Props {
+  name: string;
+  people: readonly Friend[];
+  accept: (link: string) => void;
+}
+
+export function Friends({ name, people, accept }: Props) {
   const [sheet, setSheet] = useState<string>();
   const shown = people.find(({ person }) => person === sheet);
   const sorted = people.toSorted((a, b) => nameOf(a).localeCompare(nameOf(b)));
@@ -47,7 +53,7 @@ export function Friends({ people, accept }: { people: readonly Friend[]; accept:
         </ul>
       )}
       <BlockedStrangers people={people} />
-      {sheet === 'invite' && <InviteSheet onClose={close} />}
+      {sheet === 'invite' && <InviteSheet name={name} onClose={close} />}
       {sheet === 'paste' && <PasteSheet accept={accept} onClose={close} />}
       {shown && (
         <Sheet title={nameOf(shown)} onClose={close}>

@@ -1,31 +1,39 @@
-/** Makes invite links, and accepts those of others. A link stands in the URL's fragment, which no host sees. */
-import { generate } from 'lean-qr';
+/** Makes invite links, and accepts those of others. */
 import { useEffect, useState } from 'react';
 import { invite, redeem, waiting } from './lend.ts';
+import { SharedLink, urlOf, useOpenedLink } from './links.tsx';
 import { inWords, Sheet, useAction } from './parts.tsx';
+import { ACCEPTED } from './stored.ts';
+
+const accepted = () => JSON.parse(localStorage.getItem(ACCEPTED) ?? '[]') as string[];
+
+/** The node can save a link only once it has started, so the page keeps it too, until the outcome is known. */
+async function redeemAcrossReloads(link: string): Promise<void> {
+  const others = () => accepted().filter((one) => one !== link);
+  localStorage.setItem(ACCEPTED, JSON.stringify([...others(), link]));
+  await redeem(link).finally(() => localStorage.setItem(ACCEPTED, JSON.stringify(others())));
+}
 
 export function useInvites(onAccepted: () => void) {
-  const [opened, setOpened] = useState('');
+  const opened = useOpenedLink();
   const [waits, setWaits] = useState(0);
   const [failure, setFailure] = useState('');
   const accept = (link: string) => {
     setFailure('');
     setWaits((count) => count + 1);
-    void redeem(link)
+    void redeemAcrossReloads(link)
       .catch((error: unknown) => setFailure(inWords(error)))
       .finally(() => setWaits((count) => count - 1));
   };
+  // Joining an earlier visit's wait tells how it ends.
   useEffect(() => {
-    const read = () => setOpened(location.hash.slice(1));
-    read();
-    addEventListener('hashchange', read);
-    // Joining an earlier visit's wait tells how it ends.
-    waiting().then((links) => links.forEach(accept), console.warn);
-    return () => removeEventListener('hashchange', read);
+    const earlier = accepted();
+    waiting().then((links) => new Set([...earlier, ...links]).forEach(accept), console.warn);
   }, []);
-  const close = () => {
-    history.replaceState(null, '', location.pathname);
-    setOpened('');
+  const agree = () => {
+    accept(opened.link);
+    opened.forget();
+    onAccepted();
   };
   const notices = (
     <>
@@ -35,10 +43,15 @@ export function useInvites(onAccepted: () => void) {
       <p className="problem" role="alert">
         {failure}
       </p>
-      {opened && (
-        <Sheet title="You are invited" onClose={close}>
-          <p>Become friends with the person who sent you this link? You will see each other’s offers.</p>
-          <button className="main" onClick={() => (accept(opened), close(), onAccepted())}>
+      {opened.link && !opened.isForDevice && (
+        <Sheet title="You are invited" onClose={opened.forget}>
+          {opened.from && (
+            <p>
+              This link says that it is from <b dir="auto">{opened.from}</b>.
+            </p>
+          )}
+          <p>Become friends with the person who sent it to you? You will see each other’s offers.</p>
+          <button className="main" onClick={agree}>
             Become friends
           </button>
         </Sheet>
@@ -48,36 +61,15 @@ export function useInvites(onAccepted: () => void) {
   return { accept, notices };
 }
 
-export function InviteSheet({ onClose }: { onClose: () => void }) {
+export function InviteSheet({ name, onClose }: { name: string; onClose: () => void }) {
   const [url, setUrl] = useState('');
-  const [isCopied, setCopied] = useState(false);
   const { act, problem } = useAction();
-  useEffect(() => act(async () => setUrl(`${location.origin}${location.pathname}#${await invite()}`))(), []);
-  // Dark on white also in dark mode, as scanners expect.
-  const draw = (canvas: HTMLCanvasElement | null) =>
-    void (canvas && generate(url).toCanvas(canvas, { on: [0, 0, 0, 255], off: [255, 255, 255, 255] }));
-  const copy = async () => {
-    await navigator.clipboard.writeText(url);
-    setCopied(true);
-  };
+  useEffect(() => act(async () => setUrl(urlOf(await invite(), { from: name })))(), []);
   return (
     <Sheet title="Invite a friend" onClose={onClose}>
       <p>Let your friend scan this, or send the link. It works for one person, within a week.</p>
       {problem}
-      {url && (
-        <>
-          <canvas className="qr" role="img" aria-label="QR code of the link" ref={draw} />
-          <input readOnly aria-label="Link" value={url} onFocus={({ target }) => target.select()} />
-          <div className="actions">
-            <button className="main" onClick={act(copy)}>
-              {isCopied ? 'Copied' : 'Copy the link'}
-            </button>
-            {'share' in navigator && (
-              <button onClick={() => void navigator.share({ url }).catch(console.warn)}>Send it</button>
-            )}
-          </div>
-        </>
-      )}
+      {url && <SharedLink url={url} />}
     </Sheet>
   );
 }

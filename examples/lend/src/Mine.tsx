@@ -72,6 +72,7 @@ function Editor({ first, saved, config, people, close }: EditorProps) {
         What is it?
         <input
           name="what"
+          dir="auto"
           required
           maxLength={80}
           value={draft.what}
@@ -80,7 +81,12 @@ function Editor({ first, saved, config, people, close }: EditorProps) {
       </label>
       <label className="field">
         Anything to know?
-        <textarea maxLength={500} value={draft.note} onChange={({ target }) => change({ note: target.value })} />
+        <textarea
+          dir="auto"
+          maxLength={500}
+          value={draft.note}
+          onChange={({ target }) => change({ note: target.value })}
+        />
       </label>
       {!isNew && (
         <label className="choice list">

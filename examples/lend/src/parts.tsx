@@ -1,6 +1,7 @@
 /** The pieces that several screens use. */
 import { useEffect, useId, useMemo, useRef, useState, type ReactNode, type SyntheticEvent } from 'react';
 import type { Observable } from 'rxjs';
+import { catchBack } from './back-button.ts';
 import type { Friend } from './lend.ts';
 
 const ICONS = {
@@ -9,6 +10,7 @@ const ICONS = {
   chat: 'M6 4h12a2 2 0 0 1 2 2v9a2 2 0 0 1-2 2H9l-5 4V6a2 2 0 0 1 2-2Z',
   people:
     'M12.5 8a3.5 3.5 0 1 1-7 0 3.5 3.5 0 0 1 7 0ZM3 20a6 6 0 0 1 12 0M16 4.7a3.5 3.5 0 0 1 0 6.6M18 14.8a6 6 0 0 1 3 5.2',
+  person: 'M16 8a4 4 0 1 1-8 0 4 4 0 0 1 8 0ZM5 21a7 6 0 0 1 14 0',
   plus: 'M12 5v14M5 12h14',
   close: 'M6 6l12 12M18 6 6 18',
   check: 'm4 13 5 5L20 7',
@@ -52,12 +54,15 @@ export function Empty({ icon, title, children }: { icon: IconName; title: string
 export function Sheet({ title, onClose, children }: { title: string; onClose: () => void; children: ReactNode }) {
   const dialog = useRef<HTMLDialogElement>(null);
   const id = useId();
-  useEffect(() => dialog.current?.showModal(), []);
+  useEffect(() => {
+    dialog.current?.showModal();
+    catchBack();
+  }, []);
   return (
     <dialog ref={dialog} aria-labelledby={id} onClose={onClose}>
       <div className="stack">
         <div className="row">
-          <h2 id={id} className="grow" tabIndex={-1}>
+          <h2 id={id} className="grow" dir="auto" tabIndex={-1}>
             {title}
           </h2>
           <button className="round" aria-label="Close" onClick={() => dialog.current?.close()}>
@@ -70,6 +75,7 @@ export function Sheet({ title, onClose, children }: { title: string; onClose: ()
   );
 }
 
+/** By an error's `code`, `field` or `name`. */
 const PROBLEMS: Record<string, string> = {
   HEARSAY_BAD_INVITE: 'This link does not work. It may be cut off, or your own. Ask your friend for a new one.',
   HEARSAY_INVITE_EXPIRED: 'This link is too old. Ask your friend for a new one.',
@@ -77,17 +83,23 @@ const PROBLEMS: Record<string, string> = {
   HEARSAY_NO_ADDRESS: 'An invite needs the internet. Try again when you are online.',
   HEARSAY_LOCKED: 'Lend is busy in another tab. Close that one, and try again.',
   HEARSAY_STORE_FAILED: 'This could not be saved. Your device may be full.',
+  'backup.data': 'This file is no backup, or it is damaged, or a newer Lend made it.',
+  'backup.words': 'These words do not open this file. Check their spelling and their order.',
   InvalidStateError: 'This picture cannot be read. Try another one.',
 };
 
-export function inWords(error: unknown): string {
+/** An error whose message is meant for the user. */
+export class Refusal extends Error {}
+
+export function inWords(error: unknown, own: typeof PROBLEMS = {}): string {
+  if (error instanceof Refusal) return error.message;
   console.warn(error);
-  const { code = '', name = '' } = error as { code?: string; name?: string };
-  return PROBLEMS[code] ?? PROBLEMS[name] ?? 'That did not work. Please try again.';
+  const { code = '', field = '', name = '' } = error as { code?: string; field?: string; name?: string };
+  return own[code] ?? PROBLEMS[code] ?? PROBLEMS[field] ?? PROBLEMS[name] ?? 'That did not work. Please try again.';
 }
 
 /** `act(work)` makes a handler. `problem` is an element that says why the last one failed. */
-export function useAction() {
+export function useAction(ownProblems?: typeof PROBLEMS) {
   const [text, setText] = useState('');
   const [isBusy, setBusy] = useState(false);
   const act = (work: () => Promise<unknown>) => (event?: SyntheticEvent) => {
@@ -95,7 +107,7 @@ export function useAction() {
     setText('');
     setBusy(true);
     void work()
-      .catch((error: unknown) => setText(inWords(error)))
+      .catch((error: unknown) => setText(inWords(error, ownProblems)))
       .finally(() => setBusy(false));
   };
   const problem = (

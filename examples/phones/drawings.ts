@@ -3,7 +3,7 @@ const scene = (wall: string, floor: string, thing: string): string =>
   `<svg xmlns="http://www.w3.org/2000/svg" width="1600" height="1200" viewBox="0 0 160 120" stroke-linecap="round">
     <path d="M0 0h160v120H0z" fill="${wall}"/><path d="M0 94h160v26H0z" fill="${floor}"/>${thing}</svg>`;
 
-export const PHOTOS: Readonly<Record<'tent' | 'ladder' | 'bike' | 'drill', string>> = {
+export const DRAWINGS: Readonly<Record<'tent' | 'ladder' | 'bike' | 'drill' | 'keys' | 'guitar', string>> = {
   tent: scene(
     '#bfe0ee',
     '#7fb069',
@@ -33,5 +33,22 @@ export const PHOTOS: Readonly<Record<'tent' | 'ladder' | 'bike' | 'drill', strin
     <path d="M62 48l-7 40" stroke="#2f3a3f" stroke-width="17"/><rect x="38" y="25" width="66" height="28" rx="11"
     fill="#f2b632"/><rect x="40" y="86" width="42" height="17" rx="4" fill="#f2b632"/>
     <path d="M47 34h12M47 39h12M47 44h12" stroke="#a87812" stroke-width="2"/>`,
+  ),
+  keys: scene(
+    '#f8d9d4',
+    '#e0a9a2',
+    `<g fill="none"><circle cx="80" cy="28" r="14" stroke="#6d7b87" stroke-width="3"/>
+    <g stroke="#d99a1e" stroke-width="7" transform="rotate(28 80 28)"><circle cx="80" cy="49" r="10"/>
+    <path d="M80 60v44M80 101H69M80 89h-8"/></g></g><g transform="rotate(-32 80 28)">
+    <path d="M80 42v14" stroke="#6d7b87" stroke-width="3"/><path d="M80 52l20 17h-4v24H64V69h-4z" fill="#2a9d8f"/>
+    <path d="M75 77h10v16H75z" fill="#fff3bf"/></g>`,
+  ),
+  guitar: scene(
+    '#fbeeb8',
+    '#d9bd72',
+    `<g transform="rotate(42 80 60)"><circle cx="80" cy="92" r="24" fill="#c8703a"/>
+    <circle cx="80" cy="64" r="18" fill="#c8703a"/><path d="M80 8v54" stroke="#5b2e1a" stroke-width="7"/>
+    <rect x="74" y="-2" width="12" height="17" rx="3" fill="#c8703a"/><circle cx="80" cy="73" r="8" fill="#3b1e11"/>
+    <path d="M72 97h16" stroke="#5b2e1a" stroke-width="4"/><path d="M78 8v89M82 8v89" stroke="#fff3bf" stroke-width=".6"/></g>`,
   ),
 };

@@ -1,0 +1,147 @@
+/** `npm run phones`. `PICTURE=1` rewrites docs/pictures/phones.webp, and `SCREENSHOTS=<folder>` saves the steps. */
+import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { readdirSync, writeFileSync } from 'node:fs';
+import { createInterface } from 'node:readline';
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { findChromium, openBrowser, type Browser, type Screen, type Tab } from './chromium.ts';
+import { find, press, ROOT, serveFiles, withFonts } from './shared-page.ts';
+
+const SCRIPT = `${ROOT}scripts/phones.js`;
+const LAPTOP = { width: 1360, height: 680, isCalm: true };
+const AT_FIRST = ['City bikeBob', 'Cordless drillAnn, via Bob', 'Step ladderAnn, via Bob'];
+const WITH_TENT = [...AT_FIRST, 'Tent for twoAnn, via Bob'];
+
+declare const document: { querySelectorAll(selector: string): Iterable<{ readonly textContent: string }> };
+
+const chromium = await findChromium();
+let command: ChildProcess;
+let browser: Browser;
+let tab: Tab;
+let url: string;
+
+async function start(port: string): Promise<string> {
+  command = spawn(process.execPath, [SCRIPT, port], { stdio: ['ignore', 'pipe', 'inherit'] });
+  for await (const line of createInterface({ input: command.stdout! })) {
+    const [address] = /http:\S+/.exec(line) ?? [];
+    if (address !== undefined) return address;
+  }
+  throw new Error('The command has ended.');
+}
+
+const phone = (name: string) => tab.frame!(`name=${name}`);
+const ready = (label: string) => find(tab, '.next[aria-disabled=false]', label);
+const flip = async (name: string) => tab.click(await find(tab, `#${name} [role=switch]`));
+
+async function follow(...labels: string[]): Promise<void> {
+  for (const label of labels) await tab.click(await ready(label));
+}
+
+async function cardsOf(name: string): Promise<string[]> {
+  await find(phone(name), '.status', 'All sent');
+  return phone(name).run(() => Array.from(document.querySelectorAll('.card'), (card) => card.textContent).sort());
+}
+
+async function screenshot(name: string, screen: Partial<Screen> = {}): Promise<void> {
+  const folder = process.env['SCREENSHOTS'];
+  if (!folder) return;
+  await tab.emulate({ ...LAPTOP, ...screen });
+  writeFileSync(`${folder}/phones-${name}.png`, await tab.picture('png'));
+  await tab.emulate(LAPTOP);
+}
+
+test('the command refuses an argument that is no port', () => {
+  const { status, stderr } = spawnSync(process.execPath, [SCRIPT, '70000'], { encoding: 'utf8' });
+  expect([status, stderr]).toEqual([2, 'usage: npm run phones [port]\n']);
+});
+
+(chromium === undefined ? describe.skip : describe)('three phones, started with a port that is busy', () => {
+  beforeAll(async () => {
+    const other = await serveFiles(new Map());
+    browser = await openBrowser(withFonts(chromium!));
+    url = await start(new URL(other.url).port).finally(other.close);
+    tab = await browser.open(url);
+    await tab.emulate(LAPTOP);
+  });
+  afterAll(async () => {
+    command.kill();
+    await browser.close();
+  });
+
+  // Each test goes on from the one before it.
+  test('in five clicks, an offer reaches Cat after Ann has left, and a private one stops at Bob', async () => {
+    await ready('Switch Cat off');
+    expect(await cardsOf('Cat')).toEqual(AT_FIRST);
+    await screenshot('first');
+    await screenshot('narrow', { width: 900, height: 850, isDark: true });
+    await follow('Switch Cat off', 'Offer the tent', 'Offer the keys', 'Switch Ann off', 'Switch Cat on');
+    await find(tab, '.outcome h2', 'The tent reached Cat after Ann had left.');
+    await find(tab, '.outcome h2', 'The keys stopped at Bob.');
+    expect(await cardsOf('Cat')).toEqual(WITH_TENT);
+    expect(await cardsOf('Bob')).toContain('Keys to my flatAnn');
+    // Chromium logs each dial of a phone that is off.
+    expect(tab.complaints.filter((line) => !line.startsWith('WebSocket'))).toEqual([]);
+    await screenshot('last');
+  });
+
+  test('a reload keeps the offers and the switches, and a question reaches Ann while the others are off', async () => {
+    await tab.reload();
+    await find(tab, '#Ann .off');
+    expect(await cardsOf('Cat')).toEqual(WITH_TENT);
+    if (process.env['PICTURE']) await savePicture();
+    await flip('Bob');
+    await press(phone('Cat'), 'Tent for two');
+    await find(phone('Cat'), '[aria-label=Message]', '', 'focus');
+    await tab.write('On Friday?');
+    await tab.press('Enter');
+    await find(phone('Cat'), '.lines .faint', 'On its way');
+    await cardsOf('Cat');
+    await screenshot('question');
+    await flip('Cat');
+    await flip('Ann');
+    await press(phone('Ann'), 'Chats', 'nav');
+    await find(phone('Ann'), '.entry', 'Cat: Tent for twoOn Friday?');
+  });
+
+  test('a second tab takes the phones over, and "Start again" erases them', async () => {
+    const first = tab;
+    tab = await browser.open(url);
+    await tab.emulate(LAPTOP);
+    await find(first, 'h1', 'The phones are in another tab.');
+    await press(tab, 'Start again');
+    await ready('Switch Cat off');
+    expect(await cardsOf('Cat')).toEqual(AT_FIRST);
+  });
+
+  test('the hints lead to the end if no two phones are ever on together', async () => {
+    await flip('Bob');
+    await follow('Switch Cat off', 'Offer the tent', 'Offer the keys');
+    await ready('Switch Bob on');
+    await cardsOf('Ann');
+    await flip('Ann');
+    await follow('Switch Bob on');
+    await ready('Switch Cat on');
+    await cardsOf('Bob');
+    await flip('Bob');
+    await follow('Switch Cat on');
+    await find(tab, '.outcome');
+    expect(await cardsOf('Cat')).toEqual(WITH_TENT);
+  });
+
+  test('Ctrl-C deletes the data of the relay, and the open page begins anew with the next run', async () => {
+    const folders = (): number => readdirSync(`${ROOT}build`).filter((name) => name.startsWith('phones-')).length;
+    const before = folders();
+    command.kill('SIGINT');
+    expect(await once(command, 'exit')).toEqual([0, null]);
+    expect(folders()).toBe(before - 1);
+    await find(tab, 'h1', 'The command has ended.');
+    expect(await start(new URL(url).port)).toBe(url);
+    await ready('Switch Cat off');
+    expect(await cardsOf('Cat')).toEqual(AT_FIRST);
+  });
+});
+
+async function savePicture(): Promise<void> {
+  await cardsOf('Bob');
+  writeFileSync(`${ROOT}docs/pictures/phones.webp`, await tab.picture('webp'));
+}
