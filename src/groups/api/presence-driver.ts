@@ -5,6 +5,7 @@
  */
 import { firstValueFrom } from 'rxjs';
 import type { PeerId } from '../../base/ids.ts';
+import { watchVisibility } from '../../base/platform/page-visibility.ts';
 import type { PresenceSnapshot } from '../presence/people-list.ts';
 import { OwnStatus } from '../presence/own-status.ts';
 import { ANSWER_MS, isArrival, FailureDetector } from '../presence/failure-detector.ts';
@@ -48,6 +49,16 @@ export class PresenceDriver {
     if (!this.isHidden) return;
     this.isHidden = false;
     this.beat(true);
+  }
+
+  /** Tells the members when this device's pages hide or show. @returns a function that ends that */
+  followPages(): () => void {
+    const { our, clock } = this.#group.port;
+    return watchVisibility(our, clock, (isHidden) => this.setPageHidden(isHidden));
+  }
+
+  setPageHidden(isHidden: boolean): void {
+    if (this.detector.setPageHidden(isHidden) && this.#group.reported.hasNeighbours) this.beat();
   }
 
   isDue(nowMs: number): boolean {

@@ -57,6 +57,7 @@ export class UpdateDispatcher<T> {
         this.#close().catch(() => undefined);
       },
     });
+    this.#updates.add(this.#parts.presence.followPages());
     // Emitting `people$` is how apps learn of an upgrade, even if no role has changed.
     if (hasMoved) people$.next([...people$.value]);
     await this.#tick(true);

@@ -50,11 +50,14 @@ export interface HeartbeatPlan {
    * An answer does, and so does every heartbeat while a device of release 0.1 is online, which never probes.
    */
   readonly isRoutine?: boolean;
+  /** Present while all pages of this device are hidden. */
+  readonly isPageHidden?: true;
 }
 
 interface LastHeartbeat {
   atMs: number;
   readonly status: unknown;
+  readonly isPageHidden: boolean;
   /** The announced interval, in ms. `undefined` for release 0.1, which announces none. */
   readonly nextMs: number | undefined;
   /** The time from which the device's next heartbeat is overdue, in ms. */
@@ -70,8 +73,9 @@ export class FailureDetector {
   /** When this device sent its last heartbeat, and the interval that it announced, in ms. */
   #sentMs: number | undefined;
   #nextMs: number = HEARTBEAT_MS;
-  /** A member has probed this device, so the next heartbeat is an answer. */
-  #isAsked = false;
+  /** The next heartbeat answers a probe, or tells of a change of visibility. */
+  #hasNews = false;
+  #isPageHidden = false;
   #wasRoutine = false;
   #activeMs = -Infinity;
   /** The latest time that a caller gave. */
@@ -93,18 +97,19 @@ export class FailureDetector {
     this.#ask(asked, nowMs);
     const isAnswered = !this.#wasRoutine && this.#sentMs !== undefined && Math.abs(nowMs - this.#sentMs) < JITTER_MS;
     const mustAnswer = asked.includes(this.#our) && !isAnswered;
-    this.#isAsked ||= mustAnswer;
+    this.#hasNews ||= mustAnswer;
     return isWaiting || mustAnswer;
   }
 
   /** Notes a device as online, by a heartbeat that it sent or that a neighbour has forwarded. */
   came(device: PeerId, data: unknown, nowMs: number): LastHeartbeat {
     this.#followClock(nowMs);
-    const { status = null, nextMs } = fieldsOf(data);
+    const { status = null, nextMs, hidden } = fieldsOf(data);
     const isPlanned = typeof nextMs === 'number' && nextMs >= HEARTBEAT_MS && nextMs <= MAX_NEXT_MS;
     const heartbeat: LastHeartbeat = {
       atMs: nowMs,
       status,
+      isPageHidden: hidden === true,
       nextMs: isPlanned ? nextMs : undefined,
       lateMs: nowMs + (isPlanned ? nextMs : HEARTBEAT_MS) + LATE_MS,
       askedMs: undefined,
@@ -115,9 +120,10 @@ export class FailureDetector {
     return heartbeat;
   }
 
-  /** Notes a new neighbour as online. Its `hello` has a status, but announces no interval. */
+  /** Notes a new neighbour as online. Its `hello` has a status, but tells neither its interval nor its visibility. */
   met(device: PeerId, status: unknown, nowMs: number): void {
-    this.came(device, { status, nextMs: this.#heartbeats.get(device)?.nextMs ?? HEARTBEAT_MS }, nowMs);
+    const last = this.#heartbeats.get(device);
+    this.came(device, { status, nextMs: last?.nextMs ?? HEARTBEAT_MS, hidden: last?.isPageHidden }, nowMs);
   }
 
   /** Notes that the link to a device has ended. It may still be online, so the next heartbeat probes it. */
@@ -143,6 +149,14 @@ export class FailureDetector {
     this.#activeMs = nowMs;
   }
 
+  /** Notes whether all pages of this device are hidden. @returns whether that has changed */
+  setPageHidden(isHidden: boolean): boolean {
+    if (isHidden === this.#isPageHidden) return false;
+    this.#isPageHidden = isHidden;
+    this.#hasNews = true;
+    return true;
+  }
+
   /** Whether this device's next heartbeat is due. */
   isDue(nowMs: number): boolean {
     this.#followClock(nowMs);
@@ -161,9 +175,15 @@ export class FailureDetector {
     const sinceMs = isNew || this.#sentMs === undefined ? 0 : nowMs - this.#sentMs;
     this.#nextMs = Math.max(HEARTBEAT_MS, Math.min(2 * sinceMs, this.#intervalMs(nowMs)));
     this.#sentMs = nowMs;
-    this.#wasRoutine = sinceMs >= TICK_MS && late.length === 0 && !this.#isAsked && !this.hasLegacy(nowMs);
-    this.#isAsked = false;
-    return { nextMs: this.#nextMs, asks: wasAway ? [] : late, isNew: isNew || wasAway, isRoutine: this.#wasRoutine };
+    this.#wasRoutine = sinceMs >= TICK_MS && late.length === 0 && !this.#hasNews && !this.hasLegacy(nowMs);
+    this.#hasNews = false;
+    return {
+      nextMs: this.#nextMs,
+      asks: wasAway ? [] : late,
+      isNew: isNew || wasAway,
+      isRoutine: this.#wasRoutine,
+      ...(this.#isPageHidden && { isPageHidden: true }),
+    };
   }
 
   isOnline(device: PeerId, nowMs: number): boolean {
@@ -172,6 +192,11 @@ export class FailureDetector {
     if (heartbeat === undefined) return false;
     if (heartbeat.nextMs === undefined) return nowMs < heartbeat.atMs + LEGACY_ALIVE_MS;
     return heartbeat.askedMs === undefined || nowMs < heartbeat.askedMs + ANSWER_MS;
+  }
+
+  /** Whether a device is online, and has not said that its pages are hidden. */
+  isWatching(device: PeerId, nowMs: number): boolean {
+    return this.isOnline(device, nowMs) && this.#heartbeats.get(device)?.isPageHidden === false;
   }
 
   /** Whether a device of release 0.1 is online. It forgets ephemeral state that is not repeated. */

@@ -68,6 +68,7 @@ export class HeartbeatPayloads {
       ...(plan && { nextMs: plan.nextMs }),
       ...(plan && plan.asks.length > 0 && { asks: plan.asks }),
       ...(plan?.isNew === true && neighbours.length > 0 && { teller: neighbours[0] }),
+      ...(plan?.isPageHidden && { hidden: true }),
       ...(statements.length > 0 && { statements }),
     };
   }

@@ -255,3 +255,23 @@ test.each([
   expect(presence.isOnline(idOf(2), nowMs + 2.5 * SIGN_MS)).toBe(false);
   expect(presence.isOnline(idOf(2), START_MS)).toBe(false);
 });
+
+test('a device watches unless its last heartbeat has `hidden: true`, which a greeting does not undo', () => {
+  const [detector, bob] = [new FailureDetector(idOf(1)), idOf(2)];
+  expect(detector.isWatching(bob, START_MS)).toBe(false);
+  for (const hidden of [true, undefined, true, 'yes']) {
+    detector.receive(bob, { nextMs: SIGN_MS, hidden }, START_MS);
+    detector.met(bob, null, START_MS);
+    expect([detector.isOnline(bob, START_MS), detector.isWatching(bob, START_MS)]).toEqual([true, hidden !== true]);
+  }
+});
+
+test('only the first heartbeat after a page has hidden is news', () => {
+  const detector = new FailureDetector(idOf(1));
+  detector.next(true, START_MS);
+  expect([detector.setPageHidden(true), detector.setPageHidden(true)]).toEqual([true, false]);
+  expect([1, 2].map((count) => detector.next(false, START_MS + count * SIGN_MS))).toMatchObject([
+    { isPageHidden: true, isRoutine: false },
+    { isPageHidden: true, isRoutine: true },
+  ]);
+});

@@ -1,13 +1,15 @@
 /** Typing that waits for a long interval, on whole nodes that crash and change their release. */
 import { describe, expect, test } from '@jest/globals';
 import { seededRandom } from '../../../src/base/random.ts';
+import { implementationOf } from '../../../src/base/util/public-api-facade.ts';
+import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
 import { withGossip, type StateApp, type StateOptions } from '../../../src/index.ts';
 import { startNode } from '../../../src/node/node.ts';
 import type { LayeredWrappedObject } from '../../../src/wrapper/layer/layered-object.ts';
 import type { LogCall } from '../../../src/wrapper/layer/replica.ts';
 import { SNAPSHOT_EVERY } from '../../../src/wrapper/object/checkpoint-ladder.ts';
 import { Timed, type Device } from '../../groups/support/timed.ts';
-import { SIXTH, versionOf } from '../../support/version.ts';
+import { SEVENTH, SIXTH, versionOf } from '../../support/version.ts';
 import { PLACES } from '../object/pair.ts';
 import { notes } from './notes.ts';
 
@@ -64,6 +66,11 @@ class Typist {
     });
   }
 
+  setPageHidden(isHidden: boolean): Promise<unknown> {
+    (implementationOf(this.device.trip) as GroupHandle).presence.setPageHidden(isHidden);
+    return this.#world.settle(500);
+  }
+
   async changeCount(): Promise<number> {
     return (await this.#world.until(this.app.history())).length;
   }
@@ -82,6 +89,50 @@ async function pair(place: (typeof PLACES)[number], options: Typist['options'] =
   await world.settle();
   return { world, ann, bob };
 }
+
+describe('beside a hidden page', () => {
+  async function together(release = TODAY) {
+    const { world, ann, bob } = await pair('in a group');
+    await bob.start(release);
+    await world.settle(3_000);
+    return { world, ann, bob };
+  }
+
+  test('typing has the lone pace, and leaves each time that the page shows again', async () => {
+    const { world, ann, bob } = await together();
+    for (const before of ['', 'hello']) {
+      await bob.setPageHidden(true);
+      await world.settle(120_000);
+      await ann.type('hello');
+      expect([bob.body, ann.app.status.online.length]).toEqual([`${before}h`, 1]);
+      await bob.setPageHidden(false);
+      expect(bob.body).toBe(`${before}hello`);
+    }
+  });
+
+  test('a writer who comes online later has the lone pace, too', async () => {
+    const { world, ann, bob } = await together();
+    await ann.device.stop();
+    await bob.setPageHidden(true);
+    await ann.start();
+    await world.settle(3_000);
+    await ann.type('hello');
+    expect(bob.body).toBe('h');
+  });
+
+  test('a member on 0.7 counts as watching, and takes the hidden page for online', async () => {
+    const { world, ann, bob } = await together({
+      ...(await versionOf(SEVENTH)),
+      ...(await versionOf(SEVENTH, 'node/node')),
+    });
+    await ann.type('hello');
+    expect(bob.body).toBe('hello');
+    await ann.setPageHidden(true);
+    await world.settle(120_000);
+    await bob.type(' you');
+    expect([ann.body, bob.app.status.online.length]).toEqual(['hello you', 1]);
+  });
+});
 
 describe.each(PLACES)('%s', (place) => {
   test('lone typing leaves each 30 s, counts as one unconfirmed change, and leaves with any other edit', async () => {
