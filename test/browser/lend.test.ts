@@ -416,7 +416,9 @@ async function expectUsable(tab: Tab, name: string): Promise<void> {
       await press(cat, 'Yes, it is mine');
       await find(cat, '.list button', 'Remove');
       await go(laptop, 'Friends');
-      await find(laptop, '.entry b', 'Bob');
+      await find(laptop, '.list li:nth-child(2) .entry');
+      // A name comes from the friend.
+      await visit(bob, () => find(laptop, '.entry b', 'Bob'));
       await go(laptop, 'Lend');
       await find(laptop, '.card b', MARKUP);
       expect(await laptop.run(() => localStorage['lend-name'])).toBe('Cat');

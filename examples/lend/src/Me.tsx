@@ -24,15 +24,15 @@ export function Me({ hasFriends }: { hasFriends: boolean }) {
     <>
       {me.restoredMs !== undefined && me.backedUpMs === undefined && (
         <p className="notice">
-          Your backup of {dayOf(me.restoredMs)} is restored. Check Friends for people whom you have removed or blocked
-          since then. If your old device is lost, remove it below.
+          Your backup of {dayOf(me.restoredMs)} is restored. Each friend’s name returns when they next open Lend. Check
+          Friends for people whom you have removed or blocked since then. If your old device is lost, remove it below.
         </p>
       )}
       <h2>Backup</h2>
       <p>
         {me.backedUpMs === undefined
           ? 'Lend has no account. If you lose your only device, you need a backup to get your friends and offers back.'
-          : `You last made a backup on ${dayOf(me.backedUpMs)}. Newer offers and chats are not in it.`}
+          : `You last made a backup on ${dayOf(me.backedUpMs)}. It helps only if you have saved its file and its words. Newer offers and chats are not in it.`}
       </p>
       {me.isBackupStale && <p className="notice">Your friends or devices have changed. Make a new backup.</p>}
       <div className="actions">
