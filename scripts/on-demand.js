@@ -2,7 +2,7 @@
 // chunk for each combination of parts that share a file, so a page would request 40 small chunks, and 10 KB more with
 // gzip. Once every part imports the node, the node's files belong to the same combination and form one chunk.
 // In the same way, a part that uses some of the code of groups imports all of it. A part that `hearsay/gossip` can load
-// imports only the node's core.
+// imports only the node's core. A part of `withGossip` also imports that function, which alone can load it.
 // The sources cannot hold these imports, because the folders below `src/node` must not depend on it.
 import { posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -12,6 +12,8 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 const CORE = 'src/node/node-core.ts';
 const NODE = 'src/node/node.ts';
 const GROUPS = 'src/groups/group-chunk.ts';
+const WRAPPER = 'src/wrapper/with-gossip.ts';
+const WRAPPER_PARTS = ['src/wrapper/items/item-run.ts', 'src/wrapper/core/mailbox-passing.ts'];
 /** Small files that `withGossip` and groups both need. In the core's chunk they cost less than in one each. */
 export const WITH_NODE = [
   'src/base/util/alarm.ts',
@@ -50,8 +52,10 @@ export async function importsOfNode(extension) {
   const ofGossip = reachedFrom(['src/gossip.ts'], ['import-statement', 'dynamic-import']);
   const [ofNode, ofGroups] = [reachedFrom([NODE, ...WITH_NODE]), reachedFrom([GROUPS])];
   const usesGroups = (part) => [...reachedFrom([part])].some((file) => ofGroups.has(file) && !ofNode.has(file));
-  const importsOf = (part) =>
-    ofGossip.has(part) ? [CORE] : part !== GROUPS && usesGroups(part) ? [NODE, GROUPS] : [NODE];
+  const importsOf = (part) => {
+    if (ofGossip.has(part)) return WRAPPER_PARTS.includes(part) ? [CORE, WRAPPER] : [CORE];
+    return part !== GROUPS && usesGroups(part) ? [NODE, GROUPS] : [NODE];
+  };
   const linesOf = (part, files) =>
     files
       .map((file) => `import {} from './${posix.relative(posix.dirname(part), file.replace('.ts', extension))}';\n`)
