@@ -1,4 +1,4 @@
-/** Decides what the visitor should click next. It goes only by what the phones have reported, in any order of clicks. */
+/** Decides what the visitor clicks next. It goes only by what the phones have reported, in any order of clicks. */
 export const NAMES = ['Ann', 'Bob', 'Cat'] as const;
 export type Name = (typeof NAMES)[number];
 export type Thing = 'tent' | 'keys';

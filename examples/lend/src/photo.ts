@@ -1,8 +1,8 @@
 /** A message has 64 KiB, so a photo shrinks until it fits beside the text. Drawing it anew also drops its location. */
 const MAX_PHOTO_BYTES = 48_000;
 
-export async function shrink(source: ImageBitmapSource): Promise<Uint8Array> {
-  const image = await createImageBitmap(source);
+export async function shrink(file: Blob): Promise<Uint8Array> {
+  const image = await createImageBitmap(file);
   for (let edge = Math.min(800, Math.max(image.width, image.height)); ; edge *= 0.8) {
     const scale = edge / Math.max(image.width, image.height);
     const canvas = new OffscreenCanvas(Math.ceil(image.width * scale), Math.ceil(image.height * scale));
