@@ -1,4 +1,4 @@
-/** examples/board, as a family uses it through a relay. `PICTURE=1` rewrites docs/pictures/board.png. */
+/** examples/board, as a family uses it through a relay. `PICTURE=1` rewrites docs/pictures/board.webp. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { end } from '../tools/cli/processes.ts';
@@ -68,7 +68,7 @@ async function draw(laptop: Tab, phone: Tab): Promise<void> {
   await phone.press('Escape');
   const sheet = await site.browser.open(`data:text/html,${encodeURIComponent(html)}`);
   await sheet.emulate({ width: 1338, height: 512, scale: 1.25 });
-  writeFileSync(`${ROOT}docs/pictures/board.png`, await sheet.picture('png'));
+  writeFileSync(`${ROOT}docs/pictures/board.webp`, await sheet.picture('webp'));
 }
 
 (chromium === undefined ? describe.skip : describe)('the board', () => {
