@@ -1,10 +1,10 @@
-/** Outboxes beside the nodes and relays of releases 0.5 and 0.6, over real sockets. */
+/** Outboxes beside the nodes and relays of earlier releases that use none, over real sockets. */
 import { describe, expect, test } from '@jest/globals';
 import * as today from '../../src/index.ts';
 import { closedLater, relayOptions } from '../keepers/server/open/earlier-clients.ts';
 import { newDir } from '../store/keeper/embedded.ts';
 import { befriend, next } from '../support/nodes.ts';
-import { FIFTH, SIXTH, versionOf } from '../support/version.ts';
+import { FIFTH, SEVENTH, SIXTH, versionOf } from '../support/version.ts';
 
 class Person {
   readonly got: string[] = [];
@@ -36,10 +36,12 @@ class Person {
   }
 }
 
-describe.each([
+const BEFORE_OUTBOXES: [string, string][] = [
   ['0.5', FIFTH],
   ['0.6', SIXTH],
-])('release %s', (_, commit) => {
+];
+
+describe.each<[string, string]>([...BEFORE_OUTBOXES, ['0.7 without `outbox`', SEVENTH]])('release %s', (_, commit) => {
   test('a friend of it gets each line once over a link, also one that came through an outbox', async () => {
     const relay = closedLater(await today.createNode(relayOptions()));
     const options = { keepers: relay.addresses, outbox: true };
@@ -65,7 +67,9 @@ describe.each([
       ['answer', 'last'],
     ]);
   }, 120_000);
+});
 
+describe.each(BEFORE_OUTBOXES)('release %s', (_, commit) => {
   test('with a relay of it, a node says so once, and gossips over links', async () => {
     const relay = closedLater(await (await versionOf(commit)).createNode(relayOptions()));
     const options = { keepers: relay.addresses, outbox: true };

@@ -14,7 +14,11 @@ import { PLACES } from '../object/pair.ts';
 import { notes } from './notes.ts';
 
 const TODAY = { withGossip, startNode };
-const OLD: typeof TODAY = { ...(await versionOf(SIXTH)), ...(await versionOf(SIXTH, 'node/node')) };
+const EARLIER = { '0.6': await releaseAt(SIXTH), '0.7': await releaseAt(SEVENTH) };
+
+async function releaseAt(commit: string): Promise<typeof TODAY> {
+  return { ...(await versionOf(commit)), ...(await versionOf(commit, 'node/node')) };
+}
 
 class Typist {
   device!: Device;
@@ -177,9 +181,9 @@ describe.each(PLACES)('%s', (place) => {
     expect(ann.note.now()).toEqual({ body: 'before', cards: [], x: 7 });
   });
 
-  test('this release and 0.6 each start on the checkpoints of the other', async () => {
+  test.each(['0.6', '0.7'] as const)('this release and %s each start on the checkpoints of the other', async (name) => {
     const { world, ann } = await pair(place, { intervalMs: 0 });
-    for (const release of [OLD, TODAY]) {
+    for (const release of [EARLIER[name], TODAY]) {
       for (let n = 0; n < SNAPSHOT_EVERY; n += 1) await Promise.resolve(ann.note.type(String(n % 10), n % 7));
       await world.until(ann.app.saved());
       const { body } = ann;
@@ -190,7 +194,12 @@ describe.each(PLACES)('%s', (place) => {
     }
   });
 
-  test.each([1, 2, 3])('history %i with crashes, tabs, undo and 0.6 loses and doubles no character', async (seed) => {
+  test.each([
+    [1, '0.6'],
+    [2, '0.6'],
+    [3, '0.6'],
+    [4, '0.7'],
+  ] as const)('history %i with crashes, tabs, undo and %s loses and doubles no character', async (seed, name) => {
     const { world, ann, bob } = await pair(place);
     const random = seededRandom(seed);
     /** Each character is typed once. */
@@ -217,18 +226,18 @@ describe.each(PLACES)('%s', (place) => {
       if (action === 0) await edit(ann, ann.app.undo);
       else if (action === 1 && ann.release === TODAY) await ann.closeTab().then(() => ann.start());
       else if (action === 2) {
-        await bob.start(OLD);
+        await bob.start(EARLIER[name]);
         for (let count = 0; count < 6; count += 1) await edit(bob, () => press(bob));
         await bob.device.stop();
         await world.settle();
       } else {
         await world.settle(1_000);
         await ann.device.crash();
-        await ann.start(action === 3 ? OLD : TODAY);
+        await ann.start(action === 3 ? EARLIER[name] : TODAY);
       }
     }
     await ann.device.stop();
-    await Promise.all([ann.start(), bob.start(OLD)]);
+    await Promise.all([ann.start(), bob.start(EARLIER[name])]);
     await world.settle();
     expect([[...ann.body].sort(), bob.body]).toEqual([[...expected].sort(), ann.body]);
   });

@@ -1,0 +1,28 @@
+/** A program for an earlier release finds every export and every member that it could use. */
+import { expect, test } from '@jest/globals';
+import * as today from '../../src/index.ts';
+import { closedLater } from '../keepers/server/open/earlier-clients.ts';
+import { newDir } from '../store/keeper/embedded.ts';
+import { SEVENTH, SIXTH, versionOf } from '../support/version.ts';
+
+function membersOf(object: object | null): string[] {
+  if (object === null || object === Object.prototype) return [];
+  return [...Object.getOwnPropertyNames(object), ...membersOf(Object.getPrototypeOf(object) as object | null)];
+}
+
+async function namesIn(hearsay: typeof today): Promise<string[]> {
+  const node = closedLater(await hearsay.createNode({ dir: newDir(), listen: false, direct: false }));
+  const app = await node.run('chat', hearsay.withGossip({}, { marks: hearsay.defineMarks({ line: String }) }));
+  const tab = hearsay.tabNode({ dir: 'earlier-api' });
+  const handles = { hearsay, node, app, tab, pals: node.pals, me: node.me, group: await node.group('trip') };
+  return Object.entries(handles).flatMap(([name, handle]) => membersOf(handle).map((member) => `${name}.${member}`));
+}
+
+test.each([
+  ['0.6', SIXTH],
+  ['0.7', SEVENTH],
+])('the main entry and its handles have all names of release %s', async (_, commit) => {
+  const [before, now] = [await namesIn(await versionOf(commit)), await namesIn(today)];
+  expect(before).toEqual(expect.arrayContaining(['hearsay.withGossip', 'app.publish', 'group.send']));
+  expect(before.filter((name) => !now.includes(name))).toEqual([]);
+});
