@@ -1,7 +1,10 @@
 /** `npm test`: Jest on the default tiers, unless the arguments name files or tiers. */
 import process from 'node:process';
-import { buildArgv, run } from 'jest';
-import { DEFAULT_TIERS } from './tiers.js';
+import { installIfNeeded } from '../../scripts/install-if-needed.js';
+
+installIfNeeded();
+const { buildArgv, run } = await import('jest');
+const { DEFAULT_TIERS } = await import('./tiers.js');
 
 const args = process.argv.slice(2);
 const { _: files, testPathPatterns, selectProjects } = await buildArgv(args);
