@@ -3,6 +3,7 @@ import { expect, test } from '@jest/globals';
 import { restoreNotice, statementsInNotice } from '../../src/groups/devices/signed-device-lists.ts';
 import { dataIn } from '../../src/marks/payload-cbor-codec.ts';
 import { Town, Visitor } from './visitors.ts';
+import '../support/cheap-scrypt.ts';
 
 /** Ann is Bob's mutual friend. Dan has not added Bob back, and would hear anybody. */
 async function withNewPhone(how: 'restored' | 'linked') {

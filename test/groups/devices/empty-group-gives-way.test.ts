@@ -1,12 +1,9 @@
 /** A page has made its group at its first load, and then becomes a device of somebody. */
-import { describe, expect, jest, test } from '@jest/globals';
-import { primitives } from '../../../src/base/crypto/index.ts';
+import { describe, expect, test } from '@jest/globals';
 import type { NodeOptions } from '../../../src/index.ts';
 import { notes } from '../../wrapper/state/notes.ts';
 import { Timed, type Device } from '../support/timed.ts';
-
-const { scrypt } = primitives();
-jest.spyOn(primitives(), 'scrypt').mockImplementation((words, salt) => scrypt(words, salt, 10));
+import '../../support/cheap-scrypt.ts';
 
 async function runNotes({ node }: Device) {
   const own = notes();

@@ -6,6 +6,7 @@ import { signed } from '../../../src/groups/keys/keyring.ts';
 import { concat } from '../../../src/base/util/concat.ts';
 import { createIdentity } from '../../../src/transport/identity.ts';
 import { Timed } from '../support/timed.ts';
+import '../../support/cheap-scrypt.ts';
 
 /** Ann has a backup from before she joined Cat's group. Only Bob is her friend. */
 async function trip(version?: 2 | 3) {

@@ -2,6 +2,7 @@
 import { expect, test } from '@jest/globals';
 import { addAt, itemsAt } from '../support/list-app.ts';
 import { Timed } from '../support/timed.ts';
+import '../../support/cheap-scrypt.ts';
 
 test.each([
   ['had heard of the backup', true, 20],

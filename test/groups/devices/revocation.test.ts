@@ -4,6 +4,7 @@ import { implementationOf } from '../../../src/base/util/public-api-facade.ts';
 import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
 import { RunningGroups } from '../../../src/groups/lifecycle/running-groups.ts';
 import { Timed, type Device } from '../support/timed.ts';
+import '../../support/cheap-scrypt.ts';
 
 afterEach(() => void jest.restoreAllMocks());
 

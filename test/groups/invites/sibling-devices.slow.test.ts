@@ -1,11 +1,7 @@
 /** A link from before a removal refuses the removed person's devices, also those that the group has never seen. */
-import { describe, expect, jest, test } from '@jest/globals';
-import { primitives } from '../../../src/base/crypto/index.ts';
+import { describe, expect, test } from '@jest/globals';
 import { Friends, history, linesOf, people } from '../support/friends.ts';
-
-// A cheap scrypt, since the real cost is half a second of CPU for each backup and each restore.
-const { scrypt } = primitives();
-jest.spyOn(primitives(), 'scrypt').mockImplementation((words, salt) => scrypt(words, salt, 10));
+import '../../support/cheap-scrypt.ts';
 
 /** This name has the most bytes that a name may have, and each of them takes three in a path. */
 const LONGEST_NAME = 'é'.repeat(32);

@@ -6,6 +6,7 @@ import { FORGET_BATCH } from '../../../src/groups/membership/v3/garbage-collecti
 import { createIdentity } from '../../../src/transport/identity.ts';
 import { done } from '../roles/ranked.ts';
 import { Timed, type Device } from '../support/timed.ts';
+import '../../support/cheap-scrypt.ts';
 
 /** Joins without befriending the inviter, who would otherwise pass on the news of a lost device. */
 async function joinAsGuest(world: Timed, guest: Device, inviter: Device): Promise<void> {

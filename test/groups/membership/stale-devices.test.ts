@@ -2,6 +2,7 @@
 import { expect, test } from '@jest/globals';
 import { done, keeperOf, stopAll } from '../roles/ranked.ts';
 import { Timed, type Device } from '../support/timed.ts';
+import '../../support/cheap-scrypt.ts';
 
 const ANY = { anyMember: true, people: 2 } as const;
 

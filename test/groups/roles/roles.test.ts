@@ -3,6 +3,7 @@ import { describe, expect, jest, test } from '@jest/globals';
 import { RoleStatements } from '../../../src/groups/membership/v3/role-statements.ts';
 import { Timed, type Device } from '../support/timed.ts';
 import { done, keeperOf, rankedGroup, rolesAt, startAll, stopAll } from './ranked.ts';
+import '../../support/cheap-scrypt.ts';
 
 const refusal = (value: string): object => ({
   code: 'HEARSAY_REFUSED',

@@ -1,6 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { defineMarks } from '../../../src/index.ts';
 import { DAY_MS, Offer, schemas, Town, type Lender } from './lenders.ts';
+import '../../support/cheap-scrypt.ts';
 
 const family = { tell: { label: 'family' } };
 const shownBy = (...all: readonly Lender[]): unknown => all.map(({ shown }) => shown);

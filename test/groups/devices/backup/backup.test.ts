@@ -1,7 +1,6 @@
 /** A backup makes a new device of the same person. */
-import { expect, jest, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 import { filter, firstValueFrom } from 'rxjs';
-import { primitives } from '../../../../src/base/crypto/index.ts';
 import { implementationOf } from '../../../../src/base/util/public-api-facade.ts';
 import type { GroupHandle } from '../../../../src/groups/api/group-handle.ts';
 import { createIdentity, createNode } from '../../../../src/index.ts';
@@ -9,10 +8,7 @@ import { newDir } from '../../../tools/cli/processes.ts';
 import { Friends, history, linesOf, people } from '../../support/friends.ts';
 import { newRemains } from '../../../support/nodes.ts';
 import { FIRST, versionOf } from '../../../support/version.ts';
-
-// Each backup and each return costs half a second of CPU, to make guesses slow. backup-file.test.ts pays that.
-const { scrypt } = primitives();
-jest.spyOn(primitives(), 'scrypt').mockImplementation((words, salt) => scrypt(words, salt, 10));
+import '../../../support/cheap-scrypt.ts';
 
 const count = (lines: number) => (all: readonly string[]) => all.length === lines;
 

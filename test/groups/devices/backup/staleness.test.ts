@@ -3,6 +3,7 @@ import { expect, test } from '@jest/globals';
 import { defineMarks, withGossip } from '../../../../src/index.ts';
 import { addAt, listAt } from '../../support/list-app.ts';
 import { Timed, type Device } from '../../support/timed.ts';
+import '../../../support/cheap-scrypt.ts';
 
 const runTips = (world: Timed, { node }: Device) =>
   world.until(node.run('tips', withGossip({}, { marks: defineMarks({ tip: String }) })));

@@ -4,6 +4,7 @@ import { KeeperBacklog } from '../../../../src/groups/keepers/client/keeper-back
 import type { RemoteStore } from '../../../../src/groups/keepers/client/remote-store-state.ts';
 import { addAt, itemsAt, listAt } from '../../support/list-app.ts';
 import { Timed } from '../../support/timed.ts';
+import '../../../support/cheap-scrypt.ts';
 
 const DAY_MS = 24 * 3_600_000;
 /** Each takes a round trip to the keeper, so together they take longer than a removal waits for members. */

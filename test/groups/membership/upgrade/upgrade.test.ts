@@ -14,6 +14,7 @@ import { MemoryNetwork } from '../../../../src/transport/memory-transport.ts';
 import { openDoc } from '../../../../src/integrations/yjs/index.ts';
 import { done, keeperOf, rolesAt, startAll, stopAll } from '../../roles/ranked.ts';
 import { Timed, type Device } from '../../support/timed.ts';
+import '../../../support/cheap-scrypt.ts';
 
 const versionsAt = (...devices: readonly Device[]): number[] => devices.map(({ trip }) => trip.protocolVersion);
 const shellOf = ({ trip }: Device): GroupShell => (implementationOf(trip) as GroupHandle).shell;
