@@ -357,6 +357,8 @@ async function newLink(tab: Tab, label: string): Promise<string> {
     await visit(bob, urlOf({ hasStep: true }));
     await find(bob, '.words blockquote', 'Buy nails');
     expect(await data(bob)).toMatchObject({ note: '', ticks: 100 });
+    // Otherwise each later visit would read the old group, and bring back a text that Bob has dismissed.
+    await bob.run(() => until(() => !JSON.stringify(Reflect.get(globalThis, 'localStorage')).includes('filesFrom')));
     await Promise.all([ann.close(), bob.close()]);
   });
 
