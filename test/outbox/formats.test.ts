@@ -109,6 +109,18 @@ describe('an envelope', () => {
     expect(cuts.filter((bytes) => open(fromAnn(bob), context, bytes))).toEqual([]);
   });
 
+  test('does not open under an unknown version, even with a true tag', () => {
+    const counts = [1, 2].map((version) => {
+      const envelope = Buffer.from(both);
+      const covered = envelope.subarray(0, -256);
+      const tagAt = envelope.indexOf(spec.tag(fromAnn(bob), covered));
+      envelope[0] = version;
+      envelope.set(spec.tag(fromAnn(bob), covered), tagAt);
+      return open(fromAnn(bob), context, envelope)?.count;
+    });
+    expect(counts).toEqual([7, undefined]);
+  });
+
   test('does not open when its tags have moved', () => {
     const moved = Buffer.concat([both.subarray(0, -256), both.subarray(-240), both.subarray(-256, -240)]);
     expect(open(fromAnn(bob), context, moved)).toBeUndefined();

@@ -54,6 +54,22 @@ test('an outbox at its limit goes on sending, and reports the lines that make wa
   expect(Math.abs(ann.node.metrics().outbox!.bytes - MAX_CHAIN_BYTES)).toBeLessThan(50_000);
 }, 120_000);
 
+test('both ends learn of lines that left a full backlog while the relay was away', async () => {
+  const town = await new Town().startRelay();
+  const [ann, bob] = await town.line(['ann', 'bob'], { outbox: true, limits: { maxPayloadWindowBytes: 2 ** 20 } });
+  await town.main.stop();
+  await town.come(ann);
+  // 18 MB: more than the journal and the cache in RAM hold.
+  for (let at = 0; at < 300; at += 1) await ann.app.publish('line', `${at}`.padEnd(60_000));
+  await town.startRelay();
+  await town.until(next(ann.app.status$, mayClose));
+  await town.leave(ann);
+  await town.visit(bob, () => next(bob.app.status$, mayClose));
+  const count = 300 - bob.got.length;
+  expect(named(ann, 'outbox-trimmed')).toMatchObject([{ reason: 'size', count }]);
+  expect(named(bob, 'missed')).toMatchObject([{ count }]);
+});
+
 test('the limit of friends warns early, shows in the status, and ends with a drop', async () => {
   const town = await new Town().startRelay();
   const [ann, bob] = [new Visitor('ann'), new Visitor('bob')];

@@ -143,6 +143,20 @@ test('a visit subscribes again after an endpoint is gone or the key has changed,
   await town.leave(ann);
 });
 
+test('a permission that returns after a denial is `pending` until the relay has the registration again', async () => {
+  const { town, ann, profile, notifications } = await setUp();
+  await town.until(notifications.enable());
+  profile.granted = 'denied';
+  profile.changed();
+  await town.pass(1_000);
+  profile.granted = 'granted';
+  expect([notifications.state, town.gauges().registrations]).toEqual(['pending', 0]);
+  profile.changed();
+  await town.pass(1_000);
+  expect([notifications.state, town.gauges().registrations]).toEqual(['on', 1]);
+  await town.leave(ann);
+});
+
 test('outside a browser the state is `unsupported`, and without `outbox` `enable` rejects', async () => {
   const options = { dir: 'notifications', keepers: ['ws://127.0.0.1:1'] };
   expect(await tabNode({ ...options, outbox: true }).notifications.enable()).toBe('unsupported');

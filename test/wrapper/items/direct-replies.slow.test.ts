@@ -61,6 +61,21 @@ test('a box that a full mailbox has refused is posted again during the visit', a
   expect([ann.app.replies()[1]?.state, ann.app.status.unconfirmed]).toEqual(['left', 0]);
 });
 
+test('a reply whose body a full relay has refused leaves during the same visit, once there is room', async () => {
+  const { town, ann, cat } = await Correspondents.meet();
+  await town.says(cat, 'May I?');
+  await town.relay.start({ quotaBytes: 65_536 });
+  await town.start(ann);
+  await town.settle();
+  await town.until(writeMany(ann, 12, 6_000));
+  await town.settle();
+  expect(ann.app.status).toMatchObject({ isKeeperFull: true });
+  await town.relay.start();
+  await town.pass(60_000);
+  await town.stop(ann);
+  expect((await town.visit(cat)).split(',').length).toBe(13);
+});
+
 test.each(['a box', 'its disk'])("the sender's next visit repairs a relay that has lost %s", async (lost) => {
   const { town, ann, cat } = await Correspondents.meet();
   await town.visit(cat, () => (lost === 'a box' && interceptBox(undefined), write(cat, 'May I?')));

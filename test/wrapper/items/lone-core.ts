@@ -96,7 +96,8 @@ export function seedOf(name: string): Uint8Array {
 export function candidateOf(name: string, number: number, what = 0, expires = NOW + TTL_MS): Candidate {
   const [seed, origin] = [seedOf(name), { mark: 'offer', by: undefined }];
   const content = { expires, isLabelled: false, payload: Uint8Array.of(what) };
-  const version = signVersion(scope, seed, origin, signHead(scope, seed, number, NOW + TTL_MS), content);
+  const head = signHead(scope, seed, number, Math.max(expires, NOW + TTL_MS));
+  const version = signVersion(scope, seed, origin, head, content);
   return { ...origin, version, rumor: rumorOf(encodeVersion(version)), key: name };
 }
 
