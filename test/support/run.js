@@ -12,4 +12,6 @@ const hasChosen = files.length > 0 || testPathPatterns !== undefined || selectPr
 
 // As Jest's own command does.
 process.env['NODE_ENV'] ??= 'test';
+// Workers inherit this. These tests are too short to earn back the time that V8 spends on inlining.
+if (!hasChosen) process.execArgv.push('--no-turbo-inlining');
 await run(hasChosen ? args : [...args, '--selectProjects', ...DEFAULT_TIERS]);
