@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { PeerId } from '../../src/base/ids.ts';
-import { MailLedger, MAX_SENDERS, TICKET_LIFE_MS } from '../../src/outbox/mail/mail-ledger.ts';
+import { MailLedger, MAX_SENDERS, TICKET_LIFE_MS } from '../../src/outbox/mailbox/mail-ledger.ts';
 
 const [ANN, RELAY] = ['ann', 'relay'] as PeerId[] as [PeerId, PeerId];
 const ticket = (number: number) => new Uint8Array(20).fill(number, 3);

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { ReadWindow } from '../../src/outbox/read-window.ts';
+import { ReadWindow } from '../../src/outbox/relays/read-window.ts';
 
 test('64 small reads are under way at once, and only four once an answer has had 1 MiB', async () => {
   const window = new ReadWindow();

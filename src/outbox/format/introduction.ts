@@ -9,7 +9,7 @@ import { tupleOf } from '../../base/util/zod-tuple.ts';
 import { MAX_MAILBOX_ITEM_BYTES } from '../../keepers/wire.ts';
 import { dataIn, encodePayload } from '../../marks/payload-cbor-codec.ts';
 import { TOKEN_BYTES } from '../../pals/messages.ts';
-import { TICKET_BYTES } from '../mail/mailed-poke.ts';
+import { TICKET_BYTES } from '../mailbox/mailed-poke.ts';
 import { envelopeBytes, seal } from './envelope.ts';
 
 export const INTRODUCTION_CONTEXT = 'introduction';

@@ -2,9 +2,9 @@
 import type { Trust } from '../../base/agent.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Whos } from '../../wrapper/config.ts';
-import type { Audiences } from '../audiences.ts';
-import type { KeeperLinks } from '../keeper-links.ts';
-import type { OutboxRecords } from '../outbox-records.ts';
+import type { Audiences } from '../apps/audiences.ts';
+import type { KeeperLinks } from '../relays/keeper-links.ts';
+import type { OutboxRecords } from '../saved/outbox-records.ts';
 
 export interface PushPort {
   readonly clock: Clock;

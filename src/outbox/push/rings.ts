@@ -5,11 +5,11 @@
 import type { PeerId } from '../../base/ids.ts';
 import { MAX_FOLLOWED } from '../../keepers/outbox-wire.ts';
 import { MAX_RUNG, PUSH_RING } from '../../keepers/push-wire.ts';
-import type { Audiences } from '../audiences.ts';
+import type { Audiences } from '../apps/audiences.ts';
 import { contextOf, kindIn } from '../format/outbox-keys.ts';
-import type { KeeperLink } from '../keeper-link.ts';
-import type { KeeperSession } from '../keeper-session.ts';
-import type { OutboxRecords, WaitingRing } from '../outbox-records.ts';
+import type { KeeperLink } from '../relays/keeper-link.ts';
+import type { KeeperSession } from '../relays/keeper-session.ts';
+import type { OutboxRecords, WaitingRing } from '../saved/outbox-records.ts';
 
 export interface RingsPort {
   readonly records: OutboxRecords;

@@ -1,5 +1,5 @@
 /** The steps of a history of visits. Each returns `false` if shrinking has dropped a step that it needs. */
-import { BODY_FROM_BYTES } from '../../../../../src/outbox/rumor-lister.ts';
+import { BODY_FROM_BYTES } from '../../../../../src/outbox/writing/rumor-lister.ts';
 import type { Whos } from '../../../../../src/wrapper/config.ts';
 import { Disk } from '../machine/disk.ts';
 import { machine } from '../machine/machine.ts';

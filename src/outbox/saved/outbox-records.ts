@@ -12,20 +12,20 @@
  *     relays                         the relay behind each address of `keepers`
  *     writer/<peer>                  this device's positions in that peer's outbox
  */
-import type { Clock } from '../base/clock.ts';
-import { primitives } from '../base/crypto/index.ts';
-import type { PeerId } from '../base/ids.ts';
-import type { ChainEnds } from '../keepers/outbox-wire.ts';
-import { SavedRecords } from '../runtime/host/state/saved-records.ts';
-import type { Store } from '../store/store.ts';
-import type { Whos } from '../wrapper/config.ts';
-import { BodyReferences, type BodyReference } from './core/body-references.ts';
-import { Contacts, type Contact } from './core/contacts.ts';
-import { groupBy } from './core/drafts.ts';
-import { newHead, OwnChain, type ChainHead, type Letter } from './core/own-chain.ts';
-import { OwnRelays, type SavedRelays } from './core/own-relays.ts';
-import { hexOf, type ReadPosition } from './core/read-position.ts';
-import { MailLedger, type MailRecord } from './mail/mail-ledger.ts';
+import type { Clock } from '../../base/clock.ts';
+import { primitives } from '../../base/crypto/index.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { ChainEnds } from '../../keepers/outbox-wire.ts';
+import { SavedRecords } from '../../runtime/host/state/saved-records.ts';
+import type { Store } from '../../store/store.ts';
+import type { Whos } from '../../wrapper/config.ts';
+import { BodyReferences, type BodyReference } from '../core/body-references.ts';
+import { Contacts, type Contact } from '../core/contacts.ts';
+import { groupBy } from '../core/drafts.ts';
+import { newHead, OwnChain, type ChainHead, type Letter } from '../core/own-chain.ts';
+import { OwnRelays, type SavedRelays } from '../core/own-relays.ts';
+import { hexOf, type ReadPosition } from '../core/read-position.ts';
+import { MailLedger, type MailRecord } from '../mailbox/mail-ledger.ts';
 import { OUTBOX_RECORDS } from './outbox-records-name.ts';
 import { SavedMap } from './saved-map.ts';
 

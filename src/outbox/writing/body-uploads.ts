@@ -1,11 +1,11 @@
 /** Sees to it that the relays have the bodies which one app lists, and no longer those that are over. I/O adapter. */
-import type { Clock } from '../base/clock.ts';
-import { primitives } from '../base/crypto/index.ts';
-import { untilOf, type BodyReference, type BodyReferences } from './core/body-references.ts';
-import { DAY_MS } from './core/read-position.ts';
-import { BODY_KEY_BYTES } from './format/body.ts';
-import { inParallel } from './in-parallel.ts';
-import type { BodyState, KeeperSession } from './keeper-session.ts';
+import type { Clock } from '../../base/clock.ts';
+import { primitives } from '../../base/crypto/index.ts';
+import { untilOf, type BodyReference, type BodyReferences } from '../core/body-references.ts';
+import { DAY_MS } from '../core/read-position.ts';
+import { BODY_KEY_BYTES } from '../format/body.ts';
+import { inParallel } from '../relays/in-parallel.ts';
+import type { BodyState, KeeperSession } from '../relays/keeper-session.ts';
 
 export interface BodyUploadsPort {
   readonly clock: Clock;

@@ -1,21 +1,21 @@
 /** Puts one running app's rumors, first answers and lasting pokes into its own chains. I/O adapter. */
-import type { Clock } from '../base/clock.ts';
-import type { PeerId } from '../base/ids.ts';
-import type { TakenRumor, Taking } from '../runtime/exchange/outbox-cursor.ts';
-import type { Delivery } from '../runtime/host/lasting/lasting-poke-table.ts';
-import { halfOf, type AttachedApp } from './attached-app.ts';
+import type { Clock } from '../../base/clock.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { TakenRumor, Taking } from '../../runtime/exchange/outbox-cursor.ts';
+import type { Delivery } from '../../runtime/host/lasting/lasting-poke-table.ts';
+import { halfOf, type AttachedApp } from '../apps/attached-app.ts';
 import { BODY_WIDTH, type BodyUploads } from './body-uploads.ts';
-import { draftsOf, groupBy, sharedDrafts, type Addressed } from './core/drafts.ts';
-import { LateAnswers, takenRumor } from './core/late-answers.ts';
-import { MAX_CHAIN_BYTES, type OwnChain } from './core/own-chain.ts';
-import { hexOf, RUMOR_LIFE_MS } from './core/read-position.ts';
-import { encodeEntries, entriesIn, type AgainEntry, type ReferenceEntry, type RumorEntry } from './format/entries.ts';
-import { contextOf } from './format/outbox-keys.ts';
+import { draftsOf, groupBy, sharedDrafts, type Addressed } from '../core/drafts.ts';
+import { LateAnswers, takenRumor } from '../core/late-answers.ts';
+import { MAX_CHAIN_BYTES, type OwnChain } from '../core/own-chain.ts';
+import { hexOf, RUMOR_LIFE_MS } from '../core/read-position.ts';
+import { encodeEntries, entriesIn, type AgainEntry, type ReferenceEntry, type RumorEntry } from '../format/entries.ts';
+import { contextOf } from '../format/outbox-keys.ts';
 import { greetingFor, type Greeting } from './greeting.ts';
-import { inParallel } from './in-parallel.ts';
-import type { KeeperSession } from './keeper-session.ts';
-import type { AppRecord, OutboxRecords } from './outbox-records.ts';
-import type { Rings } from './push/rings.ts';
+import { inParallel } from '../relays/in-parallel.ts';
+import type { KeeperSession } from '../relays/keeper-session.ts';
+import type { AppRecord, OutboxRecords } from '../saved/outbox-records.ts';
+import type { Rings } from '../push/rings.ts';
 import { isVersion, listed } from './rumor-lister.ts';
 
 /** How a step has ended. `more`: it has left work for the next round. `full` and `failed` are tried again later. */

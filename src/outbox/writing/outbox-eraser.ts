@@ -1,18 +1,18 @@
 /** Erases the outbox of a node that has turned the option off: at each relay, and then on the device. I/O adapter. */
-import { primitives } from '../base/crypto/index.ts';
-import type { PeerId } from '../base/ids.ts';
-import { INTRODUCE } from '../keepers/outbox-wire.ts';
-import { PUSH_REGISTER } from '../keepers/push-wire.ts';
-import { eraseAgent } from '../store/agent-state-deletion.ts';
+import { primitives } from '../../base/crypto/index.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { INTRODUCE } from '../../keepers/outbox-wire.ts';
+import { PUSH_REGISTER } from '../../keepers/push-wire.ts';
+import { eraseAgent } from '../../store/agent-state-deletion.ts';
 import { BODY_WIDTH } from './body-uploads.ts';
-import { sealIntroduction, type IntroductionContent } from './format/introduction.ts';
-import { OutboxKeys, proofOf, storeIdOf } from './format/outbox-keys.ts';
-import { inParallel } from './in-parallel.ts';
-import { KeeperLink } from './keeper-link.ts';
-import type { KeeperSession } from './keeper-session.ts';
-import type { KeeperPort } from './outbox-port.ts';
-import { OUTBOX_RECORDS } from './outbox-records-name.ts';
-import { OutboxRecords } from './outbox-records.ts';
+import { sealIntroduction, type IntroductionContent } from '../format/introduction.ts';
+import { OutboxKeys, proofOf, storeIdOf } from '../format/outbox-keys.ts';
+import { inParallel } from '../relays/in-parallel.ts';
+import { KeeperLink } from '../relays/keeper-link.ts';
+import type { KeeperSession } from '../relays/keeper-session.ts';
+import type { KeeperPort } from '../outbox-port.ts';
+import { OUTBOX_RECORDS } from '../saved/outbox-records-name.ts';
+import { OutboxRecords } from '../saved/outbox-records.ts';
 
 export class OutboxEraser {
   readonly #port: KeeperPort;

@@ -2,17 +2,17 @@
  * The outbox's subscriptions at the relay behind one address of `keepers`. A relay hears of the outbox, and of any
  * friend, only once it has shown that it serves outboxes. I/O adapter.
  */
-import type { PeerId } from '../base/ids.ts';
-import { isBytes } from '../base/util/is-bytes.ts';
-import { KeeperStoreClient } from '../keepers/keeper-store-client.ts';
-import { introducing, isOutboxState, OUTBOXES_PATH, WAITING, type OutboxState } from '../keepers/outbox-wire.ts';
-import { PUSH_KEY } from '../keepers/push-wire.ts';
-import { KEEPER, type KeeperStoreState, type MailboxItem } from '../keepers/wire.ts';
-import type { NodeEvent } from '../network/peers/node-events.ts';
-import { topicOf } from '../runtime/host/broadcast-registry.ts';
-import { parseAddress } from '../transport/address/address.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { isBytes } from '../../base/util/is-bytes.ts';
+import { KeeperStoreClient } from '../../keepers/keeper-store-client.ts';
+import { introducing, isOutboxState, OUTBOXES_PATH, WAITING, type OutboxState } from '../../keepers/outbox-wire.ts';
+import { PUSH_KEY } from '../../keepers/push-wire.ts';
+import { KEEPER, type KeeperStoreState, type MailboxItem } from '../../keepers/wire.ts';
+import type { NodeEvent } from '../../network/peers/node-events.ts';
+import { topicOf } from '../../runtime/host/broadcast-registry.ts';
+import { parseAddress } from '../../transport/address/address.ts';
 import { KeeperSession } from './keeper-session.ts';
-import type { KeeperPort } from './outbox-port.ts';
+import type { KeeperPort } from '../outbox-port.ts';
 
 /** `connecting` lasts until the first dial has an outcome. `outdated`: the relay serves no outboxes. */
 export type LinkState = 'connecting' | 'ready' | 'away' | 'outdated';

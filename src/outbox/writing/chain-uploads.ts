@@ -1,15 +1,15 @@
 /** Seals the letters of the own chains, and makes each relay's outbox equal to them. I/O adapter. */
-import type { Clock } from '../base/clock.ts';
-import { primitives } from '../base/crypto/index.ts';
-import type { PeerId } from '../base/ids.ts';
+import type { Clock } from '../../base/clock.ts';
+import { primitives } from '../../base/crypto/index.ts';
+import type { PeerId } from '../../base/ids.ts';
 import type { Outcome } from './app-writer.ts';
-import { ChainMirror, type Progress } from './core/chain-mirror.ts';
-import type { Letter, OwnChain } from './core/own-chain.ts';
-import { RUMOR_LIFE_MS } from './core/read-position.ts';
-import { seal } from './format/envelope.ts';
-import { chainNameOf, proofOf, storeIdOf, type OutboxKeys } from './format/outbox-keys.ts';
-import type { KeeperSession } from './keeper-session.ts';
-import { newEpoch, type OutboxRecords } from './outbox-records.ts';
+import { ChainMirror, type Progress } from '../core/chain-mirror.ts';
+import type { Letter, OwnChain } from '../core/own-chain.ts';
+import { RUMOR_LIFE_MS } from '../core/read-position.ts';
+import { seal } from '../format/envelope.ts';
+import { chainNameOf, proofOf, storeIdOf, type OutboxKeys } from '../format/outbox-keys.ts';
+import type { KeeperSession } from '../relays/keeper-session.ts';
+import { newEpoch, type OutboxRecords } from '../saved/outbox-records.ts';
 
 const NOTHING = new Uint8Array(0);
 

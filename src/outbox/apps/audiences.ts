@@ -1,8 +1,8 @@
 /** The outbox's view of trust. The policy is the one that decides on a link. */
-import type { Trust } from '../base/agent.ts';
-import type { PeerId } from '../base/ids.ts';
-import type { Whos } from '../wrapper/config.ts';
-import { HearTellPeerPolicy } from '../wrapper/core/hear-tell-peer-policy.ts';
+import type { Trust } from '../../base/agent.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { Whos } from '../../wrapper/config.ts';
+import { HearTellPeerPolicy } from '../../wrapper/core/hear-tell-peer-policy.ts';
 
 export class Audiences {
   readonly #our: PeerId;

@@ -1,11 +1,11 @@
 /** Deletes the own envelopes that are too old or too many. Readers find a gap, and the writer gets an event. */
-import { ITEM_BYTES } from '../keepers/wire.ts';
-import { revealGap } from './core/drafts.ts';
-import { MAX_CHAIN_BYTES, type Letter, type OwnChain } from './core/own-chain.ts';
-import { entriesIn } from './format/entries.ts';
-import { kindIn } from './format/outbox-keys.ts';
-import type { OutboxPort } from './outbox-port.ts';
-import type { OutboxRecords } from './outbox-records.ts';
+import { ITEM_BYTES } from '../../keepers/wire.ts';
+import { revealGap } from '../core/drafts.ts';
+import { MAX_CHAIN_BYTES, type Letter, type OwnChain } from '../core/own-chain.ts';
+import { entriesIn } from '../format/entries.ts';
+import { kindIn } from '../format/outbox-keys.ts';
+import type { OutboxPort } from '../outbox-port.ts';
+import type { OutboxRecords } from '../saved/outbox-records.ts';
 
 export interface ChainTrimmerPort extends Pick<OutboxPort, 'clock' | 'events'> {
   readonly records: OutboxRecords;

@@ -2,15 +2,15 @@
 import type { Clock } from '../../base/clock.ts';
 import { primitives } from '../../base/crypto/index.ts';
 import { HALF_ID_BYTES, type PeerId } from '../../base/ids.ts';
-import type { Outcome } from '../app-writer.ts';
-import type { AttachedApp } from '../attached-app.ts';
-import type { Audiences } from '../audiences.ts';
-import { BODY_WIDTH, type BodyUploads } from '../body-uploads.ts';
+import type { Outcome } from '../writing/app-writer.ts';
+import type { AttachedApp } from '../apps/attached-app.ts';
+import type { Audiences } from '../apps/audiences.ts';
+import { BODY_WIDTH, type BodyUploads } from '../writing/body-uploads.ts';
 import { hexOf, RUMOR_LIFE_MS } from '../core/read-position.ts';
 import { MAX_MAILED } from '../format/introduction.ts';
-import { inParallel } from '../in-parallel.ts';
-import type { KeeperSession } from '../keeper-session.ts';
-import type { OutboxRecords } from '../outbox-records.ts';
+import { inParallel } from '../relays/in-parallel.ts';
+import type { KeeperSession } from '../relays/keeper-session.ts';
+import type { OutboxRecords } from '../saved/outbox-records.ts';
 import type { SentPoke } from './mail-ledger.ts';
 import { tagOf, ticketOf, type MailedPoke } from './mailed-poke.ts';
 

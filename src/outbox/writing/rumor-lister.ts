@@ -1,10 +1,10 @@
 /** Turns one app's rumors into entries: small ones as they are, and the others as references to bodies. I/O adapter. */
-import { VERSION_SUFFIX } from '../marks/keyed-marks.ts';
-import { parseRumor } from '../marks/rumor-format.ts';
+import { VERSION_SUFFIX } from '../../marks/keyed-marks.ts';
+import { parseRumor } from '../../marks/rumor-format.ts';
 import type { BodyUploads } from './body-uploads.ts';
-import { hexOf } from './core/read-position.ts';
-import type { ReferenceEntry, RumorEntry } from './format/entries.ts';
-import type { KeeperSession } from './keeper-session.ts';
+import { hexOf } from '../core/read-position.ts';
+import type { ReferenceEntry, RumorEntry } from '../format/entries.ts';
+import type { KeeperSession } from '../relays/keeper-session.ts';
 
 /** `full`: the reference is listed, but no relay had room for its body. */
 export type Listed =

@@ -1,15 +1,15 @@
 /** Posts this device's introductions, and takes those of others from its mailbox. I/O adapter. */
-import { primitives } from '../base/crypto/index.ts';
-import type { PeerId } from '../base/ids.ts';
-import { INTRODUCE, MAX_INTRODUCTIONS, TOOK_INTRODUCTIONS } from '../keepers/outbox-wire.ts';
-import type { MailboxItem } from '../keepers/wire.ts';
-import { encodePayload } from '../marks/payload-cbor-codec.ts';
-import { tokenHash } from '../pals/invite-table.ts';
-import { PALS, REDEEM } from '../pals/messages.ts';
-import { topicOf } from '../runtime/host/broadcast-registry.ts';
-import type { Outcome } from './app-writer.ts';
-import type { Audiences } from './audiences.ts';
-import { open } from './format/envelope.ts';
+import { primitives } from '../../base/crypto/index.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { INTRODUCE, MAX_INTRODUCTIONS, TOOK_INTRODUCTIONS } from '../../keepers/outbox-wire.ts';
+import type { MailboxItem } from '../../keepers/wire.ts';
+import { encodePayload } from '../../marks/payload-cbor-codec.ts';
+import { tokenHash } from '../../pals/invite-table.ts';
+import { PALS, REDEEM } from '../../pals/messages.ts';
+import { topicOf } from '../../runtime/host/broadcast-registry.ts';
+import type { Outcome } from '../writing/app-writer.ts';
+import type { Audiences } from '../apps/audiences.ts';
+import { open } from '../format/envelope.ts';
 import {
   fitted,
   INTRODUCTION_CONTEXT,
@@ -18,14 +18,14 @@ import {
   sealIntroduction,
   type IntroductionContent,
   type RedemptionAnswer,
-} from './format/introduction.ts';
-import { chainNameOf, kindIn, type OutboxKeys } from './format/outbox-keys.ts';
-import { inParallel } from './in-parallel.ts';
-import type { KeeperSession } from './keeper-session.ts';
-import type { MailWriter } from './mail/mail-writer.ts';
-import type { OutboxPort } from './outbox-port.ts';
-import type { OutboxRecords } from './outbox-records.ts';
-import type { Rings } from './push/rings.ts';
+} from '../format/introduction.ts';
+import { chainNameOf, kindIn, type OutboxKeys } from '../format/outbox-keys.ts';
+import { inParallel } from '../relays/in-parallel.ts';
+import type { KeeperSession } from '../relays/keeper-session.ts';
+import type { MailWriter } from './mail-writer.ts';
+import type { OutboxPort } from '../outbox-port.ts';
+import type { OutboxRecords } from '../saved/outbox-records.ts';
+import type { Rings } from '../push/rings.ts';
 import type { Redemptions } from './redemptions.ts';
 
 export interface IntroductionsPort extends Pick<OutboxPort, 'host' | 'network' | 'clock' | 'reservationAt'> {

@@ -1,12 +1,12 @@
 /** Tells an app with `passWaitMs` when the outboxes are read, and which absent pals can be proxies. I/O adapter. */
 import type { Clock } from '../../base/clock.ts';
 import type { PeerId } from '../../base/ids.ts';
-import type { AttachedApp } from '../attached-app.ts';
-import type { Audiences } from '../audiences.ts';
+import type { AttachedApp } from '../apps/attached-app.ts';
+import type { Audiences } from '../apps/audiences.ts';
 import { contextOf } from '../format/outbox-keys.ts';
-import type { KeeperLinks } from '../keeper-links.ts';
-import type { OutboxReader } from '../outbox-reader.ts';
-import type { OutboxRecords } from '../outbox-records.ts';
+import type { KeeperLinks } from '../relays/keeper-links.ts';
+import type { OutboxReader } from '../reading/outbox-reader.ts';
+import type { OutboxRecords } from '../saved/outbox-records.ts';
 import type { MailReader } from './mail-reader.ts';
 
 export interface StemSurveyorPort {

@@ -1,25 +1,25 @@
 /** The view of one app's share of the outbox, for the runtime, `app.status` and `app.explain`. */
-import type { WhyNot } from '../base/delivery-trace-types.ts';
-import { HALF_ID_BYTES, type PeerId } from '../base/ids.ts';
-import type { AppOutbox, OutboxFlags } from '../runtime/host/rumors/app-outbox.ts';
-import type { AppWriter } from './app-writer.ts';
+import type { WhyNot } from '../../base/delivery-trace-types.ts';
+import { HALF_ID_BYTES, type PeerId } from '../../base/ids.ts';
+import type { AppOutbox, OutboxFlags } from '../../runtime/host/rumors/app-outbox.ts';
+import type { AppWriter } from '../writing/app-writer.ts';
 import { halfOf, type AttachedApp } from './attached-app.ts';
 import type { Audiences } from './audiences.ts';
-import type { BodyUploads } from './body-uploads.ts';
-import type { Letter, OwnChain } from './core/own-chain.ts';
-import { hexOf, type ReadPosition } from './core/read-position.ts';
-import { entriesIn } from './format/entries.ts';
-import { contextOf } from './format/outbox-keys.ts';
-import type { KeeperLinks } from './keeper-links.ts';
-import type { MailReader } from './mail/mail-reader.ts';
-import type { MailWriter } from './mail/mail-writer.ts';
-import { mailedStems } from './mail/mailed-stems.ts';
-import type { StemSurveyor } from './mail/stem-surveyor.ts';
-import type { OutboxReader } from './outbox-reader.ts';
-import type { OutboxRecords } from './outbox-records.ts';
-import type { OutboxWriter } from './outbox-writer.ts';
-import type { Rings } from './push/rings.ts';
-import type { Redemptions } from './redemptions.ts';
+import type { BodyUploads } from '../writing/body-uploads.ts';
+import type { Letter, OwnChain } from '../core/own-chain.ts';
+import { hexOf, type ReadPosition } from '../core/read-position.ts';
+import { entriesIn } from '../format/entries.ts';
+import { contextOf } from '../format/outbox-keys.ts';
+import type { KeeperLinks } from '../relays/keeper-links.ts';
+import type { MailReader } from '../mailbox/mail-reader.ts';
+import type { MailWriter } from '../mailbox/mail-writer.ts';
+import { mailedStems } from '../mailbox/mailed-stems.ts';
+import type { StemSurveyor } from '../mailbox/stem-surveyor.ts';
+import type { OutboxReader } from '../reading/outbox-reader.ts';
+import type { OutboxRecords } from '../saved/outbox-records.ts';
+import type { OutboxWriter } from '../writing/outbox-writer.ts';
+import type { Rings } from '../push/rings.ts';
+import type { Redemptions } from '../mailbox/redemptions.ts';
 
 export interface AppViewPort {
   readonly records: OutboxRecords;

@@ -1,11 +1,11 @@
 /** Writes the first answers for a pal who is away. Long ones become bundles, which no other reader fetches. */
-import type { PeerId } from '../base/ids.ts';
-import type { AttachedApp } from './attached-app.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { AttachedApp } from '../apps/attached-app.ts';
 import { BODY_WIDTH, type BodyUploads } from './body-uploads.ts';
-import { hexOf } from './core/read-position.ts';
-import { bundleIdOf, bytesOf, divided, encodeEntries, type Entry, type RumorEntry } from './format/entries.ts';
-import { inParallel } from './in-parallel.ts';
-import type { KeeperSession } from './keeper-session.ts';
+import { hexOf } from '../core/read-position.ts';
+import { bundleIdOf, bytesOf, divided, encodeEntries, type Entry, type RumorEntry } from '../format/entries.ts';
+import { inParallel } from '../relays/in-parallel.ts';
+import type { KeeperSession } from '../relays/keeper-session.ts';
 import { listed } from './rumor-lister.ts';
 
 export interface Greeting {

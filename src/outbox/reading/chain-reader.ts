@@ -1,9 +1,9 @@
 /** Reads one chain of a friend's outbox at one relay, and gives each envelope for this device once. I/O adapter. */
-import { advance, gapBefore, type ReadPosition } from './core/read-position.ts';
-import { entriesIn, type Entry } from './format/entries.ts';
-import { open, type Opened } from './format/envelope.ts';
-import type { KeeperSession } from './keeper-session.ts';
-import type { OutboxView } from './outbox-records.ts';
+import { advance, gapBefore, type ReadPosition } from '../core/read-position.ts';
+import { entriesIn, type Entry } from '../format/entries.ts';
+import { open, type Opened } from '../format/envelope.ts';
+import type { KeeperSession } from '../relays/keeper-session.ts';
+import type { OutboxView } from '../saved/outbox-records.ts';
 
 export interface ChainReading {
   readonly session: KeeperSession;

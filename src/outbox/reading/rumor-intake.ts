@@ -1,12 +1,12 @@
 /** Gives one app the rumors of its friends' envelopes, and fetches the bodies that it lacks. I/O adapter. */
-import type { Clock } from '../base/clock.ts';
-import type { PeerId } from '../base/ids.ts';
-import type { AttachedApp } from './attached-app.ts';
-import type { BodyUploads } from './body-uploads.ts';
-import { askAgain, hexOf, want, type ReadPosition } from './core/read-position.ts';
-import { bundleIdOf, divided, entriesIn, type Entry, type ReferenceEntry, type RumorEntry } from './format/entries.ts';
-import type { KeeperSession } from './keeper-session.ts';
-import { MAX_READS } from './read-window.ts';
+import type { Clock } from '../../base/clock.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { AttachedApp } from '../apps/attached-app.ts';
+import type { BodyUploads } from '../writing/body-uploads.ts';
+import { askAgain, hexOf, want, type ReadPosition } from '../core/read-position.ts';
+import { bundleIdOf, divided, entriesIn, type Entry, type ReferenceEntry, type RumorEntry } from '../format/entries.ts';
+import type { KeeperSession } from '../relays/keeper-session.ts';
+import { MAX_READS } from '../relays/read-window.ts';
 
 /** One friend's chain of rumors, as it is being read. */
 export interface Source {

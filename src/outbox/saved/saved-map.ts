@@ -1,5 +1,5 @@
 /** A map with one saved record for each entry. I/O adapter. */
-import type { SavedRecords } from '../runtime/host/state/saved-records.ts';
+import type { SavedRecords } from '../../runtime/host/state/saved-records.ts';
 
 export class SavedMap<Value> {
   readonly #saved: SavedRecords;

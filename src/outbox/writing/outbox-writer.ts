@@ -1,22 +1,22 @@
 /** Runs the rounds in which the outbox takes what is due, and uploads it. One round runs at a time. I/O adapter. */
-import type { PeerId } from '../base/ids.ts';
-import { Alarm } from '../base/util/alarm.ts';
-import { backoff } from '../base/util/backoff.ts';
-import { topicOf } from '../runtime/host/broadcast-registry.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { Alarm } from '../../base/util/alarm.ts';
+import { backoff } from '../../base/util/backoff.ts';
+import { topicOf } from '../../runtime/host/broadcast-registry.ts';
 import type { AppWriter, Outcome } from './app-writer.ts';
 import type { BodyUploads } from './body-uploads.ts';
 import { ChainTrimmer } from './chain-trimmer.ts';
 import { ChainUploads } from './chain-uploads.ts';
-import { stand } from './core/drafts.ts';
-import type { Entry } from './format/entries.ts';
-import { contextOf, type OutboxKeys } from './format/outbox-keys.ts';
-import type { Introductions } from './introductions.ts';
-import type { KeeperSession } from './keeper-session.ts';
-import type { MailWriter } from './mail/mail-writer.ts';
-import type { OutboxPort } from './outbox-port.ts';
-import type { OutboxRecords } from './outbox-records.ts';
-import type { Rings } from './push/rings.ts';
-import type { Redemptions } from './redemptions.ts';
+import { stand } from '../core/drafts.ts';
+import type { Entry } from '../format/entries.ts';
+import { contextOf, type OutboxKeys } from '../format/outbox-keys.ts';
+import type { Introductions } from '../mailbox/introductions.ts';
+import type { KeeperSession } from '../relays/keeper-session.ts';
+import type { MailWriter } from '../mailbox/mail-writer.ts';
+import type { OutboxPort } from '../outbox-port.ts';
+import type { OutboxRecords } from '../saved/outbox-records.ts';
+import type { Rings } from '../push/rings.ts';
+import type { Redemptions } from '../mailbox/redemptions.ts';
 
 export interface OutboxWriterPort extends Pick<
   OutboxPort,

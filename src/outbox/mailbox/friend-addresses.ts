@@ -2,11 +2,11 @@
  * Gives the network layer each friend's address at the common relays. An introduction has only reservation ids, and
  * each URL comes from the own `keepers`, so no friend can make this node dial another host.
  */
-import type { PeerId } from '../base/ids.ts';
-import { parseAddress } from '../transport/address/address.ts';
-import { relayAddress } from '../transport/address/url-paths.ts';
-import type { OutboxPort } from './outbox-port.ts';
-import type { OutboxRecords } from './outbox-records.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { parseAddress } from '../../transport/address/address.ts';
+import { relayAddress } from '../../transport/address/url-paths.ts';
+import type { OutboxPort } from '../outbox-port.ts';
+import type { OutboxRecords } from '../saved/outbox-records.ts';
 
 export class FriendAddresses {
   readonly #records: OutboxRecords;

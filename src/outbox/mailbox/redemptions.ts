@@ -2,18 +2,18 @@
  * The guest's side of an invite that is redeemed through the inviter's mailbox. As on a link, the guest adds the
  * inviter first, and drops it again after a refusal. I/O adapter.
  */
-import type { PeerId } from '../base/ids.ts';
-import type { Invite } from '../pals/invite-link.ts';
-import { tokenHash } from '../pals/invite-table.ts';
-import { refusalError } from '../pals/invites.ts';
-import { parseAddress } from '../transport/address/address.ts';
-import { isRelayAddress, pathSuffixIn } from '../transport/address/url-paths.ts';
-import type { Audiences } from './audiences.ts';
-import type { Contacts } from './core/contacts.ts';
-import { DAY_MS, RUMOR_LIFE_MS } from './core/read-position.ts';
-import type { RedemptionAnswer } from './format/introduction.ts';
-import type { MailboxRedemption, OutboxPort } from './outbox-port.ts';
-import type { Rings } from './push/rings.ts';
+import type { PeerId } from '../../base/ids.ts';
+import type { Invite } from '../../pals/invite-link.ts';
+import { tokenHash } from '../../pals/invite-table.ts';
+import { refusalError } from '../../pals/invites.ts';
+import { parseAddress } from '../../transport/address/address.ts';
+import { isRelayAddress, pathSuffixIn } from '../../transport/address/url-paths.ts';
+import type { Audiences } from '../apps/audiences.ts';
+import type { Contacts } from '../core/contacts.ts';
+import { DAY_MS, RUMOR_LIFE_MS } from '../core/read-position.ts';
+import type { RedemptionAnswer } from '../format/introduction.ts';
+import type { MailboxRedemption, OutboxPort } from '../outbox-port.ts';
+import type { Rings } from '../push/rings.ts';
 
 export interface RedemptionsPort extends Pick<
   OutboxPort,

@@ -2,11 +2,11 @@
  * The outbox's links to all its relays. Rounds and reads wait for every session, so a relay that keeps another one idle
  * is suspended for a while, and is repaired afterwards like one that was down. I/O adapter.
  */
-import type { PeerId } from '../base/ids.ts';
-import { Alarm } from '../base/util/alarm.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { Alarm } from '../../base/util/alarm.ts';
 import { KeeperLink, type KeeperLinkEvents, type LinkState } from './keeper-link.ts';
 import type { KeeperSession } from './keeper-session.ts';
-import type { KeeperPort } from './outbox-port.ts';
+import type { KeeperPort } from '../outbox-port.ts';
 
 export interface KeeperLinksEvents extends Omit<KeeperLinkEvents, 'siblings' | 'requested'> {
   /** Whether some friend reads at the relay behind this address, and at none of the others. */

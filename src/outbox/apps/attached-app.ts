@@ -1,24 +1,24 @@
 /** A running agent as the outbox uses it: its log of rumors, its first answers, and its intake. I/O adapter. */
-import type { AgentEvent, ObjectTask } from '../base/agent.ts';
-import { HearsayError } from '../base/errors.ts';
-import { HALF_ID_BYTES, isHalfOf, writeHex, type PeerId } from '../base/ids.ts';
-import type { ObjectLog } from '../base/object-exchange.ts';
-import { STEMS_PEEK, STEMS_WIRE, type OutboxSurvey, type StemsView } from '../base/stems.ts';
-import { concat } from '../base/util/concat.ts';
-import { RUMORS_PATH } from '../marks/reserved-paths.ts';
-import { parseRumor, rumorId } from '../marks/rumor-format.ts';
-import { OutboxCursor } from '../runtime/exchange/outbox-cursor.ts';
-import { HOPS_AT, OFFER, recordOf } from '../runtime/exchange/rumor-frame-format.ts';
-import type { HostedAgent } from '../runtime/host/hosted-agent.ts';
-import type { LastingPokes } from '../runtime/host/lasting/lasting-pokes.ts';
-import type { AgentRumors } from '../runtime/host/rumors/agent-rumors.ts';
-import { Subscriber } from '../runtime/host/subscriptions/incoming-subscriptions.ts';
-import type { GossipConfig } from '../wrapper/config.ts';
-import type { ReferenceEntry, RumorEntry } from './format/entries.ts';
-import { MailedReplies } from './mail/mailed-replies.ts';
-import type { MailedPoke } from './mail/mailed-poke.ts';
-import { mailedStems } from './mail/mailed-stems.ts';
-import type { OutboxPort } from './outbox-port.ts';
+import type { AgentEvent, ObjectTask } from '../../base/agent.ts';
+import { HearsayError } from '../../base/errors.ts';
+import { HALF_ID_BYTES, isHalfOf, writeHex, type PeerId } from '../../base/ids.ts';
+import type { ObjectLog } from '../../base/object-exchange.ts';
+import { STEMS_PEEK, STEMS_WIRE, type OutboxSurvey, type StemsView } from '../../base/stems.ts';
+import { concat } from '../../base/util/concat.ts';
+import { RUMORS_PATH } from '../../marks/reserved-paths.ts';
+import { parseRumor, rumorId } from '../../marks/rumor-format.ts';
+import { OutboxCursor } from '../../runtime/exchange/outbox-cursor.ts';
+import { HOPS_AT, OFFER, recordOf } from '../../runtime/exchange/rumor-frame-format.ts';
+import type { HostedAgent } from '../../runtime/host/hosted-agent.ts';
+import type { LastingPokes } from '../../runtime/host/lasting/lasting-pokes.ts';
+import type { AgentRumors } from '../../runtime/host/rumors/agent-rumors.ts';
+import { Subscriber } from '../../runtime/host/subscriptions/incoming-subscriptions.ts';
+import type { GossipConfig } from '../../wrapper/config.ts';
+import type { ReferenceEntry, RumorEntry } from '../format/entries.ts';
+import { MailedReplies } from '../mailbox/mailed-replies.ts';
+import type { MailedPoke } from '../mailbox/mailed-poke.ts';
+import { mailedStems } from '../mailbox/mailed-stems.ts';
+import type { OutboxPort } from '../outbox-port.ts';
 
 type Parts = HostedAgent & { readonly rumors: AgentRumors; readonly lasting: LastingPokes };
 

@@ -1,20 +1,20 @@
 /** Follows friends' outboxes at each relay, and reads them so that trust decides first. I/O adapter. */
-import type { PeerId } from '../base/ids.ts';
-import { Alarm } from '../base/util/alarm.ts';
-import type { OutboxState } from '../keepers/outbox-wire.ts';
-import { GESTURE, PALS } from '../pals/messages.ts';
-import { topicOf } from '../runtime/host/broadcast-registry.ts';
-import type { AppWriter } from './app-writer.ts';
-import type { Audiences } from './audiences.ts';
+import type { PeerId } from '../../base/ids.ts';
+import { Alarm } from '../../base/util/alarm.ts';
+import type { OutboxState } from '../../keepers/outbox-wire.ts';
+import { GESTURE, PALS } from '../../pals/messages.ts';
+import { topicOf } from '../../runtime/host/broadcast-registry.ts';
+import type { AppWriter } from '../writing/app-writer.ts';
+import type { Audiences } from '../apps/audiences.ts';
 import { isUnread, readChain, type ChainReading } from './chain-reader.ts';
-import { askAgain, newPosition, type ReadPosition } from './core/read-position.ts';
-import type { Entry } from './format/entries.ts';
-import { chainNameOf, contextOf, storeIdOf, type OutboxKeys } from './format/outbox-keys.ts';
-import { inParallel } from './in-parallel.ts';
-import type { KeeperSession } from './keeper-session.ts';
-import type { OutboxPort } from './outbox-port.ts';
-import type { OutboxRecords, OutboxView } from './outbox-records.ts';
-import { MAX_READS } from './read-window.ts';
+import { askAgain, newPosition, type ReadPosition } from '../core/read-position.ts';
+import type { Entry } from '../format/entries.ts';
+import { chainNameOf, contextOf, storeIdOf, type OutboxKeys } from '../format/outbox-keys.ts';
+import { inParallel } from '../relays/in-parallel.ts';
+import type { KeeperSession } from '../relays/keeper-session.ts';
+import type { OutboxPort } from '../outbox-port.ts';
+import type { OutboxRecords, OutboxView } from '../saved/outbox-records.ts';
+import { MAX_READS } from '../relays/read-window.ts';
 import type { RumorIntake } from './rumor-intake.ts';
 
 export interface ReadingApp {
