@@ -193,6 +193,7 @@ for (const [row, turns] of own.costs) {
   const others = baseline?.costs.get(row);
   /** @param {string} column */
   const ratios = (column) => turns.map((costs, turn) => Number(costs[column]) / Number(others?.[turn]?.[column]));
-  if (others !== undefined) printRow('its ratio to the baseline', (column) => spread(ratios(column), 2));
+  if (others !== undefined)
+    printRow('its ratio to the baseline', (column) => (ratios(column).includes(NaN) ? '' : spread(ratios(column), 2)));
 }
 rmSync(options.world === undefined ? world : live, { recursive: true, force: true });

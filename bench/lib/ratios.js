@@ -35,12 +35,11 @@ export function ratioTable(rows) {
   const lines = [
     ['work', 'API', 'unit', 'peer', "hearsay's cost", "peer's cost", 'ratio', 'other load'],
     ['---', '---', '---', '---', '--:', '--:', '--:', '--:'],
-    ...rows.map(({ work, api, unit, peer, ours, theirs, ratio, foreignShare }) => [
-      work,
-      `\`${api}\``,
-      unit,
-      peer,
-      text(ours, ours.median < 100 ? 1 : 0),
+    ...rows.map(({ work, api, unit, peer, ours, theirs, ratio, foreignShare }, at) => [
+      // A further peer is compared with the same measurement.
+      ...(rows[at - 1]?.work === work && rows[at - 1]?.api === api
+        ? ['', '', '', peer, '']
+        : [work, `\`${api}\``, unit, peer, text(ours, ours.median < 100 ? 1 : 0)]),
       text(theirs, theirs.median < 100 ? 1 : 0),
       `**${ratio.median.toFixed(2)}** (${ratio.min.toFixed(2)}–${ratio.max.toFixed(2)})`,
       `${(100 * foreignShare).toFixed(0)} %`,
