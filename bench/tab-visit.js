@@ -123,7 +123,10 @@ function published() {
   });
 }
 
-/** The visitor has all offers, and has been back once with this build, which renews the introductions. @param {Build} build */
+/**
+ * The visitor has all offers, and has been back once with this build, which renews the introductions.
+ * @param {Build} build
+ */
 async function updated(build) {
   /** @type {Script} */
   const stay = (phone) => phone.visit(items).then(() => sleep(WRITE_BEHIND_MS));

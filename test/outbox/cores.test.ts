@@ -13,7 +13,8 @@ import { entriesIn, type Entry, type ReferenceEntry } from '../../src/outbox/for
 const [ann, bob, cat, ray] = ['ann', 'bob', 'cat', 'ray'] as [PeerId, PeerId, PeerId, PeerId];
 const newChain = (): OwnChain => new OwnChain(newHead('epoch'), [], () => undefined);
 const draft = (to: readonly PeerId[], untilMs = 1_000, bytes = 1) => ({ to, content: new Uint8Array(bytes), untilMs });
-const slotsIn = (chain: OwnChain) => [...chain.letters].map((letter) => Object.fromEntries(chain.slotsOf(letter)));
+const slotsIn = (chain: OwnChain) =>
+  [...chain.envelopes].map((envelope) => Object.fromEntries(chain.slotsOf(envelope)));
 
 describe('the own chain', () => {
   test('counts for each reader, and numbers envelopes upwards when the clock goes back', () => {
@@ -21,7 +22,7 @@ describe('the own chain', () => {
     chain.add(draft([ann]), 500);
     chain.add(draft([ann, bob]), 100);
     expect(slotsIn(chain)).toEqual([{ ann: FRESH + 1 }, { ann: 2, bob: FRESH + 1 }]);
-    expect([...chain.letters].map(({ serial }) => serial)).toEqual([500, 501]);
+    expect([...chain.envelopes].map(({ serial }) => serial)).toEqual([500, 501]);
   });
 
   test('takes all envelopes back from a barred reader, whose next one shows no gap', () => {
@@ -30,7 +31,7 @@ describe('the own chain', () => {
     chain.bar((reader) => reader === ann);
     chain.add(draft([bob]), 0);
     expect(slotsIn(chain)).toEqual([{}, { ann: FRESH + 1 }, { bob: FRESH + 3 }]);
-    expect(chain.letter(1)?.content).toHaveLength(0);
+    expect(chain.envelope(1)?.content).toHaveLength(0);
   });
 
   test('counts rumors only for a reader who understands that', () => {
@@ -53,7 +54,7 @@ describe('the own chain', () => {
   test('divides a large audience, and counts an own rumor once', () => {
     const chain = newChain();
     chain.add({ ...draft(Array.from({ length: MAX_READERS + 1 }, (_, at) => `${at}` as PeerId)), own: 1 }, 0);
-    expect([[...chain.letters].map(({ slots }) => slots.length), chain.unconfirmed]).toEqual([[MAX_READERS, 1], 1]);
+    expect([[...chain.envelopes].map(({ slots }) => slots.length), chain.unconfirmed]).toEqual([[MAX_READERS, 1], 1]);
   });
 
   test('names the readers whose newest envelope has expired', () => {
@@ -102,11 +103,11 @@ describe('a mirror', () => {
       return Math.max(0, ...this.items.keys());
     }
 
-    take({ after, mark, letters }: PlannedWrite): void {
+    take({ after, mark, envelopes }: PlannedWrite): void {
       if (after === null) this.items.clear();
       else expect(after).toBe(this.mark);
       this.mark = mark;
-      for (const { serial, slots } of letters)
+      for (const { serial, slots } of envelopes)
         if (slots.length === 0) this.items.delete(serial);
         else this.items.set(serial, slots.join());
     }
@@ -143,7 +144,7 @@ describe('a mirror', () => {
         if (['restart', 'lose', 'restore'].includes(step)) mirror = new ChainMirror(chain);
       }
       for (let writes = 0; write(chain, mirror, relay); writes += 1) expect(writes).toBeLessThan(60);
-      const live = [...chain.letters].filter(({ slots }) => slots.length > 0);
+      const live = [...chain.envelopes].filter(({ slots }) => slots.length > 0);
       expect([...relay.items].sort(([a], [b]) => a - b)).toEqual(
         live.map(({ serial, slots }) => [serial, slots.join()]),
       );

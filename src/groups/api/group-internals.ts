@@ -34,7 +34,10 @@ interface Services {
 
 /** The view of a group that `hearsay/yjs` uses to share Yjs documents and cursors. */
 export interface DocumentGroup
-  extends Pick<Group, 'people' | 'people$' | 'share'>, Services, Commands<'save' | 'sendEphemeral' | 'outbox'> {
+  extends
+    Pick<Group, 'people' | 'people$' | 'share'>,
+    Services,
+    Commands<'save' | 'sendEphemeral' | 'unconfirmedData'> {
   /** The replicas of `group.share`, by name. */
   readonly replicas: AppReplicaRegistry;
   readonly shell: Pick<GroupShell, 'core' | 'saved' | 'savedKeys' | 'savedValue'>;

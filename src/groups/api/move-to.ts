@@ -52,13 +52,13 @@ export async function moveTo(group: Handle, next: Handle): Promise<void> {
   const isOwner = next.people.some(({ me, role }) => me && role === 'owner');
   if (isSuccessor(next, group) || (!isOwner && moversOf(group).length > 0)) return;
   if (group.isReader) throw group.refusal('reader');
-  await group.command(({ map, outbox }) => {
-    if (map.put({ [MOVED]: tagOf(next) })) outbox.notices.set(MOVED, true);
+  await group.command(({ map, unconfirmedData }) => {
+    if (map.put({ [MOVED]: tagOf(next) })) unconfirmedData.notices.set(MOVED, true);
   });
   for (let looks = 0; looks < MAX_LOOKS && isOnItsWay(group); looks += 1) await firstValueFrom(group.after(LOOK_MS));
 }
 
-/** With nobody to take it now, the notice stays in the outbox. */
+/** With nobody to take it now, the notice stays unconfirmed. */
 function isOnItsWay({ isEnding, keepers, shell }: GroupContext): boolean {
-  return !isEnding && keepers.length > 0 && shell.core.outbox.owesNotice;
+  return !isEnding && keepers.length > 0 && shell.core.unconfirmedData.owesNotice;
 }

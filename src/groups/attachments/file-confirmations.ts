@@ -1,4 +1,4 @@
-/** Takes a file out of the group's outbox once a member has shown a complete copy of it. I/O adapter. */
+/** Takes a file out of the group's unconfirmed data once a member has shown a complete copy of it. I/O adapter. */
 import type { Clock } from '../../base/clock.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { FILE, type GroupShell } from '../core/group-shell.ts';
@@ -29,7 +29,7 @@ export class FileConfirmations {
 
   /** Call it with each request of a member. A probe resumes a stopped download, so it waits for the last chunk. */
   asked(from: PeerId, request: Uint8Array): void {
-    const range = this.#shell().core.outbox.files.all.size > 0 ? readChunkRequest(request) : undefined;
+    const range = this.#shell().core.unconfirmedData.files.all.size > 0 ? readChunkRequest(request) : undefined;
     if (range !== undefined && range.chunk === chunksOf(range.file) - 1) this.probe(from, range.file);
   }
 
@@ -47,7 +47,7 @@ export class FileConfirmations {
 
   /** @param name of the probe. Only one of each name runs */
   probe(peer: PeerId, file: string, name: string = file): void {
-    if (this.#probing.has(name) || !this.#shell().core.outbox.files.has(file)) return;
+    if (this.#probing.has(name) || !this.#shell().core.unconfirmedData.files.has(file)) return;
     const { bulkTransfers } = this.#context;
     const probe = new RemoteCopyProbe(
       { bulkTransfers, tell: (to, request, answer) => this.#shell().topic.unicast(to, FILE, request, answer) },
@@ -56,7 +56,7 @@ export class FileConfirmations {
     const attempt = async (left: number): Promise<void> => {
       let copy = await probe.next(file);
       while (copy === 'partial' && !this.#hasEnded) copy = await probe.next(file);
-      if (copy === 'loading' && left > 0 && this.#shell().core.outbox.files.has(file)) return later(left - 1);
+      if (copy === 'loading' && left > 0 && this.#shell().core.unconfirmedData.files.has(file)) return later(left - 1);
       this.#probing.delete(name);
       if (copy === 'whole') this.drop(file);
     };
@@ -67,11 +67,11 @@ export class FileConfirmations {
     later(MAX_PROBES);
   }
 
-  /** A failed write only leaves the file in the outbox. */
+  /** A failed write only leaves the file unconfirmed. */
   drop(file: string): void {
     const shell = this.#shell();
-    if (shell.core.outbox.files.has(file))
-      shell.command(({ outbox }) => outbox.files.delete(file)).then(this.#dropped, () => undefined);
+    if (shell.core.unconfirmedData.files.has(file))
+      shell.command(({ unconfirmedData }) => unconfirmedData.files.delete(file)).then(this.#dropped, () => undefined);
   }
 
   end(): void {

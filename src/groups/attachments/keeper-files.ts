@@ -71,7 +71,7 @@ export interface KeeperFilesPort {
   storeIdAt(keeper: PeerId): string | undefined;
   /** The user's files, oldest first. */
   sent(): readonly SentFile[];
-  /** Whether the file is in the outbox. */
+  /** Whether the file is unconfirmed. */
   isUnsent(file: string): boolean;
   /** Called when a keeper has confirmed its copy of a file. */
   kept(file: string): void;

@@ -41,7 +41,7 @@ export class GroupCore extends CoreComponents {
     if (event.outcome.refused === undefined) {
       neighbours.report();
       this.membership.review();
-      this.outbox.review();
+      this.unconfirmedData.review();
     }
     messageStore.flush();
     this.roles?.voids.filter(event.outcome.updates);
@@ -68,7 +68,7 @@ export class GroupCore extends CoreComponents {
       this.#polledAtMs = nowMs;
       if (replicas.names.size > 0) sync.changed();
       this.keepers.run((keeperSync) => keeperSync.tick(nowMs));
-      this.outbox.tick();
+      this.unconfirmedData.tick();
       messageStore.blocks.join();
     }
     if (maySign) this.membership.tick();
@@ -130,7 +130,7 @@ export class GroupCore extends CoreComponents {
   save(values: Readonly<Record<string, unknown>>): void {
     for (const [key, value] of Object.entries(values)) {
       this.event.save(APP_VALUES + key, value);
-      this.outbox.saved(APP_VALUES + key, value);
+      this.unconfirmedData.saved(APP_VALUES + key, value);
     }
   }
 

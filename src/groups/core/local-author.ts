@@ -20,7 +20,7 @@ import { NEXT_NUMBER } from './group-storage.ts';
 import type { Keyring } from '../keys/keyring.ts';
 import type { AppReplicas } from '../sync/app-replicas.ts';
 import type { AntiEntropy } from '../sync/anti-entropy.ts';
-import type { Outbox } from '../sync/outbox.ts';
+import type { UnconfirmedData } from '../sync/unconfirmed-data.ts';
 
 export interface LocalAuthorPort {
   readonly our: PeerId;
@@ -28,7 +28,7 @@ export interface LocalAuthorPort {
   readonly protocol: GroupProtocol;
   readonly maxRumorBytes: number;
   readonly storesFiles: boolean;
-  readonly outbox: Pick<Outbox, 'sharedFiles'>;
+  readonly unconfirmedData: Pick<UnconfirmedData, 'sharedFiles'>;
   readonly event: EffectCollector;
   readonly members: MembershipLog;
   readonly log: MessageLog;
@@ -82,7 +82,7 @@ export class LocalAuthor {
     const entry = protocol.messages.signed(position, messageStore.apps.linked(fields), sign);
     const isStored = messageStore.take(entry, nowMs);
     assert(isStored, 'a device never uses a message number twice');
-    if (this.#port.storesFiles) this.#port.outbox.sharedFiles.appended(number, fields);
+    if (this.#port.storesFiles) this.#port.unconfirmedData.sharedFiles.appended(number, fields);
     // A copy of a message that was taken back is erased as it is stored.
     const { signed: bytes } = log.get(our, entry.number) ?? entry;
     if (keepers.isAsking) keepers.run((keeperSync) => keeperSync.hurry(nowMs, 'log'));

@@ -9,7 +9,7 @@
  *   - If a received box does not contain all current secrets, its receiver sends all of them back to the box's sender.
  *
  * A box holds a list of secrets and signed statements. The author of its last statement is the sender of the box.
- * This file queues the boxes in an outbox, and `mailbox-poster.ts` posts them.
+ * This file queues the boxes, and `mailbox-poster.ts` posts them.
  */
 import type { PeerId } from '../../base/ids.ts';
 import { MAX_MAILBOX_ITEM_BYTES } from '../../keepers/wire.ts';
@@ -20,7 +20,7 @@ import { hadLinks, isLink, openLinksIn } from '../membership/personal-links.ts';
 import { authorOf, SECRET_BYTES, shortHash, type Keyring } from './keyring.ts';
 
 /** The sealed boxes of one rotation, request for secrets, answer or goodbye. `at` lists the keepers that have them. */
-export interface OutboxEntry {
+export interface QueuedBox {
   readonly atMs: number;
   /** The plaintext of each box. It is encrypted when it is posted, for the devices that are in the group then. */
   readonly parts?: readonly Uint8Array[];
@@ -45,13 +45,13 @@ export interface KeyDistributionPort {
   tooLarge(): void;
 }
 
-/** The storage key under which a device saves its outbox: the sealed boxes that it posts to keepers. */
-const OUTBOX_KEY = 'keeper-mail';
+/** The storage key under which a device saves its queue: the sealed boxes that it posts to keepers. */
+const QUEUE_KEY = 'keeper-mail';
 /** The key of the current secrets' hashes, followed by the personal links to which this device has sent them. */
 const SERVED_KEY = 'keeper-links';
-/** The most outbox entries that go to all devices: more than arise in a month (our choice). */
+/** The most queue entries that go to all devices: more than arise in a month (our choice). */
 const MAX_BROADCASTS = 8;
-/** The most answers in the outbox, one for each device (our choice). A device whose answer was dropped asks again. */
+/** The most answers in the queue, one for each device (our choice). A device whose answer was dropped asks again. */
 const MAX_ANSWERS = 32;
 export const DAY_MS: number = 24 * 60 * 60 * 1000;
 /** How long keepers of release 0.2 retain a sealed box, in ms. */
@@ -65,7 +65,7 @@ const MAX_REMOVALS_BYTES = 12_000;
 
 export class MailboxKeyDistribution {
   readonly #port: KeyDistributionPort;
-  #outbox: readonly OutboxEntry[];
+  #queue: readonly QueuedBox[];
   /** The group's last store at each keeper, and whether this run has seen that it exists. */
   readonly #stores = new Map<PeerId, { readonly id: string; readonly isSeen: boolean }>();
   /** The devices that got this set of secrets unasked. Two devices that disagree would otherwise answer for ever. */
@@ -78,12 +78,12 @@ export class MailboxKeyDistribution {
 
   constructor(port: KeyDistributionPort, saved: ReadonlyMap<string, unknown>) {
     this.#port = port;
-    this.#outbox = (saved.get(OUTBOX_KEY) as readonly OutboxEntry[] | undefined) ?? [];
+    this.#queue = (saved.get(QUEUE_KEY) as readonly QueuedBox[] | undefined) ?? [];
     this.#served = (saved.get(SERVED_KEY) as readonly string[] | undefined) ?? [];
   }
 
-  get outbox(): readonly OutboxEntry[] {
-    return this.#outbox;
+  get queue(): readonly QueuedBox[] {
+    return this.#queue;
   }
 
   /** The id of the group's store at a keeper, if the keeper has confirmed since the group opened that it exists. */
@@ -135,7 +135,7 @@ export class MailboxKeyDistribution {
 
   get #mayHaveRotated(): boolean {
     const nowMs = this.#port.now();
-    return this.#outbox.some(({ to, atMs }) => to === undefined && atMs + MAILBOX_TTL_MS > nowMs);
+    return this.#queue.some(({ to, atMs }) => to === undefined && atMs + MAILBOX_TTL_MS > nowMs);
   }
 
   /**
@@ -169,7 +169,7 @@ export class MailboxKeyDistribution {
   tellRemoved(devices: readonly PeerId[]): void {
     const { our, members } = this.#port;
     if (!hadLinks(members)) return;
-    // The outbox keeps its newest entries, and only a link has no other way to hear.
+    // The queue keeps its newest entries, and only a link has no other way to hear.
     const sorted = devices.toSorted((a, b) => Number(isLink(members, a)) - Number(isLink(members, b)));
     for (const device of sorted.filter((one) => one !== our)) {
       const key = members.sealedBoxKey(device);
@@ -212,22 +212,22 @@ export class MailboxKeyDistribution {
     const parts = partsOf(statements, secrets);
     if (parts === undefined) return endedKey === undefined ? this.#port.tooLarge() : undefined;
     const nowMs = this.#port.now();
-    const isRecent = ({ atMs }: OutboxEntry): boolean => atMs + MAILBOX_TTL_MS > nowMs;
+    const isRecent = ({ atMs }: QueuedBox): boolean => atMs + MAILBOX_TTL_MS > nowMs;
     // Until a member begins the new store, a previous one is all that the keeper knows of the group.
-    const stores = new Map(this.#outbox.filter(isRecent).flatMap((entry) => entry.shelves ?? []));
+    const stores = new Map(this.#queue.filter(isRecent).flatMap((entry) => entry.shelves ?? []));
     for (const [keeper, { id, isSeen }] of this.#stores) if (isSeen || !stores.has(keeper)) stores.set(keeper, id);
-    const isReplaced = (entry: OutboxEntry): boolean =>
+    const isReplaced = (entry: QueuedBox): boolean =>
       to === undefined ? secrets.length > 0 && (isAnswer(entry) || !isRecent(entry)) : entry.to === to;
     const receiver = { ...(to !== undefined && { to }), ...(endedKey !== undefined && { endedKey }) };
-    const next: OutboxEntry = { atMs: nowMs, parts, ...receiver, at: [], shelves: [...stores] };
-    // A request has the same content each time, and its repetitions must not push the secrets out of the outbox.
-    const isSame = (entry: OutboxEntry): boolean => entry.to === to && hashOf(entry.parts ?? []) === hashOf(parts);
-    const all = [...this.#outbox.filter((entry) => !isReplaced(entry) && !isSame(entry)), next];
+    const next: QueuedBox = { atMs: nowMs, parts, ...receiver, at: [], shelves: [...stores] };
+    // A request has the same content each time, and its repetitions must not push the secrets out of the queue.
+    const isSame = (entry: QueuedBox): boolean => entry.to === to && hashOf(entry.parts ?? []) === hashOf(parts);
+    const all = [...this.#queue.filter((entry) => !isReplaced(entry) && !isSame(entry)), next];
     const kept = new Set([
       ...all.filter((entry) => entry.to === undefined).slice(-MAX_BROADCASTS),
       ...all.filter((entry) => entry.to !== undefined).slice(-MAX_ANSWERS),
     ]);
-    this.saveOutbox(all.filter((entry) => kept.has(entry)));
+    this.saveQueue(all.filter((entry) => kept.has(entry)));
   }
 
   /** The other devices that may get secrets, each with its public key for sealed boxes. */
@@ -240,9 +240,9 @@ export class MailboxKeyDistribution {
     });
   }
 
-  saveOutbox(outbox: readonly OutboxEntry[]): void {
-    this.#outbox = outbox;
-    this.#port.save(OUTBOX_KEY, outbox);
+  saveQueue(queue: readonly QueuedBox[]): void {
+    this.#queue = queue;
+    this.#port.save(QUEUE_KEY, queue);
   }
 }
 
@@ -259,7 +259,7 @@ function partsOf(statements: readonly Uint8Array[], secrets: readonly Uint8Array
   return lists.every(fits) ? lists.map((list) => encodePayload(list)) : undefined;
 }
 
-function isAnswer({ to, endedKey }: OutboxEntry): boolean {
+function isAnswer({ to, endedKey }: QueuedBox): boolean {
   return to !== undefined && endedKey === undefined;
 }
 

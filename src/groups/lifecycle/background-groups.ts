@@ -1,5 +1,5 @@
 /**
- * Starts the groups that the app has not opened: one whose outbox holds data, and one for which a peer asks. A group
+ * Starts the groups that the app has not opened: one with unconfirmed data, and one for which a peer asks. A group
  * that has run since the node started is left alone, so the app's `close` is a pause. I/O adapter.
  */
 import type { Clock } from '../../base/clock.ts';

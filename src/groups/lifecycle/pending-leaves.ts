@@ -82,7 +82,7 @@ export class PendingLeaves {
     const { clock, registry } = this.#port;
     const shell = await this.#port.run(group);
     const files = new FilesOfLeaver(shell, this.#port.files, clock);
-    const hasFiles = shell.core.outbox.files.all.size > 0;
+    const hasFiles = shell.core.unconfirmedData.files.all.size > 0;
     if (hasFiles) files.serve();
     let cancel = (): void => undefined;
     const tick = (): void => {
@@ -98,7 +98,7 @@ export class PendingLeaves {
       // A keeper is not enough, since the members may never ask it.
       const heard$ = goodbyeDelivered$(shell, clock).pipe(filter((taker) => taker === 'member'));
       let end = await firstValueFrom(merge(giveUp$, heard$));
-      const owesLog = (): boolean => shell.core.outbox.owesLog && clock.now() < untilMs;
+      const owesLog = (): boolean => shell.core.unconfirmedData.owesLog && clock.now() < untilMs;
       if (end === 'member') end = await this.#offer(id, owesLog, giveUp$, () => shell.core.sync.isSettled);
       if (end === 'member' && files.isNeeded) {
         await deleteMessages(shell);

@@ -388,7 +388,7 @@ export class RunningGroups {
     const shell = await runGroup(this.#port, group, keep, this.#isOwn);
     let isNoted = group.hasUnsent === true;
     shell.onUnsent = (hasUnsent) => {
-      // After an upgrade, this shell runs on beside the one that has the outbox.
+      // After an upgrade, this shell runs on beside the one that has the unconfirmed data.
       if (hasUnsent !== isNoted && handle.shellIfAny?.succeeds(shell) !== true)
         this.#noteUnsent(name, (isNoted = hasUnsent));
     };

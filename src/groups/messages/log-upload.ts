@@ -18,7 +18,7 @@ import {
 export interface LogUploadPort {
   readonly our: PeerId;
   readonly log: MessageLog;
-  readonly outbox: { readonly confirmed: number };
+  readonly unconfirmedData: { readonly confirmed: number };
 }
 
 /** The most entries that go up twice (our choice: a minute of typing). */
@@ -27,14 +27,18 @@ const MAX_REPEATED = 256;
 type Lines = ReadonlyMap<PeerId, Line>;
 
 /** The next delta for a keeper with this summary. */
-export function entriesFor({ our, log, outbox }: LogUploadPort, theirs: unknown, maxBytes: number): readonly Entry[] {
+export function entriesFor(
+  { our, log, unconfirmedData }: LogUploadPort,
+  theirs: unknown,
+  maxBytes: number,
+): readonly Entry[] {
   const lines = linesOf(theirs);
   const oldest = log.missing(withoutRunsAhead(our, log, theirs), maxBytes);
   const own = lines.get(our) ?? NOTHING;
   // A summary that has no room for a further gap could not list the entries, and they would go up again and again.
   const hasRoom = own.gaps.length + (log.lineOf(our)?.length ?? 0) / 2 < MAX_GAPS;
   if (!hasRoom || oldest.length === 0 || leftAfter(log, lines, oldest).size === 0) return oldest;
-  const floor = Math.max(own.floor, outbox.confirmed);
+  const floor = Math.max(own.floor, unconfirmedData.confirmed);
   const others = Object.keys(log.summary()).map((author) => [author, [0, Number.MAX_SAFE_INTEGER]] as const);
   const ownLine = summaryOf({ ...own, floor }, own.gaps, MAX_GAPS);
   const unconfirmed = log.missing({ ...Object.fromEntries(others), [our]: ownLine }, maxBytes);
@@ -77,7 +81,11 @@ export function gapsFor({ log }: LogUploadPort, theirs: unknown): VersionVector 
 }
 
 /** The number up to which the holder of a summary has this device's entries that follow `after`. */
-export function copiedUpTo({ our, log }: Omit<LogUploadPort, 'outbox'>, theirs: unknown, after: number): number {
+export function copiedUpTo(
+  { our, log }: Omit<LogUploadPort, 'unconfirmedData'>,
+  theirs: unknown,
+  after: number,
+): number {
   const { high, gaps } = linesOf(theirs).get(our) ?? NOTHING;
   const [gap] = gaps.flatMap(([from, to]) => storedPart(log, our, [Math.max(from, after + 1), to]));
   return gap === undefined ? high : gap[0] - 1;

@@ -7,7 +7,7 @@ import type { EffectCollector } from '../core/effect-collector.ts';
 import { attachmentsIn, type Attachment } from '../files/attachment.ts';
 import { isOfApp } from '../messages/app-entry-log.ts';
 import { idOf, type MessageFields } from '../messages/message-log.ts';
-import { OutboxItems } from './outbox-items.ts';
+import { UnconfirmedItems } from './unconfirmed-items.ts';
 
 /** The most confirmed files that stay listed, since a keeper may still lack them (our choice: twice what it gets). */
 const MAX_CONFIRMED = 64;
@@ -28,12 +28,12 @@ type Event = Pick<EffectCollector, 'save' | 'outcome' | 'nowMs'>;
 export class SharedFiles {
   readonly #our: PeerId;
   readonly #event: Event;
-  readonly #items: OutboxItems<SharedFile>;
-  readonly #unconfirmed: OutboxItems<number>;
+  readonly #items: UnconfirmedItems<SharedFile>;
+  readonly #unconfirmed: UnconfirmedItems<number>;
 
-  constructor(our: PeerId, event: Event, unconfirmed: OutboxItems<number>) {
+  constructor(our: PeerId, event: Event, unconfirmed: UnconfirmedItems<number>) {
     [this.#our, this.#event, this.#unconfirmed] = [our, event, unconfirmed];
-    this.#items = new OutboxItems('attachments', event);
+    this.#items = new UnconfirmedItems('attachments', event);
   }
 
   get all(): readonly SharedFile[] {
@@ -44,7 +44,7 @@ export class SharedFiles {
     this.#items.restore(key, read);
   }
 
-  /** Puts a file into the outbox. If its source has it already, only notes its new item. */
+  /** Puts a file into the unconfirmed data. If its source has it already, only notes its new item. */
   add(shared: Pick<SharedFile, 'attachment' | 'source' | 'item'>): void {
     const [id, { nowMs }] = [keyOf(shared), this.#event];
     const known = this.#items.all.get(id);
@@ -65,7 +65,7 @@ export class SharedFiles {
   }
 
   /**
-   * Forgets attachments. A file leaves the outbox with its last one.
+   * Forgets attachments. A file leaves the unconfirmed data with its last one.
    * @param isErasure whether their names and keys must also leave the database's files
    */
   withdraw(isGone: (shared: SharedFile) => boolean, isErasure: boolean = false): void {

@@ -1,4 +1,4 @@
-/** Keeps the group's outbox in step with the attachments that this device puts into a document. */
+/** Keeps the group's unconfirmed data in step with the attachments that this device puts into a document. */
 import type * as Y from 'yjs';
 import type { DocumentGroup } from '../../groups/api/group-internals.ts';
 import { attachmentOf, attachmentsIn, type Attachment } from '../../groups/files/attachment.ts';
@@ -43,9 +43,9 @@ export class DocumentFiles {
         shared.push(placed);
     }
     try {
-      await commit((outbox) => {
-        for (const placed of shared) outbox.add({ ...placed, source });
-        outbox.withdraw((one) => one.source === source && deleted.has(one.attachment.key));
+      await commit((unconfirmedData) => {
+        for (const placed of shared) unconfirmedData.add({ ...placed, source });
+        unconfirmedData.withdraw((one) => one.source === source && deleted.has(one.attachment.key));
       });
     } catch (error) {
       for (const hash of named) this.#named.add(hash);
@@ -60,7 +60,7 @@ export class DocumentFiles {
       const structs = store.clients.get(client)!;
       return structs[importedYjs.findIndexSS(structs, clock)]!.deleted;
     };
-    const { all } = this.#group.shell.core.outbox.sharedFiles;
+    const { all } = this.#group.shell.core.unconfirmedData.sharedFiles;
     return all.filter(({ source, item }) => source === this.#name && item !== undefined && isDeleted(item));
   }
 }

@@ -137,7 +137,7 @@ export class DocumentOnDisk {
 
   /**
    * Saves an update, batched with others of this event-loop turn. Without one, saves a snapshot.
-   * @param isOwn whether this device made the change, which puts the document into the outbox
+   * @param isOwn whether this device made the change, which puts the document into the unconfirmed data
    */
   save(change?: Uint8Array, isOwn: boolean = false): void {
     this.#ownChanges += Number(isOwn);
@@ -220,8 +220,8 @@ export class DocumentOnDisk {
     const commit = (note?: (files: SharedFiles) => void): Promise<void> =>
       this.#group.command((core) => {
         core.save(values);
-        if (own > 0) core.outbox.documents.add(this.#name, true);
-        note?.(core.outbox.sharedFiles);
+        if (own > 0) core.unconfirmedData.documents.add(this.#name, true);
+        note?.(core.unconfirmedData.sharedFiles);
       });
     const doc = this.#port.doc();
     await (this.#files.isDue(doc) ? this.#files.save(doc, commit) : commit());

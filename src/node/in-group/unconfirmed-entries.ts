@@ -1,4 +1,4 @@
-/** Counts the messages of one app that are in the group's outbox. */
+/** Counts the messages of one app that are among the group's unconfirmed data. */
 import type { GroupHandle } from '../../groups/api/group-handle.ts';
 import { messageIn } from './app-message-codec.ts';
 
@@ -15,8 +15,8 @@ export class UnconfirmedEntries {
   }
 
   get count(): number {
-    const { our, apps, outbox } = this.#group.shell.core;
-    const { confirmed } = outbox;
+    const { our, apps, unconfirmedData } = this.#group.shell.core;
+    const { confirmed } = unconfirmedData;
     const first = this.#numbers.findIndex((number) => number > confirmed);
     this.#numbers.splice(0, first < 0 ? Infinity : first);
     for (const entry of apps.log.by(our, Math.max(confirmed, this.#scanned))) {

@@ -6,7 +6,7 @@ import type { AppWriter } from '../writing/app-writer.ts';
 import { halfOf, type AttachedApp } from './attached-app.ts';
 import type { Audiences } from './audiences.ts';
 import type { BodyUploads } from '../writing/body-uploads.ts';
-import type { Letter, OwnChain } from '../core/own-chain.ts';
+import type { OwnEnvelope, OwnChain } from '../core/own-chain.ts';
 import { hexOf, type ReadPosition } from '../core/read-position.ts';
 import { entriesIn } from '../format/entries.ts';
 import { contextOf } from '../format/outbox-keys.ts';
@@ -160,9 +160,9 @@ export class AppView implements AppOutbox {
     for (const pal of this.#app.offers.readersToCome(half)) found.set(pal, this.#hindrance);
     for (const stem of this.#unsentStems) if (stem.id.startsWith(half)) found.set(stem.to, this.#hindrance);
     const { rumors } = writer;
-    for (const letter of rumors.letters) {
-      if (!entriesIn(letter.content).some((entry) => 'id' in entry && hexOf(entry.id) === half)) continue;
-      for (const pal of rumors.readersOf(letter)) found.set(pal, this.#placeFor(pal, rumors, letter, half));
+    for (const envelope of rumors.envelopes) {
+      if (!entriesIn(envelope.content).some((entry) => 'id' in entry && hexOf(entry.id) === half)) continue;
+      for (const pal of rumors.readersOf(envelope)) found.set(pal, this.#placeFor(pal, rumors, envelope, half));
     }
     return found;
   }
@@ -187,7 +187,7 @@ export class AppView implements AppOutbox {
   }
 
   /** A message is `at-keeper` only at a relay where this pal reads. */
-  #placeFor(pal: PeerId, chain: OwnChain, { added }: Letter, id: string): WhyNot {
+  #placeFor(pal: PeerId, chain: OwnChain, { added }: OwnEnvelope, id: string): WhyNot {
     const { records, uploads, links } = this.#port;
     const body = uploads.references.of(id);
     const has = (keeper: PeerId): boolean =>

@@ -4,7 +4,7 @@
  */
 import type { PeerId } from '../../base/ids.ts';
 import { MAX_WRITE_BYTES, MAX_WRITE_ITEMS } from '../../keepers/outbox-wire.ts';
-import { sizeOf, type Letter, type OwnChain } from './own-chain.ts';
+import { sizeOf, type OwnEnvelope, type OwnChain } from './own-chain.ts';
 import { DAY_MS } from './read-position.ts';
 
 /** A chain as a relay reports it. */
@@ -18,12 +18,12 @@ export interface PlannedWrite {
   readonly after: string | null;
   readonly mark: string;
   /** By ascending serial. */
-  readonly letters: readonly Letter[];
+  readonly envelopes: readonly OwnEnvelope[];
   /** Set for the last write: the highest serial that the chain then has. */
   readonly last: number | undefined;
 }
 
-/** The relay has the letters that were added up to the revision `added`, with their changes up to `changed`. */
+/** The relay has the envelopes that were added up to the revision `added`, with their changes up to `changed`. */
 export interface Progress {
   readonly added: number;
   readonly changed: number;
@@ -70,15 +70,15 @@ export class ChainMirror {
     const isSound = relayed.mark === markOf(epoch, progress) && progress.changed >= forgotten;
     if ((isSound || relayed.mark === '') && progress.added === revision) return undefined;
     const { changes, additions } = this.#dueAfter(isSound ? progress : { added: 0, changed: revision });
-    const letters = changes.length > 0 ? takeBatch(changes, MAX_WRITE_ITEMS) : takeBatch(additions, this.#window);
+    const envelopes = changes.length > 0 ? takeBatch(changes, MAX_WRITE_ITEMS) : takeBatch(additions, this.#window);
     const changed = changes[0] === undefined ? revision : changes[0].revision - 1;
     const added = Math.min(changed, (additions[0]?.added ?? Infinity) - 1);
-    const last = added < revision ? undefined : ([...this.#chain.letters].findLast(isLive)?.serial ?? 0);
-    return { after: isSound ? relayed.mark : null, mark: markOf(epoch, { added, changed }), letters, last };
+    const last = added < revision ? undefined : ([...this.#chain.envelopes].findLast(isLive)?.serial ?? 0);
+    return { after: isSound ? relayed.mark : null, mark: markOf(epoch, { added, changed }), envelopes, last };
   }
 
-  wrote({ letters }: PlannedWrite): void {
-    if (letters.some(isLive)) this.#window = Math.min(2 * this.#window, MAX_WRITE_ITEMS);
+  wrote({ envelopes }: PlannedWrite): void {
+    if (envelopes.some(isLive)) this.#window = Math.min(2 * this.#window, MAX_WRITE_ITEMS);
   }
 
   foundNoRoom(): void {
@@ -94,24 +94,24 @@ export class ChainMirror {
     this.#chain.update({ confirmed: Math.max(confirmed, added), reached: { ...inUse, [keeper]: added } });
   }
 
-  /** Release 0.7 uploaded letters beyond its mark, so a deletion is due wherever it lies. */
-  #dueAfter({ added, changed }: Progress): { readonly changes: Letter[]; readonly additions: Letter[] } {
-    const all = [...this.#chain.letters];
-    const isAddition = (letter: Letter): boolean => letter.added > added && isLive(letter);
-    const changes = all.filter((letter) => letter.revision > changed && !isAddition(letter));
+  /** Release 0.7 uploaded envelopes beyond its mark, so a deletion is due wherever it lies. */
+  #dueAfter({ added, changed }: Progress): { readonly changes: OwnEnvelope[]; readonly additions: OwnEnvelope[] } {
+    const all = [...this.#chain.envelopes];
+    const isAddition = (envelope: OwnEnvelope): boolean => envelope.added > added && isLive(envelope);
+    const changes = all.filter((envelope) => envelope.revision > changed && !isAddition(envelope));
     return { changes: changes.sort((a, b) => a.revision - b.revision), additions: all.filter(isAddition) };
   }
 }
 
-function isLive({ slots }: Letter): boolean {
+function isLive({ slots }: OwnEnvelope): boolean {
   return slots.length > 0;
 }
 
-/** Removes the letters of one write from the start of a list. */
-function takeBatch(letters: Letter[], maxItems: number): readonly Letter[] {
+/** Removes the envelopes of one write from the start of a list. */
+function takeBatch(envelopes: OwnEnvelope[], maxItems: number): readonly OwnEnvelope[] {
   let bytes = 0;
-  const { length } = letters.slice(0, maxItems).filter((letter) => (bytes += sizeOf(letter)) <= MAX_WRITE_BYTES);
-  return letters.splice(0, length).sort((a, b) => a.serial - b.serial);
+  const { length } = envelopes.slice(0, maxItems).filter((envelope) => (bytes += sizeOf(envelope)) <= MAX_WRITE_BYTES);
+  return envelopes.splice(0, length).sort((a, b) => a.serial - b.serial);
 }
 
 function markOf(epoch: string, { added, changed }: Progress): string {

@@ -147,6 +147,8 @@ export class Introductions {
 
   #readersOfPokes(): ReadonlySet<PeerId> {
     const chains = [...this.#port.records.chains].filter(([context]) => kindIn(context) === 'pokes');
-    return new Set(chains.flatMap(([, chain]) => [...chain.letters].flatMap((letter) => chain.readersOf(letter))));
+    return new Set(
+      chains.flatMap(([, chain]) => [...chain.envelopes].flatMap((envelope) => chain.readersOf(envelope))),
+    );
   }
 }

@@ -22,7 +22,7 @@ import type { Whos } from '../../wrapper/config.ts';
 import { BodyReferences, type BodyReference } from '../core/body-references.ts';
 import { Contacts, type Contact } from '../core/contacts.ts';
 import { groupBy } from '../core/drafts.ts';
-import { newHead, OwnChain, type ChainHead, type Letter } from '../core/own-chain.ts';
+import { newHead, OwnChain, type ChainHead, type OwnEnvelope } from '../core/own-chain.ts';
 import { OwnRelays, type SavedRelays } from '../core/own-relays.ts';
 import { hexOf, type ReadPosition } from '../core/read-position.ts';
 import { MailLedger, type MailRecord } from '../mailbox/mail-ledger.ts';
@@ -102,9 +102,9 @@ export class OutboxRecords {
     );
     this.mail = new MailLedger(all<MailRecord>('mail') as [PeerId, MailRecord][], (peer) => this.#mailChanged(peer));
     if (!saved.has('relays')) this.#locateContacts();
-    const letters = groupBy(all<Letter>('letter'), firstPart);
+    const envelopes = groupBy(all<OwnEnvelope>('letter'), firstPart);
     for (const [context, head] of all<ChainHead>('chain'))
-      this.#openChain(context, head, letters.get(context)?.map(([, letter]) => letter) ?? []);
+      this.#openChain(context, head, envelopes.get(context)?.map(([, envelope]) => envelope) ?? []);
     for (const [topic, references] of groupBy(all<BodyReference>('body'), firstPart))
       this.#openBodies(
         topic,
@@ -178,8 +178,8 @@ export class OutboxRecords {
     for (const peer of this.contacts.all.keys()) this.#contactChanged(peer);
     for (const peer of this.mail.all.keys()) this.#mailChanged(peer);
     for (const [topic, { ids }] of this.#bodies) for (const id of ids) this.#bodyChanged(topic, id);
-    for (const [context, { letters }] of this.#chains)
-      for (const serial of [undefined, ...Array.from(letters, (letter) => letter.serial)])
+    for (const [context, { envelopes }] of this.#chains)
+      for (const serial of [undefined, ...Array.from(envelopes, (envelope) => envelope.serial)])
         this.#chainChanged(context, serial);
     this.write();
   }
@@ -202,8 +202,8 @@ export class OutboxRecords {
     this.#saved.change('relays', () => this.relays.saved);
   }
 
-  #openChain(context: string, head: ChainHead, letters: readonly Letter[]): OwnChain {
-    const chain = new OwnChain(head, letters, (serial) => this.#chainChanged(context, serial));
+  #openChain(context: string, head: ChainHead, envelopes: readonly OwnEnvelope[]): OwnChain {
+    const chain = new OwnChain(head, envelopes, (serial) => this.#chainChanged(context, serial));
     this.#chains.set(context, chain);
     return chain;
   }
@@ -217,7 +217,7 @@ export class OutboxRecords {
   #chainChanged(context: string, serial: number | undefined): void {
     const chain = this.chain(context);
     if (serial === undefined) this.#saved.change(`chain/${context}`, () => chain.head);
-    else this.#saved.change(`letter/${context}/${serial}`, () => chain.letter(serial));
+    else this.#saved.change(`letter/${context}/${serial}`, () => chain.envelope(serial));
   }
 
   #bodyChanged(topic: string, id: string): void {

@@ -184,7 +184,7 @@ export class AppWriter {
     }
     const late = new Set(takings.flatMap((taking) => [...taking.late]));
     if (late.size > 0) this.#setGreeted(this.#record.greeted.filter((pal) => !late.has(pal)));
-    // The letters go to disk before the cursor does.
+    // The envelopes go to disk before the cursor does.
     const isSaved = (await this.#records.save()) && outcome !== 'failed';
     for (const taking of takings) taking.end(isSaved);
     // A turn saves the cursor. A visit that ends during the upload would otherwise take these rumors again.
@@ -328,8 +328,8 @@ export class AppWriter {
   /** The rumors among these that an envelope lists for this reader, and that the log still has. */
   async #listedFor(reader: PeerId, ids: ReadonlySet<string>): Promise<readonly TakenRumor[]> {
     const found = new Map<string, ReferenceEntry>();
-    for (const letter of ids.size === 0 ? [] : this.rumors.letters)
-      for (const entry of this.rumors.readersOf(letter).includes(reader) ? entriesIn(letter.content) : [])
+    for (const envelope of ids.size === 0 ? [] : this.rumors.envelopes)
+      for (const entry of this.rumors.readersOf(envelope).includes(reader) ? entriesIn(envelope.content) : [])
         if (entry.type === 'reference' && ids.has(hexOf(entry.id))) found.set(hexOf(entry.id), entry);
     const rumors: TakenRumor[] = [];
     for (const [name, { id, hops }] of found) {

@@ -1,7 +1,7 @@
 /** Deletes the own envelopes that are too old or too many. Readers find a gap, and the writer gets an event. */
 import { ITEM_BYTES } from '../../keepers/wire.ts';
 import { revealGap } from '../core/drafts.ts';
-import { MAX_CHAIN_BYTES, type Letter, type OwnChain } from '../core/own-chain.ts';
+import { MAX_CHAIN_BYTES, type OwnEnvelope, type OwnChain } from '../core/own-chain.ts';
 import { entriesIn } from '../format/entries.ts';
 import { kindIn } from '../format/outbox-keys.ts';
 import type { OutboxPort } from '../outbox-port.ts';
@@ -44,19 +44,19 @@ export class ChainTrimmer {
     return false;
   }
 
-  #shed(context: string, chain: OwnChain, letters: readonly Letter[], reason: 'quota' | 'size'): void {
-    this.#delete(context, chain, letters);
-    this.#report(context, letters, reason);
+  #shed(context: string, chain: OwnChain, envelopes: readonly OwnEnvelope[], reason: 'quota' | 'size'): void {
+    this.#delete(context, chain, envelopes);
+    this.#report(context, envelopes, reason);
   }
 
-  #delete(context: string, chain: OwnChain, letters: readonly Letter[]): void {
-    const readers = chain.delete(letters);
+  #delete(context: string, chain: OwnChain, envelopes: readonly OwnEnvelope[]): void {
+    const readers = chain.delete(envelopes);
     if (readers.length > 0 && kindIn(context) === 'rumors') revealGap(chain, readers, this.#port.clock.now());
   }
 
-  #report(context: string, letters: readonly Letter[], reason: 'quota' | 'size' | 'age'): void {
+  #report(context: string, envelopes: readonly OwnEnvelope[], reason: 'quota' | 'size' | 'age'): void {
     const { records, events } = this.#port;
-    const count = letters
+    const count = envelopes
       .flatMap(({ content }) => entriesIn(content))
       .filter(({ type }) => MESSAGES.includes(type)).length;
     if (count === 0) return;

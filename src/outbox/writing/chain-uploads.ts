@@ -1,10 +1,10 @@
-/** Seals the letters of the own chains, and makes each relay's outbox equal to them. I/O adapter. */
+/** Seals the envelopes of the own chains, and makes each relay's outbox equal to them. I/O adapter. */
 import type { Clock } from '../../base/clock.ts';
 import { primitives } from '../../base/crypto/index.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { Outcome } from './app-writer.ts';
 import { ChainMirror, type Progress } from '../core/chain-mirror.ts';
-import type { Letter, OwnChain } from '../core/own-chain.ts';
+import type { OwnEnvelope, OwnChain } from '../core/own-chain.ts';
 import { RUMOR_LIFE_MS } from '../core/read-position.ts';
 import { seal } from '../format/envelope.ts';
 import { chainNameOf, proofOf, storeIdOf, type OutboxKeys } from '../format/outbox-keys.ts';
@@ -84,10 +84,10 @@ export class ChainUploads {
       if (chain.head.sent < revision) chain.update({ sent: revision });
       // A serial or a count that has left must never be used again.
       if (!(await this.#records.save())) return 'failed';
-      await this.#keys.prepare(write.letters.flatMap((letter) => chain.readersOf(letter)));
+      await this.#keys.prepare(write.envelopes.flatMap((envelope) => chain.readersOf(envelope)));
       if (chain.head.revision !== revision) continue;
-      const { letters, ...marks } = write;
-      const items = letters.map((letter) => [letter.serial, this.#sealed(context, chain, letter)] as const);
+      const { envelopes, ...marks } = write;
+      const items = envelopes.map((envelope) => [envelope.serial, this.#sealed(context, chain, envelope)] as const);
       const refused = await session.write({ ...this.#store, ...marks, chain: name, items });
       if (refused === 'full') mirror.foundNoRoom();
       if (refused !== undefined) return refused;
@@ -99,12 +99,12 @@ export class ChainUploads {
     return undefined;
   }
 
-  #sealed(context: string, chain: OwnChain, letter: Letter): Uint8Array {
-    const slots = chain.slotsOf(letter).flatMap(([reader, count]) => {
+  #sealed(context: string, chain: OwnChain, envelope: OwnEnvelope): Uint8Array {
+    const slots = chain.slotsOf(envelope).flatMap(([reader, count]) => {
       const key = this.#keys.pairWith(reader)?.write;
       return key === undefined ? [] : { key, count };
     });
-    const { serial, content } = letter;
+    const { serial, content } = envelope;
     return slots.length === 0 ? NOTHING : seal({ slots, context, serial, content }, primitives().randomBytes);
   }
 

@@ -6,7 +6,7 @@ import { implementationOf } from '../../../src/base/util/public-api-facade.ts';
 import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
 import { keysFrom, readGroupPart } from '../../../src/groups/invites/any-member/link-format.ts';
 import { GRACE_MS, isOpen, keysIn } from '../../../src/groups/invites/any-member/link-keys.ts';
-import type { Offer } from '../../../src/groups/invites/any-member/invite-link-interfaces.ts';
+import type { AdmissionTerms } from '../../../src/groups/invites/any-member/invite-link-interfaces.ts';
 import { keyGrantIn, redemption } from '../../../src/groups/invites/any-member/link-statements.ts';
 import type { MembershipLog } from '../../../src/groups/membership/membership-log.ts';
 import type { Group, HearsayNode, PeerId } from '../../../src/index.ts';
@@ -402,7 +402,7 @@ describe('bad input', () => {
     const [{ id: group, grant }, link] = [readGroupPart(invite), tokenHash(invite.token)];
     const eve = await friends.node('Eve');
     const [ask, path] = [await asker(eve, ann), `/link/${group}/${link}/1/3`];
-    const { context } = (await ask(path, { group, link, grant })) as Offer;
+    const { context } = (await ask(path, { group, link, grant })) as AdmissionTerms;
     const signedFor = (device: PeerId, name: string) => {
       const key = keysFrom(invite.token, 1)[0]!;
       const statements = redemption(context, keyGrantIn(grant)!, { device, name }, (message) => key.sign(message));

@@ -123,7 +123,7 @@ describe('files, in real folders', () => {
     const photo = await ann.attach(new Uint8Array(20_000).fill(1));
     await ann.send({ photo });
     await bob.file(photo).blob();
-    await until(() => (implementationOf(ann) as GroupHandle).shell.core.outbox.isEmpty);
+    await until(() => (implementationOf(ann) as GroupHandle).shell.core.unconfirmedData.isEmpty);
     await bobNode.close();
     await ann.send({ photo: await ann.attach(new Uint8Array(20_000).fill(2)) });
     await ann.takeBack(ann.history.at(-1)!.id);
@@ -138,7 +138,7 @@ describe('files, in real folders', () => {
     let unsent: unknown;
     await (implementationOf(ann) as GroupHandle).command((core) => {
       core.append({ data: { photo } });
-      unsent = [...core.outbox.files.all.keys()];
+      unsent = [...core.unconfirmedData.files.all.keys()];
     });
     expect(unsent).toEqual([photo.file]);
   }, 30_000);

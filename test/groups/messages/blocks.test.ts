@@ -68,7 +68,7 @@ test('a difference that does not fit ends with a block, unless that would halve 
   const lastOf = (after: number, maxBytes: number): number =>
     log.missing({ [ann]: [0, after] }, maxBytes).at(-1)!.number;
   expect([lastOf(0, 700), lastOf(250, 100), lastOf(0, 100), lastOf(0, 1_000)]).toEqual([512, 350, 100, 1_000]);
-  expect(summaryWith({ our: ann, log, outbox: { confirmed: 0 } }, {}, log.missing({}, 700))).toEqual({
+  expect(summaryWith({ our: ann, log, unconfirmedData: { confirmed: 0 } }, {}, log.missing({}, 700))).toEqual({
     [ann]: [0, 1_000, 513, 1_000],
   });
 });

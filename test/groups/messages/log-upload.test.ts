@@ -12,7 +12,7 @@ function nextDelta(line: readonly number[], maxBytes: number): number[] {
   const log = new MessageLog(() => Infinity);
   for (let number = 1; number <= 200; number += 1)
     log.add({ author: ann, number, at: 0, order: number, data: null, link: '', signed: new Uint8Array(1) });
-  const entries = entriesFor({ our: ann, log, outbox: { confirmed: 199 } }, { [ann]: line }, maxBytes);
+  const entries = entriesFor({ our: ann, log, unconfirmedData: { confirmed: 199 } }, { [ann]: line }, maxBytes);
   return entries.map(({ number }) => number);
 }
 

@@ -20,7 +20,7 @@ const PHOTO = new Uint8Array(40_000).fill(7);
 const SAFE = "Cat's computer keeps your messages. You can go offline.";
 const video = (trip: Group): Promise<Attachment> => trip.attach(new Uint8Array(9 * 2 ** 20), { name: 'video.mp4' });
 const handleOf = (trip: Group): GroupHandle => implementationOf(trip) as GroupHandle;
-const outboxOf = (trip: Group) => handleOf(trip).shell.core.outbox;
+const outboxOf = (trip: Group) => handleOf(trip).shell.core.unconfirmedData;
 const sharedIn = (trip: Group): string[] => outboxOf(trip).sharedFiles.all.map(({ attachment }) => attachment.name);
 
 /** Ann and Bob are in a group, and both know the keeper Cat. All three are online. */
@@ -124,7 +124,7 @@ describe('a file that only a document names', () => {
     doc.getMap('note').set('photo', photo);
     await whenSaved(doc);
     await expectPhoto(his, photo);
-    await handleOf(hers).command(({ outbox }) => outbox.files.delete(photo.file));
+    await handleOf(hers).command(({ unconfirmedData }) => unconfirmedData.files.delete(photo.file));
     await his.file(photo).delete();
     expect(await annVisitsKeeper()).toBe(SAFE);
     await expectPhoto((await visit('Bob')).trip, photo);
@@ -184,11 +184,11 @@ test('only the latest confirmed files stay listed, and none of a message that wa
   const hers = await alone();
   const photo = await hers.attach(PHOTO);
   const many = Array.from({ length: 70 }, (_, i) => ({ ...photo, key: String(i).padStart(43, '0') }));
-  const save = (trip: Group) => handleOf(trip).command(({ outbox }) => outbox.save());
+  const save = (trip: Group) => handleOf(trip).command(({ unconfirmedData }) => unconfirmedData.save());
   await hers.send(many);
   await save(hers);
   expect(sharedIn(hers)).toHaveLength(70);
-  await handleOf(hers).command(({ outbox }) => outbox.files.delete(photo.file));
+  await handleOf(hers).command(({ unconfirmedData }) => unconfirmedData.files.delete(photo.file));
   await save(hers);
   expect(sharedIn(hers)).toHaveLength(64);
 

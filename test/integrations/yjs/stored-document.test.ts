@@ -7,7 +7,7 @@ import { HearsayProvider, openDoc, whenSaved } from '../../../src/integrations/y
 import { Timed, type Device } from '../../groups/support/timed.ts';
 
 const handleOf = ({ trip }: Device) => implementationOf(trip) as GroupHandle;
-const unsentAt = (device: Device): string[] => [...handleOf(device).shell.core.outbox.documents.all.keys()];
+const unsentAt = (device: Device): string[] => [...handleOf(device).shell.core.unconfirmedData.documents.all.keys()];
 
 async function write(world: Timed, { trip }: Device, text: string, name = 'note'): Promise<void> {
   const doc = openDoc(trip, name);

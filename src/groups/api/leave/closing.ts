@@ -51,8 +51,8 @@ export class Closing {
   /** Like {@link leave}, but only hides the group if no other device is in it, so that one tap deletes no work. */
   async removeSelf(options?: Parameters<Group['leave']>[0]): Promise<void> {
     const group = this.#group;
-    const { membership, outbox } = group.shell.core;
-    if (group.isEnding || !membership.isIn || outbox.hasRecipients) return this.leave(options);
+    const { membership, unconfirmedData } = group.shell.core;
+    if (group.isEnding || !membership.isIn || unconfirmedData.hasRecipients) return this.leave(options);
     await group.port.invites.revoke(undefined, { group: group.name });
     await group.port.hides(group.name);
     await this.close();
@@ -103,14 +103,14 @@ export class Closing {
     const files = await new FilesOfLeaver(group.shell, group.port.files, group.port.clock).take(this.#files, (cause) =>
       group.warn({ name: 'not-saved', reason: `an unsent file is lost: ${cause.message}` }),
     );
-    const isOver = isHeard && files.length === 0 && !group.shell.core.outbox.owesLog;
+    const isOver = isHeard && files.length === 0 && !group.shell.core.unconfirmedData.owesLog;
     // Open documents save their changes first, or one could be written after the group's data are deleted.
     await group.finish();
     await group.shell.eraseApps();
     await this.#files.remove();
     await group.command((core) => {
       core.wipe(isOver ? '' : APP_VALUES);
-      core.outbox.files.replace(files, core.nowMs);
+      core.unconfirmedData.files.replace(files, core.nowMs);
     });
     // Wipe the previous topics, too. While the goodbye is unheard, keep their protocol state: a member who missed the
     // upgrade can learn of it only there.

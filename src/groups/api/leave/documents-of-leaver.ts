@@ -1,5 +1,5 @@
 /**
- * The documents that were in the outbox when a device left (docs/protocol/documents.md, "Documents of a leaver").
+ * The documents that were unconfirmed when a device left (docs/protocol/documents.md, "Documents of a leaver").
  * Members accept no unsigned change after the goodbye, so each document goes ahead of it, as an entry of the log.
  */
 import { HARD_MAX_PAYLOAD_BYTES } from '../../../base/limits.ts';
@@ -23,22 +23,22 @@ const mergedKey = (author: string, number: number): string => `merged-document/$
 
 /** Appends the whole document to this device's log, if the group takes an entry of that size. */
 export function appendDocument(core: GroupCore, our: Entry['author'], name: string, replica: Replica): void {
-  const { protocol, apps, outbox } = core;
+  const { protocol, apps, unconfirmedData } = core;
   // A delta that was cut short exceeds the limit, too.
   const data = [name, replica.missing(null, 2 * MAX_BYTES)];
   const { length } = encodePayload(data, Infinity);
   if (!protocol.hasApps || length > Math.min(MAX_BYTES, apps.maxBytes - apps.log.bytes)) return;
   core.append({ data, changes: { id: DOCUMENT, isTakenBack: false } });
   core.save({ [mergedKey(our, core.author.past.number)]: true });
-  outbox.documents.delete(name);
+  unconfirmedData.documents.delete(name);
 }
 
 /** Names the documents' unsent files in the log, since members ask a leaver only for the files of its entries. */
 export function appendFilesOfDocuments(core: GroupCore): void {
-  const { protocol, outbox } = core;
+  const { protocol, unconfirmedData } = core;
   if (!protocol.hasApps) return;
-  const unsent = outbox.sharedFiles.all.flatMap(({ attachment, item }) =>
-    item !== undefined && outbox.files.has(attachment.file) ? [attachment] : [],
+  const unsent = unconfirmedData.sharedFiles.all.flatMap(({ attachment, item }) =>
+    item !== undefined && unconfirmedData.files.has(attachment.file) ? [attachment] : [],
   );
   while (unsent.length > 0)
     core.append({ data: [null, unsent.splice(0, MAX_IN_MESSAGE)], changes: { id: DOCUMENT, isTakenBack: false } });

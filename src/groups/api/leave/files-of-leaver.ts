@@ -1,5 +1,5 @@
 /**
- * The files that were in the outbox when this device left a group. They move to a folder of their own, since the
+ * The files that were unconfirmed when this device left a group. They move to a folder of their own, since the
  * group's name is free again, and are served from there until a member has them. I/O adapter.
  */
 import type { Clock } from '../../../base/clock.ts';
@@ -45,14 +45,14 @@ export class FilesOfLeaver {
   }
 
   /**
-   * Copies the files of the outbox from the group's folder.
+   * Copies the files of the unconfirmed data from the group's folder.
    * @param failed called for a file that cannot be copied, which must not keep this device from leaving
    * @returns the files that were copied
    */
   async take(source: Pick<LazyGroupFiles, 'lend'>, failed: (cause: Error) => void): Promise<readonly string[]> {
-    const { outbox, members } = this.#shell.core;
+    const { unconfirmedData, members } = this.#shell.core;
     const taken: string[] = [];
-    for (const file of members.hasLeft && outbox.hasRecipients ? [...outbox.files.all.keys()] : [])
+    for (const file of members.hasLeft && unconfirmedData.hasRecipients ? [...unconfirmedData.files.all.keys()] : [])
       try {
         const blob = await source.lend(file, false);
         if (blob === undefined) continue;
@@ -71,17 +71,21 @@ export class FilesOfLeaver {
 
   /** Asks a new neighbour for its copies, since it may have downloaded them in an earlier run. */
   tick(): void {
-    const [{ topic }, { members, outbox }] = [this.#shell, this.#shell.core];
+    const [{ topic }, { members, unconfirmedData }] = [this.#shell, this.#shell.core];
     const neighbours = topic.neighbours.filter((peer) => members.isIn(peer));
     const fresh = neighbours.find((peer) => !this.#neighbours.includes(peer));
     this.#neighbours = neighbours;
-    if (fresh !== undefined) for (const file of outbox.files.all.keys()) this.#confirmations.probe(fresh, file);
+    if (fresh !== undefined)
+      for (const file of unconfirmedData.files.all.keys()) this.#confirmations.probe(fresh, file);
   }
 
   /** Whether a member may still need one of the files. */
   get isNeeded(): boolean {
-    const { outbox } = this.#shell.core;
-    return outbox.hasRecipients && [...outbox.files.all.values()].some((atMs) => this.#clock.now() < atMs + OFFERED_MS);
+    const { unconfirmedData } = this.#shell.core;
+    return (
+      unconfirmedData.hasRecipients &&
+      [...unconfirmedData.files.all.values()].some((atMs) => this.#clock.now() < atMs + OFFERED_MS)
+    );
   }
 
   async end(isForGood: boolean): Promise<void> {

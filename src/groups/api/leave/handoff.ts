@@ -49,8 +49,8 @@ export class Handoff {
   constructor(group: GroupContext, barrier: SyncBarrier, attachments: AttachmentLifecycle, leaving: readonly PeerId[]) {
     [this.#group, this.#barrier, this.#attachments, this.#leaving] = [group, barrier, attachments, leaving];
     this.#isEverywhere = barrier.peersAmong(leaving).length > 0;
-    const { documents } = group.shell.core.outbox;
-    // A closed document that is not in the outbox has a copy elsewhere, unless that is on a device that leaves, too.
+    const { documents } = group.shell.core.unconfirmedData;
+    // A closed and confirmed document has a copy elsewhere, unless that is on a device that leaves, too.
     const isSafe = (name: string, replica: Replica & { readonly isClosedDocument?: boolean }): boolean =>
       (replica.isClosedDocument === true && !documents.has(name) && !this.#isEverywhere) || isCoveredBy(replica, null);
     this.#replicas = new Map([...group.replicas.all].filter((shared) => !isSafe(...shared)));
@@ -89,9 +89,9 @@ export class Handoff {
         );
     for (const [name, replica] of this.#replicas) {
       if (!('isClosedDocument' in replica)) continue;
-      // A change enters the outbox when it is saved.
+      // A change enters the unconfirmed data when it is saved.
       await group.companions.get(name)?.finish();
-      if (this.#isEverywhere || group.shell.core.outbox.documents.has(name))
+      if (this.#isEverywhere || group.shell.core.unconfirmedData.documents.has(name))
         await append(`changes of ${name}`, (core) => appendDocument(core, group.shell.our, name, replica));
     }
     await append('files of documents', appendFilesOfDocuments);
@@ -145,7 +145,7 @@ export class Handoff {
         if (isNew || copy !== 'absent') this.#idleMs = 0;
         if (copy === 'whole') {
           this.#files.delete(file);
-          await this.#group.command(({ outbox }) => outbox.files.delete(file)).catch(() => undefined);
+          await this.#group.command(({ unconfirmedData }) => unconfirmedData.files.delete(file)).catch(() => undefined);
         }
         if (copy !== 'partial') break;
       }

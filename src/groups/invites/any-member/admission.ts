@@ -16,7 +16,7 @@ import { refusalOf } from '../../core/refusals.ts';
 import { hasValidSignature } from '../../keys/keyring.ts';
 import { hasReaderSibling, siblingsIn } from '../../membership/sibling-devices.ts';
 import { keysOf, offerOf } from './link-keys.ts';
-import type { Admitted, AnyMemberLinkPort, Offer, LinkRequest } from './invite-link-interfaces.ts';
+import type { Admitted, AnyMemberLinkPort, AdmissionTerms, LinkRequest } from './invite-link-interfaces.ts';
 import { isCount, keyGrantIn, redemption, type KeyGrant } from './link-statements.ts';
 
 const SIGNATURE_BYTES = 64;
@@ -78,7 +78,13 @@ export class Admission {
     if (typeof offer === 'string') return refuse(offer);
     const grants = offer.map(({ signed }) => signed);
     const context = contextFor(saved, offer[0]!);
-    return fact([], 'link', { name, id, context, grants, ...(after !== undefined && { after }) } satisfies Offer);
+    return fact([], 'link', {
+      name,
+      id,
+      context,
+      grants,
+      ...(after !== undefined && { after }),
+    } satisfies AdmissionTerms);
   }
 
   /** Opens the group with this id. Only its members and those who have an invite link to it know the id. */

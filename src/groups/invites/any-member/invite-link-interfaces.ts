@@ -25,12 +25,12 @@ export interface LinkRequest {
   readonly key?: PeerId;
   readonly name?: string;
   readonly signatures?: readonly Uint8Array[];
-  /** The value of {@link Offer.after} that the newcomer has signed. */
+  /** The value of {@link AdmissionTerms.after} that the newcomer has signed. */
   readonly after?: number;
 }
 
 /** A member's answer to a device that is not in the group. */
-export interface Offer extends InvitedTo {
+export interface AdmissionTerms extends InvitedTo {
   /** The group's signing context for statements. It is a hash, and no secret. */
   readonly context: Uint8Array;
   /** The signed `add` statement of each of the invite link's keys that can still admit a new device to the group. */

@@ -22,14 +22,14 @@ import { answerOf, blamesServer, isInvitedTo, isWelcome, type JoinRoute } from '
 import { withSiblings } from '../../membership/sibling-devices.ts';
 import { hasValidSignature } from '../../keys/keyring.ts';
 import { keysFrom, readGroupPart, type GroupPart } from './link-format.ts';
-import type { Admitted, AnyMemberLinkPort, Offer, LinkRequest } from './invite-link-interfaces.ts';
+import type { Admitted, AnyMemberLinkPort, AdmissionTerms, LinkRequest } from './invite-link-interfaces.ts';
 import { isCount, keyGrantIn, redemption, type KeyGrant } from './link-statements.ts';
 
 /** The most links whose last attempt a node remembers (our choice: more than somebody tries at a time). */
 const MAX_ATTEMPTS = 16;
 
 /** A member's answer to this device's request to join. Only the group's `name` and `id` in it have been validated. */
-type MemberAnswer = InvitedTo & Partial<Record<keyof Offer | keyof Admitted, unknown>>;
+type MemberAnswer = InvitedTo & Partial<Record<keyof AdmissionTerms | keyof Admitted, unknown>>;
 
 /** A member's answer that admits this device, with that member. `reign` has not been validated. */
 type Entered = Pick<Admitted, 'welcome' | 'isUser'> & { readonly member: PeerContact; readonly reign: unknown };

@@ -28,7 +28,7 @@ export function offlineText(...groups: readonly Pick<Group, 'keepers' | 'people'
     : `${kept}, but not ${others.length + 1} of your files. Your friends only get those while somebody who has them is online.`;
 }
 
-/** The sentence for closed groups whose outboxes hold data. */
+/** The sentence for closed groups with unconfirmed data. */
 export function closedText([first, ...more]: readonly string[]): string | undefined {
   if (first === undefined) return undefined;
   return more.length === 0

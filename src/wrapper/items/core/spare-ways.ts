@@ -3,7 +3,7 @@ import { HALF_ID_BYTES, type RumorId } from '../../../base/ids.ts';
 import { MAX_SENDERS, type Copy } from '../../../base/tracked-offers.ts';
 import { keepNewest } from '../../../base/util/fifo-eviction.ts';
 import type { ItemContext } from './item-context.ts';
-import { MAX_EARLY_COPIES, type Offers } from './offers.ts';
+import { MAX_EARLY_COPIES, type PeerOffers } from './peer-offers.ts';
 
 /** Each shows one more holder that the item was answered (our choice). */
 export const MAX_SPARE_WAYS = 2;
@@ -12,11 +12,11 @@ const FRESH_MS = 86_400_000;
 
 export class SpareWays {
   readonly #context: ItemContext;
-  readonly #offers: Offers;
+  readonly #offers: PeerOffers;
   /** The copies whose first one still waits for the disk, by the first half of the id. */
   readonly #early = new Map<string, readonly Copy[]>();
 
-  constructor(context: ItemContext, offers: Offers) {
+  constructor(context: ItemContext, offers: PeerOffers) {
     this.#context = context;
     this.#offers = offers;
   }

@@ -21,11 +21,11 @@ test('while a relay refuses the boxes with a new key, its copy confirms no messa
   await ann.remove('Cat');
   await ann.say('tea');
   await family.pass(60_000);
-  const { outbox } = (implementationOf(ann.board) as GroupHandle).shell.core;
-  expect([outbox.isEmpty, events.includes('keeper-refused')]).toEqual([false, true]);
+  const { unconfirmedData } = (implementationOf(ann.board) as GroupHandle).shell.core;
+  expect([unconfirmedData.isEmpty, events.includes('keeper-refused')]).toEqual([false, true]);
   poked.mockRestore();
   await family.pass(300_000);
-  expect(outbox.isEmpty).toBe(true);
+  expect(unconfirmedData.isEmpty).toBe(true);
   await ann.stop();
   const bob = await family.opener(link);
   await family.pass();

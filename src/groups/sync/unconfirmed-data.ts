@@ -1,5 +1,5 @@
 /**
- * The outbox of a group: this device's messages, document changes and files of which no other device or keeper has
+ * Tracks this device's messages, document changes and files of which no other device or keeper has
  * confirmed a copy. Sans-I/O.
  */
 import type { PeerId } from '../../base/ids.ts';
@@ -13,7 +13,7 @@ import { numbersOf } from '../messages/receipts.ts';
 import type { AntiEntropy } from './anti-entropy.ts';
 import type { AppReplicas } from './app-replicas.ts';
 import type { LogProgress } from './log-progress.ts';
-import { OutboxItems } from './outbox-items.ts';
+import { UnconfirmedItems } from './unconfirmed-items.ts';
 import { SHARED } from './replica-names.ts';
 import { SharedFiles } from './shared-files.ts';
 import { MAP, type SharedMapWiring } from './shared-map-wiring.ts';
@@ -24,7 +24,7 @@ const CONFIRMED = 'outbox';
 /** The `hello` leaves at the next tick, and its answer may wait for another. */
 const ASK_AGAIN_TICKS = 3;
 
-export interface OutboxPort {
+export interface UnconfirmedDataPort {
   readonly our: PeerId;
   readonly saved: ReadonlyMap<string, unknown>;
   readonly event: Pick<EffectCollector, 'save' | 'outcome' | 'nowMs'>;
@@ -38,15 +38,15 @@ export interface OutboxPort {
   readonly map: Pick<SharedMapWiring, 'replica'>;
 }
 
-export class Outbox {
+export class UnconfirmedData {
   /** The documents with unconfirmed changes, by the names of their replicas. */
-  readonly documents: OutboxItems<true>;
+  readonly documents: UnconfirmedItems<true>;
   /** The unconfirmed files, each with the time at which it entered. */
-  readonly files: OutboxItems<number>;
+  readonly files: UnconfirmedItems<number>;
   readonly sharedFiles: SharedFiles;
   /** The keys of the group's map that must get out even if the app never opens the group again. */
-  readonly notices: OutboxItems<true>;
-  readonly #port: OutboxPort;
+  readonly notices: UnconfirmedItems<true>;
+  readonly #port: UnconfirmedDataPort;
   #confirmed: number;
   #saved: number;
   /** This device's last sequence number at the previous tick, and when it last asked for version vectors. */
@@ -56,19 +56,19 @@ export class Outbox {
   /** Set by each event that leaves data here, and cleared only by {@link save}, so that it rarely changes. */
   hasUnsent: boolean | undefined;
 
-  constructor(port: OutboxPort) {
+  constructor(port: UnconfirmedDataPort) {
     const [device, number = 0] = (port.saved.get(CONFIRMED) ?? []) as readonly [PeerId?, number?];
     this.#port = port;
     this.#confirmed = this.#saved = device === port.our ? number : 0;
-    this.documents = new OutboxItems('documents', port.event);
-    this.files = new OutboxItems('files', port.event);
-    this.notices = new OutboxItems('notices', port.event);
+    this.documents = new UnconfirmedItems('documents', port.event);
+    this.files = new UnconfirmedItems('files', port.event);
+    this.notices = new UnconfirmedItems('notices', port.event);
     this.sharedFiles = new SharedFiles(port.our, port.event, this.files);
     const read = (key: string): unknown => port.saved.get(key);
     for (const key of port.saved.keys()) this.#restore(key, read);
   }
 
-  /** Call it with each value that the app saves, which a merge may have copied from another outbox. */
+  /** Call it with each value that the app saves, which a merge may have copied from another group. */
   saved(key: string, value: unknown): void {
     this.#restore(key, () => value);
   }

@@ -15,28 +15,28 @@ interface Batch {
 
 interface Failure {
   readonly error: Error;
-  /** The outbox's `progress` when the change was refused. */
+  /** The queue's `progress` when the change was refused. */
   readonly at: number;
 }
 
 type Entry = readonly [LogCall, Batch];
 
-interface OutboxPort {
+interface CallQueuePort {
   /** Why the log has no room for all calls of a change, of which it then gets none. */
   refusalOf(calls: readonly LogCall[]): Error | undefined;
   /** Whether a call that has failed so waits for the next `open`, with all later ones. */
   keeps(error: Error): boolean;
 }
 
-export class Outbox {
+export class CallQueue {
   /** The number of calls that have been written or refused. */
   progress = 0;
   #waiting: Entry[] = [];
   /** The calls added since `hold`. */
   #held: Entry[] | undefined;
   #write: ((...call: LogCall) => Promise<unknown>) | undefined;
-  readonly #port: OutboxPort;
-  /** Includes the calls that {@link OutboxPort.keeps}. */
+  readonly #port: CallQueuePort;
+  /** Includes the calls that {@link CallQueuePort.keeps}. */
   readonly #inFlight = new Set<Entry>();
   readonly #skipped = new WeakSet<LogCall>();
   #isStalled = false;
@@ -44,7 +44,7 @@ export class Outbox {
   /** Resolves when all changes so far are done, with the latest failure among them. */
   #drained: Promise<Failure | undefined> = Promise.resolve(undefined);
 
-  constructor(port: OutboxPort) {
+  constructor(port: CallQueuePort) {
     this.#port = port;
   }
 

@@ -2,7 +2,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { implementationOf } from '../../../src/base/util/public-api-facade.ts';
 import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
-import { Outbox, type OutboxPort } from '../../../src/groups/sync/outbox.ts';
+import { UnconfirmedData, type UnconfirmedDataPort } from '../../../src/groups/sync/unconfirmed-data.ts';
 import type { Group } from '../../../src/index.ts';
 import { openDoc, whenSaved } from '../../../src/integrations/yjs/index.ts';
 import { Timed, type Device } from '../support/timed.ts';
@@ -64,7 +64,7 @@ describe('retention', () => {
     expect(ann.texts).toEqual([7, 8, 9]);
   });
 
-  test('only the storage limit refuses a write, and a full outbox drains', async () => {
+  test('only the storage limit refuses a write, and a full unconfirmed data drains', async () => {
     const world = new Timed(3);
     const [ann] = await world.group('Ann');
     const limits = { maxSavedBytes: 400_000 };
@@ -146,7 +146,7 @@ describe('a group that the app does not open after a restart', () => {
     expect(atBob.history).toEqual([]);
   });
 
-  test('stays on disk if its outbox is empty and nobody asks', async () => {
+  test('stays on disk if its unconfirmed data is empty and nobody asks', async () => {
     const { world, ann, atBob } = await restarted(false, (home) => home.send('platform 4'));
     await atBob.send('platform 5');
     await atBob.close();
@@ -254,7 +254,7 @@ test('an edit just before an upgrade and a restart arrives although the app open
 });
 
 test("a keeper's confirmation counts in the event that brings it, before the next tick", () => {
-  const outbox = new Outbox({
+  const unconfirmedData = new UnconfirmedData({
     our: 'ann',
     saved: new Map(),
     event: { outcome: { updates: [{ type: 'keepers' }], keeperRequests: [] } },
@@ -262,7 +262,7 @@ test("a keeper's confirmation counts in the event that brings it, before the nex
     log: { high: () => 3 },
     logProgress: { confirmedAfter: () => 2 },
     messageStore: { prune: () => undefined },
-  } as unknown as OutboxPort);
-  outbox.review();
-  expect(outbox.confirmed).toBe(2);
+  } as unknown as UnconfirmedDataPort);
+  unconfirmedData.review();
+  expect(unconfirmedData.confirmed).toBe(2);
 });

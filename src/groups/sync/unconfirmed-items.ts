@@ -4,7 +4,7 @@ import type { EffectCollector } from '../core/effect-collector.ts';
 import { APP_VALUES } from '../core/group-storage.ts';
 import { shortHash } from '../keys/keyring.ts';
 
-export class OutboxItems<Value> {
+export class UnconfirmedItems<Value> {
   readonly #all = new Map<string, Value>();
   readonly #prefix: string;
   readonly #event: Pick<EffectCollector, 'save'>;

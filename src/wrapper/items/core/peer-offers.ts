@@ -12,7 +12,7 @@ import { Shares } from './shares.ts';
 /** As many as a log has rumors (our choice). */
 export const MAX_EARLY_COPIES = 16_384;
 
-export class Offers {
+export class PeerOffers {
   readonly #context: ItemContext;
   readonly #audience: Audience;
   /** The addresses by the first half of their current rumor's id. */
