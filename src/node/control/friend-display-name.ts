@@ -1,5 +1,5 @@
 /** The display name of a friend in the command's logs and status. */
-import type { HearsayNode } from '../hearsay-node.ts';
+import type { PalsHandle } from '../../pals/pals-handle.ts';
 
 /** The web page stores the name that the user gives a friend as a label on that pal, with this prefix. */
 const NAME_LABEL = /^name: /;
@@ -9,7 +9,7 @@ const NAME_LABEL = /^name: /;
  * labels that the user put on them. The labels are for a node that only acts as a keeper, which shares no group with
  * its friends.
  */
-export function friendName(pals: Pick<HearsayNode['pals'], 'people'>, peer: string): string | undefined {
+export function friendName(pals: Pick<PalsHandle, 'people'>, peer: string): string | undefined {
   const { name, lists = [] } = pals.people().find(({ devices }) => devices.some((device) => device === peer)) ?? {};
   const called = lists.find((list) => NAME_LABEL.test(list))?.replace(NAME_LABEL, '');
   return called ?? name ?? (lists.filter((list) => list !== CONNECT_LIST).join(', ') || undefined);

@@ -1,11 +1,11 @@
 /** Gathers what `app.explain()` and `hearsay explain` show. Loaded on demand. */
+import type { Explanation } from '../../base/delivery-trace-types.ts';
 import { HALF_ID_BYTES, type PeerId } from '../../base/ids.ts';
+import type { PalsHandle } from '../../pals/pals-handle.ts';
 import type { Host } from '../../runtime/host/host.ts';
 import { LATEST_PEEK } from '../../wrapper/saved/peek-paths.ts';
 import { friendName } from '../control/friend-display-name.ts';
-import type { HearsayNode } from '../hearsay-node.ts';
-import type { RunningApp } from '../running-app.ts';
-import type { Problems } from './problems.ts';
+import type { Problem } from './problem.ts';
 import { linesOf, linesWithoutMessage, sentenceOf, type NamedExplanation } from './sentences.ts';
 
 export { sentenceOf };
@@ -13,16 +13,23 @@ export { sentenceOf };
 export interface ExplainAppPort {
   readonly our: PeerId;
   readonly host: Host;
-  readonly problems: Problems;
+  readonly problems: { of(app: string): readonly Problem[] };
   /** All pals and connected peers, each with whether it is connected. */
   peers(): ReadonlyMap<PeerId, boolean>;
-  people: HearsayNode['pals']['people'];
+  people: PalsHandle['people'];
   /** Waits for the app's queued events, for a bounded time. */
   settled(): Promise<void>;
 }
 
+interface ExplainedApp {
+  readonly name: string;
+  readonly port: ExplainAppPort;
+  peek(path: string): unknown;
+  explanationOf(id: string): Explanation | undefined;
+}
+
 /** @param given the message's id, or `undefined` for the latest that the app has published or received */
-export function namedExplanation(app: RunningApp, given?: string): NamedExplanation | undefined {
+export function namedExplanation(app: ExplainedApp, given?: string): NamedExplanation | undefined {
   const { name, port } = app;
   const rumors = port.host.rumors(name);
   if (rumors === undefined) return undefined;
@@ -47,7 +54,7 @@ export function namedExplanation(app: RunningApp, given?: string): NamedExplanat
   return undefined;
 }
 
-export function explainLatest(app: RunningApp): string {
+export function explainLatest(app: ExplainedApp): string {
   const { name, port } = app;
   const found = namedExplanation(app);
   const isInGroup = port.host.rumors(name) === undefined;

@@ -5,19 +5,9 @@ import type { PeerId } from '../../base/ids.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
 import { failureText } from './failure-text.ts';
 import type * as sentences from './explain-app.ts';
-import type { NodeSetup } from '../groups-part.ts';
-import { PROBLEMS, type ProblemsOption } from './problems-option.ts';
+import type { Kind, Problem } from './problem.ts';
 
 export const loadSentences: () => Promise<typeof sentences> = /* @__PURE__ */ lazily(() => import('./explain-app.ts'));
-
-/**
- * Each kind has its own room, so that a peer cannot crowd out the errors of this node's code.
- * - `own`: no peer had a part in it.
- * - `handler`: this node's code failed at a peer's message.
- * - `peer`: the app cannot read a peer's message.
- * - `hint`: correct programs cause it too, so only `explain` shows it.
- */
-type Kind = 'own' | 'handler' | 'peer' | 'hint';
 
 /** The most problems of one kind (our choice). */
 export const MAX_PROBLEMS = 16;
@@ -29,18 +19,6 @@ const NAMES: readonly (readonly [Kind, readonly AgentEvent['name'][]])[] = [
   ['hint', ['config-differs', 'pass-hides-nothing', 'no-proxy', 'not-accepted', 'unheard', 'argument-dropped']],
   ['hint', ['may-bypass', 'operator-ended']],
 ];
-
-/** An event without its data. The `reason` of `failed` is its whole text. */
-export interface Problem {
-  /** `undefined` if it concerns the whole node. */
-  readonly app: string | undefined;
-  readonly kind: Kind;
-  readonly name: string;
-  readonly method: string;
-  readonly reason: string;
-  /** Empty if the node does not know the sender. */
-  readonly peer: string;
-}
 
 export class Problems {
   /** Set while lines wait for their sentences to load. */
@@ -95,14 +73,4 @@ export class Problems {
         print(text);
       });
   }
-}
-
-/** A node prints its problems unless it has a logger, is quiet, or is simulated. */
-export function problemsOf({ given, identity, events, surroundings }: NodeSetup): Problems {
-  const option = (Reflect.get(given, PROBLEMS) ?? {}) as ProblemsOption;
-  const problems = (option.shared ??= new Problems(identity.id, !(given.logger ?? option.isQuiet ?? surroundings)));
-  events.stream.subscribe((event) => {
-    if (event.type === 'keeper-refused') problems.note(undefined, { name: event.reason });
-  });
-  return problems;
 }

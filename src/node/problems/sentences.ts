@@ -1,7 +1,7 @@
 /** The sentences that name a cause, for the console, `app.explain()` and the command. A node loads them on demand. */
 import type { Explanation, PeerExplanation, WhyNot } from '../../base/delivery-trace-types.ts';
 import { escaped } from './failure-text.ts';
-import type { Problem } from './problems.ts';
+import type { Problem } from './problem.ts';
 
 /** The command may get it from a node of 0.7 or earlier, which omits the optional fields. */
 export interface NamedExplanation extends Explanation {

@@ -28,7 +28,7 @@ export class RumorParts {
     this.#places.set(agent, places);
   }
 
-  /** Call it before {@link add}. @param records those that a truncation or a repair has left since the index was saved */
+  /** Call it before {@link add}. @param records those that a truncation or a repair has left since the index */
   adopt({ agents }: PartIndex, records: ReadonlySet<number>): void {
     for (const [agent, places] of agents) {
       const left = places.filter(([record]) => records.has(record));

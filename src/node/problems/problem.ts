@@ -1,0 +1,22 @@
+/** A sign of a programmer's mistake. Types only. */
+
+/**
+ * Each kind has its own room, so that a peer cannot crowd out the errors of this node's code.
+ * - `own`: no peer had a part in it.
+ * - `handler`: this node's code failed at a peer's message.
+ * - `peer`: the app cannot read a peer's message.
+ * - `hint`: correct programs cause it too, so only `explain` shows it.
+ */
+export type Kind = 'own' | 'handler' | 'peer' | 'hint';
+
+/** An event without its data. The `reason` of `failed` is its whole text. */
+export interface Problem {
+  /** `undefined` if it concerns the whole node. */
+  readonly app: string | undefined;
+  readonly kind: Kind;
+  readonly name: string;
+  readonly method: string;
+  readonly reason: string;
+  /** Empty if the node does not know the sender. */
+  readonly peer: string;
+}
