@@ -1,5 +1,6 @@
 /** The agent inside `withGossip`. Its hooks have symbols, since an app's agent may have methods of any name. */
 import type { Agent, Bowl, Effect, Effects, MarkedData, Sign } from '../base/agent.ts';
+import { HearsayError } from '../base/errors.ts';
 
 /** The hook of an item or a reply, which is listed only once `incoming` has let it through. */
 export const LET_THROUGH: unique symbol = Symbol('letThrough');
@@ -17,4 +18,10 @@ export interface InnerAgent extends Agent {
   readonly [ON_COMMAND]?: (command: unknown, bowl: Bowl) => void;
   /** Takes a rumor in place of `onAgent`, and reports to `received$` what the agent gets of it. */
   readonly [ON_MESSAGE]?: (fact: Fact, hops: number, bowl: Bowl) => Effects;
+}
+
+/** The host has not loaded an agent's code, since a wrapper has dropped the field that asks for it. */
+export function fieldsMissing(agent: string): HearsayError {
+  const message = `A wrapper around the agent ${agent} has to pass on all its fields, as in \`{ ...agent, onPoke }\`.`;
+  return new HearsayError('HEARSAY_BAD_CONFIG', { field: 'agent', message });
 }

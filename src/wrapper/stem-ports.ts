@@ -6,7 +6,7 @@ import { lazily } from '../base/util/lazy-import.ts';
 import type { CoreSetup, GossipCore } from './core/gossip-core.ts';
 import type { Input } from './core/inputs-and-effects.ts';
 import type { MailboxPassing } from './core/mailbox-passing.ts';
-import { fieldsMissing } from './items/keyed.ts';
+import { fieldsMissing } from './inner-agent.ts';
 import { bytesOf, type Body } from './rumor/decode-body.ts';
 import { passedRumor } from './rumor/proxy-passing-format.ts';
 

@@ -1,11 +1,11 @@
 /** The part of items that `withGossip` always has: it finds the keyed marks, and loads the rest on demand. */
 import type { Bowl, Mark } from '../../base/agent.ts';
-import { expect, HearsayError } from '../../base/errors.ts';
+import { expect } from '../../base/errors.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
 import { rulesOf, type MarkCodec } from '../../marks/define-marks.ts';
 import { DIRECT_POKE } from '../../marks/reserved-paths.ts';
 import type { Keyed, StaticSettings } from '../effects/route-effects.ts';
-import type { InnerAgent } from '../inner-agent.ts';
+import { fieldsMissing, type InnerAgent } from '../inner-agent.ts';
 import { ITEM_POKES } from './format/item-names.ts';
 import type { ItemRun } from './item-run.ts';
 
@@ -36,10 +36,4 @@ export function pokesOf({ rules }: Keyed): readonly Mark[] {
 export function beginItems(inner: InnerAgent, code: StaticSettings, keyed: Keyed, bowl: Bowl): ItemRun {
   if (Run !== undefined) return new Run(inner, code, keyed, bowl);
   throw fieldsMissing(`\`${bowl.agent}\``);
-}
-
-/** The host has not loaded an agent's code, since a wrapper has dropped the field that asks for it. */
-export function fieldsMissing(agent: string): HearsayError {
-  const message = `A wrapper around the agent ${agent} has to pass on all its fields, as in \`{ ...agent, onPoke }\`.`;
-  return new HearsayError('HEARSAY_BAD_CONFIG', { field: 'agent', message });
 }
