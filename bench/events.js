@@ -1,6 +1,7 @@
 // The CPU time of one delivery through each form: node bench/events.js [a build to compare with] [turns]
-import { execFileSync } from 'node:child_process';
-import { EventEmitter } from 'node:events';
+// Each form and build has its own process. They take short turns, since a machine's speed changes within seconds.
+import { fork } from 'node:child_process';
+import { EventEmitter, once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -11,7 +12,7 @@ import * as z from 'zod';
 import { BASELINE_VARIABLE, importBaseline } from './lib/baseline.js';
 import { median } from './lib/statistics.js';
 
-const [NODES, BURST, WARM_BURSTS, BURSTS] = [5, 100, 60, 150];
+const [NODES, BURST, WARM_BURSTS, BURSTS] = [5, 100, 100, 25];
 const TEXT = 'x'.repeat(248);
 const BASELINE = ', baseline';
 const script = fileURLToPath(import.meta.url);
@@ -44,8 +45,8 @@ async function runApp({ defineMarks, handlers, withGossip }, node, form, heard) 
   return (text) => ((isOwn = true), emitter.emit('chat', text), (isOwn = false));
 }
 
-/** Five friends in this process take turns to send a burst. @param {string} form */
-async function microsPerDelivery(form) {
+/** Five friends in this process send bursts, and report the CPU µs per delivery of each turn. @param {string} form */
+async function serveTurns(form) {
   /** @type {Hearsay} */
   const hearsay = await (form.endsWith(BASELINE)
     ? importBaseline()
@@ -59,35 +60,47 @@ async function microsPerDelivery(form) {
     for (const other of nodes) await node.pals.redeem(await other.pals.invite());
     nodes.push(node);
   }
-  let start = process.cpuUsage();
-  for (let burst = 0; burst < WARM_BURSTS + BURSTS; burst += 1) {
-    if (burst === WARM_BURSTS) start = process.cpuUsage();
-    missing = BURST * (NODES - 1);
-    await new Promise((delivered) => {
-      done = () => void delivered(undefined);
-      for (let at = 0; at < BURST; at += 1) senders[burst % NODES]?.(TEXT + `${burst * BURST + at}`.padStart(8));
-    });
-  }
-  const { user, system } = process.cpuUsage(start);
+  let [burst, before] = [0, process.cpuUsage()];
+  /** The time counts from the end of the previous turn, so it includes the writes that a turn has deferred. */
+  const takeTurn = async (/** @type {number} */ bursts) => {
+    for (const end = burst + bursts; burst < end; burst += 1) {
+      missing = BURST * (NODES - 1);
+      await new Promise((delivered) => {
+        done = () => void delivered(undefined);
+        for (let at = 0; at < BURST; at += 1) senders[burst % NODES]?.(TEXT + `${burst * BURST + at}`.padStart(8));
+      });
+    }
+    const { user, system } = process.cpuUsage(before);
+    before = process.cpuUsage();
+    process.send?.((user + system) / (bursts * BURST * (NODES - 1)));
+  };
+  process.on('message', () => void takeTurn(BURSTS));
+  await takeTurn(WARM_BURSTS);
+  await once(process, 'disconnect');
   await Promise.all(nodes.map((node) => node.close()));
   rmSync(dir, { recursive: true });
-  return (user + system) / (BURSTS * BURST * (NODES - 1));
 }
 
 /** @param {readonly number[]} values @param {number} digits */
 const cell = (values, digits) =>
   `${median(values).toFixed(digits)} (${Math.min(...values).toFixed(digits)}–${Math.max(...values).toFixed(digits)})`;
 
-const [first, second = '9'] = process.argv.slice(2);
-if (first === '--form') process.stdout.write(String(await microsPerDelivery(second)));
+const [first, second = '25'] = process.argv.slice(2);
+if (first === '--form') await serveTurns(second);
 else {
   if (first !== undefined) process.env[BASELINE_VARIABLE] = resolve(first);
   const own = ['marks', 'handlers', 'events', 'events with two filters'];
   const forms = own.flatMap((form) => (first === undefined ? form : [form, form + BASELINE]));
-  const turns = Array.from({ length: Number(second) }, (_, turn) => {
-    const order = turn % 2 === 0 ? forms : forms.toReversed();
-    return new Map(order.map((form) => [form, Number(execFileSync(process.execPath, [script, '--form', form]))]));
-  });
+  const processes = forms.map((form) => ({ form, child: fork(script, ['--form', form]) }));
+  await Promise.all(processes.map(({ child }) => once(child, 'message')));
+  /** @type {Map<string, number>[]} */
+  const turns = Array.from({ length: Number(second) }, () => new Map());
+  for (const [at, turn] of turns.entries())
+    for (const { form, child } of at % 2 === 0 ? processes : processes.toReversed()) {
+      child.send('turn');
+      turn.set(form, (await once(child, 'message'))[0]);
+    }
+  for (const { child } of processes) child.disconnect();
   process.stdout.write(
     '| form | CPU µs per delivery | ratio to `marks` | ratio to the baseline |\n|---|--:|--:|--:|\n',
   );
