@@ -157,7 +157,7 @@ test.each(['claim', 'answer'] as const)(
     await town.skipDays(10);
     await town.visit(ann, () => write(ann, 'Now', mark));
     await town.visit(bob);
-    await town.visit(cat, () => expect(cat.letters).toContain('Now'));
+    await town.visit(cat, () => expect(cat.letters).toEqual(['May I?', 'Now']));
     await town.visit(cat, () => write(cat, 'Thanks', mark));
     await town.visit(bob);
     await town.visit(ann, () => {
