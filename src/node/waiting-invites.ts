@@ -6,7 +6,7 @@ import type { PeerId } from '../base/ids.ts';
 import type { WaitingJoin } from '../groups/group-manager.ts';
 import { dataIn, encodePayload } from '../marks/payload-cbor-codec.ts';
 import type { NodeEvents } from '../network/peers/node-events.ts';
-import type { MailboxRedemption } from '../outbox/outbox-port.ts';
+import type { MailboxRedemption, RedemptionEnd } from '../outbox/outbox-port.ts';
 import { isDeviceLink, parseInvite, type Invite } from '../pals/invite-link.ts';
 import { tokenHash } from '../pals/invite-table.ts';
 import type { Store } from '../store/store.ts';
@@ -24,9 +24,12 @@ export interface WaitingInvite {
 
 type Attempt = (invite: WaitingInvite) => Promise<unknown>;
 
-interface Wait {
+export interface SavedWait {
   readonly invite: WaitingInvite;
   readonly inviter: PeerId;
+}
+
+interface Wait extends SavedWait {
   /** A personal link waits for a keeper instead. */
   readonly isPersonal: boolean;
   readonly callers: ((error?: HearsayError) => void)[];
@@ -38,12 +41,16 @@ interface Wait {
 export class WaitingInvites {
   /** Set with the option `outbox`. `settle` gets the inviter's refusal, or nothing once the two are mutuals. */
   redeemByMailbox: ((invite: Invite, settle: (error?: Error) => void) => MailboxRedemption | undefined) | undefined;
+  /** By the error that {@link release} gave a caller. The error does not carry the link, which is a secret. */
+  readonly interrupted: WeakMap<Error, SavedWait> = new WeakMap();
   readonly #store: Store;
   readonly #clock: Clock;
   readonly #events: NodeEvents;
   readonly #attempt: Attempt;
   /** By the hash of the token, since one invite has many spellings. */
   readonly #waits = new Map<string, Wait>();
+  /** The first outcome of each wait since {@link holdOutcomes}. */
+  #held: Map<Wait, HearsayError | undefined> | undefined;
   #isReleased = false;
   #isClosed = false;
 
@@ -63,10 +70,14 @@ export class WaitingInvites {
   async resume(): Promise<void> {
     for (const invite of await savedInvites(this.#store))
       try {
-        this.#start(invite);
+        this.#add(invite);
       } catch {
         // A later release has saved a link that this one cannot read.
       }
+    // Only now, since the end of one wait saves the list of the others.
+    for (const [key, wait] of this.#waits)
+      if (wait.byMailbox?.isDropped === true) this.#end(key, 'dropped');
+      else void this.#retry(key, wait);
   }
 
   /** @throws HearsayError `HEARSAY_OVERLOADED`, `HEARSAY_CLOSED`, and an attempt's error that waiting cannot cure */
@@ -75,7 +86,7 @@ export class WaitingInvites {
     const wait = this.#waits.get(keyOf(invite)) ?? this.#start(invite);
     this.#save();
     wait.wake();
-    if (this.#isReleased) throw stillWaiting();
+    if (this.#isReleased) throw this.#interrupt(wait);
     await new Promise<void>((resolve, reject) => wait.callers.push((error) => (error ? reject(error) : resolve())));
     return wait.inviter;
   }
@@ -84,15 +95,30 @@ export class WaitingInvites {
   cancel(link: string): Promise<void> | undefined {
     if (this.#waits.size === 0 || isDeviceLink(link)) return undefined;
     const keys = [keyOf({ link }), keyOf({ link, group: true })].filter((key) => this.#waits.has(key));
-    const message = '`uninvite` has ended the wait for the inviter.';
-    for (const key of keys) this.#end(key, new HearsayError('HEARSAY_CLOSED', { field: 'link', message }));
-    return keys.length === 0 ? undefined : this.#store.flush();
+    return this.#abandon(keys, 'failed', '`uninvite` has ended the wait for the inviter.');
+  }
+
+  /** Ends the waits for this device's friendship, since their next attempt would add it again. */
+  dropped(inviter: PeerId): Promise<void> | undefined {
+    const keys = [...this.#waits].flatMap(([key, wait]) => (wait.inviter === inviter && !wait.invite.group ? key : []));
+    return this.#abandon(keys, 'dropped', 'The inviter was dropped, which has ended the wait.');
+  }
+
+  /** Keeps the waits open until {@link giveOutcomes}, so that calls which are on their way can still join them. */
+  holdOutcomes(): void {
+    this.#held = new Map();
+  }
+
+  giveOutcomes(): void {
+    const held = this.#held;
+    this.#held = undefined;
+    held?.forEach((error, wait) => this.#settle(keyOf(wait.invite), wait, error));
   }
 
   /** Rejects the callers from now on, as a node does that is about to close. The links stay saved. */
   release(): void {
     this.#isReleased = true;
-    for (const { callers } of this.#waits.values()) for (const caller of callers.splice(0)) caller(stillWaiting());
+    for (const wait of this.#waits.values()) for (const caller of wait.callers.splice(0)) caller(this.#interrupt(wait));
   }
 
   close(): void {
@@ -101,7 +127,19 @@ export class WaitingInvites {
     for (const wait of this.#waits.values()) wait.wake();
   }
 
+  #interrupt({ invite, inviter }: Wait): HearsayError {
+    const error = stillWaiting();
+    this.interrupted.set(error, { invite, inviter });
+    return error;
+  }
+
   #start(invite: WaitingInvite): Wait {
+    const wait = this.#add(invite);
+    void this.#retry(keyOf(invite), wait);
+    return wait;
+  }
+
+  #add(invite: WaitingInvite): Wait {
     if (this.#waits.size === MAX_WAITING) {
       const message = `${MAX_WAITING} invites are waiting already. End one with \`pals.uninvite(link)\`.`;
       throw new HearsayError('HEARSAY_OVERLOADED', { field: 'link', message });
@@ -115,7 +153,6 @@ export class WaitingInvites {
       wait.byMailbox = this.redeemByMailbox?.(parsed, (error) =>
         this.#settle(key, wait, error as HearsayError | undefined),
       );
-    void this.#retry(key, wait);
     return wait;
   }
 
@@ -143,18 +180,27 @@ export class WaitingInvites {
 
   #settle(key: string, wait: Wait, error: HearsayError | undefined): void {
     if (this.#isClosed || this.#waits.get(key) !== wait) return;
+    if (this.#held !== undefined) {
+      if (!this.#held.has(wait)) this.#held.set(wait, error);
+      return;
+    }
     // In a later turn, so that the caller of `createNode` can subscribe first.
     if (error !== undefined) nextTurn(() => this.#events.emit({ type: 'invite-failed', peer: wait.inviter, error }));
-    this.#end(key, error);
+    this.#end(key, error === undefined ? 'accepted' : 'failed', error);
   }
 
-  #end(key: string, error?: HearsayError): void {
+  #abandon(keys: readonly string[], how: RedemptionEnd, message: string): Promise<void> | undefined {
+    for (const key of keys) this.#end(key, how, new HearsayError('HEARSAY_CLOSED', { field: 'link', message }));
+    return keys.length === 0 ? undefined : this.#store.flush();
+  }
+
+  #end(key: string, how: RedemptionEnd, error?: HearsayError): void {
     const wait = this.#waits.get(key);
     if (wait === undefined) return;
     this.#waits.delete(key);
     this.#save();
     wait.wake();
-    wait.byMailbox?.end(error !== undefined);
+    wait.byMailbox?.end(how);
     for (const caller of wait.callers) caller(error);
   }
 

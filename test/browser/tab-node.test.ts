@@ -450,7 +450,21 @@ suite.each([
     expect(await itemsAt(second, 1)).toEqual(['from Bob']);
     await second.close();
     await joining;
-  }, 60_000);
+  });
+
+  test('a tab does not use an invite again that another tab has given up', async () => {
+    const setup = fresh();
+    const [bob, first] = [await friend(setup), await open(setup)];
+    await bob.leave();
+    const joining = bob.welcome(first, true).catch(String);
+    const waiting = () => tab.use((node) => node.pals.waiting().length);
+    expect(await first.run(waiting)).toBe(1);
+    const second = await open(setup);
+    await second.run(() => tab.use(({ pals }) => pals.uninvite(pals.waiting()[0])));
+    await second.close();
+    expect(await joining).toContain('does not use the link again');
+    expect(await first.run(waiting)).toBe(0);
+  });
 
   test('a hot reload and a double mount keep the state, and the changes made around them', async () => {
     const [setup, page] = [fresh(), await blank()];

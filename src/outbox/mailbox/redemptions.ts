@@ -12,7 +12,7 @@ import type { Audiences } from '../apps/audiences.ts';
 import type { Contacts } from '../core/contacts.ts';
 import { DAY_MS, RUMOR_LIFE_MS } from '../core/read-position.ts';
 import type { RedemptionAnswer } from '../format/introduction.ts';
-import type { MailboxRedemption, OutboxPort } from '../outbox-port.ts';
+import type { MailboxRedemption, OutboxPort, RedemptionEnd } from '../outbox-port.ts';
 import type { Rings } from '../push/rings.ts';
 
 export interface RedemptionsPort extends Pick<
@@ -37,7 +37,7 @@ interface Waiting {
   readonly isNew: boolean;
   readonly settle: Parameters<Redemptions['begin']>[1];
   isAccepted: boolean;
-  hasFailed?: boolean;
+  end?: RedemptionEnd;
 }
 
 export class Redemptions {
@@ -59,7 +59,7 @@ export class Redemptions {
 
   /** The saved contact answers before the node has resumed its waits. */
   isInviter(peer: PeerId): boolean {
-    return this.#port.contacts.of(peer).redeemed.length > 0 || [...this.#waiting].some((one) => one.inviter === peer);
+    return this.#port.contacts.of(peer).redeemed.length > 0 || this.#isAwaited(peer);
   }
 
   /**
@@ -85,7 +85,8 @@ export class Redemptions {
     if (!this.#isAdded(waiting)) this.#port.holdApps(this.#addInviter(waiting));
     return {
       isPosted: () => this.#isAdded(waiting) && this.#port.mayBeServed(),
-      end: (hasFailed) => this.#end(waiting, hasFailed),
+      isDropped: isNew && this.#isAdded(waiting),
+      end: (how) => this.#end(waiting, how),
     };
   }
 
@@ -147,9 +148,13 @@ export class Redemptions {
       hadCommonRelay: waiting.hasCommonRelay,
       isDue: true,
     });
-    if (waiting.hasFailed !== true) this.#port.rings.afterIntroduction(inviter);
-    if (this.#waiting.has(waiting)) host.palChanged(inviter);
-    else this.#end(waiting, waiting.hasFailed === true);
+    if (waiting.end === undefined || waiting.end === 'accepted') this.#port.rings.afterIntroduction(inviter);
+    if (waiting.end === undefined) host.palChanged(inviter);
+    else this.#end(waiting, waiting.end);
+  }
+
+  #isAwaited(peer: PeerId): boolean {
+    return [...this.#waiting].some(({ inviter }) => inviter === peer);
   }
 
   /** Whether the inviter was added for this token, so that introductions carry it. */
@@ -157,23 +162,25 @@ export class Redemptions {
     return this.#port.contacts.of(inviter).redeemed.includes(hash);
   }
 
-  #end(waiting: Waiting, hasFailed: boolean): void {
+  #end(waiting: Waiting, how: RedemptionEnd): void {
     const { contacts, audiences } = this.#port;
     const { inviter, hash } = waiting;
-    waiting.hasFailed = hasFailed;
+    const hasFailed = how !== 'accepted';
+    waiting.end = how;
     this.#waiting.delete(waiting);
     if (!this.#isAdded(waiting)) return this.#port.host.palChanged(inviter);
     const contact = contacts.of(inviter);
     const redeemed = contact.redeemed.filter((other) => other !== hash);
     const isProvisional = contact.isProvisional && hasFailed;
+    const isLast = redeemed.length === 0 && !this.#isAwaited(inviter);
     // A new introduction replaces the one with the token, in case that still waits.
     contacts.update(inviter, {
       redeemed,
-      isProvisional: isProvisional && redeemed.length > 0,
+      isProvisional: isProvisional && !isLast,
       isDue: hasFailed || contact.isDue,
     });
     // The node reports a failed disk.
-    if (isProvisional && redeemed.length === 0 && !audiences.isMutual(inviter))
+    if (how === 'failed' && isProvisional && isLast && !audiences.isMutual(inviter))
       this.#port.part(inviter).catch(() => undefined);
     this.#port.host.palChanged(inviter);
   }
