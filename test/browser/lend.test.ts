@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { DRAWINGS } from '../../examples/phones/drawings.ts';
+import { eventually } from '../tools/cli/relay/eventually.ts';
 import { expectAccessible } from '../tools/web/support.ts';
 import { findChromium, type Tab } from './chromium.ts';
 import { lendFiles } from './lend-files.ts';
@@ -300,6 +301,27 @@ async function expectUsable(tab: Tab, name: string): Promise<void> {
     });
   });
 
+  test('an inviter who is removed in another tab before answering stays removed', async () => {
+    const url = await visit(cat, () => invite(cat));
+    const first = await site.browser.open(site.url);
+    await enter(first, '.welcome input', 'Eve');
+    await find(first, '.status', 'Ready for your first friend');
+    const second = await site.browser.open(url);
+    await press(second, 'Become friends');
+    await find(second, '.entry');
+    await go(first, 'Friends');
+    await find(first, '.entry', '', 'click');
+    await press(first, 'Remove friend');
+    await press(first, 'Really remove?');
+    await find(second, 'main:not(:has(.entry))');
+    await eventually(() => first.run(() => (localStorage['lend-accepted'] ?? '[]') === '[]'));
+    await first.close();
+    await find(second, 'main:not(:has(.notice))');
+    await second.reload();
+    await find(second, '.status', 'Ready for your first friend');
+    await second.close();
+  });
+
   test('Back closes a sheet, and leaves the page if none is open', async () => {
     await visit(bob, async () => {
       await press(bob, 'Our car');
@@ -355,9 +377,12 @@ async function expectUsable(tab: Tab, name: string): Promise<void> {
     await visit(cat, () => find(cat, '.card b', 'Flat keys'));
   });
 
-  test('a backup brings friends and offers to a new phone, and a failed restore loses nothing', async () => {
+  test('the newest backup brings friends and offers to a new phone, and a failed restore loses nothing', async () => {
     const backup = await visit(ann, async () => {
       await go(ann, 'Me');
+      await press(ann, 'Make a backup');
+      await find(ann, '.secret');
+      await dismiss(ann);
       await press(ann, 'Make a backup');
       const { text: words } = await find(ann, '.secret');
       await expectUsable(ann, 'backup');
@@ -365,6 +390,10 @@ async function expectUsable(tab: Tab, name: string): Promise<void> {
         const [link] = document.querySelectorAll('a[download]');
         return [...new Uint8Array(await (await fetch(link!.href)).arrayBuffer())];
       });
+      await dismiss(ann);
+      await press(ann, 'End older backups');
+      await press(ann, 'End older backups', 'dialog');
+      await find(ann, 'body:not(:has(dialog)) .actions button:only-child', 'Make a backup');
       return { words, bytes };
     });
     ann = await person('Ann');
@@ -379,6 +408,8 @@ async function expectUsable(tab: Tab, name: string): Promise<void> {
       await press(ann, 'Withdraw');
       await closed(ann);
       await go(ann, 'Me');
+      // The page saves that the relay sends no pushes, but only once its service worker is active.
+      await eventually(() => ann.run(() => 'hearsay-notifications/"lend"' in localStorage));
       const before = await stored();
       await restore(ann, backup.bytes, 'zoo '.repeat(6), 'These words do not open');
       await restore(ann, [1, 2, 3], backup.words, 'This file is no backup');

@@ -18,17 +18,22 @@ export function useInvites(onAccepted: () => void) {
   const opened = useOpenedLink();
   const [waits, setWaits] = useState(0);
   const [failure, setFailure] = useState('');
-  const accept = (link: string) => {
+  const follow = (wait: Promise<void>) => {
     setFailure('');
     setWaits((count) => count + 1);
-    void redeemAcrossReloads(link)
-      .catch((error: unknown) => setFailure(inWords(error)))
+    void wait
+      // Removing the friend ends the wait, and is no failure.
+      .catch((error: unknown) => setFailure(inWords(error, { HEARSAY_CLOSED: '' })))
       .finally(() => setWaits((count) => count - 1));
   };
+  const accept = (link: string) => follow(redeemAcrossReloads(link));
   // Joining an earlier visit's wait tells how it ends.
   useEffect(() => {
     const earlier = accepted();
-    waiting().then((links) => new Set([...earlier, ...links]).forEach(accept), console.warn);
+    earlier.forEach(accept);
+    waiting().then((links) => {
+      for (const link of links) if (!earlier.includes(link)) follow(redeem(link, false));
+    }, console.warn);
   }, []);
   const agree = () => {
     accept(opened.link);

@@ -2,6 +2,7 @@
 export const NAME = 'lend-name';
 /** The node's `dir`, once a backup or another device has replaced the first one. */
 export const DIR = 'lend-dir';
+/** The links of accepted invites whose outcome the page has yet to see. */
 export const ACCEPTED = 'lend-accepted';
 /** In `sessionStorage`: the screen with which the next start begins. */
 export const FIRST_SCREEN = 'lend-first-screen';
