@@ -1,10 +1,12 @@
 /** Web Push from `hearsay relay` to examples/lend in Firefox, with its own `pushManager` and a mock push service. */
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { createNode, defineMarks, withGossip, type HearsayNode } from '../../src/index.ts';
+import type { Registered } from '../../src/keepers/server/open/push/push-rules.ts';
 import { next } from '../support/nodes.ts';
+import { newDatabase, sql } from '../support/postgres.ts';
 import { PushService } from '../support/push-service.ts';
 import { end, newDir } from '../tools/cli/processes.ts';
-import { startRelay, type Relay } from '../tools/cli/relay-process.ts';
+import { SEED, startRelay, type Relay } from '../tools/cli/relay-process.ts';
 import { eventually } from '../tools/cli/relay/eventually.ts';
 import { openFirefox, type Firefox } from './firefox.ts';
 import { lendFiles } from './lend-files.ts';
@@ -20,6 +22,8 @@ const marks = defineMarks({
 
 const service = new PushService();
 const nodes: HearsayNode[] = [];
+/** The relay uses PostgreSQL, so that the test can read the page's registration. */
+let database: string;
 let relay: Relay;
 let site: Awaited<ReturnType<typeof serveFiles>>;
 let firefox: Firefox;
@@ -33,6 +37,12 @@ const tabs = () => firefox.ask<string[]>('WebDriver:GetWindowHandles');
 const switchTo = (handle: string | undefined) => firefox.ask('WebDriver:SwitchToWindow', { handle });
 const inChrome = (expression: string) => firefox.run<string | boolean | null>(`return ${expression}`, 'chrome');
 const hasMetric = (line: string) => eventually(async () => (await relay.metrics()).includes(`hearsay_relay_${line}\n`));
+
+/** Until when the relay takes the page for visible. It is 0 once the page has said that it is hidden. */
+async function visibleUntilMs(): Promise<number> {
+  const [record] = (await sql(database, `select value from hearsay_relay where key like 'p/%'`)).flat();
+  return (JSON.parse(String(record)) as Registered).visibleUntilMs;
+}
 
 async function guestOf(link: string) {
   const node = await createNode({ dir: newDir(), keepers: [relay.url], outbox: true, listen: false, direct: false });
@@ -58,7 +68,11 @@ describe('notifications in Firefox', () => {
   beforeAll(async () => {
     await service.start();
     const push = ['--push', 'mailto:operator@app.example', '--push-origin', service.origin];
-    relay = await startRelay(['--store', '64MB', '-d', newDir(), '--metrics-port', '0', ...push]);
+    database = await newDatabase();
+    relay = await startRelay(['--store', '64MB', '--metrics-port', '0', ...push], {
+      HEARSAY_DATABASE: database,
+      HEARSAY_SEED: SEED,
+    });
     site = await serveFiles(await lendFiles(relay.url));
     firefox = await openFirefox({
       'dom.push.serverURL': service.origin.replace('http', 'ws'),
@@ -105,6 +119,8 @@ describe('notifications in Firefox', () => {
     await sees('All sent');
     await firefox.ask('WebDriver:CloseWindow');
     await switchTo(blank);
+    // Firefox may drop the last message of a tab that closes.
+    await eventually(async () => (await visibleUntilMs()) < Date.now());
     expect([await tabs(), service.requests]).toEqual([[blank], []]);
     await cat.asks('May I have it on Friday?');
     await tapNotification();
@@ -115,7 +131,10 @@ describe('notifications in Firefox', () => {
 
   test('a reply rings the hidden page, and a tap brings that to the front', async () => {
     await sees('All sent');
+    await eventually(async () => (await visibleUntilMs()) > Date.now());
     await switchTo(blank);
+    // Firefox hides a page 300 ms after the switch. A reply before that counts as seen.
+    await eventually(async () => (await visibleUntilMs()) === 0);
     await cat.asks('Or on Saturday?');
     await tapNotification();
     await sees('Or on Saturday?');

@@ -5,9 +5,9 @@ import { PushRegistrar } from '../../src/outbox/push/push-registrar.ts';
 import { targetOf } from '../keepers/server/open/fake-push.ts';
 
 /** Call it at each start. The page is visible until the node closes. */
-export function registerForPush(node: object, name: string): PushRegistrar {
+export function registerForPush(node: object, name: string, target = targetOf(name)): PushRegistrar {
   const registrar: PushRegistrar = new PushRegistrar((implementationOf(node) as Node).push!, {
-    connected: () => void (registrar.key && registrar.register(targetOf(name))),
+    connected: () => void (registrar.key && registrar.register(target)),
     answered: () => undefined,
   });
   registrar.setVisible(true);
