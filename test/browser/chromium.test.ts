@@ -16,8 +16,9 @@ const inBrowser = (): void => {
   test('a browser that ends fails all calls', async () => {
     browser = await openBrowser(chromium!);
     const tab = await browser.open('about:blank');
-    const call = tab.run(() => new Promise(() => undefined));
-    await Promise.all([expect(call).rejects.toThrow('Chromium ended'), browser.close()]);
+    // Chromium is sure to refuse a touch without a point, as it may refuse any call while it closes.
+    const calls = [tab.run(() => new Promise(() => undefined)), tab.touch({} as never)];
+    await Promise.all([...calls.map((call) => expect(call).rejects.toThrow('Chromium ended')), browser.close()]);
     await expect(browser.open('about:blank')).rejects.toThrow('Chromium ended');
   });
 

@@ -204,6 +204,7 @@ export async function openBrowser(
   await new Promise((resolve, reject) => socket.once('open', resolve).once('error', reject));
 
   let lastId = 0;
+  let isClosing = false;
   const waiting = new Map<number, (answer: Answer) => void>();
   const events = new Set<(event: Answer) => void>();
   socket.on('message', (data) => {
@@ -215,9 +216,11 @@ export async function openBrowser(
   const ask = (method: string, params: object, sessionId?: string): Promise<Record<string, never>> => {
     const answered = new Promise<Record<string, never>>((resolve, reject) => {
       lastId += 1;
-      waiting.set(lastId, ({ result = {}, error }) =>
-        error === undefined ? resolve(result) : reject(new Error(`${method}: ${error.message}`)),
-      );
+      waiting.set(lastId, ({ result = {}, error }) => {
+        if (error === undefined) resolve(result);
+        // A closing browser refuses some calls and ignores others, by chance. `ended` rejects both kinds.
+        else if (!isClosing) reject(new Error(`${method}: ${error.message}`));
+      });
       socket.send(JSON.stringify({ id: lastId, method, params, sessionId }));
     });
     return Promise.race([answered, ended]);
@@ -360,6 +363,7 @@ export async function openBrowser(
     };
   };
   const close = async (): Promise<void> => {
+    isClosing = true;
     await ask('Browser.close', {}).catch(() => undefined); // It may have ended by itself.
     await gone;
     socket.terminate();
