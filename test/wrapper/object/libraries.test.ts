@@ -6,6 +6,7 @@ import { BehaviorSubject } from 'rxjs';
 import { assign, createActor, setup } from 'xstate';
 import * as z from 'zod';
 import { createStore } from 'zustand/vanilla';
+import { systemClock } from '../../../src/base/clock.ts';
 import { withGossip, type App, type HearsayNode } from '../../../src/index.ts';
 import { TestNetwork } from '../../support/nodes.ts';
 import { befriendAll, List, until } from './shared.ts';
@@ -109,7 +110,10 @@ describe.each([
 ])('%s', (_name, run) => {
   test('is equal at three people who wrote apart, and is back after a restart', async () => {
     const network = new TestNetwork();
-    const nodes = await Promise.all(['ann', 'bob', 'cat'].map((name) => network.node(name)));
+    // Calls sort by the minute in which they were made, so no new minute may begin between them.
+    const startMs = systemClock.now();
+    const clock = { ...systemClock, now: () => startMs };
+    const nodes = await Promise.all(['ann', 'bob', 'cat'].map((name) => network.node(name, { clock })));
     const people = await Promise.all(nodes.map(run));
     for (const [i, person] of people.entries()) for (const n of [1, 2, 3]) await person.add(`${n} of ${i}`);
     expect(people[0]!.films()).toEqual(['1 of 0', '2 of 0', '3 of 0']);
@@ -124,6 +128,6 @@ describe.each([
     expect(films.map((title) => title[0]).join('')).toBe('111222333');
 
     await Promise.all(nodes.map((node) => node.close()));
-    expect((await run(await network.node('bob', {}, nodes[1]!.remains))).films()).toEqual(films);
+    expect((await run(await network.node('bob', { clock }, nodes[1]!.remains))).films()).toEqual(films);
   });
 });
