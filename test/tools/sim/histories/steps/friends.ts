@@ -170,7 +170,7 @@ export const FRIENDS = {
     (picker) => picker.onDevice(() => ({})),
     async (world, by) => {
       const [node, tips, id] = [by.node!, by.tips?.app, world.model.gossip.lastId];
-      await world.try(by, () => {
+      await world.try(by, async () => {
         const { pals } = node;
         tips?.trace$.subscribe().unsubscribe();
         tips
@@ -180,7 +180,7 @@ export const FRIENDS = {
         const ofNode = [node.id, node.addresses, node.reach, node.peers, node.links(), node.metrics(), node.seenCount];
         const ofApp = [tips?.name, id === undefined ? undefined : tips?.explain(id)];
         const ofGroups = [...by.open.values()].map(({ group }) => [group.name, group.unread]);
-        return [ofNode, ofApp, ofGroups, pals.leeches(), pals.receipts(), pals.people()];
+        return [ofNode, ofApp, ofGroups, pals.leeches(), pals.receipts(), pals.people(), await tips?.explain()];
       });
     },
   ),
