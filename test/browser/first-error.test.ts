@@ -73,7 +73,7 @@ async function errorsAt(origin: string, bootstrap: string[], link?: string): Pro
     await end(relay);
     const silence = expect.stringContaining(`The relay at ${relay.url} does not answer.`);
     expect(await errorsAt(ORIGIN, [relay.url], link)).toEqual([silence, silence]);
-  }, 60_000);
+  });
 
   test('accept says that the device is offline, and does not blame the proxy of a relay that is back', async () => {
     const relay = await startRelay(['--origin', ORIGIN, '-d', newDir()]);

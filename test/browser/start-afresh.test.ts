@@ -238,7 +238,6 @@ async function newLink(tab: Tab, label: string): Promise<string> {
       expect(await photoSizes(cat)).toEqual([1_000, 2_000, 3_000]);
       await Promise.all([ann, bob, cat].map((tab) => tab.close()));
     },
-    300_000,
   );
 
   test('files warn every member before and at their quota', async () => {

@@ -85,7 +85,7 @@ test('a full group moves with its files, also one that only an absent member has
   expect(moved.store.getState()).toEqual(present);
   for (const [at, photo] of present.photos.entries())
     expect(files[at]!.equals(Buffer.from(await (await moved.group.file(photo).blob()).arrayBuffer()))).toBe(true);
-}, 60_000);
+});
 
 test('more files than are checked at a time all count as kept in the new group', async () => {
   const storeForAnybody = { maxBytes: 2 ** 26 };
@@ -98,4 +98,4 @@ test('more files than are checked at a time all count as kept in the new group',
   expect(app.status.notKept).toBeUndefined();
   const { fresh } = await startAfresh(node, group, app, store, rules);
   await until(fresh.status$, ({ unconfirmed, notKept }) => unconfirmed === 0 && notKept === undefined);
-}, 60_000);
+});

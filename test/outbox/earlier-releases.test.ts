@@ -66,7 +66,7 @@ describe.each<[string, string]>([...BEFORE_OUTBOXES, ['0.7 without `outbox`', SE
       ['first', 'second', 'last'],
       ['answer', 'last'],
     ]);
-  }, 120_000);
+  });
 });
 
 describe.each(BEFORE_OUTBOXES)('release %s', (_, commit) => {
@@ -78,5 +78,5 @@ describe.each(BEFORE_OUTBOXES)('release %s', (_, commit) => {
     await ann.say('hello');
     await bob.gets('hello');
     expect([ann.refusals, ann.node.metrics().outbox?.keepers[0]?.state]).toEqual([['no-outboxes'], 'outdated']);
-  }, 120_000);
+  });
 });

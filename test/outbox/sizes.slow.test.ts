@@ -52,7 +52,7 @@ test('an outbox at its limit goes on sending, and reports the lines that make wa
   for (let made = 0; made < 30; made += 1) await burst(town, ann, 20);
   expect(named(ann, 'outbox-trimmed')[0]).toMatchObject({ agent: 'chat', reason: 'size' });
   expect(Math.abs(ann.node.metrics().outbox!.bytes - MAX_CHAIN_BYTES)).toBeLessThan(50_000);
-}, 120_000);
+});
 
 test('both ends learn of lines that left a full backlog while the relay was away', async () => {
   const town = await new Town().startRelay();
@@ -90,7 +90,7 @@ test('the limit of friends warns early, shows in the status, and ends with a dro
   await town.leave(ann);
   await town.visit(bob);
   expect(bob.got).toEqual(['hello']);
-}, 120_000);
+});
 
 test('withdrawals for many friends do not fill the queue of the app', async () => {
   const town = await new Town().startRelay();
@@ -109,4 +109,4 @@ test('withdrawals for many friends do not fill the queue of the app', async () =
   };
   await town.until(use());
   expect(refusals).toEqual([]);
-}, 120_000);
+});

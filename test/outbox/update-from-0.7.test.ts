@@ -79,7 +79,7 @@ test('friends of 0.7 lose no line while they update in turn, and then get their 
   expect([bob.got.join(''), ann.got.join(''), ann.losses, bob.losses]).toEqual(['abcdef', 'xy', [], []]);
   for (const one of [ann, bob]) await one.come();
   await next(ann.app.status$, ({ online }) => online.length === 1);
-}, 120_000);
+});
 
 test('a friend on 0.7 is no reader after a move, until it has followed', async () => {
   const { ann, bob } = await friends();
@@ -90,7 +90,7 @@ test('a friend on 0.7 is no reader after a move, until it has followed', async (
   bob.options = { keepers };
   for (const one of [bob, ann]) await one.visit();
   expect([bob.got, ann.node.metrics().outbox?.readers]).toEqual([['moved'], 1]);
-}, 120_000);
+});
 
 test('a phone with a backup of 0.7 presumes no mutual friend, and says so until that friend has answered', async () => {
   const { ann, bob, keepers } = await friends();
@@ -104,7 +104,7 @@ test('a phone with a backup of 0.7 presumes no mutual friend, and says so until 
   await phone.says('later');
   await ann.visit();
   expect([ann.got, phone.losses.length]).toEqual([['later'], 1]);
-}, 120_000);
+});
 
 test('a friend on 0.7 is a proxy only while online, and an absent one after the update', async () => {
   const { ann, bob } = await friends();
@@ -132,7 +132,7 @@ test('a friend on 0.7 is a proxy only while online, and an absent one after the 
   await ann.says('b');
   await bob.visit();
   expect([ann.got, bob.got]).toEqual([[], ['a', 'b']]);
-}, 60_000);
+});
 
 test('a relay of 0.7 shows no key for push, and carries a message with `notify` to a friend of 0.7', async () => {
   const { ann, bob } = await friends();

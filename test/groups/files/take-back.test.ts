@@ -140,7 +140,6 @@ test.each([
     await cat.close();
     expect(devices.has('cat', file)).toEqual([false]);
   },
-  60_000,
 );
 
 test('a call that waits for the file ends when its message is taken back', async () => {

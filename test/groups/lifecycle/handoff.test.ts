@@ -61,17 +61,13 @@ describe('files, in real folders', () => {
     ['plainly', 20_000],
     ['everywhere', 20_000],
     ['with a successor', 6_000_000],
-  ])(
-    'a member has a file whose sender left %s right after sending it',
-    async (how, bytes) => {
-      const { ann, bob, bobNode } = await pair();
-      const options = { everywhere: how === 'everywhere', successor: how === 'with a successor' ? bobNode.id : null };
-      const { photo, warnings } = await sendAndLeave(ann, bytes, options);
-      expect(warnings).toEqual([]);
-      expect((await bob.file(photo).blob({ signal: AbortSignal.timeout(5_000) })).size).toBe(bytes);
-    },
-    30_000,
-  );
+  ])('a member has a file whose sender left %s right after sending it', async (how, bytes) => {
+    const { ann, bob, bobNode } = await pair();
+    const options = { everywhere: how === 'everywhere', successor: how === 'with a successor' ? bobNode.id : null };
+    const { photo, warnings } = await sendAndLeave(ann, bytes, options);
+    expect(warnings).toEqual([]);
+    expect((await bob.file(photo).blob({ signal: AbortSignal.timeout(5_000) })).size).toBe(bytes);
+  });
 
   test('a keeper has a file that no member downloaded before its sender left', async () => {
     const { ann, bob, annNode, bobNode } = await pair({ files: { load: 0 } });
@@ -81,13 +77,13 @@ describe('files, in real folders', () => {
     const { photo, warnings } = await sendAndLeave(ann, 1_000_000);
     expect(warnings).toEqual([]);
     expect((await bob.file(photo).blob({ signal: AbortSignal.timeout(15_000) })).size).toBe(1_000_000);
-  }, 40_000);
+  });
 
   test('leaving succeeds if nobody downloads a file, and an event names the file', async () => {
     const { ann, annNode } = await pair({ files: { load: 0 } });
     expect((await sendAndLeave(ann, 20_000)).warnings).toEqual([expect.stringMatching(/files: view\.jpg$/)]);
     expect(annNode.groups).toEqual([]);
-  }, 30_000);
+  });
 
   test('a leaver serves an unsent file after a restart, and deletes it once a member has it', async () => {
     const { ann, annNode, bobNode } = await pair();
@@ -101,7 +97,7 @@ describe('files, in real folders', () => {
     await until(() => bob.history.length === 1 && bob.people.length === 1);
     expect((await bob.file(photo).blob({ signal: AbortSignal.timeout(20_000) })).size).toBe(600_000);
     await until(() => filesAt(annNode) === 0);
-  }, 60_000);
+  });
 
   test('a member who was offline downloads the file that a leaver put into a document', async () => {
     const { ann, annNode, bobNode } = await pair();
@@ -116,7 +112,7 @@ describe('files, in real folders', () => {
     const pictures = openDoc(bob, 'notes').getMap<typeof photo>('pictures');
     await until(() => pictures.has('view'));
     expect((await bob.file(pictures.get('view')!).blob()).size).toBe(200_000);
-  }, 60_000);
+  });
 
   test('a leaver retains no file that a member has downloaded, or that was taken back', async () => {
     const { ann, bob, annNode, bobNode } = await pair();
@@ -129,7 +125,7 @@ describe('files, in real folders', () => {
     await ann.takeBack(ann.history.at(-1)!.id);
     await ann.leave();
     expect(filesAt(annNode)).toBe(0);
-  }, 30_000);
+  });
 
   test('a file is in the outbox as of the commit of its message', async () => {
     const { ann, bobNode } = await pair();
@@ -141,13 +137,13 @@ describe('files, in real folders', () => {
       unsent = [...core.unconfirmedData.files.all.keys()];
     });
     expect(unsent).toEqual([photo.file]);
-  }, 30_000);
+  });
 
   test('a leaver with a file that nobody downloads can join again', async () => {
     const { ann, bob, annNode } = await pair({ files: { load: 0 } });
     await sendAndLeave(ann, 20_000);
     expect((await annNode.accept(await bob.invite())).people).toHaveLength(2);
-  }, 40_000);
+  });
 });
 
 describe('documents, on a virtual clock', () => {

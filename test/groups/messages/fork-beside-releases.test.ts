@@ -24,4 +24,4 @@ test('a member of release 0.3 ends with both versions of a fork of 530 messages'
   await world.settle();
   expect(bob.texts.toSorted()).toEqual([...lost, ...again].sort());
   expect(ann.texts).toEqual(bob.texts);
-}, 120_000);
+});

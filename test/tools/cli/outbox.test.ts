@@ -29,7 +29,7 @@ test('friends meet by an invite and talk through the relay, and `hearsay status`
   node = await visit(bob);
   expect(await node.tells(({ type }) => type === 'heard')).toMatchObject({ text: 'hello' });
   await end(node, relay);
-}, 90_000);
+});
 
 test.each([
   [['up', '--outbox'], /--keeper/],

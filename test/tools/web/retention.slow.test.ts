@@ -28,22 +28,18 @@ const TOOLS = [
   { tool: 'the chat', open: (node: HearsayNode) => enter(node, 'trip') },
 ];
 
-test.each(TOOLS)(
-  '$tool prunes nothing of a history that exceeds the default retention',
-  async ({ open }) => {
-    const ann = await new Friends().node('Ann');
-    const retention = { bytes: 2 * DEFAULT_RETENTION.bytes };
-    const text = 'x'.repeat(60_000);
-    const count = Math.ceil(DEFAULT_RETENTION.bytes / text.length) + 10;
-    const trip = await ann.group('trip', { retention });
-    for (let sent = 0; sent < count; sent += 1) await trip.send(text);
-    await trip.close();
-    await open(ann);
-    await (await enter(ann, 'trip')).send('one more');
-    expect((await ann.group('trip', { retention })).history.length).toBe(count + 1);
-  },
-  60_000,
-);
+test.each(TOOLS)('$tool prunes nothing of a history that exceeds the default retention', async ({ open }) => {
+  const ann = await new Friends().node('Ann');
+  const retention = { bytes: 2 * DEFAULT_RETENTION.bytes };
+  const text = 'x'.repeat(60_000);
+  const count = Math.ceil(DEFAULT_RETENTION.bytes / text.length) + 10;
+  const trip = await ann.group('trip', { retention });
+  for (let sent = 0; sent < count; sent += 1) await trip.send(text);
+  await trip.close();
+  await open(ann);
+  await (await enter(ann, 'trip')).send('one more');
+  expect((await ann.group('trip', { retention })).history.length).toBe(count + 1);
+});
 
 test.each(TOOLS)('the retention of an app applies once it opens a group that $tool has opened', async ({ open }) => {
   const ann = await new Friends().node('Ann');

@@ -52,7 +52,7 @@ test('friends of 0.7 get their items through a relay of 0.7', async () => {
   await ann.leave();
   expect(await (await start(old, bob.given)).shows('letter')).toBe('first,letter');
   expect(await (await start(old, mum.given)).shows('ring')).toBe('first,ring');
-}, 120_000);
+});
 
 test('an own device of 0.7 offers an item with `to` to nobody, and ignores the function for others', async () => {
   const old = await versionOf(SEVENTH);
@@ -73,4 +73,4 @@ test('an own device of 0.7 offers an item with `to` to nobody, and ignores the f
   await phone.post('near', { hops: 1 }, 'near!');
   await phone.post('new', FAMILY);
   for (const one of [bob, cat]) expect(await one.shows('near!', 'new')).toBe('near!,new');
-}, 120_000);
+});

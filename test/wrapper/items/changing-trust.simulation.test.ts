@@ -99,5 +99,4 @@ test.each(Array.from({ length: SEEDS }, (_, at) => at + 1))(
     expect(run.all.flatMap((one) => run.dueAt(one).filter((what) => !one.shown.includes(what)))).toEqual([]);
     expect(run.all.flatMap((one) => one.shown.filter((what) => !mayShow(one, what)))).toEqual([]);
   },
-  120_000,
 );

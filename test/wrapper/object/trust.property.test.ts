@@ -209,5 +209,4 @@ test.each(SEEDS.flatMap((seed) => ['object', 'store'].map((form) => [form, seed]
     }
     expect(pages.mock.calls.length > 0).toBe(form === 'store');
   },
-  120_000,
 );

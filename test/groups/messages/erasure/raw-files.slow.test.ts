@@ -88,7 +88,7 @@ test('a text and its edit are at no member, newcomer or restored backup after a 
   await closeAll(await devices.start('restored', { backup }));
   expect(devices.holding(text, edited)).toEqual([]);
   expect(devices.holding(stays)).toEqual(['ann', 'away', 'bob', 'earlier', 'newcomer', 'restored']);
-}, 60_000);
+});
 
 test('the name, the hash and the key of an attachment go with its message, and the file is still refused', async () => {
   const devices = new Devices();
@@ -107,7 +107,7 @@ test('the name, the hash and the key of an attachment go with its message, and t
   [ann, bob] = [await devices.start('ann'), await devices.start('bob')];
   for (const node of [ann, bob])
     await expect((await node.group('trip')).file(photo).blob()).rejects.toMatchObject({ code: 'HEARSAY_CLOSED' });
-}, 60_000);
+});
 
 test('a text that came along from a private group leaves that group, too', async () => {
   const devices = new Devices();
@@ -121,7 +121,7 @@ test('a text that came along from a private group leaves that group, too', async
   await shows(hers);
   await closeAll(ann, bob);
   expect(devices.holding(text)).toEqual([]);
-}, 60_000);
+});
 
 test('a merge deletes the files that only an earlier version of a message had', async () => {
   const devices = new Devices();
@@ -140,7 +140,7 @@ test('a merge deletes the files that only an earlier version of a message had', 
   for (const one of others) expect((await his.file(one).blob()).size).toBe(one.size);
   await closeAll(ann, bob);
   expect(devices.holding(noise('dropped'), dropped!.key)).toEqual([]);
-}, 60_000);
+});
 
 test('a take-back deletes the file of a merged message that still waits to be said', async () => {
   const devices = new Devices();
@@ -159,7 +159,7 @@ test('a take-back deletes the file of a merged message that still waits to be sa
     Joining.prototype.sendPending = sendPendingCopies;
   }
   expect([existsSync(path), his.history]).toEqual([false, []]);
-}, 60_000);
+});
 
 test('the files of a message are gone when its take-back resolves', async () => {
   const devices = new Devices();
@@ -172,7 +172,7 @@ test('the files of a message are gone when its take-back resolves', async () => 
   hers = await (await devices.start('ann')).group('trip');
   await hers.takeBack(hers.history[0]!.id);
   expect(existsSync(path)).toBe(false);
-}, 60_000);
+});
 
 test('an author edits and takes back messages beyond `latest`, and takes back pruned ones', async () => {
   const devices = new Devices();
@@ -207,7 +207,7 @@ test('an author edits and takes back messages beyond `latest`, and takes back pr
   await shows(his, 'mended', 'last', 'his', 'latest');
   await closeAll(ann, bob);
   expect(devices.holding(texts[0]!, texts[1]!)).toEqual([]);
-}, 60_000);
+});
 
 test('a keeper loses the ciphertext, and a member who only reaches the keeper never stores the text', async () => {
   const devices = new Devices();
@@ -234,4 +234,4 @@ test('a keeper loses the ciphertext, and a member who only reaches the keeper ne
   await shows(await bob.group('trip'), 'stays');
   await closeAll(bob, keeper);
   expect(devices.holding(ciphertext, text.slice(0, 32))).toEqual([]);
-}, 60_000);
+});

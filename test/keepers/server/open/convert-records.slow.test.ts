@@ -73,7 +73,7 @@ test('a conversion that is killed again and again ends with everything, once', a
   while ((await run()).signal === 'SIGKILL') kills += 1;
   expect(kills).toBeGreaterThan(2);
   await expectWhole(dir, before);
-}, 120_000);
+});
 
 test('a conversion fails while the database takes no writes, and the next one does the rest', async () => {
   const dir = newDir();

@@ -11,4 +11,4 @@ test("today's clients leave a key, a message and a file at a relay of 0.5", asyn
   const trio = new Trio(createNode);
   await trio.leaveNewsAt(relay);
   await trio.expectNewsAt(relay);
-}, 120_000);
+});

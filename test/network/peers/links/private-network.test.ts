@@ -27,4 +27,4 @@ test('a member that nobody can dial finds the member at home again, though anoth
   await again.group('home');
   expect(await found).toMatchObject({ via: 'direct' });
   await Promise.all(open.map((node) => node.close()));
-}, 30_000);
+});

@@ -103,7 +103,6 @@ test.each([
     expect(hearers(simulation, 'style 3')).toEqual(expect.arrayContaining(fresh.filter((person) => person !== 11)));
     await simulation.close();
   },
-  60_000,
 );
 
 // test/rules.md#silent
@@ -127,4 +126,4 @@ test('members that pass nothing on give their slots to others', async () => {
       expect.arrayContaining(people(1, LAST).filter((other) => other !== person)),
     );
   await simulation.close();
-}, 60_000);
+});

@@ -12,4 +12,4 @@ test('every promise holds in histories whose newcomers take whole pages', async 
     pages += counts[PAGED] ?? 0;
   }
   expect(pages).toBeGreaterThan(0);
-}, 300_000);
+});
