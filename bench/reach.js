@@ -7,6 +7,7 @@
  * Each person makes four visits a day on average, of 1 to 3 minutes between 8 and 24 o'clock, and posts once, with two
  * hops. `--graph` takes the people that a breadth-first search finds first. The model gives the earliest possible
  * arrivals on the same visits. `--trace` takes friends, visits and posts from real messages instead.
+ * `--baseline` runs a build without outboxes, so `--baseline .` shows what they add.
  */
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';

@@ -47,7 +47,7 @@ const ON_DISK = ['0.5', 'embedded'];
 const STARTS = {
   empty: { families: 0, items: 300, bytes: 450 },
   '100,000 small families': { families: 100_000, items: 4, bytes: 450 },
-  '2 GB': { families: 6_900, items: 300, bytes: 450 },
+  '2,070,000 items': { families: 6_900, items: 300, bytes: 450 },
 };
 const USERS = 8;
 const ROUNDS = 5;
