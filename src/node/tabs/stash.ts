@@ -6,13 +6,27 @@ import type { Inherited, Unsaved } from '../../wrapper/layer/replica.ts';
 import { hash } from '../../wrapper/layer/values.ts';
 import type { Stash } from './tab-types.ts';
 
+declare const localStorage: {
+  getItem(key: string): string | null;
+  setItem(key: string, text: string): void;
+  removeItem(key: string): void;
+};
+
 /** More than the tabs of one app that sleep with unsaved changes (our choice). */
 const MAX_RECEIPTS = 32;
+
+/** A key never gets another text: `localStorage` has no lock, so the tab that has read the old one would delete it. */
+interface Entry {
+  readonly key: string;
+  readonly text: string;
+  /** When the page began to stash. Entries are read in this order. */
+  readonly sinceMs: number;
+}
 
 export class LocalStash implements Stash {
   readonly #prefix: string;
   readonly #receiptsKey: string;
-  #own: { readonly key: string; readonly text: string } | undefined;
+  #own: Entry | undefined;
 
   constructor(dir: string, app: string) {
     this.#prefix = `hearsay-unsaved/${JSON.stringify(dir)}${app}`;
@@ -25,9 +39,14 @@ export class LocalStash implements Stash {
 
   put(unsaved: Unsaved): void {
     const [own, text] = [this.#own, JSON.stringify(unsaved)];
-    const key = own?.key ?? `${this.#prefix}${Date.now()}-${crypto.getRandomValues(new Uint32Array(1)).join()}`;
-    if (unsaved.edits.length + unsaved.calls.length === 0) this.#own = own && void remove(key);
-    else if (text !== own?.text) this.#own = orElse(() => (localStorage.setItem(key, text), { key, text }), own);
+    if (text === own?.text) return;
+    // The old entry goes first, so that no tab reads both, and the new one can use its room.
+    if (own !== undefined) remove(own.key);
+    this.#own = undefined;
+    if (unsaved.edits.length + unsaved.calls.length === 0) return;
+    const sinceMs = own?.sinceMs ?? Date.now();
+    const key = `${this.#prefix}${sinceMs}-${crypto.getRandomValues(new Uint32Array(1)).join()}`;
+    this.#own = write({ key, text, sinceMs }) ?? (own && write(own));
   }
 
   taken(): Unsaved | undefined {
@@ -62,6 +81,11 @@ export class LocalStash implements Stash {
 function parse(text: string): Unsaved[] {
   const unsaved = JSON.parse(text) as Unsaved;
   return [...unsaved.edits, ...unsaved.calls].every((pair) => Array.isArray(pair)) ? [unsaved] : [];
+}
+
+/** @returns `undefined` if the write fails */
+function write(entry: Entry): Entry | undefined {
+  return orElse(() => (localStorage.setItem(entry.key, entry.text), entry), undefined);
 }
 
 function remove(key: string): void {

@@ -1,0 +1,59 @@
+import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
+import { LocalStash } from '../../../src/node/tabs/stash.ts';
+import type { Unsaved } from '../../../src/wrapper/layer/replica.ts';
+
+const QUOTA_CHARS = 1_000;
+
+beforeEach(() => {
+  const entries: Record<string, string> = Object.create({
+    getItem: (key: string) => entries[key] ?? null,
+    removeItem: (key: string) => delete entries[key],
+    setItem(key: string, text: string) {
+      if (Object.values({ ...entries, [key]: text }).join('').length > QUOTA_CHARS) throw new Error('Full.');
+      entries[key] = text;
+    },
+  });
+  Object.defineProperty(globalThis, 'localStorage', { value: entries, configurable: true });
+});
+
+afterEach(() => {
+  Reflect.deleteProperty(globalThis, 'localStorage');
+  jest.restoreAllMocks();
+});
+
+const newPage = (): LocalStash => new LocalStash('dir', 'app');
+const saying = (...lines: string[]): Unsaved => ({ edits: [], calls: lines.map((line) => ['say', line]) });
+const stashedLines = (reader = newPage()): unknown[] => reader.read().calls.map(([, line]) => line);
+
+test('a change that a page stashes while the holder takes its entry stays for the next read', () => {
+  const [closing, holder] = [newPage(), newPage()];
+  closing.put(saying('first'));
+  const inherited = holder.read();
+  closing.put(saying('first', 'last'));
+  inherited.taken();
+  expect([stashedLines(holder), closing.taken()]).toEqual([['first', 'last'], undefined]);
+
+  holder.read().taken();
+  expect([stashedLines(holder), closing.taken()]).toEqual([[], saying('first', 'last')]);
+});
+
+test('a replaced entry keeps its place among those of other pages', () => {
+  const [earlier, later] = [newPage(), newPage()];
+  let nowMs = 1_000;
+  jest.spyOn(Date, 'now').mockImplementation(() => (nowMs += 1));
+  earlier.put(saying('a'));
+  later.put(saying('c'));
+  earlier.put(saying('a', 'b'));
+  expect([stashedLines(), stashedLines(earlier)]).toEqual([['a', 'b', 'c'], ['c']]);
+});
+
+test('replacing an entry needs no room for two, and keeps the old one if the new one does not fit', () => {
+  const [page, long] = [newPage(), 'x'.repeat(0.6 * QUOTA_CHARS)];
+  page.put(saying(long));
+  page.put(saying(long, 'fits'));
+  page.put(saying(long, 'fits', long));
+  expect(stashedLines()).toEqual([long, 'fits']);
+
+  page.put(saying());
+  expect([stashedLines(), page.isEmpty]).toEqual([[], true]);
+});
