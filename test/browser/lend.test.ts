@@ -317,6 +317,7 @@ async function expectUsable(tab: Tab, name: string): Promise<void> {
     await eventually(() => first.run(() => (localStorage['lend-accepted'] ?? '[]') === '[]'));
     await first.close();
     await find(second, 'main:not(:has(.notice))');
+    await find(second, '.problem', 'Lend has stopped waiting for an invite.');
     await second.reload();
     await find(second, '.status', 'Ready for your first friend');
     await second.close();

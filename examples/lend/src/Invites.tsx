@@ -5,6 +5,9 @@ import { SharedLink, urlOf, useOpenedLink } from './links.tsx';
 import { inWords, Sheet, useAction } from './parts.tsx';
 import { ACCEPTED } from './stored.ts';
 
+/** The page cannot tell whether the user has removed the sender, or a frozen tab has missed the link's fate. */
+const WAIT_ENDED = 'Lend has stopped waiting for an invite. If you still want to be friends, open its link again.';
+
 const accepted = () => JSON.parse(localStorage.getItem(ACCEPTED) ?? '[]') as string[];
 
 /** The node can save a link only once it has started, so the page keeps it too, until the outcome is known. */
@@ -22,8 +25,7 @@ export function useInvites(onAccepted: () => void) {
     setFailure('');
     setWaits((count) => count + 1);
     void wait
-      // Removing the friend ends the wait, and is no failure.
-      .catch((error: unknown) => setFailure(inWords(error, { HEARSAY_CLOSED: '' })))
+      .catch((error: unknown) => setFailure(inWords(error, { HEARSAY_CLOSED: WAIT_ENDED })))
       .finally(() => setWaits((count) => count - 1));
   };
   const accept = (link: string) => follow(redeemAcrossReloads(link));
