@@ -27,7 +27,7 @@ interface Media {
   addEventListener(type: string, listener: () => void, options: { readonly once: true }): void;
 }
 declare const document: { createElement(name: string): Media };
-declare const navigator: { readonly serviceWorker: { register(path: string): Promise<unknown> } };
+declare const navigator: { readonly serviceWorker: { controller: unknown; register(path: string): Promise<unknown> } };
 declare function joinTrip(link: string): Promise<Group<unknown>>;
 declare const trip: { file(attachment: Attachment): GroupFile };
 
@@ -46,10 +46,16 @@ globalThis.joinTrip = async (link) => {
   globalThis.trip = await node.accept(link);
 };`;
 
+/** In Chromium, the answer after a claim sometimes reaches the page before the claim does. This forces that order. */
+const LATE_CLAIM = `{
+  const claim = clients.claim.bind(clients);
+  clients.claim = async () => void clients.matchAll().then(claim);
+}`;
+
 async function worker(): Promise<string> {
   const entryPoints = [`${ROOT}src/groups/files/streaming/video-service-worker.ts`];
   const { outputFiles } = await build({ entryPoints, bundle: true, format: 'iife', write: false });
-  return outputFiles[0]!.text;
+  return outputFiles[0]!.text + LATE_CLAIM;
 }
 
 beforeAll(async () => {
@@ -103,22 +109,26 @@ const inBrowser = (): void => {
 
   test('one can jump to the end of a sound that is still coming', async () => {
     const long = await group.attach(sound(), { type: 'audio/wav' });
-    const { duration, loadedBytes, time } = await tab.run(async (attachment) => {
+    const { duration, loadedBytes, time, isControlled } = await tab.run(async (attachment) => {
       await navigator.serviceWorker.register('/film-worker.js');
       const file = trip.file(attachment);
       let loaded = 0;
       file.progress$.subscribe(({ loadedBytes }) => (loaded = loadedBytes));
       const audio = document.createElement('audio');
       const happens = (type: string): Promise<void> =>
-        new Promise((resolve) => audio.addEventListener(type, resolve, { once: true }));
+        new Promise((resolve, reject) => {
+          audio.addEventListener(type, resolve, { once: true });
+          audio.addEventListener('error', () => reject(new Error('The sound does not load.')), { once: true });
+        });
       audio.src = await file.url();
+      const isControlled = navigator.serviceWorker.controller !== null;
       await happens('loadedmetadata');
       const sought = happens('seeked');
       audio.currentTime = 3_500;
       await sought;
-      return { duration: audio.duration, time: audio.currentTime, loadedBytes: loaded };
+      return { duration: audio.duration, time: audio.currentTime, loadedBytes: loaded, isControlled };
     }, long);
-    expect([duration, time]).toEqual([3_600, 3_500]);
+    expect([isControlled, duration, time]).toEqual([true, 3_600, 3_500]);
     expect(loadedBytes).toBeLessThan(long.size / 2);
   });
 };

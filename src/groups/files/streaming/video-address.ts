@@ -3,7 +3,7 @@
  */
 import { VIDEO_PATH, type VideoResponse, type VideoRequest } from './range-request.ts';
 
-/** How long to wait for the service worker's answer, in ms. An app's own worker never answers. */
+/** How long to wait for the service worker's answer and claim, in ms. An app's own worker never answers. */
 const ANSWER_MS = 1_000;
 /** The most files whose URLs stay valid without another call of `videoAddress`. */
 const MAX_VIDEOS = 1_000;
@@ -26,14 +26,18 @@ export async function videoAddress(file: string, type: string, read: Read): Prom
 async function hasWorker(): Promise<boolean> {
   // Pages on plain HTTP cannot have a service worker, and a web worker that runs a node has none of its own.
   const workers = (navigator as Partial<Navigator>).serviceWorker;
-  if ((await workers?.getRegistration()) === undefined) return false;
-  const { active } = await workers!.ready;
-  if (!isListening) workers!.addEventListener('message', answer);
+  if (workers === undefined || (await workers.getRegistration()) === undefined) return false;
+  const { active } = await workers.ready;
+  if (!isListening) workers.addEventListener('message', answer);
   isListening = true;
   return new Promise((resolve) => {
     const { port1, port2 } = new MessageChannel();
-    port1.onmessage = () => resolve(true);
-    active!.postMessage(VIDEO_PATH, [port2]);
+    port1.onmessage = () => {
+      // The answer can overtake the worker's claim. Until that arrives, requests go to the web server.
+      if (workers.controller === active) resolve(true);
+      else workers.addEventListener('controllerchange', () => resolve(workers.controller === active), { once: true });
+    };
+    active?.postMessage(VIDEO_PATH, [port2]);
     setTimeout(() => resolve(false), ANSWER_MS);
   });
 }
