@@ -48,7 +48,7 @@ export default {
   testSequencer: '<rootDir>/test/support/sequencer.js',
   globalSetup: '<rootDir>/test/support/run-folder.js',
   // Only a test that hangs takes so long. On a busy machine others may need minutes, so none has a limit of its own.
-  testTimeout: 300_000,
+  testTimeout: 600_000,
   // More than there are cores, because many tests wait for sockets, timers and other processes.
   maxWorkers: availableParallelism() + 2,
   // At its end a worker frees 700 MB. Jest would kill it after half a second, and warn of a leak.

@@ -16,50 +16,46 @@ async function dueIn(first: number, count: number): Promise<readonly string[]> {
 test('the outbox keeps its word in one everyday history of each theme', async () => {
   const kinds = ['cleared', 'full', 'line', 'link', 'resumption', 'trim'];
   expect(await dueIn(FIRST_EVERYDAY_SEED, 10)).toEqual(expect.arrayContaining(kinds));
-}, 600_000);
+});
 
 test('posts reach exactly their audiences in one history of each theme', async () => {
   expect(await dueIn(FIRST_POST_SEED, 5)).toEqual(expect.arrayContaining(['comment', 'post']));
-}, 600_000);
+});
 
 test('nothing is lost or repeated under each setting of `pass`', async () => {
   expect(await dueIn(FIRST_PASS_SEED, 4)).toEqual(expect.arrayContaining(['post', 'rest', 'rumor', 'word']));
-}, 600_000);
+});
 
 test('direct replies arrive once in one history of each theme', async () => {
   expect(await dueIn(FIRST_DIRECT_SEED, 3)).toEqual(expect.arrayContaining(['block', 'rest', 'word']));
-}, 600_000);
+});
 
-test(
-  'a user with 150 absent friends forwards 80 withdrawals, and her app keeps working',
-  () =>
-    expectToHold(FIRST_EVERYDAY_SEED, [
-      ['addRelay', { relay: 'Ray' }],
-      ...['Ann', 'Bob', 'Cat'].map((device) => ['add', { device }]),
-      ...['Bob', 'Cat'].flatMap((whom) => [
-        ['befriend', { by: 'Ann', whom }],
-        ['close', { by: whom }],
-      ]),
-      ['come', { by: 'Bob' }],
-      ['repeat', { step: 'offer', by: 'Bob', count: 81, n: 1 }],
-      ['close', { by: 'Bob' }],
-      ['come', { by: 'Ann' }, 8_000],
-      ['configure', { by: 'Ann', tell: 'targets' }],
-      ['addAbsent', { by: 'Ann', count: 150 }],
-      ['close', { by: 'Ann' }],
-      ['come', { by: 'Cat' }],
-      ['close', { by: 'Cat' }],
-      ['come', { by: 'Bob' }],
-      ['repeat', { step: 'withdraw', by: 'Bob', count: 80, n: 1 }],
-      ['close', { by: 'Bob' }],
-      ['come', { by: 'Ann' }],
-      ['keepBusy', { by: 'Ann', offers: 1 }],
-      ['say', { by: 'Ann', n: 100 }],
-      ['close', { by: 'Ann' }],
-      ['settle', {}],
-    ] as never),
-  600_000,
-);
+test('a user with 150 absent friends forwards 80 withdrawals, and her app keeps working', () =>
+  expectToHold(FIRST_EVERYDAY_SEED, [
+    ['addRelay', { relay: 'Ray' }],
+    ...['Ann', 'Bob', 'Cat'].map((device) => ['add', { device }]),
+    ...['Bob', 'Cat'].flatMap((whom) => [
+      ['befriend', { by: 'Ann', whom }],
+      ['close', { by: whom }],
+    ]),
+    ['come', { by: 'Bob' }],
+    ['repeat', { step: 'offer', by: 'Bob', count: 81, n: 1 }],
+    ['close', { by: 'Bob' }],
+    ['come', { by: 'Ann' }, 8_000],
+    ['configure', { by: 'Ann', tell: 'targets' }],
+    ['addAbsent', { by: 'Ann', count: 150 }],
+    ['close', { by: 'Ann' }],
+    ['come', { by: 'Cat' }],
+    ['close', { by: 'Cat' }],
+    ['come', { by: 'Bob' }],
+    ['repeat', { step: 'withdraw', by: 'Bob', count: 80, n: 1 }],
+    ['close', { by: 'Bob' }],
+    ['come', { by: 'Ann' }],
+    ['keepBusy', { by: 'Ann', offers: 1 }],
+    ['say', { by: 'Ann', n: 100 }],
+    ['close', { by: 'Ann' }],
+    ['settle', {}],
+  ] as never));
 
 test.each([
   ['a visit that ends during an upload does not make the next one list its rumors again', FIRST_EVERYDAY_SEED + 89],
@@ -67,13 +63,9 @@ test.each([
   ['an unsigned post that a friend brings to a second device stays within its audience', 192_000_069],
   ['a restored device gets the replies that reach the device of its backup', 182_000_030],
   ['an invite whose acceptance the relay has lost completes after its expiry', 182_000_138],
-])(
-  '%s',
-  async (_, seed) => {
-    expect((await run({ seed })).violation).toBeUndefined();
-  },
-  600_000,
-);
+])('%s', async (_, seed) => {
+  expect((await run({ seed })).violation).toBeUndefined();
+});
 
 test('an edit takes back an unread version that a friend had uploaded before its author did', () =>
   expectToHold(192_000_188, [

@@ -10,7 +10,7 @@ test('friends who rarely meet get what is due, in two histories of each theme', 
     for (const name of Object.keys(counts)) if (name.startsWith('due.')) due.add(name);
   }
   expect([...due].sort()).toEqual(['due.answer', 'due.entry', 'due.line', 'due.offer']);
-}, 600_000);
+});
 
 test('history 100002762, which release 0.7 fails, holds', async () => {
   expect((await run({ seed: FIRST_VISIT_SEED + 2_762 })).violation).toBeUndefined();
