@@ -5,7 +5,7 @@ import { SharedLink, urlOf, useOpenedLink } from './links.tsx';
 import { inWords, Sheet, useAction } from './parts.tsx';
 import { ACCEPTED } from './stored.ts';
 
-/** The page cannot tell whether the user has removed the sender, or a frozen tab has missed the link's fate. */
+/** The page cannot tell whether the user has removed the sender, or the tab froze and lost track of the invite. */
 const WAIT_ENDED = 'Lend has stopped waiting for an invite. If you still want to be friends, open its link again.';
 
 const accepted = () => JSON.parse(localStorage.getItem(ACCEPTED) ?? '[]') as string[];

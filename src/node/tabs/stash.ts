@@ -15,7 +15,7 @@ declare const localStorage: {
 /** More than the tabs of one app that sleep with unsaved changes (our choice). */
 const MAX_RECEIPTS = 32;
 
-/** A key never gets another text: `localStorage` has no lock, so the tab that has read the old one would delete it. */
+/** Write-once. `localStorage` has no lock, so a tab that deletes the key it has read must not hit a newer text. */
 interface Entry {
   readonly key: string;
   readonly text: string;
@@ -40,7 +40,7 @@ export class LocalStash implements Stash {
   put(unsaved: Unsaved): void {
     const [own, text] = [this.#own, JSON.stringify(unsaved)];
     if (text === own?.text) return;
-    // The old entry goes first, so that no tab reads both, and the new one can use its room.
+    // The old entry goes first, so that no single read finds both, and the new one can use its room.
     if (own !== undefined) remove(own.key);
     this.#own = undefined;
     if (unsaved.edits.length + unsaved.calls.length === 0) return;
