@@ -1,0 +1,34 @@
+/** Recovery of a topic's log from a journal that was truncated. */
+import { expect, test } from '@jest/globals';
+import { settle, TestPeer } from './support/pair.ts';
+
+/** Two pals who have met, and are apart. */
+function apart(): readonly [TestPeer, TestPeer] {
+  const [ann, bob] = [new TestPeer('ann'), new TestPeer('bob')];
+  ann.link(bob);
+  settle(ann, bob);
+  ann.cut(bob);
+  return [ann, bob];
+}
+
+test.each([
+  ['follow a newer rumor in the journal', ['newer']],
+  ['are all that the journal has', []],
+])('a restart keeps 200 rumors that were copied forward, and %s', (_, newer) => {
+  const [ann, bob] = apart();
+  const lines = Array.from({ length: 200 }, (_, i) => `line ${i}`);
+  for (const line of lines) ann.publish(line);
+  ann.turn();
+  const dropped = ann.disk.length;
+  for (const line of newer) ann.publish(line);
+  ann.turn();
+  ann.exchange.markCursorsUnsaved();
+  for (let number = 1; number <= lines.length; number += 1) ann.exchange.rewrite(number);
+  ann.turn();
+  ann.keepParts(ann.disk.length - dropped);
+
+  ann.restart();
+  ann.link(bob);
+  settle(ann, bob);
+  expect(bob.heard).toEqual([...lines, ...newer]);
+});
