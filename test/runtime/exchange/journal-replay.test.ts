@@ -1,6 +1,6 @@
 /** Recovery of a topic's log from a journal that was truncated. */
 import { expect, test } from '@jest/globals';
-import { settle, TestPeer } from './support/pair.ts';
+import { idOf, settle, TestPeer } from './support/pair.ts';
 
 /** Two pals who have met, and are apart. */
 function apart(): readonly [TestPeer, TestPeer] {
@@ -31,4 +31,14 @@ test.each([
   ann.link(bob);
   settle(ann, bob);
   expect(bob.heard).toEqual([...lines, ...newer]);
+});
+
+test('a restart gives the rumors after a withdrawn one the numbers that they had', () => {
+  const ann = new TestPeer('ann');
+  ann.publish('withdrawn');
+  ann.exchange.withdraw(idOf('withdrawn'));
+  ann.publish('kept');
+  ann.turn();
+  ann.restart();
+  expect(ann.exchange.last).toBe(2);
 });
