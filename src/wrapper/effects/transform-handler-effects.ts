@@ -2,9 +2,10 @@
  * Maps over a handler's effects in any of their forms: a value, a function, a promise or an Observable. Asynchronous
  * effects are mapped when their event is handled.
  */
-import { map, Observable, startWith } from 'rxjs';
+import { map, Observable } from 'rxjs';
 import type { Bowl, Deferred, Effect, Effects, Emission } from '../../base/agent.ts';
 import { isPromise, isStream, listOf, type Stream } from '../../base/effect-guards.ts';
+import { HeadedStream } from '../../base/headed-stream.ts';
 import { innerBowl } from './wrapped-agent-context.ts';
 
 /**
@@ -21,7 +22,7 @@ export type Transform = (effects: readonly Effect[], bowl: Bowl) => readonly Eff
 export function mapEffects(effects: Effects, bowl: Bowl, each: Transform, whole: Transform = each): Effects {
   if (isStream(effects)) {
     const mapped = mapStream(effects, (emission) => later(emission, each));
-    return whole === each ? mapped : mapped.pipe(startWith<Emission>(whole([], bowl)));
+    return whole === each ? mapped : new HeadedStream(whole([], bowl), mapped);
   }
   if (isPromise(effects)) return effects.then((emission) => later(emission, whole));
   return typeof effects === 'function' ? later(effects, whole) : whole(listOf(effects), bowl);
@@ -41,7 +42,7 @@ export function handledAs(
 }
 
 /** An Observable from another library may lack the `pipe` of RxJS. */
-function mapStream(stream: Stream, change: (emission: Emission) => Emission): Observable<Emission> {
+export function mapStream(stream: Stream, change: (emission: Emission) => Emission): Observable<Emission> {
   return new Observable<Emission>((emissions) => stream.subscribe(emissions)).pipe(map(change));
 }
 
