@@ -3,6 +3,7 @@ import { afterAll, afterEach, describe, expect, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
 import { seededRandom } from '../../src/base/random.ts';
 import { createNode, handlers, withGossip, wsTransport, type HearsayNode, type TabGossipApp } from '../../src/index.ts';
+import { ORPHAN_MS } from '../../src/node/tabs/action-queue.ts';
 import { createIdentity } from '../../src/transport/identity.ts';
 import { next } from '../support/nodes.ts';
 import { findChromium, openBrowser, type Tab } from './chromium.ts';
@@ -38,6 +39,7 @@ declare const use: <T>(work: (node: HearsayNode) => T) => Promise<T>;
 declare const online: (count: number) => Promise<unknown>;
 declare const localStorage: object;
 declare const addEventListener: (name: string, listener: () => void) => void;
+declare const document: { addEventListener: typeof addEventListener };
 
 const chromium = await findChromium();
 const server = await serve({ '/page.js': await bundle(PAGE) });
@@ -237,6 +239,35 @@ suite('a tab that the node has not come to', () => {
     await page.load("location.replace('about:blank')");
     await holder.setPaused(false);
     expect(await holder.run(() => shop.dropped)).toEqual([{ method: 'publish', args: ['line', 'secret'] }]);
+  });
+
+  test.each(['is killed', 'wakes up'])('freezes with a waiting `use`, and %s: its action is not lost', async (end) => {
+    const [page, holder] = [await open(end), await open(end)];
+    await holder.setPaused(true);
+    await page.run((isKilled) => {
+      void use(() => undefined);
+      shop.say('secret');
+      // A killed page writes nothing at its end.
+      const die = (): void => Object.assign(Object.getPrototypeOf(localStorage), { setItem() {}, removeItem() {} });
+      if (isKilled) document.addEventListener('freeze', die);
+    }, end === 'is killed');
+    await page.setFrozen(true);
+    if (end === 'is killed') await page.close();
+    await holder.setPaused(false);
+    if (end === 'wakes up') {
+      await page.setFrozen(false);
+      await page.run(() => app.publish('line', 'last'));
+      const keys = await page.run(() => Object.keys(localStorage));
+      return expect(keys.filter((key) => key.includes(`"${end}"reserved`))).toEqual([]);
+    }
+    const dropped = holder.run((laterMs) => {
+      const { now } = Date;
+      Date.now = () => now() + laterMs;
+      return new Promise((done) =>
+        app.events$.subscribe(({ name, value }) => name === 'actions-dropped' && done(value)),
+      );
+    }, ORPHAN_MS);
+    expect(await dropped).toEqual([{ method: 'publish', args: ['line', 'secret'] }]);
   });
 
   test.each(['closes', 'freezes'])('%s, and another tab performs its actions once, in their order', async (end) => {
