@@ -4,7 +4,7 @@ import type { AgentEvent } from '../../base/agent.ts';
 /** The most names for which a run emits `unknown-mark`, since peers choose them (our choice). */
 const MAX_UNKNOWN_MARKS = 64;
 /** Matches what items add on the wire. It leaves nothing of a tombstone's or a reply's mark, which no app lists. */
-const OF_ITEMS = /~item$|^~(tombstone|reply)$/;
+export const OF_ITEMS: RegExp = /~item$|^~(tombstone|reply)$/;
 
 export class UnreadMarks {
   readonly #unknown = new Set<string>();
