@@ -91,6 +91,19 @@ describe('a relay that others have filled', () => {
 });
 
 describe("the user's own quota", () => {
+  test('reports at the next start what a close has shed, once', async () => {
+    const { town, ann, bob, sayMany } = await friendsAt(1);
+    await town.startRelay(QUOTA_BYTES);
+    await town.come(ann);
+    await sayMany(45);
+    const before = named(ann, 'outbox-trimmed').length;
+    for (const text of 'abc') ann.chat.say(text.padEnd(900));
+    await town.leave(ann);
+    for (const one of [bob, ann, ann]) await town.visit(one);
+    const count = 48 - before - bob.got.length;
+    expect(named(ann, 'outbox-trimmed').slice(before)).toMatchObject([{ agent: 'chat', reason: 'quota', count }]);
+  });
+
   test('sheds the oldest lines, as few as needed, and tells both ends how many', async () => {
     const { town, ann, bob, sayMany } = await friendsAt(1);
     await town.startRelay(QUOTA_BYTES);
