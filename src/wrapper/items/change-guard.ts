@@ -12,6 +12,10 @@ export class ChangeGuard {
     this.#markDirty = markDirty;
   }
 
+  get isBroken(): boolean {
+    return this.#fault !== undefined;
+  }
+
   /**
    * After one change has thrown, each further one does, since a `peek` has no event that could fail.
    * @param change runs no code of the app
