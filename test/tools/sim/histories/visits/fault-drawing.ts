@@ -1,6 +1,7 @@
 /** Draws a history of many visits, with changes of trust and devices, crashes, and relays that fail or lie. */
 import type { VisitStep } from './all-steps.ts';
 import { Drawing, type Weights } from './drawing.ts';
+import { hasExceptions } from './seeds.ts';
 
 const PEOPLE = ['Ann', 'Bob', 'Cat', 'Dan', 'Eve'];
 const VISITS = 22;
@@ -50,6 +51,7 @@ export class FaultDrawing extends Drawing {
     for (let visit = 0; visit < VISITS; visit += 1) {
       for (const { label: by } of town.online.filter(() => !this.oneIn(meetsOneIn)))
         yield [this.oneIn(4) ? 'kill' : 'leave', { by }];
+      if (hasExceptions(town.seed) && this.oneIn(2)) yield ['throwOnce', { calls: this.random.below(150) }];
       yield ['come', { by: this.pick(town.visitors).label }, this.pause()];
       for (let left = this.random.below(4); left > 0 && town.online.length > 0; left -= 1)
         yield this.step(this.name(...weights), this.pick(town.online), isFull ? [0, 900, 9_000, 30_000] : undefined);

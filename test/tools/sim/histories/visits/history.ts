@@ -4,6 +4,7 @@ import { STEPS, type VisitStep } from './all-steps.ts';
 import type { Drawing } from './drawing.ts';
 import { EverydayDrawing } from './everyday-drawing.ts';
 import { FaultDrawing } from './fault-drawing.ts';
+import { removeException } from './planted-exception.ts';
 import { PostDrawing } from './post-drawing.ts';
 import { FAULTS } from './steps.ts';
 import { DirectDrawing, PassDrawing } from './talk-drawing.ts';
@@ -30,6 +31,7 @@ export async function runVisits(seed: number, given: readonly Step[] | undefined
     if (town.violation === undefined) await town.pass(pauseMs);
     if (town.violation !== undefined) break;
   }
+  removeException();
   town.trace.add(town.wires.traffic.bytes);
   const { violation, counts, logged: lines = [] } = town;
   return { seed, steps: steps as never, violation, trace: String(town.trace), counts, members: new Set(), lines };

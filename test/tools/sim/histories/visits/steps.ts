@@ -5,6 +5,7 @@ import { Disk } from '../machine/disk.ts';
 import { machine } from '../machine/machine.ts';
 import { DAY, SECOND } from '../world.ts';
 import { authorOf, offersAt } from './offer-checker.ts';
+import { plantException } from './planted-exception.ts';
 import { Relay, type Lie } from './relay.ts';
 import { settle } from './settle.ts';
 import type { Town } from './town.ts';
@@ -167,6 +168,9 @@ export const FAULTS = {
     device.disk.crash = { writesLeft: writes, isWritten, kill: () => device.kill() };
     return undefined;
   }),
+  throwOnce: (async (town, { calls }) => plantException(calls, () => town.count('due.exception'))) as Run<{
+    calls: number;
+  }>,
   copyDisk: onVisitor<object>((device) => device.node === undefined && void (device.copy = new Disk(device.disk))),
   putCopyBack: onVisitor<object>((device, _, town) => {
     if (device.node !== undefined || device.copy === undefined) return false;

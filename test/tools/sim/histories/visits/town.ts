@@ -10,6 +10,7 @@ import { SECOND } from '../world.ts';
 import type { Computer } from './computer.ts';
 import { LineChecker } from './line-checker.ts';
 import { OfferChecker } from './offer-checker.ts';
+import { PlantedException } from './planted-exception.ts';
 import { PostChecker } from './post-checker.ts';
 import type { Relay } from './relay.ts';
 import { hasPosts, isDirect, isEveryday } from './seeds.ts';
@@ -173,12 +174,13 @@ export class Town {
     }
   }
 
-  /** @returns whether the work has ended well. Only a crash may keep it from that */
+  /** @returns whether the work has ended well. Only a crash or a planted exception may keep it from that */
   async try(device: Computer, work: () => Promise<unknown>, refusals: readonly string[] = []): Promise<boolean> {
     try {
       await work();
       return true;
     } catch (error) {
+      if ((error as Error).cause instanceof PlantedException) return false;
       const isExpected = error instanceof Killed || (error instanceof HearsayError && refusals.includes(error.code));
       if (!isExpected) this.broke('clear-errors', `a call at ${device.label} failed: ${(error as Error).stack}`);
       return false;
