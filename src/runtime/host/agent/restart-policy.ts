@@ -19,11 +19,11 @@ export class RestartPolicy {
   }
 
   /**
-   * Whether a failed event comes again after the restart. Only those do that no caller can repeat. A rumor or a sign
-   * gets one further attempt, so that it cannot stop the agent at every start.
+   * Whether a failed event comes again after the restart. Nobody else would repeat it. A message or a sign gets only
+   * one further attempt, so that it cannot stop the agent at every start.
    */
   admitsRetry(event: AgentInput): boolean {
-    if (event.handler !== 'onRumor' && event.handler !== 'onAgent') return event.handler === 'onWake';
+    if (!['onRumor', 'onAgent', 'onPoke'].includes(event.handler)) return event.handler === 'onWake';
     const before = this.#retried;
     this.#retried = event.handler === 'onRumor' ? event.rumor.id : event;
     return this.#retried !== before;
