@@ -80,6 +80,7 @@ export class LoneCore {
         reachOf: () => 0,
         isPassing: () => false,
         versionIn: parseVersion,
+        reissue: (_, bytes) => rumorOf(bytes),
         encode: (_, bytes) => rumorOf(bytes),
       },
     });

@@ -2,7 +2,7 @@
 import { describe, expect, test } from '@jest/globals';
 import * as z from 'zod';
 import { defineMarks, withGossip, type RuledMark } from '../../../src/index.ts';
-import { Circles, eventsOf, shownBy } from './circles.ts';
+import { Circles, eventsOf, FAMILY, offer, shownBy } from './circles.ts';
 import { DAY_MS, marks, Offer, schemas, type Setup } from './lenders.ts';
 
 const release = (change: Partial<Pick<RuledMark, 'schema' | 'ttlMs'>>, answer: z.ZodType = z.string()): Setup => ({
@@ -126,3 +126,20 @@ test.each([
   await town.settle();
   expect(cat.item('a').data).toEqual({ id: 'a', what: 'edited', ...kept });
 });
+
+test.each([
+  ['removed', { story: schemas.offer }],
+  ['made unsigned', { offer: { schema: Offer, key: 'id', ttlMs: DAY_MS } }],
+] as const)(
+  'a removed label takes back an item whose mark an update has %s, and the others keep it',
+  async (_, next) => {
+    const { town, mum, ann, bob } = await new Circles().household();
+    await town.until(ann.node.pals.meet(bob.node.id, ['family']));
+    await offer(ann, 'tent', { ...FAMILY, hops: 1 });
+    await town.settle();
+    await town.update(ann, { marks: defineMarks(next as never) });
+    await town.until(ann.node.pals.part(bob.node.id, ['family']));
+    await town.settle();
+    expect([shownBy(mum, bob), eventsOf(ann, 'failed')]).toEqual([['tent', ''], []]);
+  },
+);
