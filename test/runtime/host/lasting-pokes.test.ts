@@ -106,3 +106,12 @@ test('a full queue gives up the pokes that have left, and then refuses the new o
   expect([add('a', true), add('b', false), add('c', false), add('d', false)]).toEqual([[], [], ['a'], ['d']]);
   expect(table.unconfirmed).toBe(2);
 });
+
+test('the app is told of a poke that finds the queue of its peer full', async () => {
+  const { ann, bob } = await friends();
+  await bob.close();
+  const { app, send } = await run(ann);
+  const evicted = next(app.events$, ({ name }) => name === 'evicted');
+  await Promise.all(Array.from({ length: MAX_BYTES_PER_PEER / 8_192 }, () => send(bob.id, new Uint8Array(8_192))));
+  expect(await evicted).toMatchObject({ peer: bob.id, count: 1 });
+});

@@ -27,6 +27,7 @@ export const [OUR, PHONE, BOB, CAT, STRANGER] = [...'12345'].map((digit) => digi
 export class LoneCore {
   readonly saved = new Map<string, unknown>();
   readonly config = { ...DEFAULT_GOSSIP_CONFIG };
+  readonly admitted = [BOB, CAT];
   core: ItemCore = this.#start();
   #draws = 0;
 
@@ -61,7 +62,7 @@ export class LoneCore {
       draw: (length) => seedOf(`draw ${(this.#draws += 1)}`).subarray(0, length),
       peers: {
         mayTell: () => true,
-        admitted: () => [BOB, CAT],
+        admitted: () => this.admitted,
         mutuals: () => [BOB, CAT],
         isMutual: (peer) => peer === BOB || peer === CAT,
         isPal: (peer) => peer !== STRANGER,
