@@ -28,6 +28,7 @@ export class LoneCore {
   readonly saved = new Map<string, unknown>();
   readonly config = { ...DEFAULT_GOSSIP_CONFIG };
   readonly admitted = [BOB, CAT];
+  readonly blocked = new Set<PeerId | undefined>();
   core: ItemCore = this.#start();
   #draws = 0;
 
@@ -54,7 +55,10 @@ export class LoneCore {
     const core = new ItemCore({
       our: OUR,
       scope,
-      saved: this.saved,
+      startMs: NOW,
+      canRead: ({ mark }) => mark !== 'refused',
+      // A disk does not give records in the order of their arrival.
+      saved: new Map([...this.saved].reverse()),
       maxBytes: 1e6,
       ttlMs: TTL_MS,
       isFiltered: false,
@@ -67,7 +71,7 @@ export class LoneCore {
         isMutual: (peer) => peer === BOB || peer === CAT,
         isPal: (peer) => peer !== STRANGER,
         isBarred: () => false,
-        isBlocked: () => false,
+        isBlocked: (peer) => this.blocked.has(peer),
         isOwn,
         personOf: (peer) => peer,
         devicesOf: (peer) => [isOwn(peer) ? PHONE : peer],

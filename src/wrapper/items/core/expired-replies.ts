@@ -20,16 +20,27 @@ export class ExpiredReplies {
     this.#context = context;
     context.expiredLetters.follow((id, letter) => {
       this.#byItem.set(id, letter?.item);
-      this.#shares.set(id, letter && (letter.share ?? context.setup.our), RECORD_BYTES + (letter?.payload.length ?? 0));
+      const share = letter && (letter.share ?? context.setup.our);
+      const bytes = RECORD_BYTES + (letter?.payload.length ?? 0);
+      this.#shares.set(id, share, bytes, letter && context.plausibleTime(letter.sentAt));
     });
   }
 
   hold(id: string, letter: LocalLetter): void {
-    const { expiredLetters } = this.#context;
-    if (!this.#mayBeRenewed(letter)) return;
-    expiredLetters.set(id, withFinalState(letter));
-    while (this.#shares.total > MAX_EXPIRED_BYTES)
-      expiredLetters.delete(this.#shares.oldestOf(this.#shares.largest) ?? id);
+    if (this.#mayBeRenewed(letter)) this.#context.expiredLetters.set(id, withFinalState(letter));
+  }
+
+  makeRoom(): void {
+    const evicted: string[] = [];
+    for (let id = this.#surplus; id !== undefined; id = this.#surplus) {
+      this.#context.expiredLetters.delete(id);
+      evicted.push(id);
+    }
+    this.#context.reportEvicted(evicted, 'the replies about expired items take too much room to wait for a renewal');
+  }
+
+  get #surplus(): string | undefined {
+    return this.#shares.total > MAX_EXPIRED_BYTES ? this.#shares.oldestOf(this.#shares.largest) : undefined;
   }
 
   restore(item: string, keptUntil: number): void {

@@ -3,6 +3,7 @@
 interface Slot<Key> {
   readonly key: Key;
   readonly priority: number;
+  readonly tieBreak: number;
 }
 
 export class PriorityQueue<Key> {
@@ -14,8 +15,13 @@ export class PriorityQueue<Key> {
     return this.#heap[0];
   }
 
-  set(key: Key, priority: number): void {
-    this.#settle(this.#places.get(key) ?? this.#heap.length, { key, priority });
+  priorityOf(key: Key): number | undefined {
+    const at = this.#places.get(key);
+    return at === undefined ? undefined : this.#heap[at]?.priority;
+  }
+
+  set(key: Key, priority: number, tieBreak = 0): void {
+    this.#settle(this.#places.get(key) ?? this.#heap.length, { key, priority, tieBreak });
   }
 
   delete(key: Key): void {
@@ -36,20 +42,22 @@ export class PriorityQueue<Key> {
     this.#put(at, slot);
   }
 
-  #swapFor(at: number, { priority }: Slot<Key>): number | undefined {
+  #swapFor(at: number, slot: Slot<Key>): number | undefined {
+    const heap = this.#heap;
     const parent = (at - 1) >> 1;
-    if (at > 0 && this.#priorityAt(parent) > priority) return parent;
+    if (at > 0 && precedes(slot, heap[parent])) return parent;
     const left = 2 * at + 1;
-    const child = this.#priorityAt(left + 1) < this.#priorityAt(left) ? left + 1 : left;
-    return this.#priorityAt(child) < priority ? child : undefined;
-  }
-
-  #priorityAt(at: number): number {
-    return this.#heap[at]?.priority ?? Infinity;
+    const child = precedes(heap[left + 1], heap[left]) ? left + 1 : left;
+    return precedes(heap[child], slot) ? child : undefined;
   }
 
   #put(at: number, slot: Slot<Key>): void {
     this.#heap[at] = slot;
     this.#places.set(slot.key, at);
   }
+}
+
+function precedes(one: Slot<unknown> | undefined, other: Slot<unknown> | undefined): boolean {
+  if (one === undefined || other === undefined) return false;
+  return one.priority === other.priority ? one.tieBreak < other.tieBreak : one.priority < other.priority;
 }

@@ -1,10 +1,12 @@
-/** Groups keys by their owner, in the order of their arrival, and adds up each owner's weight. Sans-I/O. */
+/** Groups keys by their owner, and adds up each owner's weight. Sans-I/O. */
 import { PriorityQueue } from './priority-queue.ts';
 
 interface Share {
   readonly owner: string;
   readonly weights: Map<string, number>;
   total: number;
+  /** Set if the keys have times. */
+  byTime?: PriorityQueue<string>;
 }
 
 export class Shares {
@@ -12,6 +14,7 @@ export class Shares {
   readonly #byOwner = new Map<string, Share>();
   readonly #byKey = new Map<string, Share>();
   readonly #heaviest = new PriorityQueue<string>();
+  #arrivals = 0;
 
   /** The owner with the most weight. */
   get largest(): string | undefined {
@@ -30,12 +33,27 @@ export class Shares {
     return [...(this.#byOwner.get(owner)?.weights.keys() ?? [])];
   }
 
+  /** By time, and then by arrival. */
   oldestOf(owner: string | undefined): string | undefined {
-    return owner === undefined ? undefined : this.#byOwner.get(owner)?.weights.keys().next().value;
+    const share = owner === undefined ? undefined : this.#byOwner.get(owner);
+    return share?.byTime?.first?.key ?? share?.weights.keys().next().value;
   }
 
-  /** Deletes the key if it has no owner. A key whose owner and weight stay keeps its place. */
-  set(key: string, owner: string | undefined, weight = 1): void {
+  /**
+   * Deletes the key if it has no owner.
+   * @param time a saved one. A share that evicts needs it, since a start reads the records in any order
+   */
+  set(key: string, owner: string | undefined, weight = 1, time?: number): void {
+    this.#weigh(key, owner, weight);
+    if (time === undefined) return;
+    const share = this.#byKey.get(key);
+    if (share === undefined) return;
+    share.byTime ??= new PriorityQueue();
+    this.#arrivals += 1;
+    if (share.byTime.priorityOf(key) !== time) share.byTime.set(key, time, this.#arrivals);
+  }
+
+  #weigh(key: string, owner: string | undefined, weight: number): void {
     const before = this.#byKey.get(key);
     if (before?.owner === owner && before?.weights.get(key) === weight) return;
     if (before !== undefined) this.#delete(key, before);
@@ -51,6 +69,7 @@ export class Shares {
     this.#add(share, -(share.weights.get(key) ?? 0));
     this.#byKey.delete(key);
     share.weights.delete(key);
+    share.byTime?.delete(key);
     if (share.weights.size > 0) return;
     this.#byOwner.delete(share.owner);
     this.#heaviest.delete(share.owner);
