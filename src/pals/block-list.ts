@@ -47,9 +47,15 @@ export function unblock(
 ): readonly Effect[] {
   const keys = new Set(devices.flatMap((device) => [`/${list}/${device}`, `/forgotten/${device}`]));
   const freed = list === 'blocked' ? devices.filter((device) => isBlockedIn(saved, device)) : [];
+  const evicted = oldestUnblocked(saved, freed.length);
+  const reason = 'too many devices were unblocked, so messages from during the earliest block may still arrive';
   return [
+    ...evicted.map((peer): Effect => ({
+      type: 'report',
+      report: { type: 'event', event: { name: 'evicted', peer, reason } },
+    })),
     ...[...keys].filter((key) => saved.has(key)).map(forget),
-    ...oldestUnblocked(saved, freed.length).map((device) => forget(`/unblocked/${device}`)),
+    ...evicted.map((device) => forget(`/unblocked/${device}`)),
     ...freed.map((device) => save(`/unblocked/${device}`, Math.max(now, (unblockedIn(saved, device) ?? 0) + 1))),
   ];
 }

@@ -57,7 +57,7 @@ interface LegacyInvite {
 export const MAX_PEOPLE = 32;
 const PREFIX = '/invite/';
 /** The most invites; an old one then stops working (our choice: a new invite at each of a thousand starts). */
-const MAX_INVITES = 1_000;
+export const MAX_INVITES = 1_000;
 const DOMAIN: Uint8Array = new TextEncoder().encode('hearsay/1 invite token');
 
 export function tokenHash(token: Uint8Array): string {
@@ -101,10 +101,14 @@ function readInvite(saved: unknown): SavedInvite {
 export function addInvites(
   saved: ReadonlyMap<string, unknown>,
   added: Readonly<Record<string, SavedInvite>>,
+  nowMs: number,
 ): readonly Effect[] {
   const before = [...invitesIn(saved)].sort(([, a], [, b]) => b.expiresMs - a.expiresMs);
   const tooMany = before.slice(Math.max(0, MAX_INVITES - Object.keys(added).length));
+  const isOpen = tooMany.some(([, { expiresMs, by, people }]) => expiresMs > nowMs && by.length < people);
+  const event = { name: 'evicted', reason: 'the node has too many invites, so the one that expires first has ended' };
   return [
+    ...(isOpen ? [{ type: 'report', report: { type: 'event', event } } as const] : []),
     ...tooMany.map(([key]) => forget(key)),
     ...Object.entries(added).map(([hash, invite]) => save(PREFIX + hash, invite)),
   ];

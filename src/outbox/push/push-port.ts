@@ -14,6 +14,7 @@ export interface PushPort {
   readonly links: KeeperLinks;
   /** The `hear` of each running app. */
   hears(): readonly Whos[];
+  evicted(reason: string): void;
   isReading(): boolean;
   follower?: {
     /** A link has changed, or reading has come to rest. */

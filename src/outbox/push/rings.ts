@@ -2,6 +2,7 @@
  * Asks the relays to ring devices (docs/protocol/push.md). Only a device knows which relay has its registration, so
  * each relay is asked, once it has the message. The requests are saved until then. I/O adapter.
  */
+import type { Clock } from '../../base/clock.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { MAX_FOLLOWED } from '../../keepers/outbox-wire.ts';
 import { MAX_RUNG, PUSH_RING } from '../../keepers/push-wire.ts';
@@ -14,6 +15,8 @@ import type { OutboxRecords, WaitingRing } from '../saved/outbox-records.ts';
 export interface RingsPort {
   readonly records: OutboxRecords;
   readonly audiences: Audiences;
+  readonly clock: Clock;
+  evicted(reason: string): void;
   links(): readonly KeeperLink[];
   requestRound(): void;
 }
@@ -33,9 +36,11 @@ export class Rings {
   /** Notes that an own rumor rings its readers. @param id the first half, in hex */
   notice(id: string): void {
     const { notices } = this.#port.records;
-    notices.set(id, true);
-    const [oldest] = notices.all.keys();
-    if (notices.all.size > MAX_NOTICES && oldest !== undefined) notices.delete(oldest);
+    notices.set(id, this.#port.clock.now());
+    if (notices.all.size <= MAX_NOTICES) return;
+    const [oldest] = [...notices.all].reduce((first, next) => (Number(next[1]) < Number(first[1]) ? next : first));
+    notices.delete(oldest);
+    this.#port.evicted('too many messages wait for a relay, so the oldest will cause no notification');
   }
 
   /** Rings a device whose message has arrived, or waits in its mailbox. @param keeper the only relay to ask */

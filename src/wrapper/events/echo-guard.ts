@@ -9,7 +9,7 @@ export const ECHO_MS = 10_000;
 /** An emitter that has handed nothing back after this long is taken for a socket, which never does (our choice). */
 const FIRST_ECHO_MS = 2_000;
 /** The most deliveries that may still come back (our choice: the most rumors in an app's log). */
-const MAX_PENDING = 16_384;
+export const MAX_PENDING = 16_384;
 /**
  * Of events that each equal a delivery just before them, this many in a row are published, and the next is taken for a
  * loop (our choice). More are allowed once the target has been seen to keep a delivery.
@@ -46,6 +46,7 @@ export class EchoGuard {
   readonly #unechoed: Map<string, { count: number; isDelivered: boolean }> | undefined;
   #hasEchoed = false;
   #hasKept = false;
+  #hasOverflowed = false;
 
   /**
    * @param echoes whether the target hands each delivery back by value, if that is known
@@ -60,6 +61,11 @@ export class EchoGuard {
   /** Whether the listeners of a delivery are running, and it may still come back. */
   get awaitsEcho(): boolean {
     return this.#current !== undefined && this.#echoes !== false;
+  }
+
+  /** Whether the target echoes, and a delivery that may still come back was forgotten for lack of room. */
+  get mayMissEcho(): boolean {
+    return this.#hasOverflowed && (this.#hasEchoed || this.#echoes === true);
   }
 
   /** Runs `dispatch`, which calls `note` with an object that only a delivery's echo can have. */
@@ -147,6 +153,7 @@ export class EchoGuard {
   #expire(nowMs: number): void {
     for (const delivery of this.#pending) {
       if (nowMs - delivery.atMs <= ECHO_MS && this.#pending.size <= MAX_PENDING) break;
+      this.#hasOverflowed ||= nowMs - delivery.atMs <= ECHO_MS;
       this.#drop(delivery);
       this.#repeats.delete(delivery.key!);
       this.#hasKept = true;
