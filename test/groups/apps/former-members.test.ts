@@ -1,8 +1,11 @@
 /** The state of an app in a group after garbage collection of the membership log. */
-import { expect, test } from '@jest/globals';
-import { FORGET_BATCH, MAX_FORMER_AUTHORS } from '../../../src/groups/membership/v3/garbage-collection.ts';
+import { expect, jest, test } from '@jest/globals';
+import { FORGET_BATCH } from '../../../src/groups/membership/v3/garbage-collection.ts';
+import { V3Roster } from '../../../src/groups/membership/v3/v3-roster.ts';
 import { withGossip } from '../../../src/index.ts';
 import { Timed, type Device } from '../support/timed.ts';
+
+const MAX_AUTHORS = 2;
 
 async function listAt(world: Timed, { node, trip }: Device) {
   const items: string[] = [];
@@ -12,6 +15,10 @@ async function listAt(world: Timed, { node, trip }: Device) {
 }
 
 test("a former member's call counts after the chat of later ones was dropped", async () => {
+  const { forget } = V3Roster.prototype;
+  jest.spyOn(V3Roster.prototype, 'forget').mockImplementation(function (this: V3Roster, by, hasAppEntries) {
+    return forget.call(this, by, hasAppEntries, MAX_AUTHORS);
+  });
   const world = new Timed();
   const [ann] = await world.group('Ann');
   const { items } = await listAt(world, ann);
@@ -22,7 +29,7 @@ test("a former member's call counts after the chat of later ones was dropped", a
     await guest.stop();
   };
   await visit(async (guest) => (await listAt(world, guest)).app.call.add('milk'));
-  for (let i = 0; i < MAX_FORMER_AUTHORS + FORGET_BATCH; i += 1) await visit(({ trip }) => trip.send(i));
+  for (let i = 0; i < MAX_AUTHORS + FORGET_BATCH; i += 1) await visit(({ trip }) => trip.send(i));
   await ann.say('bye');
   expect(ann.texts).not.toContain(0);
   const newcomer = await (await world.device('Bob')).join(ann);

@@ -23,11 +23,13 @@ export const FORGET_BATCH = 32;
 /**
  * The ids for a `forget` under this grant to keep. `undefined` if there is too little to drop.
  * @param hasAppEntries the grants of such a device always stay, since an app's state depends on all its entries
+ * @param maxAuthors lets a test reach the limit with few members
  */
 export function keepsToForget(
   state: V3State,
   grant: GrantNode,
   hasAppEntries?: (device: PeerId) => boolean,
+  maxAuthors: number = MAX_FORMER_AUTHORS,
 ): readonly string[] | undefined {
   const { tree, counted, pinned } = state;
   const own = grant.statements.filter((one) => counted.has(one.id) && isForgettable(tree, one));
@@ -52,7 +54,7 @@ export function keepsToForget(
   const isWorthKeeping = (one: GrantNode): boolean =>
     state.admits(one, 1) || (state.tree.claimedBy(one.claimant).length > 1 && isLost(one));
   const authors = gone.filter((add) => below(add).some(isWorthKeeping));
-  const remembered = new Set(authors.slice(existing.length < MANY_GRANTS ? -MAX_FORMER_AUTHORS : -MIN_FORMER_AUTHORS));
+  const remembered = new Set(authors.slice(existing.length < MANY_GRANTS ? -maxAuthors : -MIN_FORMER_AUTHORS));
   const dropped = new Set([...gone.filter((add) => !remembered.has(add)), ...own.filter((one) => isSpent(state, one))]);
   // A reader could take back a `forget`, and so readmit a guest whom the restriction keeps.
   const revivable = new Set(
