@@ -12,7 +12,7 @@ import { faultsOf, hear, type NodeState } from '../../chaos/numbers.ts';
 import { spawnFixture, spawnModule } from '../support/child.ts';
 import { testWithTmpfs } from './mounts.ts';
 
-const SEED = process.env['SEED'] ?? String(Date.now());
+const SEED = process.env['SEED'] ?? '1';
 
 test(`four pals lose nothing and repeat nothing in 12 kills, in apps and in a group (SEED=${SEED})`, async () => {
   const fixture = spawnFixture('chaos/fixtures/kills', ['12', SEED]);

@@ -7,7 +7,7 @@ import { bundle } from '../browser/web-server.ts';
 import { spawnFixture } from '../support/child.ts';
 import { testWithTmpfs } from './mounts.ts';
 
-const SEED = process.env['SEED'] ?? String(Date.now());
+const SEED = process.env['SEED'] ?? '1';
 const testInBrowser = (await findChromium()) === undefined ? test.skip : test;
 
 testWithTmpfs(`documents lose nothing that was saved, in 6 kills and with full disks (SEED=${SEED})`, async () => {

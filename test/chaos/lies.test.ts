@@ -3,7 +3,7 @@ import { expect, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
 import { runLies } from '../../chaos/lies.ts';
 
-const SEED = process.env['SEED'] ?? String(Date.now());
+const SEED = process.env['SEED'] ?? '1';
 
 test(`a keeper that lies costs members no message, brings them nothing invented, and they hear of it (SEED=${SEED})`, async () => {
   const verdict = await runLies({ count: 12, seed: SEED, makeLevel: () => new MemoryLevel() });

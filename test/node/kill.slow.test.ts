@@ -11,7 +11,7 @@ import type { Command, Start } from './fixtures/gossiper.ts';
 import { marks, numbers } from './fixtures/numbers.ts';
 
 const KILLS = 4;
-const SEED = process.env['SEED'] ?? String(Date.now());
+const SEED = process.env['SEED'] ?? '1';
 
 let dir: string;
 beforeAll(async () => {

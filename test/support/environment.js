@@ -2,10 +2,12 @@
  * The Jest environment that all test files of a worker share, and with it the modules that runtime.js keeps. Its global
  * object is an ordinary one: Jest's own hides behind a proxy, which makes each look at a global as slow as a call.
  */
+import { relative } from 'node:path';
 import { constants, createContext } from 'node:vm';
 import { ModernFakeTimers } from '@jest/fake-timers';
 import { ModuleMocker } from 'jest-mock';
 import { installCommonGlobals } from 'jest-util';
+import { startTiming } from './file-times.js';
 
 /** From Node 25 on, reading them prints a warning. */
 const LEFT_OUT = ['localStorage', 'sessionStorage'];
@@ -26,6 +28,7 @@ function createGlobal() {
 
 class Environment {
   global = createGlobal();
+  endTiming;
   #before;
 
   constructor({ projectConfig: config }) {
@@ -48,6 +51,7 @@ class Environment {
 
   /** Takes back what a test file changed. */
   async teardown() {
+    this.endTiming?.();
     this.fakeTimersModern.dispose();
     for (const key of Reflect.ownKeys(this.global))
       if (!Object.hasOwn(this.#before, key)) Reflect.deleteProperty(this.global, key);
@@ -58,6 +62,8 @@ class Environment {
 
 let shared;
 
-export default function environment(...args) {
-  return (shared ??= new Environment(...args));
+export default function environment(configs, { testPath }) {
+  shared ??= new Environment(configs);
+  shared.endTiming = startTiming(relative(configs.projectConfig.rootDir, testPath));
+  return shared;
 }

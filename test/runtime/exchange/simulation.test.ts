@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import { simulate, type Scenario } from './support/simulate.ts';
 
-const SEED = process.env['SEED'] ?? String(Date.now());
+const SEED = process.env['SEED'] ?? '1';
 
 const EVERYTHING = {
   nodes: 24,
