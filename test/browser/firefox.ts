@@ -5,7 +5,7 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { eventually } from '../tools/cli/relay/eventually.ts';
+import { pause, until } from '../support/until.ts';
 
 type Ask = <Result>(command: string, parameters?: object) => Promise<Result>;
 
@@ -64,7 +64,7 @@ export async function openFirefox(preferences: object): Promise<Firefox> {
   const kill = (): unknown => isRunning() && process.kill(-child.pid!, 'SIGKILL');
   process.once('exit', kill);
   const portFile = join(profile, 'MarionetteActivePort');
-  await eventually(() => !isRunning() || Boolean(statSync(portFile, { throwIfNoEntry: false })?.size));
+  await until(() => !isRunning() || Boolean(statSync(portFile, { throwIfNoEntry: false })?.size), pause);
   const ask = marionette(connect(Number(readFileSync(portFile, 'utf8')), '127.0.0.1'));
   await ask('WebDriver:NewSession', { timeouts: { implicit: 90_000 } });
   return {

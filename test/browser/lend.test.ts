@@ -2,8 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { DRAWINGS } from '../../examples/phones/drawings.ts';
-import { eventually } from '../tools/cli/relay/eventually.ts';
 import { expectAccessible } from '../tools/web/support.ts';
+import { pause, until } from '../support/until.ts';
 import { findChromium, type Tab } from './chromium.ts';
 import { lendFiles } from './lend-files.ts';
 import { enter, find, openSite, PHONE, press, type Site } from './shared-page.ts';
@@ -314,7 +314,7 @@ async function expectUsable(tab: Tab, name: string): Promise<void> {
     await press(first, 'Remove friend');
     await press(first, 'Really remove?');
     await find(second, 'main:not(:has(.entry))');
-    await eventually(() => first.run(() => (localStorage['lend-accepted'] ?? '[]') === '[]'));
+    await until(() => first.run(() => (localStorage['lend-accepted'] ?? '[]') === '[]'), pause);
     await first.close();
     await find(second, 'main:not(:has(.notice))');
     await find(second, '.problem', 'Lend has stopped waiting for an invite.');
@@ -410,7 +410,7 @@ async function expectUsable(tab: Tab, name: string): Promise<void> {
       await closed(ann);
       await go(ann, 'Me');
       // The page saves that the relay sends no pushes, but only once its service worker is active.
-      await eventually(() => ann.run(() => 'hearsay-notifications/"lend"' in localStorage));
+      await until(() => ann.run(() => 'hearsay-notifications/"lend"' in localStorage), pause);
       const before = await stored();
       await restore(ann, backup.bytes, 'zoo '.repeat(6), 'These words do not open');
       await restore(ann, [1, 2, 3], backup.words, 'This file is no backup');

@@ -14,7 +14,7 @@ import {
 } from '../../src/index.ts';
 import { zustandState } from '../../src/integrations/stores/index.ts';
 import { createIdentity } from '../../src/transport/identity.ts';
-import { until } from '../wrapper/object/shared.ts';
+import { until } from '../support/until.ts';
 import { findChromium, openBrowser, type Tab } from './chromium.ts';
 import { bundle, bundleInChunks, serve } from './web-server.ts';
 
@@ -147,7 +147,10 @@ async function friend({ form, group }: Setup) {
   const link = await (circle ?? node.pals).invite();
   return {
     list,
-    has: async (count: number) => (await until([running], () => store.getState().count >= count), store.getState()),
+    has: async (count: number) => (
+      await until(() => store.getState().count >= count, running.changed$),
+      store.getState()
+    ),
     saved: () => (running as StateApp).saved(),
     leave: () => node.close(),
     comeBack: () => startAt(address),

@@ -5,7 +5,7 @@ import { seededRandom } from '../../src/base/random.ts';
 import { createNode, handlers, withGossip, wsTransport, type HearsayNode, type TabGossipApp } from '../../src/index.ts';
 import { ORPHAN_MS } from '../../src/node/tabs/action-queue.ts';
 import { createIdentity } from '../../src/transport/identity.ts';
-import { next } from '../support/nodes.ts';
+import { until } from '../support/until.ts';
 import { findChromium, openBrowser, type Tab } from './chromium.ts';
 import { bundle, serve } from './web-server.ts';
 
@@ -83,8 +83,14 @@ async function friendOf(page: Tab, label: string) {
     label,
   );
   const offers = (): Offer[] => sorted(running.items('offer').map(({ data }) => data));
-  const until = async (holds: () => boolean): Promise<void> => void (holds() || (await next(running.changed$, holds)));
-  return { id: node.id, label, lines, everOffered, offers, until };
+  return {
+    id: node.id,
+    label,
+    lines,
+    everOffered,
+    offers,
+    until: (holds: () => boolean) => until(holds, running.changed$),
+  };
 }
 
 const sorted = (offers: readonly Offer[]): Offer[] => offers.toSorted((a, b) => a.id.localeCompare(b.id));

@@ -7,7 +7,7 @@ import { createStore } from 'zustand/vanilla';
 import { createNode, withGossip, wsTransport } from '../../src/index.ts';
 import { zustandState } from '../../src/integrations/stores/index.ts';
 import { createIdentity } from '../../src/transport/identity.ts';
-import { until } from '../wrapper/object/shared.ts';
+import { until } from '../support/until.ts';
 import { findChromium, openBrowser } from './chromium.ts';
 import { bundle, serve } from './web-server.ts';
 
@@ -64,7 +64,7 @@ const chromium = await findChromium();
       shown.push(await tab.run((awaited) => titleAt(awaited), note));
     }
     expect(shown).toEqual(['bmilk', 'bumilk', 'buymilk', 'buy milk']);
-    await until([app], () => store.getState().card.title === 'buy milk');
+    await until(() => store.getState().card.title === 'buy milk', app.changed$);
   } finally {
     await Promise.all([browser.close(), bob.close()]);
     server.close();

@@ -11,7 +11,7 @@ import { createStore } from 'zustand/vanilla';
 import { withGossip, type HearsayNode, type StateApp } from '../../src/index.ts';
 import { reduxState, zustandState } from '../../src/integrations/stores/index.ts';
 import { befriend, TestNetwork } from '../support/nodes.ts';
-import { until } from '../wrapper/object/shared.ts';
+import { changesOf, until } from '../support/until.ts';
 
 const { default: undoable } = createRequire(import.meta.url)('redux-undo') as { default: typeof Undoable };
 const guide = ['share-a-store', 'undo-and-text']
@@ -60,7 +60,7 @@ test.each(Object.entries(APPS))('with the recipe for %s, views follow concurrent
   await befriend(...nodes);
   for (const length of [2, 4]) {
     for (const store of stores) store.add('milk');
-    await until(apps, () => views.every((view) => view.length === length));
+    await until(() => views.every((view) => view.length === length), changesOf(apps));
   }
   expect(views[0]).toEqual(views[1]);
 });
@@ -102,14 +102,16 @@ test.each(Object.entries(UNDOABLE))('with the recipe for %s, its undo keeps a fr
   const [ann, bob] = [await run(nodes[0]), await run(nodes[1])];
   await befriend(...nodes);
   const bothHave = (titles: string) =>
-    until([ann.app, bob.app], () =>
-      [ann, bob].every(
-        (one) =>
-          one
-            .todos()
-            .map(({ title }) => title)
-            .join() === titles,
-      ),
+    until(
+      () =>
+        [ann, bob].every(
+          (one) =>
+            one
+              .todos()
+              .map(({ title }) => title)
+              .join() === titles,
+        ),
+      changesOf([ann.app, bob.app]),
     );
   ann.add('hers');
   await bothHave('hers');

@@ -16,7 +16,7 @@ import { trustOf } from '../../src/pals/trust-of.ts';
 import { ManualClock } from '../support/clock.ts';
 import { befriend, newRemains, next, TestNetwork, type Remains } from '../support/nodes.ts';
 import { SECOND, THIRD, versionOf } from '../support/version.ts';
-import { inTime } from '../wrapper/object/shared.ts';
+import { inTime } from '../support/in-time.ts';
 
 const schemas = { line: z.string(), signed: { schema: z.string(), signed: true } } as const;
 const marks = defineMarks(schemas);

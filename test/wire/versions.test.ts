@@ -3,7 +3,7 @@ import { afterEach, describe, expect, test } from '@jest/globals';
 import { sign } from 'node:crypto';
 import { MemoryLevel } from 'memory-level';
 import * as Y from 'yjs';
-import { filter, firstValueFrom, map, mergeMap, type Observable } from 'rxjs';
+import { filter, firstValueFrom, map, mergeMap, type Observable, fromEvent } from 'rxjs';
 import * as today from '../../src/index.ts';
 import * as todaysYjs from '../../src/integrations/yjs/index.ts';
 import type { Agent, Group, HearsayNode, PeerId } from '../../src/index.ts';
@@ -11,6 +11,7 @@ import { message, rumor, TOPIC_BYTES, u32 } from '../hostile/client/messages.ts'
 import { decode, encode } from '../hostile/client/payload.ts';
 import { Peer, recordOf } from '../hostile/client/peer.ts';
 import { FIRST, versionOf } from '../support/version.ts';
+import { until } from '../support/until.ts';
 
 type Library = typeof today;
 /** Someone in an app, a topic or a group. */
@@ -76,17 +77,13 @@ describe.each([
     const one = new firstYjs.HearsayProvider(home, new Y.Doc(), 'list').doc;
     one.getArray('list').push(['milk', 'x'.repeat(200_000)]);
     const other = new todaysYjs.HearsayProvider(await guest.accept(await home.invite()), new Y.Doc(), 'list').doc;
-    const until = (doc: Y.Doc, length: number): Promise<void> =>
-      new Promise((resolve) => {
-        const check = (): void => void (doc.getArray('list').length === length && resolve());
-        doc.on('update', check);
-        check();
-      });
-    await until(other, 2);
+    const hasLength = (doc: Y.Doc, length: number): Promise<void> =>
+      until(() => doc.getArray('list').length === length, fromEvent(doc, 'update'));
+    await hasLength(other, 2);
     other.getArray('list').push(['tea']);
-    await until(one, 3);
+    await hasLength(one, 3);
     one.getArray('list').delete(0);
-    await until(other, 2);
+    await hasLength(other, 2);
     expect(other.getArray('list').toArray()).toEqual(one.getArray('list').toArray());
   });
 

@@ -4,6 +4,7 @@ import { filter, firstValueFrom } from 'rxjs';
 import type { Group, HearsayNode } from '../../../src/index.ts';
 import { peerId } from '../../../src/base/ids.ts';
 import { Friends, history, linesOf, people, type Friend } from '../support/friends.ts';
+import { until } from '../../support/until.ts';
 
 const yes = { confirm: (): boolean => true };
 const count =
@@ -15,10 +16,6 @@ const hasDevices =
   (all: Group['people']): boolean =>
     all.some(({ name, devices: { length } }) => name === whose && length === devices);
 const idsOf = ({ me }: HearsayNode): string[] => me.devices.map(({ id }) => id);
-
-async function until(holds: () => boolean): Promise<void> {
-  while (!holds()) await new Promise((resolve) => setImmediate(resolve));
-}
 
 async function phoneOf(friends: Friends, laptop: HearsayNode, name = 'phone'): Promise<Friend> {
   return friends.node(name, { name: 'Ann', link: await laptop.me.link(yes) });

@@ -2,11 +2,9 @@
 import { expect, test } from '@jest/globals';
 import { defineMarks, withGossip } from '../../../src/index.ts';
 import { Friends } from '../support/friends.ts';
+import { until } from '../../support/until.ts';
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
-async function until(holds: () => boolean): Promise<void> {
-  while (!holds()) await turn();
-}
 
 test('with one hop, messages reach the same friends from each device, also while the others are off', async () => {
   const friends = new Friends();

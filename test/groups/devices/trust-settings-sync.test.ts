@@ -13,6 +13,7 @@ import {
 import { crashed, Friends, type Friend } from '../support/friends.ts';
 import { befriend, newRemains, next } from '../../support/nodes.ts';
 import { SECOND, versionOf } from '../../support/version.ts';
+import { until } from '../../support/until.ts';
 
 const marks = defineMarks({ vote: { schema: String, signed: true } });
 const WIDE = { hops: 3, hear: 'anybody', tell: 'anybody' } as const;
@@ -26,10 +27,6 @@ const run = (node: HearsayNode, inner: Agent = {}): Promise<Poll> =>
 const configOf = (app: Poll): GossipConfig => app.peek('/x/~/gossip/config') as GossipConfig;
 const tells = (app: Poll, whom: GossipConfig['tell']): Promise<unknown> =>
   next(app.config$, ({ tell }) => tell === whom);
-
-async function until(holds: () => boolean): Promise<void> {
-  while (!holds()) await new Promise((resolve) => setImmediate(resolve));
-}
 
 async function twoDevices(): Promise<{ friends: Friends; laptop: Friend; phone: Friend }> {
   const friends = new Friends();

@@ -8,7 +8,7 @@ import { createStore } from 'zustand/vanilla';
 import { createNode, MemoryNetwork, withGossip, type Attachment, type HearsayNode } from '../../../src/index.ts';
 import { zustandState } from '../../../src/integrations/stores/index.ts';
 import { befriend, next } from '../../support/nodes.ts';
-import { until } from '../../wrapper/object/shared.ts';
+import { until } from '../../support/until.ts';
 
 const cleanups: (() => unknown)[] = [];
 afterEach(async () => {
@@ -64,7 +64,7 @@ describe.each(['state', 'inPlace'] as const)('with %s', (form) => {
     expect(await confirmed({ cover: await ann.group.attach(content(3_000_000)) })).not.toHaveProperty('notKept');
     await ann.node.close();
     const bob = await bobReturns();
-    await until([bob.app], () => bob.all()['cover']?.size === 3_000_000);
+    await until(() => bob.all()['cover']?.size === 3_000_000, bob.app.changed$);
     const blob = await bob.group.file(bob.all()['cover']!).blob();
     expect(Buffer.from(await blob.arrayBuffer()).equals(content(3_000_000))).toBe(true);
   });
@@ -80,7 +80,7 @@ describe.each(['state', 'inPlace'] as const)('with %s', (form) => {
     expect(notKept.filter((size) => sizes.slice(-32).includes(size))).toEqual([]);
     await ann.node.close();
     const bob = await bobReturns();
-    await until([bob.app], () => Object.keys(bob.all()).length === sizes.length);
+    await until(() => Object.keys(bob.all()).length === sizes.length, bob.app.changed$);
     for (const size of sizes.filter((one) => !notKept.includes(one)))
       expect((await bob.group.file(bob.all()[`of ${size}`]!).blob()).size).toBe(size);
   });
@@ -101,7 +101,7 @@ test('an empty file needs no transfer, and a PDF keeps its type', async () => {
   expect(await confirmed({ empty, ticket })).not.toHaveProperty('notKept');
   await ann.node.close();
   const bob = await bobReturns();
-  await until([bob.app], () => 'empty' in bob.all());
+  await until(() => 'empty' in bob.all(), bob.app.changed$);
   const [file, pdf] = [bob.group.file(bob.all()['empty']!), bob.group.file(bob.all()['ticket']!)];
   expect([await (await file.blob()).text(), file.name, (await pdf.blob()).type]).toEqual([
     '',

@@ -7,6 +7,7 @@ import { act, createElement } from 'react';
 import { createNode, MemoryNetwork, type Attachment, type Group, type HearsayNode } from '../../../src/index.ts';
 import { useFile, type ShownFile } from '../../../src/integrations/react.ts';
 import { render } from '../../support/react-page.ts';
+import { turn, until } from '../../support/until.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'hearsay-shown-'));
 afterAll(() => rmSync(root, { recursive: true, force: true }));
@@ -16,11 +17,6 @@ let shown: ShownFile;
 function File({ trip, photo }: { readonly trip: Group<unknown>; readonly photo?: Attachment }): null {
   shown = useFile(trip, photo);
   return null;
-}
-
-/** Renders until the component shows that. */
-async function until(isSo: () => boolean): Promise<void> {
-  while (!isSo()) await act(() => new Promise<void>((resolve) => setImmediate(resolve)));
 }
 
 test('a component shows how far a file is, then the file, and then another one', async () => {
@@ -40,7 +36,10 @@ test('a component shows how far a file is, then the file, and then another one',
 
   let again!: HearsayNode;
   await act(async () => void (await (again = await open('ann')).group('trip')));
-  await until(() => shown.url !== undefined);
+  await until(
+    () => shown.url !== undefined,
+    () => act(turn),
+  );
   expect(shown).toMatchObject({ loadedBytes: 700_000, from: 1, error: undefined });
   expect(shown.isUnavailable).toBeUndefined();
   const blob = await (await fetch(shown.url!)).blob();
@@ -48,7 +47,10 @@ test('a component shows how far a file is, then the file, and then another one',
 
   const { url } = shown;
   await page.update(createElement(File, { trip, photo: { ...photo, file: '../x' } }));
-  await until(() => shown.error !== undefined);
+  await until(
+    () => shown.error !== undefined,
+    () => act(turn),
+  );
   expect(shown).toMatchObject({ url: undefined, error: { code: 'HEARSAY_BAD_DATA' } });
   await expect(fetch(url!)).rejects.toThrow();
   await page.unmount();

@@ -3,13 +3,14 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, describe, expect, test } from '@jest/globals';
-import { filter, firstValueFrom, interval, toArray } from 'rxjs';
+import { filter, firstValueFrom, toArray } from 'rxjs';
 import { implementationOf } from '../../../src/base/util/public-api-facade.ts';
 import { documentLibrary } from '../../../src/groups/api/document-library.ts';
 import type { GroupHandle } from '../../../src/groups/api/group-handle.ts';
 import { createNode, MemoryNetwork, type Group, type GroupOptions, type HearsayNode } from '../../../src/index.ts';
 import { openDoc } from '../../../src/integrations/yjs/index.ts';
 import { Timed, type Device } from '../support/timed.ts';
+import { pause, until } from '../../support/until.ts';
 
 describe('files, in real folders', () => {
   const root = mkdtempSync(join(tmpdir(), 'hearsay-handoff-'));
@@ -35,8 +36,6 @@ describe('files, in real folders', () => {
     const paths = readdirSync(join(root, hosts.get(node.id)!), { recursive: true, encoding: 'utf8' });
     return new Set(paths.flatMap((path) => /[0-9a-f]{64}-\d+/.exec(path) ?? [])).size;
   }
-
-  const until = (holds: () => boolean) => firstValueFrom(interval(50).pipe(filter(holds)));
 
   async function pair(options: GroupOptions = {}) {
     const [annNode, bobNode] = [await start(), await start()];
@@ -94,9 +93,9 @@ describe('files, in real folders', () => {
     expect(filesAt(annNode)).toBe(1);
     await restart(annNode);
     const bob = await (await restart(bobNode)).group('trip');
-    await until(() => bob.history.length === 1 && bob.people.length === 1);
+    await until(() => bob.history.length === 1 && bob.people.length === 1, pause);
     expect((await bob.file(photo).blob({ signal: AbortSignal.timeout(20_000) })).size).toBe(600_000);
-    await until(() => filesAt(annNode) === 0);
+    await until(() => filesAt(annNode) === 0, pause);
   });
 
   test('a member who was offline downloads the file that a leaver put into a document', async () => {
@@ -107,10 +106,10 @@ describe('files, in real folders', () => {
     await ann.leave();
     expect(filesAt(annNode)).toBe(1);
     const bob = await (await restart(bobNode)).group('trip');
-    await until(() => filesAt(annNode) === 0);
+    await until(() => filesAt(annNode) === 0, pause);
     await annNode.close();
     const pictures = openDoc(bob, 'notes').getMap<typeof photo>('pictures');
-    await until(() => pictures.has('view'));
+    await until(() => pictures.has('view'), pause);
     expect((await bob.file(pictures.get('view')!).blob()).size).toBe(200_000);
   });
 
@@ -119,7 +118,7 @@ describe('files, in real folders', () => {
     const photo = await ann.attach(new Uint8Array(20_000).fill(1));
     await ann.send({ photo });
     await bob.file(photo).blob();
-    await until(() => (implementationOf(ann) as GroupHandle).shell.core.unconfirmedData.isEmpty);
+    await until(() => (implementationOf(ann) as GroupHandle).shell.core.unconfirmedData.isEmpty, pause);
     await bobNode.close();
     await ann.send({ photo: await ann.attach(new Uint8Array(20_000).fill(2)) });
     await ann.takeBack(ann.history.at(-1)!.id);

@@ -1,14 +1,10 @@
 /** What a chat needs: changed messages, who has them, and what is new since last time. */
 import { expect, test } from '@jest/globals';
-import { filter, firstValueFrom } from 'rxjs';
-import type { Group } from '../../../src/index.ts';
+import { next } from '../../support/nodes.ts';
 import { History } from '../../../src/groups/history/history.ts';
 import type { Entry } from '../../../src/groups/messages/message-log.ts';
 import { Friends, history, linesOf } from '../support/friends.ts';
 import { idOf } from '../support/members.ts';
-
-const until = (group: Group<string>, fits: (messages: Group<string>['history']) => boolean): Promise<unknown> =>
-  firstValueFrom(group.history$.pipe(filter(fits)));
 
 test('an author changes a message and takes another back, and so it stays for all, also after a restart', async () => {
   const friends = new Friends();
@@ -45,20 +41,20 @@ test('a message says who has it, and what is unread stays so until the user has 
   const friends = new Friends();
   const [[, ann], [bobNode, bob]] = await friends.group('Ann', 'Bob');
   await ann.send('one');
-  await until(ann, ([message]) => message?.reached?.includes(bobNode.id) === true);
+  await next(ann.history$, ([message]) => message?.reached?.includes(bobNode.id) === true);
   await bob.markRead();
   await ann.send('two');
-  await until(bob, () => bob.unread.length === 1);
-  await until(ann, (messages) => messages[1]?.reached?.length === 1);
+  await next(bob.history$, () => bob.unread.length === 1);
+  await next(ann.history$, (messages) => messages[1]?.reached?.length === 1);
   await bobNode.close();
   await ann.send('three');
   expect(ann.history.map(({ reached }) => reached?.length)).toEqual([1, 1, 0]);
   const again = await (await friends.again(bobNode, 'Bob')).group<string>('trip');
-  await until(again, ({ length }) => length === 3);
+  await next(again.history$, ({ length }) => length === 3);
   expect(again.unread.map(({ data }) => data)).toEqual(['two', 'three']);
   await again.markRead();
   expect(again.unread).toEqual([]);
-  await until(ann, (messages) => messages.every(({ reached }) => reached?.length === 1));
+  await next(ann.history$, (messages) => messages.every(({ reached }) => reached?.length === 1));
 });
 
 test('of several changes the last one counts, in whatever order they come, and nobody changes what others wrote', () => {

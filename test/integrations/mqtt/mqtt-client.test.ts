@@ -3,7 +3,7 @@ import { describe, expect, test } from '@jest/globals';
 import { MAX_SOCKET_BYTES, MqttClient } from '../../../src/integrations/mqtt/mqtt-client.ts';
 import { PacketReader } from '../../../src/integrations/mqtt/packet-reader.ts';
 import { ManualClock } from '../../support/clock.ts';
-import { until } from '../../transport/links/link-nodes.ts';
+import { until } from '../../support/until.ts';
 import { packet, startFakeBroker } from './fake-broker.ts';
 
 describe('the packet reader', () => {

@@ -7,7 +7,7 @@ import { mqttTransport } from '../../../src/integrations/mqtt/index.ts';
 import { record } from '../../../src/tools/testing/compliance-test-harness.ts';
 import type { Connection } from '../../../src/transport/transport.ts';
 import { befriend, next, TestNetwork } from '../../support/nodes.ts';
-import { until } from '../../transport/links/link-nodes.ts';
+import { until } from '../../support/until.ts';
 import { startFakeBroker, type FakeBroker } from './fake-broker.ts';
 
 const network = new TestNetwork();

@@ -3,7 +3,7 @@ import { withGossip, type HearsayNode } from '../../../src/index.ts';
 import { mqttTransport, type MqttBroker } from '../../../src/integrations/mqtt/index.ts';
 import { startBalancer, startMosquitto, startNats } from '../../support/brokers.ts';
 import { befriend, next, TestNetwork, type Remains } from '../../support/nodes.ts';
-import { until } from '../../wrapper/object/shared.ts';
+import { changesOf, until } from '../../support/until.ts';
 
 const network = new TestNetwork();
 
@@ -14,7 +14,7 @@ function start(name: string, brokers: readonly (string | MqttBroker)[], remains?
 async function runList(node: HearsayNode) {
   const list = { items: [] as string[], add: (item: string) => void list.items.push(item) };
   const app = await node.run('list', withGossip(list, { methods: { add: String }, reset: () => (list.items = []) }));
-  return { node, list, app, has: (count: number) => until([app], () => list.items.length >= count) };
+  return { node, list, app, has: (count: number) => until(() => list.items.length >= count, app.changed$) };
 }
 
 /** Everybody writes before, during and after `fault`, and must end with every item once, in one order. */
@@ -34,7 +34,7 @@ async function losesNothing(nodes: readonly HearsayNode[], fault: () => Promise<
   expect(users[0]!.list.items.toSorted()).toEqual(written.toSorted());
   // A late call takes its place at the next replay.
   const apps = users.map(({ app }) => app);
-  await until(apps, () => new Set(users.map(({ list }) => list.items.join())).size === 1);
+  await until(() => new Set(users.map(({ list }) => list.items.join())).size === 1, changesOf(apps));
 }
 
 async function friendsAt(urls: readonly string[]): Promise<HearsayNode[]> {

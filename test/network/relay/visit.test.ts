@@ -2,7 +2,8 @@
 import { expect, test } from '@jest/globals';
 import { ManualClock } from '../../support/clock.ts';
 import { TestNetwork } from '../../support/nodes.ts';
-import { afterMeeting, until } from './visits.ts';
+import { until } from '../../support/until.ts';
+import { afterMeeting } from './visits.ts';
 
 const FRIENDS = 4;
 
@@ -24,10 +25,10 @@ test('absent friends cost one dial together, also when they are redialled', asyn
   const { visit, dials, ann } = await stage();
   const clock = new ManualClock(Date.now());
   const node = await visit('ann', ann, { clock });
-  await until(node, () => node.metrics().failedDials === FRIENDS);
+  await until(() => node.metrics().failedDials === FRIENDS, node.events$);
   await new Promise(setImmediate);
   clock.advance(200);
-  await until(node, () => node.metrics().failedDials === 2 * FRIENDS);
+  await until(() => node.metrics().failedDials === 2 * FRIENDS, node.events$);
   expect(circuitsIn(dials)).toBe(1);
 });
 
@@ -36,20 +37,20 @@ test('the later of two friends finds the earlier at once, without a redial by ei
   const clock = new ManualClock(Date.now());
   const early = [await visit('bob', friends[1], { clock }), await visit('cat', friends[2], { clock })];
   const node = await visit('ann', ann, { clock });
-  await until(node, () => early.every(({ id }) => node.peers.includes(id)));
+  await until(() => early.every(({ id }) => node.peers.includes(id)), node.events$);
   expect(circuitsIn(dials)).toBeLessThan(FRIENDS);
   const late = await visit('dan', friends[3], { clock });
-  await until(node, () => node.peers.includes(late.id));
+  await until(() => node.peers.includes(late.id), node.events$);
 });
 
 test('friends find each other again after a restart of the relay', async () => {
   const { network, relay, visit, ann, friends } = await stage();
   const bob = await visit('bob', friends[2]);
   const node = await visit('ann', ann);
-  await until(node, () => node.peers.includes(bob.id));
+  await until(() => node.peers.includes(bob.id), node.events$);
   await relay.close();
-  await until(node, () => node.peers.length === 0);
+  await until(() => node.peers.length === 0, node.events$);
   await network.node('relay', { relay: 'anybody' }, relay.remains);
-  await until(node, () => node.peers.includes(bob.id));
+  await until(() => node.peers.includes(bob.id), node.events$);
   expect(node.peers).toContain(bob.id);
 });

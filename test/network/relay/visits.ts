@@ -1,6 +1,7 @@
 /** Ann and her friends, who can be reached only at the app's relay, on a network in memory. */
-import type { HearsayNode, Transport } from '../../../src/index.ts';
-import { befriend, newRemains, next, type Remains, type TestNetwork, type TestOptions } from '../../support/nodes.ts';
+import type { Transport } from '../../../src/index.ts';
+import { befriend, newRemains, type Remains, type TestNetwork, type TestOptions } from '../../support/nodes.ts';
+import { until } from '../../support/until.ts';
 
 /** They have met at the relay `url`, and all have left. `dials` has the paths that Ann dials from now on. */
 export async function afterMeeting(network: TestNetwork, url: string, count: number) {
@@ -17,7 +18,7 @@ export async function afterMeeting(network: TestNetwork, url: string, count: num
       { listen: false, direct: false, bootstrap: [url], transports, ...options },
       remains,
     );
-    await until(node, () => node.addresses.length > 0);
+    await until(() => node.addresses.length > 0, node.events$);
     return node;
   };
   const ann = await visit('ann');
@@ -31,8 +32,4 @@ export async function afterMeeting(network: TestNetwork, url: string, count: num
   await ann.close();
   dials.length = 0;
   return { visit, dials, ann: ann.remains, friends };
-}
-
-export async function until(node: HearsayNode, holds: () => boolean): Promise<void> {
-  while (!holds()) await next(node.events$);
 }

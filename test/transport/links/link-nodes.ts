@@ -83,11 +83,6 @@ export async function settle(turns = 20): Promise<void> {
   for (let i = 0; i < turns; i += 1) await new Promise((resolve) => setImmediate(resolve));
 }
 
-/** Waits until a condition holds, or Jest's timeout ends the test. */
-export async function until(holds: () => boolean): Promise<void> {
-  while (!holds()) await new Promise((resolve) => setImmediate(resolve));
-}
-
 export async function errorOf(promise: Promise<unknown>): Promise<HearsayError> {
   return promise.then(
     () => {

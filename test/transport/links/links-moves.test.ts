@@ -2,7 +2,8 @@
 import { afterEach, expect, test } from '@jest/globals';
 import { MemoryNetwork } from '../../../src/transport/memory-transport.ts';
 import type { Connection } from '../../../src/transport/transport.ts';
-import { bytes, closeLinks, Node, pair, settle, until } from './link-nodes.ts';
+import { until } from '../../support/until.ts';
+import { bytes, closeLinks, Node, pair, settle } from './link-nodes.ts';
 
 afterEach(closeLinks);
 

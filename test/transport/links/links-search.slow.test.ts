@@ -3,7 +3,8 @@ import { afterEach, describe, expect, jest, test } from '@jest/globals';
 import { seededRandom } from '../../../src/base/random.ts';
 import { createIdentity } from '../../../src/transport/identity.ts';
 import { MemoryNetwork } from '../../../src/transport/memory-transport.ts';
-import { bytes, closeLinks, Node, pair, settle, Time, until } from './link-nodes.ts';
+import { until } from '../../support/until.ts';
+import { bytes, closeLinks, Node, pair, settle, Time } from './link-nodes.ts';
 
 afterEach(closeLinks);
 

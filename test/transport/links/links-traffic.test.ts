@@ -1,6 +1,7 @@
 /** Messages and events of links, and the checks that the other end is alive and reads. */
 import { afterEach, describe, expect, test } from '@jest/globals';
-import { bytes, closeLinks, pair, settle, Time, until } from './link-nodes.ts';
+import { until } from '../../support/until.ts';
+import { bytes, closeLinks, pair, settle, Time } from './link-nodes.ts';
 
 afterEach(closeLinks);
 

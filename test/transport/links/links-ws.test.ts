@@ -1,7 +1,8 @@
 /** Links over real sockets. */
 import { afterEach, describe, expect, test } from '@jest/globals';
 import { wsTransport } from '../../../src/transport/ws/ws.ts';
-import { bytes, closeLinks, errorOf, Node, until, type Plan } from './link-nodes.ts';
+import { until } from '../../support/until.ts';
+import { bytes, closeLinks, errorOf, Node, type Plan } from './link-nodes.ts';
 
 afterEach(closeLinks);
 

@@ -2,7 +2,8 @@ import { expect, test } from '@jest/globals';
 import * as z from 'zod';
 import { defineMarks, withGossip } from '../../../src/index.ts';
 import { befriend, TestNetwork } from '../../support/nodes.ts';
-import { eventsOf, until } from './shared.ts';
+import { until } from '../../support/until.ts';
+import { eventsOf } from './shared.ts';
 
 /** More than the exchange's log holds. */
 const CALLS = 18_000;
@@ -29,6 +30,6 @@ test('a slow object gets every call of a greeting that is longer than the log of
   }
   release();
   await met;
-  await until([app], () => count === CALLS || lagged.length > 0);
+  await until(() => count === CALLS || lagged.length > 0, app.changed$);
   expect([count, lagged]).toEqual([CALLS, []]);
 });

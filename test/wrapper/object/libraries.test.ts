@@ -9,7 +9,8 @@ import { createStore } from 'zustand/vanilla';
 import { systemClock } from '../../../src/base/clock.ts';
 import { withGossip, type App, type HearsayNode } from '../../../src/index.ts';
 import { TestNetwork } from '../../support/nodes.ts';
-import { befriendAll, List, until } from './shared.ts';
+import { changesOf, until } from '../../support/until.ts';
+import { befriendAll, List } from './shared.ts';
 
 interface Running {
   readonly app: Pick<App, 'changed$'>;
@@ -120,10 +121,7 @@ describe.each([
 
     await befriendAll(nodes);
     const lists = (): Set<string> => new Set(people.map((person) => person.films().join()));
-    await until(
-      people.map(({ app }) => app),
-      () => people[0]!.films().length === 9 && lists().size === 1,
-    );
+    await until(() => people[0]!.films().length === 9 && lists().size === 1, changesOf(people.map(({ app }) => app)));
     const films = people[0]!.films();
     expect(films.map((title) => title[0]).join('')).toBe('111222333');
 

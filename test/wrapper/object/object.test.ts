@@ -12,7 +12,9 @@ import {
 import { SNAPSHOT_EVERY } from '../../../src/wrapper/object/checkpoint-ladder.ts';
 import { ManualClock } from '../../support/clock.ts';
 import { befriend, next, TestNetwork, type Remains, type TestOptions } from '../../support/nodes.ts';
-import { befriendAll, eventsOf, inTime, List, until } from './shared.ts';
+import { inTime } from '../../support/in-time.ts';
+import { changesOf, until } from '../../support/until.ts';
+import { befriendAll, eventsOf, List } from './shared.ts';
 
 const methods = { add: z.string(), addOnce: z.string(), reverse: z.undefined() };
 type Options = (list: List) => SharingOptions & ObjectRules<false>;
@@ -57,10 +59,11 @@ async function people(
   return all as [Person, Person, Person, Person];
 }
 
-const has = (who: Person, item: string): Promise<void> => until([who], () => who.list.items.includes(item));
+const has = (who: Person, item: string): Promise<void> => until(() => who.list.items.includes(item), who.changed$);
 const converge = (all: readonly Person[], length: number): Promise<void> =>
-  until(all, () =>
-    all.every(({ list }) => list.items.length === length && String(list.items) === String(all[0]!.list.items)),
+  until(
+    () => all.every(({ list }) => list.items.length === length && String(list.items) === String(all[0]!.list.items)),
+    changesOf(all),
   );
 
 describe('a call', () => {
@@ -284,7 +287,7 @@ describe('with `by`', () => {
     await befriend(ann, bob);
     await atAnn.call.vote('yes');
     await atBob.call.vote('no');
-    await until([atAnn], () => poll.voters.length === 2);
+    await until(() => poll.voters.length === 2, atAnn.changed$);
     const heard = next(atAnn.received$);
     await atBob.configure({ pass: true });
     await atBob.call.vote('again');
@@ -358,7 +361,7 @@ describe('a snapshot', () => {
   async function busy(network: TestNetwork, options = snapshotting()): Promise<Person> {
     const ann = await person(network, options);
     await Promise.all(numbers.map(ann.app.call.add));
-    await until([ann], () => ann.list.adds > CALLS);
+    await until(() => ann.list.adds > CALLS, ann.changed$);
     return ann;
   }
 

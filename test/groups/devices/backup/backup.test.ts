@@ -9,12 +9,9 @@ import { Friends, history, linesOf, people } from '../../support/friends.ts';
 import { newRemains } from '../../../support/nodes.ts';
 import { FIRST, versionOf } from '../../../support/version.ts';
 import '../../../support/cheap-scrypt.ts';
+import { until } from '../../../support/until.ts';
 
 const count = (lines: number) => (all: readonly string[]) => all.length === lines;
-
-async function until(holds: () => boolean): Promise<void> {
-  while (!holds()) await new Promise((resolve) => setImmediate(resolve));
-}
 
 test.each(['bytes', 'an ArrayBuffer'])('createNode copies a backup that comes as %s', async (form) => {
   const [[ann]] = await new Friends().group('Ann');

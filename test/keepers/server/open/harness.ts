@@ -12,6 +12,7 @@ import { entriesUnder } from '../../../store/keeper/compliance.ts';
 import { viewOf } from '../../../store/keeper/embedded.ts';
 import { ManualClock, SetClock } from '../../../support/clock.ts';
 import { CHAIN } from '../fixtures/items.ts';
+import { turn, until } from '../../../support/until.ts';
 
 export const SIZES = { maxBytes: 1_000_000, quotaBytes: 100_000, days: 400 };
 export const DAY_MS = 86_400_000;
@@ -23,15 +24,6 @@ export const peer = (range: number, number = 0): PeerId =>
   (range.toString(16).padStart(2, '0') + number.toString(16).padStart(62, '0')) as PeerId;
 export const storeOf = (owner: PeerId): string => owner.slice(0, 2) + owner.slice(-30);
 export const [ANN, BOB, FLOOD] = [peer(1), peer(2), 9];
-
-export async function until(holds: () => boolean, step?: () => void): Promise<void> {
-  const endMs = performance.now() + 30_000;
-  while (!holds()) {
-    if (performance.now() > endMs) throw new Error(`It never held: ${String(holds)}`);
-    step?.();
-    await new Promise(setImmediate);
-  }
-}
 
 /** Recounts the totals and the indexes from the content. */
 export async function expectExactBooks(database: KeeperDatabase): Promise<void> {
@@ -133,7 +125,10 @@ export class Instance {
 
   /** Lets the timers run. */
   until(holds: () => boolean): Promise<void> {
-    return until(holds, () => this.timers.advance(100));
+    return until(holds, () => {
+      this.timers.advance(100);
+      return turn();
+    });
   }
 
   async put(src: PeerId, given: Partial<Put> = {}): Promise<string | undefined> {

@@ -12,7 +12,8 @@ import {
 import { FILE_CHAIN, type KeeperStoreState } from '../../../../src/keepers/wire.ts';
 import { fromHex } from '../../../support/vectors.ts';
 import { CHAIN } from '../fixtures/items.ts';
-import { ANN, BOB, ITEM, NONE, peer, until, type Instance } from './harness.ts';
+import { until } from '../../../support/until.ts';
+import { ANN, BOB, ITEM, NONE, peer, type Instance } from './harness.ts';
 
 const proof = new Uint8Array(32);
 const OUTBOX = outboxIdOf(ANN, proof);

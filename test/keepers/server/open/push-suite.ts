@@ -5,8 +5,9 @@ import { copyDatabase } from '../../../../src/keepers/server/open/copy-database.
 import { MAX_SENDING } from '../../../../src/keepers/server/open/push/push-queue.ts';
 import { ALWAYS, entriesUnder } from '../../../store/keeper/compliance.ts';
 import { openEmbedded } from '../../../store/keeper/embedded.ts';
+import { turn, until } from '../../../support/until.ts';
 import { FakePush, targetOf } from './fake-push.ts';
-import { ANN, BOB, Instance, NONE, peer, SIZES, until } from './harness.ts';
+import { ANN, BOB, Instance, NONE, peer, SIZES } from './harness.ts';
 
 let push: FakePush;
 let keeper: Instance;
@@ -22,13 +23,19 @@ function sent(count: number): Promise<void> {
   const isIdle = ({ running }: Instance): boolean => running.gauges.push!.sending === 0;
   return until(
     () => push.sent.length >= count && [keeper, other].every(isIdle),
-    () => advance(0),
+    () => {
+      advance(0);
+      return turn();
+    },
   );
 }
 
 /** Runs only the timers that are due. If time passed, a claim could expire during a slow query. */
 function atOnce({ timers }: Instance, holds: () => boolean): Promise<void> {
-  return until(holds, () => timers.advance(0));
+  return until(holds, () => {
+    timers.advance(0);
+    return turn();
+  });
 }
 
 function advance(ms: number): void {

@@ -9,7 +9,8 @@ import { bytesOf, textOf, under, type KeeperDatabase } from '../../../../src/sto
 import { ALWAYS, entriesUnder, type CreateDatabase } from '../../../store/keeper/compliance.ts';
 import { openEmbedded, viewOf } from '../../../store/keeper/embedded.ts';
 import { CHAIN } from '../fixtures/items.ts';
-import { ANN, BOB, expectExactBooks, FLOOD, Instance, ITEM, NONE, peer, SIZES, storeOf, until } from './harness.ts';
+import { until } from '../../../support/until.ts';
+import { ANN, BOB, expectExactBooks, FLOOD, Instance, ITEM, NONE, peer, SIZES, storeOf } from './harness.ts';
 import { outboxes } from './outbox-suite.ts';
 import { pushes } from './push-suite.ts';
 

@@ -4,7 +4,8 @@ import { MemoryLevel } from 'memory-level';
 import { ManualClock } from '../../../support/clock.ts';
 import { TestNetwork } from '../../../support/nodes.ts';
 import { FIFTH, versionOf } from '../../../support/version.ts';
-import { afterMeeting, until } from '../visits.ts';
+import { afterMeeting } from '../visits.ts';
+import { until } from '../../../support/until.ts';
 
 const { createNode, createIdentity } = await versionOf(FIFTH);
 
@@ -24,7 +25,7 @@ test('a node dials each friend at a relay of 0.5, and finds the one who is there
     const clock = new ManualClock(Date.now());
     const bob = await visit('bob', friends[1], { clock });
     const node = await visit('ann', ann, { clock });
-    await until(node, () => node.peers.includes(bob.id));
+    await until(() => node.peers.includes(bob.id), node.events$);
     expect(dials.filter((path) => path.startsWith('/to/'))).toHaveLength(3);
   } finally {
     await relay.close();

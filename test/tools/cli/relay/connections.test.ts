@@ -9,7 +9,7 @@ import { PostgresDatabase } from '../../../../src/tools/cli/relay/postgres/postg
 import { newDatabase, postgres, sql, through } from '../../../support/postgres.ts';
 import { CERT, CRL, OTHER_CRL } from '../certificate.ts';
 import { file } from '../processes.ts';
-import { eventually } from './eventually.ts';
+import { pause, until } from '../../../support/until.ts';
 
 const cleanups: (() => unknown)[] = [];
 afterEach(async () => {
@@ -75,9 +75,9 @@ test("a lower statement_timeout stays, and the relay's own reaches no other clie
 test('at a connection limit, queries share the sessions that there are, and one is given up to listen', async () => {
   let refusals = 0;
   const connections = connect(await limitedRole('three', 3), { onLimit: () => (refusals += 1) });
-  await eventually(async () => (await sessionsOf(connections)).size === 3 && refusals > 0);
+  await until(async () => (await sessionsOf(connections)).size === 3 && refusals > 0, pause);
   await expect(connections.connectAside()).rejects.toThrow(/too many connections/);
-  await eventually(() => connections.connectAside().then(Boolean, () => false));
+  await until(() => connections.connectAside().then(Boolean, () => false), pause);
   expect(await connections.query('select 1')).toEqual([[1]]);
 });
 

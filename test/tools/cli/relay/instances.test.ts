@@ -4,7 +4,6 @@ import { afterEach, expect, test } from '@jest/globals';
 import { freePort, PASSWORD, startPgBouncer } from '../../../../bench/lib/postgres.js';
 import { startRoundRobin } from '../../../../bench/lib/round-robin.js';
 import { wsTransport } from '../../../../src/index.ts';
-import { until } from '../../../network/relay/visits.ts';
 import { ManualClock } from '../../../support/clock.ts';
 import { readPages } from '../../../support/markdown.ts';
 import { befriend, next, TestNetwork, type Remains } from '../../../support/nodes.ts';
@@ -13,7 +12,7 @@ import { run } from '../command.ts';
 import { complains, end, newDir } from '../processes.ts';
 import { SEED, spawnRelay, startRelay, type Relay } from '../relay-process.ts';
 import { pair, visit } from '../relay-users.ts';
-import { eventually } from './eventually.ts';
+import { pause, until } from '../../../support/until.ts';
 
 const cleanups: (() => unknown)[] = [];
 afterEach(() => Promise.all(cleanups.splice(0).map((cleanup) => cleanup())));
@@ -56,7 +55,7 @@ test('a node finds its friends at both instances without a redial', async () => 
     balancer.targets = [...relays];
     const options = { listen: false, direct: false, transports: [wsTransport()], clock, ...balancer.options } as const;
     const node = await new TestNetwork().node('user', options, remains);
-    await until(node, () => node.addresses.length > 0);
+    await until(() => node.addresses.length > 0, node.events$);
     return node;
   };
   const both = balancer.targets;
@@ -66,7 +65,7 @@ test('a node finds its friends at both instances without a redial', async () => 
   for (const friend of friends) await befriend(friend, first);
   await first.close();
   const node = await online(both, first.remains);
-  await until(node, () => node.peers.length > friends.length);
+  await until(() => node.peers.length > friends.length, node.events$);
   expect(node.peers).toEqual(expect.arrayContaining(friends.map(({ id }) => id)));
 });
 
@@ -88,7 +87,7 @@ test('while the database is down, the relay is alive but not ready, and confirms
   await postgres.crash();
   try {
     await add(2);
-    await eventually(async () => (await relay.statusOf('/ready')) === 503);
+    await until(async () => (await relay.statusOf('/ready')) === 503, pause);
     await complains(relay, /The PostgreSQL of --database failed/);
     expect([await relay.statusOf('/health'), app.status.unconfirmed]).toEqual([200, 2]);
     expect(relay.errors).not.toContain(PASSWORD);
@@ -97,7 +96,7 @@ test('while the database is down, the relay is alive but not ready, and confirms
   }
   await next(app.status$, ({ unconfirmed }) => unconfirmed === 0);
   await node.close();
-  await eventually(async () => (await relay.statusOf('/ready')) === 200);
+  await until(async () => (await relay.statusOf('/ready')) === 200, pause);
   expect(await visit(bob, 0)).toBe(2);
   await end(relay);
 });

@@ -7,7 +7,7 @@ import { PostgresDatabase } from '../../../../src/tools/cli/relay/postgres/postg
 import { newDatabase, postgres, sql, through } from '../../../support/postgres.ts';
 import { CERT } from '../certificate.ts';
 import { file } from '../processes.ts';
-import { eventually } from './eventually.ts';
+import { pause, until } from '../../../support/until.ts';
 
 const opened: { close(): unknown }[] = [];
 afterEach(() => Promise.all(opened.splice(0).map((each) => each.close())));
@@ -61,7 +61,7 @@ test('with sslmode=verify-full it refuses an unknown certificate, and encrypts w
   // Later connections do not depend on the file.
   file('ca.pem', 'gone');
   await Promise.all(['a', 'b', 'c', 'd'].map((key) => create(database, key)));
-  await eventually(() => database.isListening);
+  await until(() => database.isListening, pause);
   const ours = "application_name = 'hearsay' and datname = current_database()";
   expect(
     await sql(url, `select distinct ssl from pg_stat_ssl join pg_stat_activity using (pid) where ${ours}`),
@@ -90,24 +90,24 @@ test('hints arrive although they exceed one notification, and foreign notificati
   const keys = Array.from({ length: 100 }, (_, i) => String(i).padEnd(2_000, '-'));
   const heard = new Set<string>();
   reader.onHint((key) => heard.add(key));
-  await eventually(() => reader.isListening);
+  await until(() => reader.isListening, pause);
   for (const payload of ['', '{', 'null', '[1,2]']) await sql(url, `notify hearsay_relay, '${payload}'`);
   await Promise.all(keys.map((key) => create(writer, key)));
-  await eventually(() => heard.size >= keys.length);
+  await until(() => heard.size >= keys.length, pause);
   expect(heard).toEqual(new Set(keys));
 });
 
 test('in a partition, queries time out and the queue is bounded; afterwards hints arrive again', async () => {
   const url = await newDatabase();
   const { proxy, database } = await openBehindProxy(url);
-  await eventually(() => database.isListening);
+  await until(() => database.isListening, pause);
   proxy.cut();
   const answers = Promise.allSettled(Array.from({ length: MAX_QUEUED + 100 }, () => database.get(['key'])));
   expect(database.queued).toBe(MAX_QUEUED);
   expect(new Set((await answers).map(({ status }) => status))).toEqual(new Set(['rejected']));
-  await eventually(() => !database.isListening);
+  await until(() => !database.isListening, pause);
   proxy.heal();
-  await eventually(() => database.isListening);
+  await until(() => database.isListening, pause);
   const hinted = new Promise((resolve) => database.onHint(resolve));
   await create(await open(url), 'key');
   expect(await hinted).toBe('key');
