@@ -132,6 +132,27 @@ describe('two versions', () => {
     expect(names(restart(restart(cat, V1), V1))).toBe('A,B,C,new');
   });
 
+  test('stashed edits of a newer version beyond the 32 that wait for it are handed back', () => {
+    const { cat } = pair();
+    cat.replica.redo!(Array.from({ length: 33 }, (_, n) => [textOf({ n }), textOf({ n: n + 1 }), 1]));
+    expect(cat.events).toMatchObject([{ name: 'call-rejected', reason: 'not-saved', value: { n: 1 } }]);
+  });
+
+  test.each<[string, (state: Loose) => unknown]>([
+    ['delete', (s) => s.cards.shift()],
+    ['edit', (s) => (s.cards[0].title = 'sample')],
+    ['add to', (s) => s.cards.push(card('c'))],
+  ])('an old device cannot %s its samples in a log that a newer version began', async (_, edit) => {
+    const samples = { cards: [card('a')] };
+    const ann = new StoreDevice('ann', EMPTY, { ...V1, held: { cards: [{ id: 'a', name: 'real' }] } });
+    const first = new StoreDevice('cat', samples).take(ann.disk.log);
+    const bob = new StoreDevice('bob', EMPTY).take(ann.disk.log).edit((s) => s.cards.push(card('b')));
+    const cat = restart(first.checkpoint(), {}, samples).edit(edit);
+    expect(cat.events).toMatchObject([{ name: 'outdated' }, { name: 'call-rejected', reason: 'unknown-format' }]);
+    await meet(ann, bob, cat);
+    expect(names(ann).split(',').sort()).toEqual(['B', 'real']);
+  });
+
   test.each(['999999999999999', '1e9', '-1', '0', '1.5', '"1"'])(
     'a claim of version %s blocks no edit',
     async (claim) => {
