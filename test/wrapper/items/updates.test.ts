@@ -42,6 +42,17 @@ describe('a new enum value', () => {
     expect([shownBy(bob, cat), bob.letters]).toEqual([['sofa,tent', 'sofa,tent'], ['maybe']]);
   });
 
+  test('asks for an update, also after a restart, until the app can read the item', async () => {
+    const { town, ann, bob } = await late(narrow);
+    for (const id of ['one', 'two']) await ann.post(id, 'sofa');
+    await town.settle();
+    expect([bob.app.status.isOutdated, eventsOf(bob, 'outdated').length]).toEqual([true, 1]);
+    await town.update(bob, {});
+    expect(bob.app.status.isOutdated).toBe(true);
+    await town.update(bob, { marks });
+    expect(bob.app.status.isOutdated).toBeUndefined();
+  });
+
   test('shows no unread item at the update that its author has just taken back', async () => {
     const { town, ann, bob } = await late(narrow);
     await town.until(ann.node.pals.meet(bob.node.id, ['family']));
