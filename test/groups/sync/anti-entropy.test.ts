@@ -229,6 +229,16 @@ describe('asking', () => {
       expect([sync.isCaughtUp, log.value]).toEqual([true, 9]);
     });
 
+    test('a second stall, after a skipped copy, does not end the download', () => {
+      const { log, sync, answer } = repeated(1);
+      for (const value of [5, 5]) answer(value);
+      sync.tick(2 * TIMEOUT_MS);
+      for (const value of [7, 7]) answer(value);
+      expect(sync.isCaughtUp).toBe(false);
+      answer(9);
+      expect([sync.isCaughtUp, log.value]).toEqual([true, 9]);
+    });
+
     test('a neighbour whose deltas never help is asked only once more', () => {
       const { sync, answer } = repeated(3);
       answer(1);
