@@ -27,6 +27,8 @@ export interface MailedStem {
 export interface StemsView {
   needs(): ReadonlySet<StemNeed>;
   mailed(): readonly MailedStem[];
+  /** Why further own messages of these sizes could not all wait for their proxies. */
+  refusalOf(sizes: readonly number[]): Error | undefined;
 }
 
 export const STEMS_WIRE = '/~/gossip/stems';

@@ -154,6 +154,24 @@ describe('a message with `passWaitMs`', () => {
     expect(named(ann, 'failed')).toMatchObject([{ error: { code: 'HEARSAY_OVERLOADED' } }]);
   });
 
+  test('of a store is rejected whole if not all of its calls can wait', async () => {
+    const { town, ann } = await circle();
+    ann.options = { outbox: true, limits: { maxHeld: 2 } };
+    await town.come(ann);
+    const store = new BehaviorSubject({ text: '' });
+    const state = {
+      initial: store.value,
+      get: () => store.value,
+      set: (next: { text: string }) => store.next(next),
+      subscribe: (changed: () => void) => store.subscribe(changed),
+    };
+    const app = await town.until(ann.node.run('store', withGossip(store, { state, ...STEM })));
+    store.next({ text: 'x'.repeat(100_000) });
+    await expect(town.until(app.saved())).rejects.toMatchObject({ code: 'HEARSAY_OVERLOADED' });
+    store.next({ text: 'finds the room untouched' });
+    await town.until(app.saved());
+  });
+
   test('of a store travels, and is rejected beyond `maxHeld`', async () => {
     const { town, ann, bob } = await circle();
     bob.options = { outbox: true, limits: { maxHeld: 2 } };
