@@ -130,6 +130,19 @@ function registrations(): void {
     expect([await register(), await register({}, BOB), await register()]).toEqual([undefined, 'full', undefined]);
   });
 
+  test.each([
+    [64, undefined, 1],
+    [65, 'full', 0],
+  ])('a full store never rings for a device among %i newly blocked ones', async (length, refusal, left) => {
+    await keeper.start({ ...SIZES, maxBytes: 1_000 }, push);
+    await register();
+    const blocked = Array.from({ length }, (_, at) => (at === 0 ? BOB.slice(0, 10) : `${at}`.padStart(10, 'f')));
+    const answer = await register({ blocked });
+    await ring();
+    expect(await entriesUnder(keeper.database, 'q/')).toEqual([]);
+    expect([answer, (await entriesUnder(keeper.database, 'p/')).length]).toEqual([refusal, left]);
+  });
+
   test('a registration expires, goes with `forget`, and can be deleted, also at a keeper without push', async () => {
     await register({}, peer(3));
     await keeper.passDays(300);
