@@ -181,6 +181,7 @@ function badLine(number: number, rule: string): HearsayError {
 function* edgesIn(text: string): Generator<Edge> {
   let number = 0;
   let separators = CELLS;
+  let firstColumn: number | undefined;
   const expect = (holds: boolean, rule: string): void => {
     if (!holds) throw badLine(number, rule);
   };
@@ -196,8 +197,21 @@ function* edgesIn(text: string): Generator<Edge> {
     const [one = '', other = ''] = namesIn(row, separator?.[1]);
     // A spreadsheet quotes only the cells that contain its own separator, which its header shows.
     if (separator !== undefined && [one, other].every(isColumnName)) separators = [separator, ...CELLS];
-    yield [one, other, number];
+    const column = separator === undefined ? 0 : columnOfNames(line.normalize('NFKC'), separator[0]);
+    if (other !== '') firstColumn ??= column;
+    yield [one, column !== undefined && column === firstColumn ? other : '', number];
   }
+}
+
+/** @returns the column of the first name; `undefined` if the cell for the second is empty */
+function columnOfNames(line: string, separator: string): number | undefined {
+  const bare = line.replace(QUOTED, (quoted) => quoted.slice(1, -1).replaceAll(separator, '_'));
+  const cells = bare.split(separator).map((cell) => cell.trim());
+  const first = cells.findIndex((cell) => cell !== '');
+  const second = cells.slice(first + 1).find((cell) => cell !== '');
+  // Several tabs may only align two names. A number behind them may be a weight.
+  const isAligned = separator === '\t' && Number.isNaN(Number(second));
+  return second === undefined || cells[first + 1] !== '' || isAligned ? first : undefined;
 }
 
 /** @returns the names in a line; none if their boundaries are ambiguous */

@@ -109,6 +109,18 @@ describe('a list of edges', () => {
     );
   });
 
+  test.each(['Ann,,5', 'Ann; ;5', 'Ann\t\t5', '1,,5', 'Ann,"",5', ',Bob,5', '\tBob\t5'])(
+    'the line %j lacks a name, and throws an error with its number',
+    (line) => expect(() => readEdgeList(`Cat,Dan,1\n${line}`)).toThrow(expect.objectContaining({ value: 'line 2' })),
+  );
+
+  test.each([',ann,bob\n,bob,cat', 'ann\t\tbob\nbob\tcat', 'ann,bob,,1\nbob,cat,,'])(
+    'no name is missing in %j',
+    (text) => {
+      expect(readEdgeList(text)).toEqual([[1], [0, 2], [1]]);
+    },
+  );
+
   test('a line with only one name throws an error with its number', () => {
     expect(() => readEdgeList('ann bob\ncat\n')).toThrow(
       expect.objectContaining({ code: 'HEARSAY_BAD_CONFIG', field: 'graph', value: 'line 2' }),
