@@ -3,12 +3,12 @@
  * repair. `#database` in package.json picks this file on Node and indexed-db.ts elsewhere.
  */
 import { chmod, open, readdir, readFile } from 'node:fs/promises';
-import { basename, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { makeDirectory } from '../../base/util/mkdir.ts';
 import { isHeld, rename, retryWhileHeld, rm } from '../../base/util/retry-while-held.ts';
 import { HearsayError } from '../../base/errors.ts';
-import { JournalFile } from '../journal/journal-file.ts';
+import { JOURNAL_PREFIX, JournalFile } from '../journal/journal-file.ts';
 import { damage, DATABASE_FOLDER, rootCause, storeError, type Database } from './abstract-level-operations.ts';
 import { findLogDamage } from './find-log-damage.ts';
 import { holdFolder, withLock } from './folder-lock.ts';
@@ -36,9 +36,10 @@ const RETRY_MS = 100;
 /**
  * Opens the database of a directory, or creates both.
  * @param wait whether to wait until no other node uses it
- * @throws HearsayError `HEARSAY_LOCKED`, `HEARSAY_STORE_DAMAGED`, `HEARSAY_STORE_FAILED`
+ * @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_LOCKED`, `HEARSAY_STORE_DAMAGED`, `HEARSAY_STORE_FAILED`
  */
-export function openDir(dir: string, wait: boolean): Promise<DatabaseHandle> {
+export async function openDir(dir: string, wait: boolean): Promise<DatabaseHandle> {
+  await expectNoDatabase(dir);
   return withStoreErrors(dir, async () => {
     const folder = folderIn(dir);
     await makeDirectory(dir).catch((cause: NodeJS.ErrnoException) => {
@@ -58,6 +59,16 @@ export function openDir(dir: string, wait: boolean): Promise<DatabaseHandle> {
       release: () => db.close().finally(letGo),
     };
   });
+}
+
+/** A node that exists in there already still opens, and so does a directory with the app's own LevelDB. */
+async function expectNoDatabase(dir: string): Promise<void> {
+  if (basename(dir) !== DATABASE_FOLDER) return;
+  const files = await filesIn(dir);
+  const isOfNode = files.includes('CURRENT') && files.some((file) => file.startsWith(JOURNAL_PREFIX));
+  if (!isOfNode || files.includes(DATABASE_FOLDER)) return;
+  const message = `${dir} is the database of a node. Give that node's directory, ${dirname(dir)}.`;
+  throw new HearsayError('HEARSAY_BAD_CONFIG', { field: 'dir', message, value: dir });
 }
 
 /** LevelDB appends names with `/`, which Windows refuses after the prefix `\\?\`. */
