@@ -18,6 +18,7 @@ import type { Simulator } from './commands/sim.ts';
 import { addStore } from './commands/database-inspection.ts';
 import { addUp } from './commands/up.ts';
 import { note, showsColours, type Terminal } from './terminal-output.ts';
+import { warnRoot } from './warn-root.ts';
 
 const EXIT = { ok: 0, failed: 1, usage: 2 } as const;
 
@@ -75,6 +76,7 @@ function program(terminal: Terminal, failed: () => void): Command {
     )
     .version(version())
     .exitOverride()
+    .hook('preAction', (_, command) => warnRoot(command, terminal))
     .configureOutput({
       writeOut: (text) => void output.write(text),
       writeErr: (text) => void errors.write(withoutDatabaseUrl(text)),
