@@ -10,11 +10,15 @@ const WAIT_ENDED = 'Lend has stopped waiting for an invite. If you still want to
 
 const accepted = () => JSON.parse(localStorage.getItem(ACCEPTED) ?? '[]') as string[];
 
-/** The node can save a link only once it has started, so the page keeps it too, until the outcome is known. */
+/**
+ * The node can save a link only once it has started, so the page keeps it until then. A copy that stayed longer would
+ * add the sender again after another device has removed them.
+ */
 async function redeemAcrossReloads(link: string): Promise<void> {
   const others = () => accepted().filter((one) => one !== link);
   localStorage.setItem(ACCEPTED, JSON.stringify([...others(), link]));
-  await redeem(link).finally(() => localStorage.setItem(ACCEPTED, JSON.stringify(others())));
+  const forget = () => localStorage.setItem(ACCEPTED, JSON.stringify(others()));
+  await redeem(link, true, forget).finally(forget);
 }
 
 export function useInvites(onAccepted: () => void) {
@@ -33,9 +37,9 @@ export function useInvites(onAccepted: () => void) {
   useEffect(() => {
     const earlier = accepted();
     earlier.forEach(accept);
-    waiting().then((links) => {
+    waiting((links) => {
       for (const link of links) if (!earlier.includes(link)) follow(redeem(link, false));
-    }, console.warn);
+    }).catch(console.warn);
   }, []);
   const agree = () => {
     accept(opened.link);
