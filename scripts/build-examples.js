@@ -1,21 +1,22 @@
 // Builds the package and its examples, unless nothing has changed since the last time.
 import { execSync } from 'node:child_process';
-import { existsSync, readdirSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import process from 'node:process';
 import { fileURLToPath } from 'node:url';
 
-const SOURCES = [
+const PACKAGE_SOURCES = [
   'src',
-  'examples',
   'package.json',
   'tsconfig.json',
   'config/tsconfig.build.json',
   'config/tsconfig.browser.json',
-  'config/tsconfig.examples.json',
 ];
+const SOURCES = [...PACKAGE_SOURCES, 'examples', 'config/tsconfig.examples.json'];
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const done = `${root}build/done`;
+/** The package's build writes it after all that the examples need. */
+const packageDone = `${root}dist/web/page/licences.txt`;
 
 /** Includes the folders themselves, which change when a file in them is deleted. */
 function changedMs(path) {
@@ -24,13 +25,15 @@ function changedMs(path) {
   return Math.max(stat.mtimeMs, ...below);
 }
 
-const isCurrent =
-  existsSync(done) &&
-  existsSync(`${root}dist`) &&
-  SOURCES.every((path) => changedMs(root + path) < statSync(done).mtimeMs);
-if (!isCurrent) {
+const isCurrent = (output, sources) =>
+  existsSync(output) && sources.every((path) => changedMs(root + path) < statSync(output).mtimeMs);
+const run = (command) => execSync(command, { cwd: root, stdio: 'inherit' });
+
+if (!existsSync(`${root}dist`) || !isCurrent(done, SOURCES)) {
   try {
-    execSync('npm run --silent build && tsc -p config/tsconfig.examples.json', { cwd: root, stdio: 'inherit' });
+    if (!isCurrent(packageDone, PACKAGE_SOURCES)) run('npm run --silent build');
+    rmSync(`${root}build/examples`, { recursive: true, force: true });
+    run('tsc -p config/tsconfig.examples.json');
     writeFileSync(done, '');
   } catch (error) {
     process.exitCode = error.status ?? 1;
