@@ -1,4 +1,4 @@
-/** `npm test`: Jest on the default tiers, unless the arguments name files or tiers. */
+/** `npm test`: Jest on the default tiers, unless the arguments name files or tiers, or `PHASE` a step of CI. */
 import process from 'node:process';
 import { installIfNeeded } from '../../scripts/install-if-needed.js';
 
@@ -8,7 +8,9 @@ const { DEFAULT_TIERS } = await import('./tiers.js');
 
 const args = process.argv.slice(2);
 const { _: files, testPathPatterns, selectProjects } = await buildArgv(args);
-const hasChosen = files.length > 0 || testPathPatterns !== undefined || selectProjects !== undefined;
+const phase = process.env['PHASE'] ?? 'default';
+const hasChosen =
+  phase !== 'default' || files.length > 0 || testPathPatterns !== undefined || selectProjects !== undefined;
 
 // As Jest's own command does.
 process.env['NODE_ENV'] ??= 'test';

@@ -3,12 +3,16 @@
  * modules (see runtime.js), so a shuffled run finds a file that depends on the one before it.
  */
 import { createHash } from 'node:crypto';
-import { relative } from 'node:path';
+import { relative, sep } from 'node:path';
 import process from 'node:process';
 import Sequencer from '@jest/test-sequencer';
+import { secondsOf } from './durations.js';
 
-/** Until Jest has timed the files it goes by their size, and these are small for their duration. */
-const LONGEST = /page\.test|[\\/]chaos[\\/]|mutants|readme|interop|kill/;
+/** Jest knows a duration only after a run in this checkout, and would go by the file's size. */
+function durationMsOf({ duration, path, context: { config } }) {
+  const file = { path: relative(config.rootDir, path).replaceAll(sep, '/'), tier: config.displayName?.name };
+  return duration ?? secondsOf(file) * 1_000;
+}
 
 /** Sorts by a hash of seed and path, so any subset of the files keeps the order that it had in the whole run. */
 function shuffled(tests, seed) {
@@ -25,8 +29,7 @@ export default class extends Sequencer {
     const sorted = super.sort(tests);
     const seed = process.env['SHUFFLE'];
     if (seed) return shuffled(sorted, seed);
-    const isLong = ({ path }) => LONGEST.test(path);
-    return [...sorted.filter(isLong), ...sorted.filter((test) => !isLong(test))];
+    return sorted.toSorted((a, b) => durationMsOf(b) - durationMsOf(a));
   }
 
   /** All projects share one file of durations, so they write it once, together. */
