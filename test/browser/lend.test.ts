@@ -310,7 +310,7 @@ async function expectUsable(tab: Tab, name: string): Promise<void> {
     await press(second, 'Become friends');
     await find(second, '.entry');
     // From here on another device can remove the inviter, whom the page's copy of the link would add again.
-    await eventually(() => second.run(() => localStorage['lend-accepted'] === '[]'));
+    await until(() => second.run(() => localStorage['lend-accepted'] === '[]'), pause);
     await go(first, 'Friends');
     await find(first, '.entry', '', 'click');
     await press(first, 'Remove friend');
