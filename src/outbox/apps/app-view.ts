@@ -93,6 +93,13 @@ export class AppView implements AppOutbox {
     return records.contacts.relaysOf(pal).length > 0 && !rounds.isFull && (this.#isServed || links.has('connecting'));
   }
 
+  hasUnread(pal: PeerId): boolean {
+    const { records, reader } = this.#port;
+    if (records.contacts.of(pal).secret === undefined) return false;
+    const position = records.writers.get(pal)?.positions[contextOf('rumors', this.#app.topic)];
+    return !this.#isServed || reader.isBusy || reader.hasFailed || position?.held !== undefined;
+  }
+
   inheritedStart(pal: PeerId): number {
     return this.#app.cursor.untakenFor(this.#port.audiences.siblingsOf(pal));
   }

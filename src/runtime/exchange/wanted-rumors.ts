@@ -28,6 +28,8 @@ export interface Wanted {
   readonly offers: { readonly from: Peer; hops: number }[];
   next: number;
   untilMs: number;
+  /** Whether it took a Want. Otherwise it was pushed, and only waits for its turn. */
+  isRequested: boolean;
   /** The rumor's number once it has arrived; 0 if no peer has it any more; `undefined` while it is wanted. */
   number: number | undefined;
 }
@@ -49,15 +51,30 @@ export class WantedRumors {
    * Notes a peer's Offer of a missing rumor. Check {@link isFull} first.
    * @throws RangeError when the peer has offered too many rumors that are still missing
    */
-  offered(from: Peer, offer: RumorFrameReader, hops: number, nowMs: number): void {
+  offered(from: Peer, offer: RumorFrameReader, hops: number): Wanted {
     const wanted = this.find(offer) ?? this.#add(offer);
     from.wait(wanted);
     const before = wanted.offers.find((one) => one.from === from);
     if (before === undefined) wanted.offers.push({ from, hops });
     else before.hops = hops;
+    return wanted;
+  }
+
+  /** Asks the next peer that has offered the rumor, unless a reliable one has been asked. */
+  request(wanted: Wanted, nowMs: number): void {
     const isAsked = wanted.offers.some((one, i) => i < wanted.next && nowMs >= one.from.unreliableUntilMs);
     if (isAsked) this.#dueMs = Math.min(this.#dueMs, wanted.untilMs);
     else this.#askNext(wanted, nowMs);
+  }
+
+  /** Counts a peer that has offered the rumor among those who were asked. @returns `false` if it was one already */
+  markAsked(from: Peer, wanted: Wanted, nowMs: number): boolean {
+    const index = wanted.offers.findIndex((offer) => offer.from === from);
+    if (index < wanted.next) return false;
+    wanted.offers.splice(wanted.next, 0, ...wanted.offers.splice(index, 1));
+    if (wanted.next === 0) wanted.untilMs = nowMs + wantTimeoutMs(wanted.bytes);
+    wanted.next += 1;
+    return true;
   }
 
   /**
@@ -110,6 +127,7 @@ export class WantedRumors {
       offers: [],
       next: 0,
       untilMs: 0,
+      isRequested: false,
       number: undefined,
     };
     this.#byId.set(wanted.key, wanted);
@@ -122,6 +140,7 @@ export class WantedRumors {
     wanted.next += 1;
     wanted.untilMs = nowMs + wantTimeoutMs(wanted.bytes);
     this.#dueMs = Math.min(this.#dueMs, wanted.untilMs);
+    wanted.isRequested = true;
     next.from.asks.push(wanted);
   }
 }

@@ -1,15 +1,6 @@
 /** Recovery of a topic's log from a journal that was truncated. */
 import { expect, test } from '@jest/globals';
-import { idOf, settle, TestPeer } from './support/pair.ts';
-
-/** Two pals who have met, and are apart. */
-function apart(): readonly [TestPeer, TestPeer] {
-  const [ann, bob] = [new TestPeer('ann'), new TestPeer('bob')];
-  ann.link(bob);
-  settle(ann, bob);
-  ann.cut(bob);
-  return [ann, bob];
-}
+import { apart, idOf, settle, TestPeer } from './support/pair.ts';
 
 test.each([
   ['follow a newer rumor in the journal', ['newer']],

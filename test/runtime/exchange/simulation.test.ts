@@ -39,6 +39,12 @@ test.each(scenarios)(`every node in reach hears every rumor once: %s (SEED=${SEE
   expect(simulate({ ...scenario, seed: SEED })).toMatchObject({ missing: 0, twice: 0, wrongReach: 0 });
 });
 
+// With hops to spare every link carries every rumor, so the order of each link adds up to that of each author.
+test.each(scenarios)(`large and small rumors keep their author's order: %s (SEED=${SEED})`, (_name, scenario) => {
+  const outcome = simulate({ ...scenario, nodes: 12, hops: 15, delayed: 0, seed: SEED });
+  expect(outcome).toMatchObject({ missing: 0, overtaken: 0 });
+});
+
 test(`a node that was away gets what it missed once, not once from each of its eight pals (SEED=${SEED})`, () => {
   const { missing, twice, awayCopies } = simulate({
     seed: SEED,
