@@ -38,7 +38,7 @@ export class ConfirmationTracker {
       const fence = this.#fences.get(token) ?? this.#place(subscriber, token);
       // Without a fence, nothing that the subscriber has lost was an unconfirmed call.
       if (fence === undefined) this.#exchange.takeLostCount(subscriber);
-      if (fence === undefined || subscriber.lost > 0) continue;
+      if (fence === undefined || subscriber.losses.unsent.lost > 0) continue;
       fence.next = this.#exchange.firstUnacknowledged(subscriber, fence.next);
       if (fence.next <= fence.last) continue;
       this.#fences.delete(token);

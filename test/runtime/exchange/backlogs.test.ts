@@ -67,7 +67,7 @@ test('a pal gets the longer reach of a rumor in its backlog after the journal ha
   meet(dan, eve);
   say(bob, 'new');
   for (let round = 0; round < 3; round += 1) settle(bob, dan, eve);
-  bob.exchange.markCursorsUnsaved();
+  bob.exchange.saveAllCursors();
   bob.turn();
   // The rumor, the cursor that confirmed it, and the cursors that were just saved.
   bob.keepParts(3);

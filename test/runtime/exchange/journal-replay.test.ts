@@ -13,7 +13,7 @@ test.each([
   const dropped = ann.disk.length;
   for (const line of newer) ann.publish(line);
   ann.turn();
-  ann.exchange.markCursorsUnsaved();
+  ann.exchange.saveAllCursors();
   for (let number = 1; number <= lines.length; number += 1) ann.exchange.rewrite(number);
   ann.turn();
   ann.keepParts(ann.disk.length - dropped);

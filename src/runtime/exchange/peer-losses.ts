@@ -1,0 +1,84 @@
+/** The rumors that a topic's log has dropped before one pal had them, until the pal is known to be told. Sans-I/O. */
+import { keyOf } from './rumor-frame-format.ts';
+
+export interface LossCounts {
+  lost: number;
+  /** The outbox had taken these, so they are lost only to a pal that does not read it. */
+  inOutbox: number;
+}
+
+export class PeerLosses {
+  /** The losses that the pal has yet to be sent. */
+  unsent: LossCounts = { lost: 0, inOutbox: 0 };
+  /** The id of the newest rumor that is left to the outbox. */
+  newestInOutbox: Uint8Array | undefined;
+  /** A report has no Ack of its own, so the Ack of the next record, which has this sequence number, confirms it. */
+  #sent: (LossCounts & { readonly sequence: number })[] = [];
+  /** Dropped rumors whose Offer or Rumor is in flight, by id. An Ack of this many records shows that they arrived. */
+  readonly #inFlight = new Map<string, number>();
+
+  /** The counts that would remain if the link were lost now. */
+  get unconfirmed(): LossCounts {
+    const counts = { lost: this.unsent.lost + this.#inFlight.size, inOutbox: this.unsent.inOutbox };
+    for (const report of this.#sent) add(counts, report);
+    return counts;
+  }
+
+  get isEmpty(): boolean {
+    return !this.isDue && this.#sent.length + this.#inFlight.size === 0;
+  }
+
+  get isDue(): boolean {
+    return this.unsent.lost + this.unsent.inOutbox > 0;
+  }
+
+  leaveToOutbox(id: Uint8Array): void {
+    this.unsent.inOutbox += 1;
+    this.newestInOutbox ??= new Uint8Array(id.length);
+    this.newestInOutbox.set(id);
+  }
+
+  /** @param sent the number of records that the pal has been sent */
+  droppedInFlight(id: Uint8Array, sent: number): void {
+    this.#inFlight.set(keyOf(id, 0), sent);
+  }
+
+  /** The pal has asked for a rumor that the log lacks. */
+  wanted(id: Uint8Array): void {
+    if (this.#inFlight.delete(keyOf(id, 0))) this.unsent.lost += 1;
+  }
+
+  /** Notes that one of the unsent counts is sent, just before the record with this sequence number. */
+  markSent(kind: keyof LossCounts, sequence: number): void {
+    let report = this.#sent.at(-1);
+    if (report?.sequence !== sequence) {
+      report = { lost: 0, inOutbox: 0, sequence };
+      this.#sent.push(report);
+    }
+    report[kind] += this.unsent[kind];
+    this.unsent[kind] = 0;
+  }
+
+  /** Whether no record has followed the last report, so that no Ack would confirm it. */
+  endsWithReport(sent: number): boolean {
+    return this.#sent.length > 0 && this.#sent.at(-1)?.sequence === sent;
+  }
+
+  acknowledged(count: number): void {
+    if (this.isEmpty) return;
+    this.#sent = this.#sent.filter(({ sequence }) => sequence >= count);
+    for (const [key, sent] of this.#inFlight) if (sent <= count) this.#inFlight.delete(key);
+  }
+
+  /** Nothing that is in flight will be acknowledged. */
+  interrupted(): void {
+    this.unsent = this.unconfirmed;
+    this.#sent = [];
+    this.#inFlight.clear();
+  }
+}
+
+export function add(sum: LossCounts, { lost, inOutbox }: LossCounts): void {
+  sum.lost += lost;
+  sum.inOutbox += inOutbox;
+}

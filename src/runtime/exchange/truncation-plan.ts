@@ -1,0 +1,84 @@
+/**
+ * One topic's part in a truncation of the journal: the rumors to copy forward, and whether the truncation must wait
+ * for the outbox. Running and closed apps follow the same plan. Sans-I/O.
+ */
+import type { Exchange, RelayTerms } from './exchange.ts';
+import { OUTBOX } from './topic-peers.ts';
+
+export interface TruncationTerms {
+  /** The journal drops all before this position. */
+  readonly position: number;
+  /** `limits.maxPayloadWindowBytes` */
+  readonly windowBytes: number;
+  readonly maxCopiedBytes: number;
+  readonly nowMs: number;
+  /** The app has no claim on the unhandled rumors that arrived before this time. */
+  readonly unhandledSinceMs: number;
+}
+
+/** One app may copy forward this share of the window at each truncation (our choice). */
+export const COPIED_SHARE: number = 1 / 16;
+/** The journal waits for an outbox until it has grown by this many windows. Then the loss is reported (our choice). */
+export const MAX_WAITING_WINDOWS = 2;
+
+export class TruncationPlan {
+  readonly position: number;
+  /** The newest of the rumors that somebody still needs, ascending. */
+  readonly copies: readonly number[];
+  readonly #exchange: Exchange<RelayTerms>;
+  /** The needed rumors that do not fit, and that the outbox has yet to take. `#own` has those that nobody else has. */
+  readonly #untaken: number[];
+  readonly #own: number[];
+
+  constructor(exchange: Exchange<RelayTerms>, terms: TruncationTerms) {
+    const { log, peers } = exchange.parts;
+    const { rumors } = log;
+    const isUnhandled = (slot: number): boolean =>
+      rumors.numbers[slot]! > exchange.handed &&
+      rumors.source[slot] !== 0 &&
+      1_000 * rumors.seconds[slot]! >= terms.unhandledSinceMs;
+    const needed = log.numbersBefore(terms.position).filter((number) => {
+      const slot = rumors.slotOf(number);
+      return !log.isGone(slot) && (isUnhandled(slot) || peers.isPending(slot, terms.nowMs));
+    });
+    let bytes = 0;
+    const newestLeft = needed.findLastIndex((number) => {
+      bytes += rumors.sizes[rumors.slotOf(number)]!;
+      return bytes > terms.maxCopiedBytes;
+    });
+    this.position = terms.position;
+    this.copies = needed.slice(newestLeft + 1);
+    this.#exchange = exchange;
+    const positionOf = (number: number): number => rumors.positions[rumors.slotOf(number)]!;
+    const untaken = needed
+      .slice(0, newestLeft + 1)
+      .filter((number) => positionOf(number) >= log.truncatedTo && this.#isUntaken(number));
+    const isOverdue = untaken.some((one) => terms.position - positionOf(one) > MAX_WAITING_WINDOWS * terms.windowBytes);
+    this.#untaken = isOverdue ? [] : untaken;
+    this.#own = [...this.#untaken];
+  }
+
+  /** Whether the truncation would still drop a rumor that the outbox has yet to take. */
+  get mustWait(): boolean {
+    return hasAny(this.#untaken, (number) => this.#isUntaken(number));
+  }
+
+  /** Whether one of those is an own rumor of which nobody has a copy. */
+  get endangersOwn(): boolean {
+    return hasAny(this.#own, (number) => this.#isUntaken(number) && this.#exchange.unconfirmed.includes(number));
+  }
+
+  /** An app with a log of its own serves its readers from that. */
+  #isUntaken(number: number): boolean {
+    const { log, peers, sender } = this.#exchange.parts;
+    const outbox = sender.appLog === undefined ? peers.get(OUTBOX) : undefined;
+    const slot = log.rumors.slotOf(number);
+    return outbox !== undefined && slot >= 0 && peers.lacks(outbox, slot) && peers.isOwed(slot);
+  }
+}
+
+/** Drops the numbers at the end that have stopped counting, so that a check in each turn takes constant time. */
+function hasAny(numbers: number[], counts: (number: number) => boolean): boolean {
+  numbers.length = numbers.findLastIndex(counts) + 1;
+  return numbers.length > 0;
+}
