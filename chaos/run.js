@@ -12,7 +12,7 @@
 //   xvfb-run -a npm run chaos -- hidden [--minutes 8]: friends in tabs that nobody looks at
 //   npm run chaos -- surroundings [--only words]: wrong clocks, slow or picky networks, no files left, sleep
 //   npm run chaos -- attack [--only words]: prints the table of test/attacks.md
-//   npm run chaos -- bootstrap|pages|partition|routers: see their files
+//   npm run chaos -- bootstrap|delivery|pages|partition|routers: see their files
 import { execSync } from 'node:child_process';
 import process from 'node:process';
 import { fileURLToPath } from 'node:url';
@@ -70,6 +70,13 @@ const RUNS = {
         restSeconds: Number(rest),
         progress: console.error,
       });
+    },
+  },
+  delivery: {
+    options: { seed: FAULTS.seed, build: { type: 'string', default: root } },
+    async run(values) {
+      const { runDelivery } = await import('./delivery.js');
+      return runDelivery({ ...values, progress: console.error });
     },
   },
   pages: {
