@@ -80,6 +80,12 @@ export const page = {
   },
   /** From now on timers never fire. Those of a hidden tab fire once a minute. */
   stopTimers: (): void => void Object.assign(globalThis, { setTimeout: () => 0, setInterval: () => 0 }),
+  /** Closes the app, and lets another one save this many bytes. */
+  async saveDrafts(bytes: number): Promise<void> {
+    await app.close();
+    const drafts = await node.run('drafts', { onPoke: ({ data }) => save('draft', data) });
+    for (let saved = 0; saved < bytes; saved += 20_000) await drafts.poke('save', `${saved}`.padEnd(20_000));
+  },
   close: (): Promise<void> => node.close(),
   /** Changes the value of the first key from `from` in a closed node's database, as a broken disk would. */
   async spoil(dir: string, from: string): Promise<void> {

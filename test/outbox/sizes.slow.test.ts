@@ -56,11 +56,17 @@ test('an outbox at its limit goes on sending, and reports the lines that make wa
 
 test('both ends learn of lines that left a full backlog while the relay was away', async () => {
   const town = await new Town().startRelay();
-  const [ann, bob] = await town.line(['ann', 'bob'], { outbox: true, limits: { maxPayloadWindowBytes: 2 ** 20 } });
+  const limits = { maxPayloadWindowBytes: 2 ** 20 };
+  const [cat, ann, bob] = await town.line(['cat', 'ann', 'bob'], { outbox: true, limits });
   await town.main.stop();
-  await town.come(ann);
+  // Cat confirms the lines, so Ann is not refused.
+  for (const one of [ann, cat]) await town.come(one);
   // 18 MB: more than the journal and the cache in RAM hold.
-  for (let at = 0; at < 300; at += 1) await ann.app.publish('line', `${at}`.padEnd(60_000));
+  for (let at = 0; at < 300; at += 1) {
+    await ann.app.publish('line', `${at}`.padEnd(60_000));
+    if (at % 10 === 9) await town.pass(2_000);
+  }
+  await town.leave(cat);
   await town.startRelay();
   await town.until(next(ann.app.status$, mayClose));
   await town.leave(ann);

@@ -14,6 +14,8 @@ export interface TruncationTerms {
   readonly nowMs: number;
   /** The app has no claim on the unhandled rumors that arrived before this time. */
   readonly unhandledSinceMs: number;
+  /** The outbox keeps no copy of a body that a full relay has refused, so such a rumor counts as not taken. */
+  awaitsUpload(id: Uint8Array): boolean;
 }
 
 /** One app may copy forward this share of the window at each truncation (our choice). */
@@ -26,6 +28,7 @@ export class TruncationPlan {
   /** The newest of the rumors that somebody still needs, ascending. */
   readonly copies: readonly number[];
   readonly #exchange: Exchange<RelayTerms>;
+  readonly #terms: TruncationTerms;
   /** The needed rumors that do not fit, and that the outbox has yet to take. `#own` has those that nobody else has. */
   readonly #untaken: number[];
   readonly #own: number[];
@@ -49,6 +52,7 @@ export class TruncationPlan {
     this.position = terms.position;
     this.copies = needed.slice(newestLeft + 1);
     this.#exchange = exchange;
+    this.#terms = terms;
     const positionOf = (number: number): number => rumors.positions[rumors.slotOf(number)]!;
     const untaken = needed
       .slice(0, newestLeft + 1)
@@ -65,7 +69,7 @@ export class TruncationPlan {
 
   /** Whether one of those is an own rumor of which nobody has a copy. */
   get endangersOwn(): boolean {
-    return hasAny(this.#own, (number) => this.#isUntaken(number) && this.#exchange.unconfirmed.includes(number));
+    return hasAny(this.#own, (number) => this.#isUntaken(number) && this.#exchange.unconfirmed.includes(number, false));
   }
 
   /** An app with a log of its own serves its readers from that. */
@@ -73,7 +77,8 @@ export class TruncationPlan {
     const { log, peers, sender } = this.#exchange.parts;
     const outbox = sender.appLog === undefined ? peers.get(OUTBOX) : undefined;
     const slot = log.rumors.slotOf(number);
-    return outbox !== undefined && slot >= 0 && peers.lacks(outbox, slot) && peers.isOwed(slot);
+    if (outbox === undefined || slot < 0) return false;
+    return (peers.lacks(outbox, slot) || this.#terms.awaitsUpload(log.rumors.idOf(slot))) && peers.isOwed(slot);
   }
 }
 
