@@ -14,12 +14,14 @@ export class PeerLosses {
   newestInOutbox: Uint8Array | undefined;
   /** A report has no Ack of its own, so the Ack of the next record, which has this sequence number, confirms it. */
   #sent: (LossCounts & { readonly sequence: number })[] = [];
-  /** Dropped rumors whose Offer or Rumor is in flight, by id. An Ack of this many records shows that they arrived. */
-  readonly #inFlight = new Map<string, number>();
+  /** Dropped rumors whose Offer or Rumor is in flight, by id. An Ack of `sent` records shows that they arrived. */
+  readonly #inFlight = new Map<string, { readonly sent: number; readonly kind: keyof LossCounts }>();
+  #inFlightCounts: LossCounts = { lost: 0, inOutbox: 0 };
 
   /** The counts that would remain if the link were lost now. */
   get unconfirmed(): LossCounts {
-    const counts = { lost: this.unsent.lost + this.#inFlight.size, inOutbox: this.unsent.inOutbox };
+    const counts = { ...this.unsent };
+    add(counts, this.#inFlightCounts);
     for (const report of this.#sent) add(counts, report);
     return counts;
   }
@@ -34,18 +36,21 @@ export class PeerLosses {
 
   leaveToOutbox(id: Uint8Array): void {
     this.unsent.inOutbox += 1;
-    this.newestInOutbox ??= new Uint8Array(id.length);
-    this.newestInOutbox.set(id);
+    this.#noteNewest(id);
   }
 
   /** @param sent the number of records that the pal has been sent */
-  droppedInFlight(id: Uint8Array, sent: number): void {
-    this.#inFlight.set(keyOf(id, 0), sent);
+  droppedInFlight(id: Uint8Array, sent: number, kind: keyof LossCounts): void {
+    this.#endFlight(keyOf(id, 0));
+    this.#inFlight.set(keyOf(id, 0), { sent, kind });
+    this.#inFlightCounts[kind] += 1;
+    if (kind === 'inOutbox') this.#noteNewest(id);
   }
 
   /** The pal has asked for a rumor that the log lacks. */
   wanted(id: Uint8Array): void {
-    if (this.#inFlight.delete(keyOf(id, 0))) this.unsent.lost += 1;
+    const kind = this.#endFlight(keyOf(id, 0));
+    if (kind !== undefined) this.unsent[kind] += 1;
   }
 
   /** Notes that one of the unsent counts is sent, just before the record with this sequence number. */
@@ -67,7 +72,7 @@ export class PeerLosses {
   acknowledged(count: number): void {
     if (this.isEmpty) return;
     this.#sent = this.#sent.filter(({ sequence }) => sequence >= count);
-    for (const [key, sent] of this.#inFlight) if (sent <= count) this.#inFlight.delete(key);
+    for (const [key, { sent }] of this.#inFlight) if (sent <= count) this.#endFlight(key);
   }
 
   /** Nothing that is in flight will be acknowledged. */
@@ -75,6 +80,19 @@ export class PeerLosses {
     this.unsent = this.unconfirmed;
     this.#sent = [];
     this.#inFlight.clear();
+    this.#inFlightCounts = { lost: 0, inOutbox: 0 };
+  }
+
+  #endFlight(key: string): keyof LossCounts | undefined {
+    const kind = this.#inFlight.get(key)?.kind;
+    this.#inFlight.delete(key);
+    if (kind !== undefined) this.#inFlightCounts[kind] -= 1;
+    return kind;
+  }
+
+  #noteNewest(id: Uint8Array): void {
+    this.newestInOutbox ??= new Uint8Array(id.length);
+    this.newestInOutbox.set(id);
   }
 }
 

@@ -4,13 +4,17 @@
  * has named before it have arrived. It is unacknowledged meanwhile, and a crash or a lost link brings it again.
  * Sans-I/O.
  */
-import type { Peer } from './peer.ts';
+import type { OpenOffer, Peer } from './peer.ts';
 import type { Wanted } from './wanted-rumors.ts';
 
 /** How long a missing rumor holds up its sender's later ones (our choice: a relay's restart, or 1 MB on a bad link). */
 export const ORDER_WAIT_MS = 60_000;
-/** The most bytes of one topic that wait in RAM (our choice: twice the buffers of a TCP connection). */
-export const MAX_EARLY_BYTES: number = 8 * 1024 * 1024;
+/** A peer is asked for at most this much beyond its first missing rumor (our choice: a TCP connection's buffer). */
+export const REQUEST_WINDOW_BYTES: number = 4 * 1024 * 1024;
+/** The most bytes of one topic that wait in RAM (our choice: three such windows, which the log takes in one turn). */
+export const MAX_EARLY_BYTES: number = 12 * 1024 * 1024;
+/** An Offer can claim any size, so one rumor counts as this much at most. */
+const MAX_CLAIMED_BYTES: number = REQUEST_WINDOW_BYTES / 4;
 
 /** The `reason` of the event `missed` at the end of a wait. */
 export const OVERTAKEN = 'later ones have stopped waiting for them, and they may still arrive';
@@ -26,7 +30,7 @@ export interface ReorderPort {
 
 /** Rumors that a peer has only in its outbox. `id` is that of the newest. It holds back the Ack as an Offer does. */
 interface Gap {
-  readonly id: Uint8Array;
+  id: Uint8Array;
   number: 0 | undefined;
 }
 
@@ -91,9 +95,29 @@ export class ReorderBuffer {
     return missing;
   }
 
+  /**
+   * Takes from the peer's `asks` those whose answers the buffer could hold, in the peer's order. There are none during a
+   * gap, since the outbox may bring the same rumors.
+   */
+  takeRequests(from: Peer): readonly OpenOffer[] {
+    const queue = this.#queues.get(from);
+    if (queue?.gap !== undefined) return [];
+    const asks = new Set(from.asks.splice(0).filter(({ number }) => number === undefined));
+    const due: OpenOffer[] = [];
+    let bytes = 0;
+    for (const wanted of queue?.rumors.keys() ?? []) {
+      if (asks.delete(wanted)) (bytes < REQUEST_WINDOW_BYTES ? due : from.asks).push(wanted);
+      if (wanted.number === undefined) bytes += Math.min(wanted.bytes, MAX_CLAIMED_BYTES);
+    }
+    // The rest have left the queue at a timeout.
+    return [...asks, ...due];
+  }
+
   /** Makes the peer's rumors wait for its outbox, which has earlier ones, up to this id. */
   openGap(from: Peer, id: Uint8Array): void {
-    if (this.gapOf(from) !== undefined || !this.#port.hasUnreadOutbox(from)) return;
+    const open = this.#queues.get(from)?.gap;
+    if (open !== undefined) open.id = id;
+    if (open !== undefined || !this.#port.hasUnreadOutbox(from)) return;
     const gap: Gap = { id, number: undefined };
     from.wait(gap);
     this.#queueOf(from).gap = gap;

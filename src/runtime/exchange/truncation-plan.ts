@@ -1,6 +1,6 @@
 /**
  * One topic's part in a truncation of the journal: the rumors to copy forward, and whether the truncation must wait
- * for the outbox. Running and closed apps follow the same plan. Sans-I/O.
+ * for the outbox or the app. Running and closed apps follow the same plan. Sans-I/O.
  */
 import type { Exchange, RelayTerms } from './exchange.ts';
 import { OUTBOX } from './topic-peers.ts';
@@ -12,15 +12,16 @@ export interface TruncationTerms {
   readonly windowBytes: number;
   readonly maxCopiedBytes: number;
   readonly nowMs: number;
-  /** The app has no claim on the unhandled rumors that arrived before this time. */
-  readonly unhandledSinceMs: number;
+  readonly isRunning: boolean;
   /** The outbox keeps no copy of a body that a full relay has refused, so such a rumor counts as not taken. */
   awaitsUpload(id: Uint8Array): boolean;
 }
 
 /** One app may copy forward this share of the window at each truncation (our choice). */
 export const COPIED_SHARE: number = 1 / 16;
-/** The journal waits for an outbox until it has grown by this many windows. Then the loss is reported (our choice). */
+/** A closed app keeps the rumors that it has not handled for this long (our choice: as long as an outbox does). */
+export const CLAIM_MS: number = 30 * 86_400_000;
+/** The journal waits until it has grown by this many windows. Then the loss is reported (our choice). */
 export const MAX_WAITING_WINDOWS = 2;
 
 export class TruncationPlan {
@@ -32,6 +33,7 @@ export class TruncationPlan {
   /** The needed rumors that do not fit, and that the outbox has yet to take. `#own` has those that nobody else has. */
   readonly #untaken: number[];
   readonly #own: number[];
+  readonly #lastUnhandled: number;
 
   constructor(exchange: Exchange<RelayTerms>, terms: TruncationTerms) {
     const { log, peers } = exchange.parts;
@@ -39,7 +41,7 @@ export class TruncationPlan {
     const isUnhandled = (slot: number): boolean =>
       rumors.numbers[slot]! > exchange.handed &&
       rumors.source[slot] !== 0 &&
-      1_000 * rumors.seconds[slot]! >= terms.unhandledSinceMs;
+      (terms.isRunning || terms.nowMs - 1_000 * rumors.seconds[slot]! <= CLAIM_MS);
     const needed = log.numbersBefore(terms.position).filter((number) => {
       const slot = rumors.slotOf(number);
       return !log.isGone(slot) && (isUnhandled(slot) || peers.isPending(slot, terms.nowMs));
@@ -54,20 +56,23 @@ export class TruncationPlan {
     this.#exchange = exchange;
     this.#terms = terms;
     const positionOf = (number: number): number => rumors.positions[rumors.slotOf(number)]!;
-    const untaken = needed
-      .slice(0, newestLeft + 1)
-      .filter((number) => positionOf(number) >= log.truncatedTo && this.#isUntaken(number));
-    const isOverdue = untaken.some((one) => terms.position - positionOf(one) > MAX_WAITING_WINDOWS * terms.windowBytes);
-    this.#untaken = isOverdue ? [] : untaken;
+    const left = needed.slice(0, newestLeft + 1).filter((number) => positionOf(number) >= log.truncatedTo);
+    const isOverdue = (number: number): boolean =>
+      terms.position - positionOf(number) > MAX_WAITING_WINDOWS * terms.windowBytes;
+    const unlessOverdue = (numbers: number[]): number[] => (numbers.some(isOverdue) ? [] : numbers);
+    this.#untaken = unlessOverdue(left.filter((number) => this.#isUntaken(number)));
     this.#own = [...this.#untaken];
+    const waitsForApp = terms.isRunning && exchange.parts.sender.appLog === undefined;
+    this.#lastUnhandled =
+      unlessOverdue(left.filter((number) => waitsForApp && isUnhandled(rumors.slotOf(number)))).at(-1) ?? 0;
   }
 
-  /** Whether the truncation would still drop a rumor that the outbox has yet to take. */
+  /** Whether the truncation would still drop a rumor that the outbox or the running app has yet to take. */
   get mustWait(): boolean {
-    return hasAny(this.#untaken, (number) => this.#isUntaken(number));
+    return this.#exchange.handed < this.#lastUnhandled || hasAny(this.#untaken, (number) => this.#isUntaken(number));
   }
 
-  /** Whether one of those is an own rumor of which nobody has a copy. */
+  /** Whether it would drop an own rumor of which nobody has a copy. */
   get endangersOwn(): boolean {
     return hasAny(this.#own, (number) => this.#isUntaken(number) && this.#exchange.unconfirmed.includes(number, false));
   }

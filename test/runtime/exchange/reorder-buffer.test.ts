@@ -1,6 +1,6 @@
 /** A link keeps the order of its sender's log, although it offers some rumors and pushes others. */
 import { expect, test } from '@jest/globals';
-import { MAX_EARLY_BYTES, ORDER_WAIT_MS } from '../../../src/runtime/exchange/reorder-buffer.ts';
+import { MAX_EARLY_BYTES, ORDER_WAIT_MS, REQUEST_WINDOW_BYTES } from '../../../src/runtime/exchange/reorder-buffer.ts';
 import { apart, settle, TestPeer } from './support/pair.ts';
 
 const heardBy = ({ heard }: TestPeer): readonly string[] => heard.map((text) => text.trimEnd());
@@ -74,4 +74,36 @@ test('a line that its sender has lost holds up nothing', () => {
   ann.keepParts(1);
   settle(ann, bob);
   expect([bob.heard, bob.events]).toEqual([['second'], ['missed 1 of ann']]);
+});
+
+test('a line that its sender has lost since the Offer holds up later ones until the outbox is read', () => {
+  const [ann, bob] = offered();
+  ann.publish('second');
+  ann.turn();
+  ann.keepParts(1);
+  bob.outboxes = 'unread';
+  settle(ann, bob);
+  expect(bob.heard).toEqual([]);
+  bob.outboxes = 'read';
+  settle(bob);
+  expect(bob.heard).toEqual(['second']);
+});
+
+test('behind a line that another peer is slow to bring, a large backlog is requested one window at a time', () => {
+  const [ann, bob] = offered();
+  const cat = new TestPeer('cat');
+  const lines = Array.from({ length: 20 }, (_, at) => `${at}`);
+  cat.link(bob);
+  cat.cut(bob);
+  cat.publish('first'.padEnd(200));
+  for (const line of lines) {
+    cat.publish(line.padEnd(REQUEST_WINDOW_BYTES / 4));
+    cat.turn();
+  }
+  cat.restart();
+  cat.link(bob);
+  for (const one of [cat, bob, cat, bob, cat]) one.turn();
+  expect([bob.heard, cat.peerOf(bob).sent]).toEqual([[], 21 + 4]);
+  settle(ann, bob, cat);
+  expect([heardBy(bob), cat.peerOf(bob).sent]).toEqual([['first', ...lines], 21 + 20]);
 });
