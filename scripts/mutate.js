@@ -10,7 +10,7 @@ import { PHASES, testFilesIn } from '../test/support/tiers.js';
 const PACKAGES = ['@stryker-mutator/core@9.6.1', '@stryker-mutator/jest-runner@9.6.1'];
 const CONFIG = 'build/stryker.json';
 /** Each mutant may run all chosen tests. */
-const TEST_SECONDS = 60;
+const TEST_SECONDS = 6;
 
 const isTest = (path) => path.endsWith('.test.ts');
 const args = process.argv.slice(2);
