@@ -48,6 +48,15 @@ export class Visitor {
     this.remains = newRemains(name);
   }
 
+  async run(): Promise<void> {
+    const target = handlers(this.chat, { line: { send: 'say', receive: 'onLine' } });
+    this.app = (await this.node.run(
+      'chat',
+      withGossip(target, { events: { line: String }, ...this.sharing }),
+    )) as never;
+    this.app.events$.subscribe((event) => this.events.push(event));
+  }
+
   get id() {
     return this.remains.identity.id;
   }
@@ -149,9 +158,7 @@ export class Town extends People {
     const start = async (): Promise<void> => {
       one.node = await this.node('visitor', one.remains, { keepers: this.keepers, ...one.options });
       one.node.events$.subscribe((event) => one.events.push(event));
-      const target = handlers(one.chat, { line: { send: 'say', receive: 'onLine' } });
-      one.app = (await one.node.run('chat', withGossip(target, { events: { line: String }, ...one.sharing }))) as never;
-      one.app.events$.subscribe((event) => one.events.push(event));
+      await one.run();
     };
     await this.until(start());
     await this.pass(5_000);
