@@ -17,6 +17,7 @@ import {
   underPeople,
 } from './family-page.ts';
 import { enter, expectUsable, find, press, type Site } from './shared-page.ts';
+import { pause, until } from '../support/until.ts';
 
 declare const page: SharedPage;
 declare const location: { href: string };
@@ -147,6 +148,35 @@ async function expectDead(link: string): Promise<void> {
     await find(mum, '.bar:has(.notes:empty) .summary', 'Only on this device');
     await mum.close();
     await expectDead(link);
+  });
+
+  test('a removal is not done while a full relay refuses the new key', async () => {
+    const mum = await founder(site);
+    const [link] = [await linkFor(mum, 'Dad'), await linkFor(mum, 'Kim')];
+    await mum.run(() =>
+      page.tab.use(async (node) => {
+        const ballast = await node.group('ballast');
+        for (const half of [1, 2]) await ballast.send(new Uint8Array(700_000).fill(half));
+        await ballast.invite({ for: 'Gus' });
+      }),
+    );
+    await site.resizeRelay('1MB');
+    try {
+      await mum.reload();
+      await underPeople(mum, 'Kim', 'Remove', 'Remove Kim');
+      await find(mum, '.note', 'Your change under People is not done yet');
+      await says(mum, 'Not done yet');
+      await mum.reload();
+      await find(mum, '.note', 'Your change under People is not done yet');
+    } finally {
+      await site.resizeRelay('256MB');
+    }
+    await mum.reload();
+    await until(() => mum.run(() => page.inGroup(({ keepers }) => keepers.some(({ hasAll }) => hasAll))), pause);
+    await mum.close();
+    const dad = await join(site, link);
+    expect(await roles(dad)).toEqual(['Dad: member', 'Mum: owner']);
+    await dad.close();
   });
 
   test('signing out the other devices ends a lost phone and its link', async () => {

@@ -32,6 +32,8 @@ export const FONT_STYLE = `@font-face { font-family: Text; src: url(/font.woff2)
   :root:root { font-family: Text; --hearsay-font: Text }`;
 
 export interface Site {
+  /** Restarts the relay with another `--store`. */
+  resizeRelay(size: string): Promise<void>;
   readonly url: string;
   readonly relay: Relay;
   readonly browser: Browser;
@@ -92,6 +94,10 @@ export async function openSite(
       running = await startRelay(flags, { HEARSAY_SEED: SEED, PORT: String(relay.port) });
     }
   };
+  const resizeRelay = async (size: string): Promise<void> => {
+    flags[1] = size;
+    await withoutRelay(async () => undefined);
+  };
   const close = async (): Promise<void> => {
     await browser.close();
     host.close();
@@ -103,6 +109,7 @@ export async function openSite(
     browser,
     files,
     withoutRelay,
+    resizeRelay,
     close,
   };
 }

@@ -241,6 +241,13 @@ function limits(): void {
     expect([await post(), new Set(numbers()).size]).toEqual([undefined, 3]);
   });
 
+  test('boxes may exceed the size of the keeper by a sixteenth', async () => {
+    await keeper.start({ ...SIZES, maxBytes: 512 + 16 * 513, quotaBytes: 2 ** 16 });
+    const answers = [];
+    for (let i = 0; i < 18; i += 1) answers.push(await keeper.post(ANN, BOB));
+    expect(answers.indexOf('full')).toBe(17);
+  });
+
   test('past 256 boxes at any instances, a sender loses its own oldest for its most frequent recipient', async () => {
     await keeper.post(ANN, peer(3));
     await keeper.post(peer(3), BOB);
