@@ -147,6 +147,7 @@ test('a flood of void messages displaces no message of others, and is stored onl
   await flood(MAX_VOID_MESSAGES);
   const counts = new Set(prune.mock.contexts.map((log) => (log as MessageLog).count));
   expect([ann.texts, counts]).toEqual([texts, new Set([MAX_VOID_MESSAGES + texts.length])]);
+  expect(ann.events).toContainEqual({ name: 'revoked', person: bob.id, reason: expect.stringContaining('evicted') });
   await ann.stop();
   await startAll(world, ann);
   expect(ann.texts).toEqual(texts);
@@ -168,7 +169,8 @@ test('take-backs of a reader are no void messages, unless they take nothing back
       (implementationOf(bob.trip) as GroupHandle).command((core) => core.append({ data: null, changes })),
     );
   await world.settle();
-  expect(ann.texts).toEqual([]);
+  const { voids } = (implementationOf(ann.trip) as GroupHandle).shell.core.messageStore;
+  expect([ann.texts, voids?.beside({ messages: 0, bytes: 0 }).messages]).toEqual([['one', 'two'], 20]);
 });
 
 test("void calls do not use up the quota of a group's apps", async () => {
