@@ -13,6 +13,8 @@ const DELTA_BYTES: number = 64 * 1024;
 
 export class AppReplicaRegistry {
   readonly all: Map<string, Replica> = new Map<string, Replica>();
+  /** Called once the core has a batch of new replicas. */
+  onShared: () => void = () => undefined;
   /** The replicas that wait for the next batch. */
   readonly #next = new Map<string, Replica>();
   readonly #command: (run: (core: GroupCore) => void) => Promise<void>;
@@ -48,7 +50,9 @@ export class AppReplicaRegistry {
     const replicas = new Map(this.#next);
     this.#next.clear();
     this.#shared = undefined;
-    return this.#command((core) => core.replicas.share(replicas));
+    const shared = this.#command((core) => core.replicas.share(replicas));
+    shared.then(this.onShared, () => undefined);
+    return shared;
   }
 
   /** Runs a command, and ignores its failure, since the group may be closing. */

@@ -18,6 +18,7 @@ import {
   type RegistryCommand,
   type GroupRegistryPort,
   type GroupChange,
+  type ReturningFiles,
   type SavedPendingLeave,
   type SavedGroup,
 } from './group-registry-agent.ts';
@@ -62,6 +63,11 @@ export class GroupRegistry {
   /** Groups that this device has left, and whose members have yet to receive its goodbye. */
   get pendingLeaves(): readonly SavedPendingLeave[] {
     return this.#app.peek('/farewells') as readonly SavedPendingLeave[];
+  }
+
+  /** By group id. */
+  get returningFiles(): ReadonlyMap<string, ReturningFiles> {
+    return this.#app.peek('/returning') as ReadonlyMap<string, ReturningFiles>;
   }
 
   get attempts(): Attempts {

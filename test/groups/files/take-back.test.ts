@@ -11,6 +11,7 @@ import { openStore } from '../../../src/store/open-store.ts';
 import { openDoc } from '../../../src/integrations/yjs/index.ts';
 import { befriend, next } from '../../support/nodes.ts';
 import { SECOND, versionOf } from '../../support/version.ts';
+import { pause, until } from '../../support/until.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'hearsay-take-back-'));
 afterAll(() => rmSync(root, { recursive: true, force: true }));
@@ -208,6 +209,53 @@ test('a keeper deletes the file, also if it was taken back while the keeper was 
   await next(again.keepers$, ([keeper]) => keeper?.hasAll === true);
   await cat.close();
   expect(await devices.keptBytes('cat')).toBeLessThan(10_000);
+});
+
+test('the file of a pruned message goes with its take-back, at the members and at a keeper', async () => {
+  const devices = new Devices();
+  const { ann, hers, his } = await devices.pair({ retention: { messages: 1 } });
+  const cat = await devices.start('cat');
+  await befriend(cat, ann);
+  const file = await hers.attach(photo(1));
+  const id = await share(hers, his, file);
+  await share(hers, his);
+  await next(hers.keepers$, ([keeper]) => keeper?.hasAll === true);
+  await until(() => hers.history.length === 1, pause);
+  await hers.takeBack(id);
+  await until(() => !['ann', 'bob'].some((name) => devices.has(name, file)[0]), pause);
+  await share(hers, his);
+  await next(hers.keepers$, ([keeper]) => keeper?.hasAll === true);
+  await cat.close();
+  expect(await devices.keptBytes('cat')).toBeLessThan(20_000);
+});
+
+test('the file of a revoked message leaves the disk of a member who had loaded it', async () => {
+  const devices = new Devices();
+  const { ann, bob, hers, his } = await devices.pair();
+  const cat = await devices.start('cat');
+  const cats: Trip = await cat.accept(await hers.invite());
+  await next(his.people$, (people) => people.filter(({ online }) => online).length === 3);
+  await befriend(cat, bob);
+  await ann.close();
+  const file = await cats.attach(photo(1));
+  await share(cats, his, file);
+  await Promise.all([bob.close(), cat.close()]);
+  await (await (await devices.start('ann')).group('trip')).remove(cat.id, { revoke: true });
+  await (await devices.start('bob')).group('trip');
+  await until(() => !devices.has('bob', file)[0], pause);
+  expect(devices.has('cat', file)).toEqual([true]);
+});
+
+test("a document that gets another group's attachment raises not-saved", async () => {
+  const ann = await new Devices().start('ann');
+  const [album, trip] = [await ann.group('album'), await ann.group('trip')];
+  openDoc(trip)
+    .getMap('card')
+    .set('photo', await album.attach(photo(1), { name: 'view.jpg' }));
+  expect(await next(trip.events$, () => true)).toEqual({
+    name: 'not-saved',
+    reason: expect.stringContaining('view.jpg'),
+  });
 });
 
 test('a keeper of release 9ff840f keeps files, and its refusal to delete one keeps nobody online', async () => {

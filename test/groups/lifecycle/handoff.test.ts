@@ -138,10 +138,20 @@ describe('files, in real folders', () => {
     expect(unsent).toEqual([photo.file]);
   });
 
-  test('a leaver with a file that nobody downloads can join again', async () => {
+  test('a leaver who joins again still has a file that nobody had downloaded', async () => {
     const { ann, bob, annNode } = await pair({ files: { load: 0 } });
-    await sendAndLeave(ann, 20_000);
+    const { photo } = await sendAndLeave(ann, 20_000);
     expect((await annNode.accept(await bob.invite())).people).toHaveLength(2);
+    expect((await bob.file(photo).blob({ signal: AbortSignal.timeout(20_000) })).size).toBe(20_000);
+  });
+
+  test('an event names the file of an ephemeral message', async () => {
+    const { ann, bobNode } = await pair();
+    await bobNode.close();
+    const events = firstValueFrom(ann.events$.pipe(toArray()));
+    await ann.send(await ann.attach(new Uint8Array(9), { name: 'wave.gif' }), { ephemeral: true });
+    await ann.leave();
+    expect(await events).toContainEqual({ name: 'undelivered', reason: expect.stringContaining('wave.gif') });
   });
 });
 
@@ -182,7 +192,62 @@ describe('documents, on a virtual clock', () => {
     await world.settle();
     await world.until(ann.trip.leave());
     const warnings = ann.events.filter(({ name }) => name === 'undelivered');
-    expect(warnings).toMatchObject([{ reason: expect.stringMatching(/documents: [^,]*list$/) }]);
+    expect(warnings).toMatchObject([
+      { reason: expect.stringMatching(/documents: [^,]*list$/) },
+      ...(state === 'offline' ? [{ reason: expect.stringContaining('last messages') }] : []),
+    ]);
+  });
+
+  test('now: false refuses to lose a document that fits no entry', async () => {
+    const world = new Timed(3);
+    const [ann, bob] = await world.group('Ann', 'Bob');
+    await bob.stop();
+    textAt(ann).insert(0, LONG.repeat(3));
+    await world.settle();
+    const refusal = { code: 'HEARSAY_UNREACHABLE', value: ['doc/doc'] };
+    await expect(world.until(ann.trip.leave({ now: false }))).rejects.toMatchObject(refusal);
+    expect(ann.people).toHaveLength(2);
+  });
+
+  test("a document that only a keeper has goes into the leaver's log, also after a restart", async () => {
+    const world = new Timed(3);
+    const [ann, bob] = await world.group('Ann', 'Bob');
+    const keeper = await world.device('Keeper', { keep: true });
+    await ann.befriend(keeper);
+    textAt(ann).insert(0, 'milk');
+    await world.settle();
+    for (const device of [keeper, ann]) await device.stop();
+    await world.until((await ann.start()).trip.leave());
+    const copy = textAt(bob);
+    await world.settle();
+    expect(copy.toJSON()).toBe('milk');
+  });
+
+  test("a document that is not loaded counts for a keeper's hasAll, and for leave", async () => {
+    const world = new Timed(3);
+    const [ann] = await world.group('Ann', 'Bob');
+    const handle = implementationOf(ann.trip) as GroupHandle;
+    await world.until(handle.command(({ unconfirmedData }) => unconfirmedData.documents.add('doc/plan', true)));
+    await ann.befriend(await world.device('Keeper', { keep: true }));
+    await world.settle();
+    expect(ann.trip.keepers).toMatchObject([{ hasAll: false }]);
+    await world.until(ann.trip.leave());
+    expect(ann.events).toContainEqual({ name: 'undelivered', reason: expect.stringContaining('doc/plan') });
+  });
+
+  test('a device that its sibling took out keeps its unsent document', async () => {
+    const world = new Timed(3);
+    const [ann] = await world.group('Ann', 'Bob');
+    const phone = await ann.link();
+    await phone.open();
+    await ann.stop();
+    textAt(phone).insert(0, 'milk');
+    await world.settle();
+    await phone.stop();
+    await world.until((await ann.start()).trip.leave({ everywhere: true }));
+    await phone.start({}, false);
+    await world.settle();
+    expect([phone.node.me.hidden, ann.eventNames.includes('undelivered')]).toEqual([['trip'], true]);
   });
 
   test.each([

@@ -21,16 +21,17 @@ const MAX_BYTES: number = HARD_MAX_PAYLOAD_BYTES - 1_024;
 /** The key that records that this device has merged an entry. */
 const mergedKey = (author: string, number: number): string => `merged-document/${author}/${number}`;
 
-/** Appends the whole document to this device's log, if the group takes an entry of that size. */
-export function appendDocument(core: GroupCore, our: Entry['author'], name: string, replica: Replica): void {
+/** Appends the whole document to this device's log. @returns `false` if the group takes no entry of that size */
+export function appendDocument(core: GroupCore, our: Entry['author'], name: string, replica: Replica): boolean {
   const { protocol, apps, unconfirmedData } = core;
   // A delta that was cut short exceeds the limit, too.
   const data = [name, replica.missing(null, 2 * MAX_BYTES)];
   const { length } = encodePayload(data, Infinity);
-  if (!protocol.hasApps || length > Math.min(MAX_BYTES, apps.maxBytes - apps.log.bytes)) return;
+  if (!protocol.hasApps || length > Math.min(MAX_BYTES, apps.maxBytes - apps.log.bytes)) return false;
   core.append({ data, changes: { id: DOCUMENT, isTakenBack: false } });
   core.save({ [mergedKey(our, core.author.past.number)]: true });
-  unconfirmedData.documents.delete(name);
+  unconfirmedData.logged(name);
+  return true;
 }
 
 /** Names the documents' unsent files in the log, since members ask a leaver only for the files of its entries. */
