@@ -113,21 +113,32 @@ export async function removeSuccessorsOfExpelled(group: DeviceGroup): Promise<vo
   if (!Object.entries(successorsIn(group)).some(isSuspect)) return;
   // The mark of a lost device can arrive after its removal.
   await group.barrier.unheard(() => [], false);
-  await group.command((core) => {
-    const { members, map } = core;
+  const expelled = (): readonly (readonly PeerId[])[] => {
+    const { members, map, membership } = group.shell.core;
     const expulsions = (members.expulsions ?? []).filter(
       ({ device, by }) => members.isIn(by) && !map.replica.writersOf(lostKey(device)).includes(by),
     );
-    for (const [grant, siblings] of Object.entries(successorsIn(group)).filter(isSuspect)) {
-      const device = members.grants.find((one) => one.id === grant && one.isOpen)?.device;
-      if (device === undefined || !expulsions.some((one) => siblings.includes(one.grant))) continue;
-      const devices = devicesWith([device], group.shell.members.grants);
-      if (core.membership.refusalToRemove(devices) === undefined) core.membership.remove(devices);
-    }
-    const all = Object.entries(successorsIn(group));
-    const open = all.filter(([grant]) => isOpen(grant, members));
-    if (open.length < all.length) core.save({ [SUCCESSORS]: open.length > 0 ? Object.fromEntries(open) : undefined });
-  });
+    return Object.entries(successorsIn(group))
+      .filter(isSuspect)
+      .flatMap(([grant, siblings]) => {
+        const device = members.grants.find((one) => one.id === grant && one.isOpen)?.device;
+        if (device === undefined || !expulsions.some((one) => siblings.includes(one.grant))) return [];
+        const devices = devicesWith([device], members.grants);
+        return membership.refusalToRemove(devices) === undefined ? [devices] : [];
+      });
+  };
+  await group.barrier.removeAutomatically(expelled().flat(), () =>
+    group.command((core) => {
+      const { members, membership } = core;
+      // One removal can include the devices of the next.
+      for (const devices of expelled())
+        if (devices.some((one) => members.isIn(one)) && membership.refusalToRemove(devices) === undefined)
+          membership.remove(devices);
+      const all = Object.entries(successorsIn(group));
+      const open = all.filter(([grant]) => isOpen(grant, members));
+      if (open.length < all.length) core.save({ [SUCCESSORS]: open.length > 0 ? Object.fromEntries(open) : undefined });
+    }),
+  );
 }
 
 function successorsIn(group: DeviceGroup): Successors {

@@ -47,17 +47,23 @@ export interface StillThere {
    * - `limit`: this device has already made the 127 removals that a device may make in one group. Or the backup is too
    *   old: the data needed to revoke a backup are kept only for the 32 newest backups of each device.
    * - `failed`: the group could not be opened or written. The node goes on trying, also after a restart.
+   * - `backup`: the device was removed with `revoke`, and its last {@link backup} still works. Pass that to
+   *   `me.revoke`. If you are in no group, `group` is empty.
    */
-  readonly reason: 'old-rules' | 'not-in-group' | 'limit' | 'failed';
+  readonly reason: 'old-rules' | 'not-in-group' | 'limit' | 'failed' | 'backup';
+  /** With the reason `backup`: the backup's id. */
+  readonly backup?: string;
 }
 
 /**
- * The result of {@link Me.remove}: the groups in which the device is still a member. Two properties, which are not
- * enumerable, say what the call could not check.
+ * The result of {@link Me.remove}: the groups in which the device is still a member. Its properties, which are not
+ * enumerable, say what the call could not check, or has left to the user.
  */
 export interface DeviceRemoval extends ReadonlyArray<StillThere> {
   /** The groups with a keeper that could not be read. Work of the lost device that only that keeper holds is lost. */
   readonly unread: readonly string[];
+  /** The backups that the device made, and that still work. If it was stolen, revoke them. */
+  readonly backups: readonly SavedBackup[];
   /**
    * True if this device knows the lost one only from its backup. That device may still be in groups that it joined
    * afterwards, whose members have to remove it.
@@ -68,6 +74,8 @@ export interface DeviceRemoval extends ReadonlyArray<StillThere> {
 /** A {@link DeviceRemoval} in a form that survives JSON. */
 export interface RemovalReport extends Pick<DeviceRemoval, 'unread' | 'mayBeInNewerGroups'> {
   readonly stillThere: readonly StillThere[];
+  /** Absent from a node up to release 0.8. */
+  readonly backups?: DeviceRemoval['backups'];
 }
 
 /** A backup that is still valid: restoring it creates a new device that belongs to you. */
@@ -121,7 +129,8 @@ export interface Me {
    *   this device has not received may be undone: its chat messages, and its admission of friends. It also proceeds if
    *   a keeper cannot be read.
    * @param options.revoke reads no keeper, and also revokes the app entries that only other members have seen
-   * @returns each group in which the lost device is still a member. Only an empty list means success
+   * @returns each group in which the lost device is still a member, and with `revoke` each that its last backup
+   *   can still read. Only an empty list means success
    * @throws HearsayError `HEARSAY_UNREACHABLE` with the names of groups whose members or keepers are offline,
    *   `HEARSAY_NOT_A_MEMBER` if the id is no device of yours
    */

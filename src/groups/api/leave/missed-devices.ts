@@ -7,6 +7,7 @@ import type { PeerId } from '../../../base/ids.ts';
 import type { GroupCore } from '../../core/group-core.ts';
 import { devicesWith } from '../../membership/grants.ts';
 import type { GroupContext } from '../group-context.ts';
+import type { SyncBarrier } from '../sync-barrier.ts';
 
 /** The key of the people whom this device has removed, by their first grants, each with the option `revoke`. */
 const REMOVED = 'removed-people';
@@ -17,10 +18,12 @@ type RemovedPerson = readonly [person: string, isFinal: boolean];
 
 export class MissedDevices {
   readonly #group: GroupContext;
+  readonly #barrier: SyncBarrier;
   readonly #reported = new Set<PeerId>();
 
-  constructor(group: GroupContext) {
+  constructor(group: GroupContext, barrier: SyncBarrier) {
     this.#group = group;
+    this.#barrier = barrier;
     // After a failure, the next change of the members or the next start tries again.
     group.updates$
       .pipe(filter(({ type }) => type === 'all' || type === 'people'))
@@ -37,18 +40,30 @@ export class MissedDevices {
   async review(): Promise<void> {
     const group = this.#group;
     if (this.#missed.length === 0) return;
-    await group.command(({ members, membership }) => {
-      for (const [device, isFinal] of this.#missed) {
-        const devices = devicesWith([device], members.grants);
-        const mayRemove = !devices.includes(group.port.our) && membership.refusalToRemove(devices) === undefined;
-        if (members.isIn(device) && mayRemove) membership.remove(devices, [], isFinal);
-      }
-    });
+    await Promise.all(this.#missed.map(([device, isFinal]) => this.#remove(device, isFinal)));
     const reason = 'this is a device of a person whom you removed. Ask its inviter or the owner to remove it';
-    const missed = this.#missed.map(([device]) => device);
+    const missed = this.#missed.map(([device]) => device).filter((device) => this.#removableWith(device).length === 0);
     for (const device of missed) this.#reported.add(device);
     for (const person of new Set(missed.map((device) => group.shell.members.members.get(device)!.person)))
       group.warn({ name: 'still-in', person, reason });
+  }
+
+  async #remove(device: PeerId, isFinal: boolean): Promise<void> {
+    const sign = ({ membership }: GroupCore): void => {
+      const devices = this.#missed.some(([one]) => one === device) ? this.#removableWith(device) : [];
+      if (devices.length > 0) membership.remove(devices, [], isFinal);
+    };
+    await this.#barrier.removeAutomatically(isFinal ? [] : this.#removableWith(device), () =>
+      this.#group.command(sign),
+    );
+  }
+
+  /** All devices of that device's person, or none if this device may not remove them. */
+  #removableWith(device: PeerId): readonly PeerId[] {
+    const { our, members, membership } = this.#group.shell.core;
+    const devices = devicesWith([device], members.grants);
+    const mayRemove = !devices.includes(our) && membership.refusalToRemove(devices) === undefined;
+    return members.isIn(device) && mayRemove ? devices : [];
   }
 
   get #removed(): readonly RemovedPerson[] {

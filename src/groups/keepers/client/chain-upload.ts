@@ -47,7 +47,7 @@ export function putMissing(
   nowMs: number,
 ): void {
   const { summary, claimed, isOpen } = chain;
-  const maxBytes = isLog(replica) && port.needsWhole?.() === true ? HISTORY_DELTA_BYTES : MAX_DELTA_BYTES;
+  const maxBytes = deltaBytesOf(port, replica);
   const delta = replica.missing(summary, maxBytes);
   // After a corrupt read this device may lack data, so it replaces no summary, unless the chain keeps failing.
   const isSure = chain.againMs === Infinity || chain.faults > 1;
@@ -55,7 +55,7 @@ export function putMissing(
   const isFirst = summary !== null && !hasBegun(stateOf(store, chain));
   const hasChanges = delta !== undefined || isFirst || (isSure && (isOpen || replica.lacks(summary)));
   if (!hasChanges) return markDone(chain);
-  if (!mayPut) return markIncomplete(chain);
+  if (!mayPut || isWithheld(port, store, chain)) return markIncomplete(chain);
   const bytes = delta ?? NOTHING;
   // The chain has lost data if it lacks more now (`bytes`) than after this device's last upload (`unclaimed`).
   // Usually the summary is unchanged, and the second delta is not needed.
@@ -72,6 +72,15 @@ export function putMissing(
   const job = putJobOf(bytes, snapshotFor(store, chain, replica), after, isSure);
   if (!isPuttable(job)) return markIncomplete(chain);
   putNextPart(port, store, chain, job, nowMs);
+}
+
+function deltaBytesOf(port: KeeperSyncPort, replica: Replica): number {
+  return isLog(replica) && port.needsWhole?.() === true ? HISTORY_DELTA_BYTES : MAX_DELTA_BYTES;
+}
+
+/** This device's own store is written only as a replica closes, which cannot wait. */
+function isWithheld(port: KeeperSyncPort, { keeper }: RemoteStore, { name }: RemoteChain): boolean {
+  return keeper !== port.our && port.isWithheld?.(name) === true;
 }
 
 /** An upload that has yet to begin. @param whole a snapshot that takes the place of the delta */

@@ -48,6 +48,7 @@ export type KeeperRequest =
   | { readonly type: 'post'; readonly keeper: PeerId; readonly post: Post };
 
 export interface GroupKeepersPort {
+  isEmbargoed?(): boolean;
   readonly our: PeerId;
   readonly members: MembershipLog;
   readonly credentials: GroupCredentials;
