@@ -94,6 +94,28 @@ async function pair(place: (typeof PLACES)[number], options: Typist['options'] =
   return { world, ann, bob };
 }
 
+test.each(PLACES)('watched typing %s is live in an empty log, and slows as the log fills', async (place) => {
+  const { world, ann, bob } = await pair(place);
+  await ann.device.stop();
+  await ann.device.start({ limits: { maxLogBytes: 2 ** 21 } });
+  await ann.run();
+  await bob.start();
+  await world.settle();
+  await ann.type('live');
+  expect(bob.body).toBe('live');
+  const random = seededRandom('ballast');
+  for (let i = 0; i < 8; i += 1) {
+    ann.note.store.setState({
+      cards: [Array.from({ length: 8_000 }, () => random.below(2 ** 30).toString(36)).join('')],
+    });
+    await world.settle(5_000);
+  }
+  await ann.type('slow');
+  expect(bob.body).toBe('lives');
+  await world.settle(3_000);
+  expect(bob.body).toBe('liveslow');
+});
+
 describe('beside a hidden page', () => {
   async function together(release = TODAY) {
     const { world, ann, bob } = await pair('in a group');
