@@ -33,8 +33,8 @@ const results: Result[] = [];
 const further: Result[] = [];
 beforeAll(async () => {
   for (const seed of SEEDS) results.push(await run({ seed }));
-  // A history with vanishing devices, which may have fewer than 50 steps.
-  further.push(await run({ seed: 300_000_025 }));
+  // Histories with vanishing devices and with close calls, which may have fewer than 50 steps.
+  for (const seed of [300_000_025, 390_000_000]) further.push(await run({ seed }));
 }, TIMEOUT_MS);
 
 const drawn = (name: string): boolean => [...results, ...further].some(({ counts }) => name in counts);

@@ -12,6 +12,7 @@ import { hasVanishings } from './confirmed-changes.ts';
 import { hasNewOwners, hasPersonalLinks } from './personal-links.ts';
 import { hasEarlierRelease, hasUnseenRemovals } from './removal-seeds.ts';
 import { drawChangingTrust } from './steps/changing-trust.ts';
+import { CLOSE_CALLS, drawCloseCalls, hasCloseCalls } from './steps/close-calls.ts';
 import { DEVICES } from './steps/devices.ts';
 import { DOCUMENTS } from './steps/documents.ts';
 import { FAULTS } from './steps/faults.ts';
@@ -32,7 +33,16 @@ import { hasVisits } from './visits/seeds.ts';
 import { World } from './world.ts';
 
 const WEIGHTED = { ...MESSAGES, ...MEMBERS, ...DEVICES, ...FRIENDS, ...FAULTS, ...SETTLING };
-const KINDS = { ...WEIGHTED, ...GROUP_APPS, ...DOCUMENTS, ...ROLES, ...WAITING, ...PERSONAL_LINKS, ...VANISHINGS };
+const KINDS = {
+  ...WEIGHTED,
+  ...GROUP_APPS,
+  ...DOCUMENTS,
+  ...ROLES,
+  ...WAITING,
+  ...PERSONAL_LINKS,
+  ...VANISHINGS,
+  ...CLOSE_CALLS,
+};
 type Kinds = typeof KINDS;
 type Name = keyof Kinds;
 
@@ -212,6 +222,7 @@ export async function runHistory(seed: number, given: readonly Step[] | undefine
 
 function stepsOf(world: World, done: readonly Step[]): Iterable<Step> {
   if (hasChangingTrust(world.seed)) return drawChangingTrust(world);
+  if (hasCloseCalls(world.seed)) return drawCloseCalls(world);
   if (hasVanishings(world.seed)) return drawVanishings(world, firstGroup);
   if (hasNewOwners(world.seed)) return drawNewOwners(world, firstGroup);
   return (hasPersonalLinks(world.seed) ? drawFamily : draw)(world, done);

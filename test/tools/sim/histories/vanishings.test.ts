@@ -9,3 +9,13 @@ test.each([5, 7, 14, 25, 2_235, 2_249, 2_266, 2_559, 2_943].map((n) => 300_000_0
     expect([violation, counts['audit.devices']! > 0]).toEqual([undefined, true]);
   },
 );
+
+test('a demotion at a slow relay, a leave with only copies and a rotation at a full relay lose nothing', async () => {
+  const { violation, counts } = await run({ seed: 390_000_000 });
+  expect([violation, counts['step.setRole'], counts['step.auditLeaver'], counts['step.remove']]).toEqual([
+    undefined,
+    1,
+    1,
+    1,
+  ]);
+});
