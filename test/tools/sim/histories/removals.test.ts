@@ -21,3 +21,7 @@ test.each([700_100_001, 700_100_002, 700_100_005, 741_100_011])(
     expect(steps).toContainEqual(['add', expect.objectContaining({ isEarlier: true })]);
   },
 );
+
+test('status$ emits when two pals turn out to be devices of one friend', async () => {
+  expect((await pool.run({ seed: 611_170_008 })).violation).toBeUndefined();
+});
