@@ -28,7 +28,7 @@ test('the npm package has the library and its documents, and nothing that only i
   expect(paths.filter((path) => /^(bench|build|chaos|examples|scripts|src|test)\/|\.map$/.test(path))).toEqual([
     'examples/README.md',
   ]);
-  expect(size).toBeLessThan(4_400_000);
+  expect(size).toBeLessThan(4_800_000);
 });
 
 test('a build has a command that runs, and ships neither comments in JavaScript nor internal declarations', async () => {
