@@ -53,6 +53,10 @@ export class PostChecker {
     this.#versions.push({ ...intent, limits, id, text, by, step, replaces, holders: new Map([[by, step]]) });
   }
 
+  cancelLast(): void {
+    this.#versions.pop();
+  }
+
   /** Call it once everybody has updated, and has visited often enough. */
   expectSettled(shown: ReadonlyMap<Visitor, Shown>): void {
     for (const id of new Set(this.#versions.map((version) => version.id))) {

@@ -1,6 +1,6 @@
 /** The steps of the histories with posts. */
 import { feedOf, postsAt, type Intent, type PostMark } from './posts.ts';
-import { call, onVisitor } from './steps.ts';
+import { call, onVisitor, unlessInDoubt } from './steps.ts';
 import { LABEL } from './trust-log.ts';
 import type { Visitor } from './visitor.ts';
 
@@ -18,13 +18,14 @@ export const POST_STEPS = {
     const friends: readonly string[] = device.node!.pals.targets();
     if (to?.some((who) => who !== LABEL && !friends.includes(who)) === true) return false;
     town.posts.begin(device, id, text, { to: to?.map((who) => town.find(who)?.person ?? who), hops });
-    return feedOf(device).publish('post', {
+    const edit = feedOf(device).publish('post', {
       id,
       text,
       kind: kindOf(device, n),
       ...(to && { to }),
       ...(hops && { hops }),
     });
+    return unlessInDoubt(edit, () => town.posts.cancelLast());
   }),
   /** Under a label, a note would keep that label, which the offers of the other histories cover. */
   note: call<{ n: number; hops?: number }>((device, { n, hops }, town) => {
@@ -32,7 +33,8 @@ export const POST_STEPS = {
     const id = `${device.person} note 0`;
     const text = `<post ${n}>`;
     town.posts.begin(device, id, text, hops === undefined ? undefined : { hops });
-    return feedOf(device).publish('note', { id, text, kind: kindOf(device, n) }, hops);
+    const edit = feedOf(device).publish('note', { id, text, kind: kindOf(device, n) }, hops);
+    return unlessInDoubt(edit, () => town.posts.cancelLast());
   }),
   unpost: call<{ mark: PostMark; id: number }>((device, { mark, ...args }, town) => {
     const id = `${device.person} ${mark} ${args.id}`;

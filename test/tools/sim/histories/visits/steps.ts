@@ -28,6 +28,12 @@ export const call =
     await town.try(device, () => device.call(work), refusals);
   };
 
+/** A device refuses an edit while it lacks the bounds that its sibling has set. The edit has then not happened. */
+export const unlessInDoubt = (edit: Promise<unknown>, cancel: () => void): Promise<unknown> =>
+  edit.catch((error: { readonly value?: unknown }) =>
+    error.value === 'unknown-hops' || error.value === 'unknown-labels' ? cancel() : edit,
+  );
+
 /** A call about another person's device. */
 const about = <Args>(run: (device: Visitor, other: Visitor, args: Args, town: Town) => false | Promise<unknown>) =>
   call<Whom & Args>((device, args, town) => {
@@ -70,7 +76,9 @@ const MESSAGES = {
   offer: call<{ id: number; n: number; bytes?: number }>((device, { n, bytes = 0, ...args }, town) => {
     const [id, text] = [`${device.person} ${args.id}`, `offer ${n}`];
     const version = town.offers.begin(device, id, text);
-    return device.app.publish('offer', { id, text, ballast: '.'.repeat(bytes) }).then(() => (version.isSaved = true));
+    const edit = device.app.publish('offer', { id, text, ballast: '.'.repeat(bytes) });
+    const saved = edit.then(() => (version.isSaved = true));
+    return unlessInDoubt(saved, () => town.offers.cancel(id, version));
   }),
   withdraw: call<{ id: number }>(async (device, args, town) => {
     const id = `${device.person} ${args.id}`;

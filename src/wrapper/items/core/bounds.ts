@@ -1,0 +1,55 @@
+/**
+ * Who may get an item from this device. An own item's bounds are in its secret, which travels apart from its versions,
+ * so a device can have a version without them. Sans-I/O.
+ */
+import type { PeerId } from '../../../base/ids.ts';
+import { FINAL } from '../format/item-format.ts';
+import type { ItemContext } from './item-context.ts';
+import { isReader } from './readers.ts';
+import type { Entry, Secret } from './records.ts';
+
+/** From another device of the user to a friend, and back to this one. */
+const DETOUR_HOPS = 2;
+
+/** The highest version whose bounds the secret has. */
+export function recordedOf({ version, recorded = version }: Secret): number {
+  return recorded;
+}
+
+/** Merges the versions of secrets with that of a head, which brings no bounds. */
+export function versionsOf(secrets: readonly Secret[], head: number): Pick<Secret, 'version' | 'recorded'> {
+  const version = Math.max(head, ...secrets.map((secret) => secret.version));
+  const recorded = Math.max(...secrets.map(recordedOf));
+  return { version, recorded: recorded < version && version !== FINAL ? recorded : undefined };
+}
+
+/**
+ * A device that has a labelled item of the user, but not yet its labels, offers it to no friend. An unsigned one may
+ * be by whoever gave it its hops, and that person's other devices would take it for a stranger's.
+ */
+export function mayOffer(context: ItemContext, address: string, { told, hopsFrom }: Entry, peer: PeerId): boolean {
+  const { secrets, peers } = context;
+  const secret = secrets.get(address);
+  if (secret !== undefined && (secret.labels.length > 0 || secret.audience?.hops === 1))
+    return isReader(peer, secret, peers);
+  if (told !== undefined || peers.isOwn(hopsFrom)) return peers.isOwn(peer);
+  return hopsFrom === undefined || peers.personOf(peer) !== peers.personOf(hopsFrom);
+}
+
+/** The bound that the current version of an own item seems to have, and that its secret here lacks. */
+export function missingBound(context: ItemContext, address: string, secret: Secret): 'labels' | 'hops' | undefined {
+  const { entries, bodies, gossip } = context;
+  const entry = entries.get(address);
+  const body = bodies.get(address);
+  if (entry?.current === undefined || entry.current.version <= recordedOf(secret)) return undefined;
+  const isLabelled = body !== undefined && gossip.versionIn(body)?.isLabelled === true;
+  if (isLabelled && secret.labels.length === 0) return 'labels';
+  const limit = Math.min(secret.hops ?? Infinity, secret.limit?.hops ?? Infinity);
+  return hasFewerHops(context, entry, limit) ? 'hops' : undefined;
+}
+
+/** Whether a version may have started with fewer hops than an edit under this limit would. */
+function hasFewerHops({ gossip, peers, isDiscreet }: ItemContext, entry: Entry, limit: number): boolean {
+  if (isDiscreet) return (entry.declared?.hops ?? Infinity) < Math.min(limit, gossip.givenHops);
+  return entry.reach + (peers.isOwn(entry.via) ? 0 : DETOUR_HOPS) < Math.min(limit, gossip.config.hops);
+}
