@@ -1,4 +1,5 @@
 /** The last step: the relays are honest, everybody visits alone until nothing moves, and all that is due is checked. */
+import { HOLD_MS } from '../../../../../src/outbox/core/read-position.ts';
 import { machine } from '../machine/machine.ts';
 import { MINUTE } from '../world.ts';
 import { offersAt, type Shown } from './offer-checker.ts';
@@ -60,7 +61,8 @@ export async function settle(town: Town, { staysFull, without }: Ending): Promis
     const now = JSON.stringify([town.trust.changes, ...[...visits.values()].map((one) => [one, one.handled.size])]);
     quiet = now === before ? quiet + 1 : 0;
     before = now;
-    machine.time.jump(pauseMs);
+    // To keep their order, small messages wait this long behind a large one that a full relay lacks.
+    machine.time.jump(staysFull === true ? Math.max(pauseMs, HOLD_MS) : pauseMs);
   }
   if (town.violation !== undefined) return;
   expectFriends(town);
