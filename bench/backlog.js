@@ -7,7 +7,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 const COUNT = 10_000;
 const STEP_MS = 25;
 const CONFIG = { maxRumors: 16_384, maxBytes: 2 ** 30, offerFromBytes: 1_024, maxAnswerBytes: 0 };
-const SIZES = { short: [20], long: [300], mixed: [20, 300, 20, 5_000] };
+const SIZES = { short: [20], long: [300], large: [6_000], mixed: [20, 300, 20, 5_000] };
 
 /** @param {string} build @param {number[]} sizes */
 async function measure(build, sizes) {
@@ -47,8 +47,8 @@ async function measure(build, sizes) {
   for (let number = 1; number <= COUNT; number += 1) {
     const id = new Uint8Array(Uint32Array.of(number, 0, 0, 0).buffer);
     ann.publish(id, new Uint8Array(sizes[number % sizes.length] ?? 0), 1, 'us', false, nowMs);
+    if (number % 1_000 === 0) turn(ann);
   }
-  turn(ann);
   frames.length = 0;
   result.bytes = 0;
 

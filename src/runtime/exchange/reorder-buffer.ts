@@ -104,9 +104,11 @@ export class ReorderBuffer {
     if (queue?.gap !== undefined) return [];
     const asks = new Set(from.asks.splice(0).filter(({ number }) => number === undefined));
     const due: OpenOffer[] = [];
+    // A lone sender may use the whole buffer.
+    const windowBytes = this.#queues.size > 1 ? REQUEST_WINDOW_BYTES : MAX_EARLY_BYTES;
     let bytes = 0;
     for (const wanted of queue?.rumors.keys() ?? []) {
-      if (asks.delete(wanted)) (bytes < REQUEST_WINDOW_BYTES ? due : from.asks).push(wanted);
+      if (asks.delete(wanted)) (bytes < windowBytes ? due : from.asks).push(wanted);
       if (wanted.number === undefined) bytes += Math.min(wanted.bytes, MAX_CLAIMED_BYTES);
     }
     // The rest have left the queue at a timeout.
