@@ -1,5 +1,6 @@
 /** Each cut of another device's log reads the relay first, and a removal that waits for it gives nothing new away. */
 import { expect, test } from '@jest/globals';
+import { endOtherDevices } from '../../../src/integrations/share/page/own-access.ts';
 import { openDoc } from '../../../src/integrations/yjs/index.ts';
 import { addAt, itemsAt } from '../support/list-app.ts';
 import { Timed, type Device } from '../support/timed.ts';
@@ -106,6 +107,20 @@ test.each([true, false])("with revoke: %s, the result names a removed device's l
   expect(result).toMatchObject(revoke ? [{ group: 'trip', reason: 'backup', backup: backups[0]!.id }] : []);
   expect(result.backups).toEqual(backups);
   expect([await world.until(bob.node.me.revoke(backups[0]!.id)), bob.node.me.backups]).toEqual([[], []]);
+});
+
+test.each([false, true])("the bar's sign-out ends the other devices' backup (restored before: %s)", async (isUsed) => {
+  const { world, ann, bob, phone } = await atRelay();
+  const backup = await phone.node.me.backup();
+  await world.settle();
+  if (isUsed) await world.device('Bob', { keepers, backup });
+  await world.settle();
+  await world.until(endOtherDevices(bob.trip, bob.node));
+  await world.settle();
+  for (const device of [bob, phone]) await device.stop();
+  await world.device('Thief', { keepers, backup });
+  await world.settle();
+  expect(ann.people).toEqual(['Ann: 1', 'Bob: 1']);
 });
 
 test("a backup stays revoked when its maker's removal cuts the revocation off", async () => {
