@@ -303,6 +303,31 @@ const inBrowser = (): void => {
     await sees(ann, '.part li', 'online');
   });
 
+  test("removing a lost phone offers to end that phone's backup", async () => {
+    const ann = await open((await start('Ann')).url);
+    await befriend(ann, 'Zoë');
+    await says(ann, 'Before the phone');
+    await clicks(ann, 'You: Ann');
+    await clicks(ann, 'Add a phone or another computer');
+    await sees(ann, '.part .invite');
+    const phone = await browser.open(await ann.run(() => document.querySelector('.part .invite input').value), 'lost');
+    tabs.push(phone);
+    await sees(ann, '.newcomer', await sees(phone, 'h1.code'));
+    await clicks(ann, 'Yes, let it in');
+    await sees(phone, '.timeline .text', 'Before the phone');
+    await clicks(phone, 'You: Ann');
+    await phone.run(() => void (HTMLAnchorElement.prototype.click = () => undefined));
+    await clicks(phone, 'Save a backup');
+    await sees(ann, '.backup li', 'End it');
+    await ann.run(() =>
+      [...document.querySelectorAll('button')].find(({ textContent }) => textContent.includes('I lost it'))!.click(),
+    );
+    await clicks(ann, 'Remove it');
+    await sees(ann, 'button:enabled', 'End that backup for good');
+    await clicks(ann, 'End that backup for good');
+    await sees(ann, '[role=status]', 'That backup gets nothing new.');
+  });
+
   test('a browser that lost everything is back from the file and its six words, under the last name', async () => {
     const ann = await open((await start('Ann')).url);
     const page = await invite(ann);
