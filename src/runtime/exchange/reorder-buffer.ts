@@ -96,8 +96,8 @@ export class ReorderBuffer {
   }
 
   /**
-   * Takes from the peer's `asks` those whose answers the buffer could hold, in the peer's order. There are none during a
-   * gap, since the outbox may bring the same rumors.
+   * Takes from the peer's `asks` those whose answers the buffer could hold, in the peer's order. There are none during
+   * a gap, since the outbox may bring the same rumors.
    */
   takeRequests(from: Peer): readonly OpenOffer[] {
     const queue = this.#queues.get(from);
