@@ -125,10 +125,10 @@ test('a running store purges after the delay, and only four times an hour once t
     expect(filesWith(dir, noise(`${i}`))).toEqual([]);
   }
   await saveAndErase('late');
-  const timers = jest.getTimerCount();
+  // Each purge begins with a flush.
+  const flush = jest.spyOn(store, 'flush');
   await jest.advanceTimersByTimeAsync(PURGE_INTERVAL_MS / 2);
-  // Only the timer of the database's write has fired. That of the pause still runs.
-  expect(jest.getTimerCount()).toBe(timers - 1);
+  expect(flush).not.toHaveBeenCalled();
   expect(filesWith(dir, noise('late'))).not.toEqual([]);
   await jest.advanceTimersByTimeAsync(PURGE_INTERVAL_MS / 2);
   await purged(store);
