@@ -320,7 +320,9 @@ const inBrowser = (): void => {
     await clicks(phone, 'Save a backup');
     await sees(ann, '.backup li', 'End it');
     await ann.run(() =>
-      [...document.querySelectorAll('button')].find(({ textContent }) => textContent.includes('I lost it'))!.click(),
+      Array.from(document.querySelectorAll('button'))
+        .find(({ textContent }) => textContent.includes('I lost it'))!
+        .click(),
     );
     await clicks(ann, 'Remove it');
     await sees(ann, 'button:enabled', 'End that backup for good');
