@@ -21,7 +21,7 @@ import {
 } from '../format/introduction.ts';
 import { chainNameOf, kindIn, type OutboxKeys } from '../format/outbox-keys.ts';
 import { inParallel } from '../relays/in-parallel.ts';
-import type { KeeperSession } from '../keeper-session.ts';
+import type { KeeperSession } from '../relays/keeper-session.ts';
 import type { MailWriter } from './mail-writer.ts';
 import type { OutboxPort } from '../outbox-port.ts';
 import type { OutboxRecords } from '../saved/outbox-records.ts';

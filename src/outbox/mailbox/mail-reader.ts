@@ -9,7 +9,7 @@ import type { AttachedApp } from '../apps/attached-app.ts';
 import type { Audiences } from '../apps/audiences.ts';
 import { BODY_WIDTH } from '../writing/body-uploads.ts';
 import { inParallel } from '../relays/in-parallel.ts';
-import type { KeeperSession } from '../keeper-session.ts';
+import type { KeeperSession } from '../relays/keeper-session.ts';
 import type { OutboxPort } from '../outbox-port.ts';
 import type { OutboxRecords } from '../saved/outbox-records.ts';
 import type { Verdict } from './mail-ledger.ts';

@@ -9,7 +9,7 @@ import { BODY_WIDTH, type BodyUploads } from '../writing/body-uploads.ts';
 import { hexOf, RUMOR_LIFE_MS } from '../core/read-position.ts';
 import { MAX_MAILED } from '../format/introduction.ts';
 import { inParallel } from '../relays/in-parallel.ts';
-import type { KeeperSession } from '../keeper-session.ts';
+import type { KeeperSession } from '../relays/keeper-session.ts';
 import type { OutboxRecords } from '../saved/outbox-records.ts';
 import type { SentPoke } from './mail-ledger.ts';
 import { tagOf, ticketOf, type MailedPoke } from './mailed-poke.ts';

@@ -10,7 +10,7 @@ import {
   type Muted,
   type PushTarget,
 } from '../../keepers/push-wire.ts';
-import type { KeeperSession } from '../keeper-session.ts';
+import type { KeeperSession } from '../relays/keeper-session.ts';
 import type { PushPort } from './push-port.ts';
 
 export type PushRefusal = (typeof REFUSALS)[number];

@@ -9,7 +9,7 @@ import { MAX_RUNG, PUSH_RING } from '../../keepers/push-wire.ts';
 import type { Audiences } from '../apps/audiences.ts';
 import { contextOf, kindIn } from '../format/outbox-keys.ts';
 import type { KeeperLink } from '../relays/keeper-link.ts';
-import type { KeeperSession } from '../keeper-session.ts';
+import type { KeeperSession } from '../relays/keeper-session.ts';
 import type { OutboxRecords, WaitingRing } from '../saved/outbox-records.ts';
 
 export interface RingsPort {

@@ -2,7 +2,7 @@
 import { advance, gapBefore, type ReadPosition } from '../core/read-position.ts';
 import { entriesIn, type Entry } from '../format/entries.ts';
 import { open, type Opened } from '../format/envelope.ts';
-import type { KeeperSession } from '../keeper-session.ts';
+import type { KeeperSession } from '../relays/keeper-session.ts';
 import type { OutboxView } from '../saved/outbox-records.ts';
 
 export interface ChainReading {

@@ -5,7 +5,7 @@
 import type { PeerId } from '../../base/ids.ts';
 import { Alarm } from '../../base/util/alarm.ts';
 import { KeeperLink, type KeeperLinkEvents, type LinkState } from './keeper-link.ts';
-import type { KeeperSession } from '../keeper-session.ts';
+import type { KeeperSession } from './keeper-session.ts';
 import type { KeeperPort } from '../outbox-port.ts';
 
 export interface KeeperLinksEvents extends Omit<KeeperLinkEvents, 'siblings' | 'requested'> {

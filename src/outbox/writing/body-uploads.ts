@@ -5,7 +5,7 @@ import { untilOf, type BodyReference, type BodyReferences } from '../core/body-r
 import { DAY_MS } from '../core/read-position.ts';
 import { BODY_KEY_BYTES } from '../format/body.ts';
 import { inParallel } from '../relays/in-parallel.ts';
-import type { BodyState, KeeperSession } from '../keeper-session.ts';
+import type { BodyState, KeeperSession } from '../relays/keeper-session.ts';
 
 export interface BodyUploadsPort {
   readonly clock: Clock;

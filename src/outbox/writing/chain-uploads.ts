@@ -8,7 +8,7 @@ import type { OwnEnvelope, OwnChain } from '../core/own-chain.ts';
 import { RUMOR_LIFE_MS } from '../core/read-position.ts';
 import { seal } from '../format/envelope.ts';
 import { chainNameOf, proofOf, storeIdOf, type OutboxKeys } from '../format/outbox-keys.ts';
-import type { KeeperSession } from '../keeper-session.ts';
+import type { KeeperSession } from '../relays/keeper-session.ts';
 import { newEpoch, type OutboxRecords } from '../saved/outbox-records.ts';
 
 const NOTHING = new Uint8Array(0);

@@ -5,7 +5,7 @@ import { BODY_WIDTH, type BodyUploads } from './body-uploads.ts';
 import { hexOf } from '../core/read-position.ts';
 import { bundleIdOf, bytesOf, divided, encodeEntries, type Entry, type RumorEntry } from '../format/entries.ts';
 import { inParallel } from '../relays/in-parallel.ts';
-import type { KeeperSession } from '../keeper-session.ts';
+import type { KeeperSession } from '../relays/keeper-session.ts';
 import { listed } from './rumor-lister.ts';
 
 export interface Greeting {

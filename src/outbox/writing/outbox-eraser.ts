@@ -9,7 +9,7 @@ import { sealIntroduction, type IntroductionContent } from '../format/introducti
 import { OutboxKeys, proofOf, storeIdOf } from '../format/outbox-keys.ts';
 import { inParallel } from '../relays/in-parallel.ts';
 import { KeeperLink } from '../relays/keeper-link.ts';
-import type { KeeperSession } from '../keeper-session.ts';
+import type { KeeperSession } from '../relays/keeper-session.ts';
 import type { KeeperPort } from '../outbox-port.ts';
 import { OUTBOX_RECORDS } from '../saved/outbox-records-name.ts';
 import { OutboxRecords } from '../saved/outbox-records.ts';

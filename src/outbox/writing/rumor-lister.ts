@@ -4,7 +4,7 @@ import { parseRumor } from '../../marks/rumor-format.ts';
 import type { BodyUploads } from './body-uploads.ts';
 import { hexOf } from '../core/read-position.ts';
 import type { ReferenceEntry, RumorEntry } from '../format/entries.ts';
-import type { KeeperSession } from '../keeper-session.ts';
+import type { KeeperSession } from '../relays/keeper-session.ts';
 
 /** `full`: the reference is listed, but no relay had room for its body. */
 export type Listed =

@@ -1,7 +1,7 @@
 /** Direct replies at their bounds, after losses, and beside other features. */
 import { afterEach, expect, jest, test } from '@jest/globals';
 import { INTRODUCE } from '../../../src/keepers/outbox-wire.ts';
-import { KeeperSession } from '../../../src/outbox/keeper-session.ts';
+import { KeeperSession } from '../../../src/outbox/relays/keeper-session.ts';
 import { registerForPush } from '../../outbox/ringing.ts';
 import { newRemains } from '../../support/nodes.ts';
 import { eventsOf } from './circles.ts';

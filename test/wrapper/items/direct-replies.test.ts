@@ -1,6 +1,6 @@
 import { afterEach, expect, jest, test } from '@jest/globals';
 import { defineMarks } from '../../../src/index.ts';
-import { KeeperSession } from '../../../src/outbox/keeper-session.ts';
+import { KeeperSession } from '../../../src/outbox/relays/keeper-session.ts';
 import { Correspondents, direct, write } from './correspondents.ts';
 import { marks, schemas, Town } from './lenders.ts';
 
