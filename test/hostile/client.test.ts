@@ -1,4 +1,4 @@
-/** The client was written from PROTOCOL.md alone. If it can talk to a node, the document is complete. */
+/** The client was written from docs/protocol alone. If it can talk to a node, the document is complete. */
 import { expect, test } from '@jest/globals';
 import { Peer } from './client/peer.ts';
 import { startAttacked } from './in-process.ts';

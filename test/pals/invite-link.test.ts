@@ -41,7 +41,7 @@ describe('invites', () => {
     expect(link.length).toBeLessThan(350);
   });
 
-  test('an invite has the form of PROTOCOL.md', () => expect(signed(good)).toBe(link));
+  test('an invite has the form of docs/protocol', () => expect(signed(good)).toBe(link));
 
   test('a link has the name of its inviter, unless people cannot be called that', () => {
     const name = 'علی\u200cرضا';

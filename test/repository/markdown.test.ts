@@ -119,9 +119,9 @@ describe('links', () => {
     expect(files.filter((each) => each.startsWith('!'))).toEqual(['!docs/pictures/page-moving.webp']);
   });
 
-  test('every document in docs/ is linked from the README, the index or PROTOCOL.md', () => {
+  test('every document in docs/ is linked from the README, the index or docs/protocol', () => {
     const linked = links
-      .filter(({ from }) => ['README.md', 'docs/README.md', 'PROTOCOL.md'].includes(from))
+      .filter(({ from }) => ['README.md', 'docs/README.md', 'docs/protocol/README.md'].includes(from))
       .map(({ to }) => to);
     const paths = pages.map(({ path }) => path);
     expect(paths.filter((path) => path.startsWith('docs/') && !linked.includes(path))).toEqual([]);

@@ -1,4 +1,4 @@
-/** Checks that PROTOCOL.md and its pages describe all that goes over the wire. */
+/** Checks that the pages of docs/protocol describe all that goes over the wire. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
@@ -22,7 +22,7 @@ import {
   stringsPassed,
 } from '../support/sources.ts';
 
-const pages = ['PROTOCOL.md', ...readdirSync(join(ROOT, 'docs/protocol')).map((page) => `docs/protocol/${page}`)];
+const pages = readdirSync(join(ROOT, 'docs/protocol')).map((page) => `docs/protocol/${page}`);
 const protocol = pages.map((page) => readFileSync(join(ROOT, page), 'utf8')).join('\n');
 
 /** All different matches of the pattern's first group. */
@@ -61,7 +61,7 @@ describe('node messages', () => {
     expect(rows.map(([, type, cell = '']) => [type, words(cell, /`(\w+)`/g)])).toEqual(fields);
   });
 
-  test('messages are encoded as PROTOCOL.md says', () => {
+  test('messages are encoded as docs/protocol says', () => {
     const topic = 'ab'.repeat(32);
     expect(hex({ type: 'Watch', sub: 7, topic, path: '/a' })).toBe(`0100000007${topic}00022f61`);
     expect(hex({ type: 'Poke', number: 7, topic, mark: 'm', payload: Uint8Array.of(0xf6) })).toBe(
@@ -174,7 +174,7 @@ describe('documents', () => {
     'ARCHITECTURE.md',
     'BENCHMARKS.md',
     'CONTRIBUTING.md',
-    'PROTOCOL.md',
+    'docs/protocol/README.md',
     'SECURITY.md',
     'README.md',
     'test/README.md',

@@ -1,4 +1,4 @@
-/** The dialler's side of the handshake, and the keys that come of it, as PROTOCOL.md describes them. */
+/** The dialler's side of the handshake, and the keys that come of it, as docs/protocol describes them. */
 import {
   createCipheriv,
   createDecipheriv,

@@ -1,4 +1,4 @@
-/** Payloads: the part of CBOR that PROTOCOL.md allows, without fractions. */
+/** Payloads: the part of CBOR that docs/protocol allows, without fractions. */
 
 const TEXT = 3;
 

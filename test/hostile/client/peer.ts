@@ -1,5 +1,5 @@
 /**
- * A second implementation of the protocol, written from PROTOCOL.md. It imports nothing from `src`, so it also shows
+ * A second implementation of the protocol, written from docs/protocol. It imports nothing from `src`, so it also shows
  * that the document is complete. It proves who it is, as every peer must, and then sends whatever an attack wants.
  */
 import { WebSocket } from 'ws';
