@@ -2,7 +2,7 @@
 // runs, which takes a second; a build takes a minute.
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
-import { buildPage } from './build-page.js';
+import { buildPage } from './build/page.js';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const out = `${root}build/start`;

@@ -52,7 +52,7 @@ async function withTea(profile?: string): Promise<Tab> {
 (chromium === undefined ? describe.skip : describe)('a page with `migrations`', () => {
   beforeAll(async () => {
     const dir = newDir();
-    await promisify(execFile)(process.execPath, ['scripts/build-script.js', dir], { cwd: ROOT });
+    await promisify(execFile)(process.execPath, ['scripts/build/classic-script.js', dir], { cwd: ROOT });
     site = await openSite(chromium!);
     for (const name of ['hearsay.js', 'hearsay-node.js']) site.files.set(`/${name}`, readFileSync(`${dir}/${name}`));
   });

@@ -48,7 +48,7 @@ const settled = (tab: Tab, status: string): Promise<unknown> =>
 (chromium === undefined ? describe.skip : describe)('a page without a build', () => {
   beforeAll(async () => {
     const dir = newDir();
-    await promisify(execFile)(process.execPath, ['scripts/build-script.js', dir], { cwd: ROOT });
+    await promisify(execFile)(process.execPath, ['scripts/build/classic-script.js', dir], { cwd: ROOT });
     site = await openSite(
       chromium!,
       (relay) => `default-src 'self'; connect-src ${relay}; require-trusted-types-for 'script'`,

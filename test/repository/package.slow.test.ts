@@ -32,7 +32,8 @@ test('the npm package has the library and its documents, and nothing that only i
 });
 
 test('a build has a command that runs, and ships neither comments in JavaScript nor internal declarations', async () => {
-  const script = (name: string): Promise<unknown> => import(new URL(`../../scripts/${name}`, import.meta.url).href);
+  const script = (name: string): Promise<unknown> =>
+    import(new URL(`../../scripts/build/${name}`, import.meta.url).href);
   const { LAYERS } = (await script('layers.js')) as { readonly LAYERS: readonly string[][] };
   const { WITH_NODE } = (await script('on-demand.js')) as { readonly WITH_NODE: readonly string[] };
   const checkout = mkdtempSync(join(tmpdir(), 'hearsay-build-'));
@@ -62,7 +63,9 @@ test('a build has a command that runs, and ships neither comments in JavaScript 
     );
     writeFileSync(join(checkout, 'src/tools/cli/bin.ts'), "#!/usr/bin/env node\nconsole.log('built');\n");
     const command = process.platform === 'win32' ? 'node dist/cli/bin.js' : 'dist/cli/bin.js';
-    expect(execSync(`node scripts/build.js && ${command}`, { cwd: checkout, encoding: 'utf8' })).toBe('built\n');
+    expect(execSync(`node scripts/build/package.js && ${command}`, { cwd: checkout, encoding: 'utf8' })).toBe(
+      'built\n',
+    );
     const built = (path: string): string => readFileSync(join(checkout, 'dist', path), 'utf8');
     expect(existsSync(join(checkout, 'dist/internal.d.ts'))).toBe(false);
     expect(built('mixed.d.ts')).toBe(`import type { Part } from './parts.ts';

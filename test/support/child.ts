@@ -195,7 +195,7 @@ async function transpileInto(out: string): Promise<void> {
     writeFileSync(target, text.replace(/((?:from|import) ?\(?"\.[^"]*)\.ts"/g, '$1.js"'));
   }
   // From a bundle, a process starts in half the time.
-  await promisify(execFile)(process.execPath, [join(ROOT, 'scripts/bundle.js'), `${out}/`]);
+  await promisify(execFile)(process.execPath, [join(ROOT, 'scripts/build/bundle.js'), `${out}/`]);
   symlinkSync(join(ROOT, 'node_modules'), join(out, 'node_modules'), 'junction');
   for (const path of STARTED_OFTEN)
     writeFileSync(join(out, path), `import '${posix.relative(dirname(path), `src/bundled/${basename(path)}`)}';`);

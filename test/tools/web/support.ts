@@ -39,7 +39,7 @@ export interface Shown extends Running {
 
 /** Where the page's files have to be for the processes. Call it before the first of them. */
 export async function buildPages(): Promise<void> {
-  await promisify(execFile)(process.execPath, ['scripts/build-page.js', builtFile('src/web/page')], {
+  await promisify(execFile)(process.execPath, ['scripts/build/page.js', builtFile('src/web/page')], {
     cwd: fileURLToPath(new URL('../../..', import.meta.url)),
   });
 }

@@ -13,7 +13,7 @@ const PACKAGE_SOURCES = [
 ];
 const SOURCES = [...PACKAGE_SOURCES, 'examples', 'config/tsconfig.examples.json'];
 
-const root = fileURLToPath(new URL('..', import.meta.url));
+const root = fileURLToPath(new URL('../..', import.meta.url));
 const done = `${root}build/done`;
 /** The package's build writes it after all that the examples need. */
 const packageDone = `${root}dist/web/page/licences.txt`;

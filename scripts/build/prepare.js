@@ -5,7 +5,7 @@ import { readdirSync, statSync } from 'node:fs';
 import process from 'node:process';
 import { fileURLToPath } from 'node:url';
 
-const root = fileURLToPath(new URL('..', import.meta.url));
+const root = fileURLToPath(new URL('../..', import.meta.url));
 /** The build writes it last, so it also shows that the build was complete. */
 const LAST_OUTPUT = 'dist/web/page/licences.txt';
 

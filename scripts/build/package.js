@@ -7,7 +7,7 @@ import { bundle } from './bundle.js';
 import { importsOfNode } from './on-demand.js';
 import { removeComments, removeInternalDeclarations } from './trim.js';
 
-const root = new URL('..', import.meta.url);
+const root = new URL('../..', import.meta.url);
 // No file of an earlier build must be published.
 for (const folder of ['dist', 'build']) rmSync(new URL(folder, root), { recursive: true, force: true });
 try {

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { licences } from './bundle.js';
 
-const root = fileURLToPath(new URL('..', import.meta.url));
+const root = fileURLToPath(new URL('../..', import.meta.url));
 const REST = 'hearsay-node.js';
 /** The code of `storeForAnybody` has a file of its own, since hardly any page is a keeper. */
 const KEEPER = 'hearsay-keeper.js';
