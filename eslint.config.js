@@ -51,5 +51,5 @@ export default tseslint.config(
     },
   },
   { files: ['test/**/*.ts'], rules: { 'max-lines-per-function': 'off', 'max-lines': 'off' } },
-  { files: ['examples/**/*.{ts,tsx}', 'scripts/**', 'chaos/**'], rules: { 'no-console': 'off' } },
+  { files: ['examples/**/*.{ts,tsx}', 'scripts/**', 'test/chaos/runs/**'], rules: { 'no-console': 'off' } },
 );

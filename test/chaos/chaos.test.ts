@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
-import { runDisk } from '../../chaos/disk.ts';
-import { runLinks, type LinksOptions } from '../../chaos/links.ts';
-import { faultsOf, hear, type NodeState } from '../../chaos/numbers.ts';
+import { runDisk } from './runs/disk.ts';
+import { runLinks, type LinksOptions } from './runs/links.ts';
+import { faultsOf, hear, type NodeState } from './runs/numbers.ts';
 import { spawnFixture, spawnModule } from '../support/child.ts';
 import { testWithTmpfs } from './mounts.ts';
 
@@ -24,7 +24,7 @@ test('a node whose port was taken while it was dead comes back at another one', 
   await once(taken, 'listening');
   const { port } = taken.address() as AddressInfo;
   const dir = mkdtempSync(join(tmpdir(), 'hearsay-taken-'));
-  const node = spawnModule('chaos/child.js', [dir, '0', `ws://127.0.0.1:${port}`]);
+  const node = spawnModule('test/chaos/runs/child.js', [dir, '0', `ws://127.0.0.1:${port}`]);
   const { address } = JSON.parse(await node.line()) as { readonly address: string };
   expect(new URL(address).port).not.toBe(String(port));
   await node.kill();

@@ -1,7 +1,7 @@
 /** A short run of `npm run chaos -- documents`. */
 import { expect, test } from '@jest/globals';
-import { PAGE, runDocumentsInBrowser } from '../../chaos/documents-in-browser.ts';
-import { check, type Note } from '../../chaos/edits.ts';
+import { PAGE, runDocumentsInBrowser } from './runs/documents-in-browser.ts';
+import { check, type Note } from './runs/edits.ts';
 import { findChromium } from '../browser/chromium.ts';
 import { bundle } from '../browser/web-server.ts';
 import { spawnFixture } from '../support/child.ts';

@@ -1,7 +1,7 @@
 /** A small run of `npm run chaos -- lies`. */
 import { expect, test } from '@jest/globals';
 import { MemoryLevel } from 'memory-level';
-import { runLies } from '../../chaos/lies.ts';
+import { runLies } from './runs/lies.ts';
 
 const SEED = process.env['SEED'] ?? '1';
 

@@ -1,5 +1,5 @@
 import { test } from '@jest/globals';
-import { SmallDisk } from '../../chaos/small-disk.ts';
+import { SmallDisk } from './runs/small-disk.ts';
 
 async function mayMount(): Promise<boolean> {
   const disk = await SmallDisk.mount();

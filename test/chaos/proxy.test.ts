@@ -1,6 +1,6 @@
 /** A fast run of `npm run chaos -- proxy`, which kills a proxy. */
 import { describe, expect, test } from '@jest/globals';
-import { verdictOf } from '../../chaos/proxy.ts';
+import { verdictOf } from './runs/proxy.ts';
 import { spawnFixture } from '../support/child.ts';
 
 // Embargoes then last 0.25 to 5.5 s.

@@ -1,6 +1,6 @@
 /** A short run of `npm run chaos -- surroundings`. */
 import { expect, test } from '@jest/globals';
-import { faultsOf } from '../../chaos/surroundings.ts';
+import { faultsOf } from './runs/surroundings.ts';
 import { spawnFixture } from '../support/child.ts';
 
 test('two friends hear each other, and a message of 100 KB, through a proxy that cuts long frames', async () => {

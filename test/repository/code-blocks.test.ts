@@ -187,7 +187,7 @@ test('shell blocks parse, and name only scripts that the repository has', () => 
     // `sh -n` runs nothing. It would read a placeholder such as <link> as two redirections.
     const { stderr } = spawnSync('sh', ['-n'], { input: block.code.replace(/<[\w ]+>/g, 'x'), encoding: 'utf8' });
     const named = block.code.match(/(?<=\bnpm run (?:--?\w+ )*)[a-z][\w:]*/g) ?? [];
-    const files = block.code.match(/(?<=\bnode )(?:bench|chaos|scripts)\/\S+/g) ?? [];
+    const files = block.code.match(/(?<=\bnode )(?:bench|scripts)\/\S+/g) ?? [];
     return [
       ...(stderr === '' ? [] : [stderr]),
       ...named.filter((name) => !(name in scripts)),

@@ -25,7 +25,7 @@ test('the npm package has the library and its documents, and nothing that only i
   const [{ files, size }] = JSON.parse(listing) as [{ files: { path: string }[]; size: number }];
   const paths = files.map(({ path }) => path);
   expect(paths).toEqual(expect.arrayContaining(['README.md', 'LICENSE', 'docs/reference/cli.md']));
-  expect(paths.filter((path) => /^(bench|build|chaos|examples|scripts|src|test)\/|\.map$/.test(path))).toEqual([
+  expect(paths.filter((path) => /^(bench|build|examples|scripts|src|test)\/|\.map$/.test(path))).toEqual([
     'examples/README.md',
   ]);
   expect(size).toBeLessThan(4_800_000);

@@ -10,7 +10,7 @@ const rules = matches(page, /<a id="([\w-]+)">/g);
 const headings = matches(page, /^#+ (.*)$/gm).map((title) => title.toLowerCase().replaceAll(' ', '-'));
 
 /** The citations in comments, and in strings such as the titles of tests. */
-const citations = sources('src', 'test', 'chaos')
+const citations = sources('src', 'test')
   .filter(({ fileName, text }) => text.includes('rules.md#') && fileName !== 'test/repository/rules.test.ts')
   .flatMap((file) =>
     [...commentsIn(file), ...stringsIn(file)]

@@ -59,10 +59,10 @@ const STDERR_CHARACTERS = 4_000;
 
 /** Bundled, as is all that imports the package by its name. */
 const STARTED_OFTEN = [
-  './chaos/child.js',
-  './chaos/editor.js',
-  './chaos/friend.js',
-  './chaos/proxy-node.js',
+  './test/chaos/runs/child.js',
+  './test/chaos/runs/editor.js',
+  './test/chaos/runs/friend.js',
+  './test/chaos/runs/proxy-node.js',
   './test/node/fixtures/gossiper.js',
 ];
 
@@ -173,11 +173,12 @@ async function transpileInto(out: string): Promise<void> {
   const manifest = JSON.parse(text) as { readonly exports: Record<string, unknown> };
   for (const path of STARTED_OFTEN) manifest.exports[path] = { node: `./src/bundled/${basename(path)}`, default: path };
   writeFileSync(join(out, 'package.json'), JSON.stringify(manifest));
-  for (const folder of ['scripts', 'chaos']) cpSync(join(ROOT, folder), join(out, folder), { recursive: true });
+  for (const folder of ['scripts', 'test/chaos/runs'])
+    cpSync(join(ROOT, folder), join(out, folder), { recursive: true });
   const entryPoints = [
     ...modulesIn('src', /\.ts$/),
     ...modulesIn('examples', /\.ts$/),
-    ...modulesIn('chaos', /\.ts$/),
+    ...modulesIn('test/chaos/runs', /\.ts$/),
     ...modulesIn('test', /(^|[\\/])(fixtures|support)[\\/].*\.ts$/),
   ];
   const { outputFiles } = await build({

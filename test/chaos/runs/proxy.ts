@@ -5,7 +5,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { EMBARGO_MAX_MS, EMBARGO_MIN_MS } from '../src/wrapper/core/proxy-passing-delays.ts';
+import { EMBARGO_MAX_MS, EMBARGO_MIN_MS } from '../../../src/wrapper/core/proxy-passing-delays.ts';
 import { NodeProcess } from './node-process.ts';
 import type { HeardRumors, Verb } from './proxy-node.ts';
 import { after } from './verdict.ts';

@@ -2,7 +2,7 @@
  * A database in memory that can lose power, and then keeps only what was synced.
  * As in LevelDB, a synced write also syncs everything before it.
  */
-import type { AnyLevel, Operation } from '../src/store/database/abstract-level-operations.ts';
+import type { AnyLevel, Operation } from '../../../src/store/database/abstract-level-operations.ts';
 
 const VIEW = { keyEncoding: 'view', valueEncoding: 'view' } as const;
 type Batch = (operations: readonly Operation[], options: object) => Promise<void>;

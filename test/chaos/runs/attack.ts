@@ -5,9 +5,9 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Setup } from '../test/hostile/attacked-node.ts';
-import type { Attack, Outcome, Start, Target, Verb } from '../test/hostile/attacks/attack.ts';
-import { ATTACKS } from '../test/hostile/attacks/index.ts';
+import type { Setup } from '../../hostile/attacked-node.ts';
+import type { Attack, Outcome, Start, Target, Verb } from '../../hostile/attacks/attack.ts';
+import { ATTACKS } from '../../hostile/attacks/index.ts';
 import { NodeProcess } from './node-process.ts';
 
 export interface AttackOptions {

@@ -2,9 +2,9 @@
  * Closes the database of a page in which somebody edits documents, and reloads it. Then everything that was reported as
  * saved must be there.
  */
-import { seededRandom } from '../src/base/random.ts';
-import { findChromium, openBrowser } from '../test/browser/chromium.ts';
-import { serve } from '../test/browser/web-server.ts';
+import { seededRandom } from '../../../src/base/random.ts';
+import { findChromium, openBrowser } from '../../browser/chromium.ts';
+import { serve } from '../../browser/web-server.ts';
 import type { DocumentsOptions } from './documents.ts';
 import type { editor as inPage } from './editor-page.ts';
 import { after } from './verdict.ts';

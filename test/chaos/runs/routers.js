@@ -20,7 +20,7 @@ const SOON_MS = 5_000;
 const PATIENCE_MS = 15_000;
 
 const NODE = fileURLToPath(new URL('router-node.js', import.meta.url));
-const PAGE = fileURLToPath(new URL('../BENCHMARKS.md', import.meta.url));
+const PAGE = fileURLToPath(new URL('../../../BENCHMARKS.md', import.meta.url));
 
 /** @returns a verdict: whether all pairs were linked soon, and the table */
 export async function runRouters({ progress }) {

@@ -5,9 +5,9 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createNode, wsTransport } from '../src/index.ts';
-import { findChromium, openBrowser } from '../test/browser/chromium.ts';
-import { serve } from '../test/browser/web-server.ts';
+import { createNode, wsTransport } from '../../../src/index.ts';
+import { findChromium, openBrowser } from '../../browser/chromium.ts';
+import { serve } from '../../browser/web-server.ts';
 import { noteVisits, type friend as inPage, type Visits } from './hidden-page.ts';
 import { after } from './verdict.ts';
 

@@ -21,7 +21,7 @@ const CASES = [
 /** How long a link may take to become direct, and how long one that must stay relayed is watched. */
 const PATIENCE_MS = { direct: 30_000, relayed: 10_000 };
 const CASE_MS = 120_000;
-const ROOT = fileURLToPath(new URL('..', import.meta.url));
+const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 
 const PAGE = `
 import { createNode, rtcTransport, withGossip } from 'hearsay';

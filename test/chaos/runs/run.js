@@ -18,9 +18,9 @@ import process from 'node:process';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { build } from 'esbuild';
-import makeRunFolder from '../test/support/run-folder.js';
+import makeRunFolder from '../../support/run-folder.js';
 
-const root = fileURLToPath(new URL('..', import.meta.url));
+const root = fileURLToPath(new URL('../../..', import.meta.url));
 
 const FAULTS = {
   count: { type: 'string', default: '1000' },
@@ -50,7 +50,7 @@ const RUNS = {
   attack: {
     options: { only: { type: 'string', default: '' } },
     async run({ only }) {
-      const { runAttacks } = await import(`${root}build/chaos/attack.js`);
+      const { runAttacks } = await import(`${root}build/test/chaos/runs/attack.js`);
       return runAttacks({ only, progress: console.error });
     },
   },
@@ -107,22 +107,22 @@ const RUNS = {
     async run(values) {
       // Killing a process does not lose unsynced writes. Databases in memory can lose power.
       if (values.durability === 'power') return RUNS.links.run(values, ['power']);
-      const { runKills } = await import(`${root}build/chaos/kill.js`);
+      const { runKills } = await import(`${root}build/test/chaos/runs/kill.js`);
       return runKills(counted(values));
     },
   },
   disk: {
     options: {},
     async run() {
-      const { runDisk } = await import(`${root}build/chaos/disk.js`);
+      const { runDisk } = await import(`${root}build/test/chaos/runs/disk.js`);
       return runDisk();
     },
   },
   documents: {
     options: { count: FAULTS.count, seed: FAULTS.seed },
     async run(values) {
-      const { runDocuments } = await import(`${root}build/chaos/documents.js`);
-      const { PAGE, runDocumentsInBrowser } = await import(`${root}build/chaos/documents-in-browser.js`);
+      const { runDocuments } = await import(`${root}build/test/chaos/runs/documents.js`);
+      const { PAGE, runDocumentsInBrowser } = await import(`${root}build/test/chaos/runs/documents-in-browser.js`);
       makeRunFolder();
       const options = counted(values);
       const verdict = await runDocuments(options);
@@ -137,7 +137,7 @@ const RUNS = {
   hidden: {
     options: { minutes: { type: 'string', default: '8' } },
     async run({ minutes }) {
-      const { PAGE, runHidden } = await import(`${root}build/chaos/hidden-tabs.js`);
+      const { PAGE, runHidden } = await import(`${root}build/test/chaos/runs/hidden-tabs.js`);
       makeRunFolder();
       return runHidden(Number(minutes), await bundled(PAGE));
     },
@@ -145,7 +145,7 @@ const RUNS = {
   lies: {
     options: { count: { type: 'string', default: '100' }, seed: FAULTS.seed },
     async run(values) {
-      const { runLies } = await import(`${root}build/chaos/lies.js`);
+      const { runLies } = await import(`${root}build/test/chaos/runs/lies.js`);
       const { MemoryLevel } = await import('memory-level');
       return runLies({ ...counted(values), makeLevel: () => new MemoryLevel() });
     },
@@ -153,7 +153,7 @@ const RUNS = {
   links: {
     options: { ...FAULTS, carried: { type: 'boolean', default: false } },
     async run(values, faults) {
-      const { runLinks } = await import(`${root}build/chaos/links.js`);
+      const { runLinks } = await import(`${root}build/test/chaos/runs/links.js`);
       const { MemoryLevel } = await import('memory-level');
       return runLinks({
         ...counted(values),
@@ -173,7 +173,7 @@ const RUNS = {
   surroundings: {
     options: { only: { type: 'string', default: '' } },
     async run({ only }) {
-      const { runSurroundings } = await import(`${root}build/chaos/surroundings.js`);
+      const { runSurroundings } = await import(`${root}build/test/chaos/runs/surroundings.js`);
       return runSurroundings({ only, progress: console.error });
     },
   },
@@ -184,7 +184,7 @@ const RUNS = {
       speed: { type: 'string', default: '1' },
     },
     async run({ pass, count, speed }) {
-      const { runProxy } = await import(`${root}build/chaos/proxy.js`);
+      const { runProxy } = await import(`${root}build/test/chaos/runs/proxy.js`);
       const progress = (said) => console.error(`${said} of ${count} said`);
       return runProxy({ pass: pass === 'true' || 'stem', count: Number(count), speed: Number(speed), progress });
     },

@@ -3,9 +3,9 @@
  * in the same event. It also saves which numbers of the other nodes it has heard, and how often.
  */
 import * as z from 'zod';
-import { save, type Agent } from '../src/base/agent.ts';
-import type { NodeLimits } from '../src/base/limits.ts';
-import { defineMarks, type Marks } from '../src/marks/define-marks.ts';
+import { save, type Agent } from '../../../src/base/agent.ts';
+import type { NodeLimits } from '../../../src/base/limits.ts';
+import { defineMarks, type Marks } from '../../../src/marks/define-marks.ts';
 
 const number: z.ZodObject<{ from: z.ZodInt; n: z.ZodInt }> = z.object({ from: z.int(), n: z.int() });
 export const marks: Marks<{ number: typeof number }> = defineMarks({ number });

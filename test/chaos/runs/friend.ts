@@ -1,6 +1,6 @@
 /** The process of one friend in the run `surroundings`. Its argument is {@link FriendOptions} as JSON. */
 import { closeSync, openSync } from 'node:fs';
-import { createNode, type NodeOptions } from '../src/index.ts';
+import { createNode, type NodeOptions } from '../../../src/index.ts';
 import { say, serveCommands } from './commands.ts';
 import { after } from './verdict.ts';
 

@@ -5,7 +5,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { seededRandom, type Random } from '../src/base/random.ts';
+import { seededRandom, type Random } from '../../../src/base/random.ts';
 import type { EditorVerb } from './editor.ts';
 import type { Check } from './edits.ts';
 import { NodeProcess } from './node-process.ts';

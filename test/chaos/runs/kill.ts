@@ -6,7 +6,7 @@
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { seededRandom, type Random } from '../src/base/random.ts';
+import { seededRandom, type Random } from '../../../src/base/random.ts';
 import type { Verb } from './child.ts';
 import { NodeProcess } from './node-process.ts';
 import type { NodeState } from './numbers.ts';
