@@ -1,4 +1,4 @@
-/** Measures whether a call costs more in a long log. bench/growth.js has the other costs of one. */
+/** Measures whether a call costs more in a long log. */
 import { startChatProcess } from '../lib/chat-process.js';
 
 /** @import { ChatProcess } from '../lib/chat-process.js' */
