@@ -3,7 +3,7 @@
  * run check:bench
  */
 import process from 'node:process';
-import { prepare } from './prepare.js';
+import { prepare } from './lib/prepare.js';
 
 prepare();
 const { scenarios } = await import('./scenarios/index.js');

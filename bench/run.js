@@ -1,16 +1,25 @@
-/** Measures a scenario and prints its tables: npm run bench -- <scenario> [options] */
+/** Runs a script, or measures a scenario and prints its tables: npm run bench -- <name> [options] */
+import { spawnSync } from 'node:child_process';
 import { resolve } from 'node:path';
 import process, { argv, exit } from 'node:process';
 import { BASELINE_VARIABLE } from './lib/baseline.js';
-import { prepare } from './prepare.js';
+import { prepare } from './lib/prepare.js';
+import { scripts } from './lib/scripts.js';
 
 prepare();
+const script = scripts.get(argv[2] ?? '');
+if (script !== undefined) {
+  // In a process of its own, since scripts read their arguments and fork themselves.
+  const { status } = spawnSync(process.execPath, [script, ...argv.slice(3)], { stdio: 'inherit' });
+  exit(status ?? 1);
+}
+
 // These need the packages and the build.
 const { scenarios } = await import('./scenarios/index.js');
 const { MAX_FOREIGN_SHARE } = await import('./lib/machine.js');
 const { parseOptions, USAGE } = await import('./lib/options.js');
 const { section, setups } = await import('./lib/section.js');
-const { writeHeadline } = await import('./headline.js');
+const { writeHeadline } = await import('./lib/headline.js');
 
 /** Exit codes. */
 const USAGE_ERROR = 2;
@@ -28,6 +37,7 @@ function options() {
     if (parsed.scenario === 'headline' && parsed.baseline !== undefined)
       throw new RangeError('"headline" takes no --baseline. Give it to a single scenario.');
     if (parsed.scenario === 'headline' || scenarios.has(parsed.scenario)) return parsed;
+    say(`Scripts: ${[...scripts.keys()].join(', ')}. The header of each file has its options.\n`);
     say(`Scenarios: ${[...scenarios.keys()].join(', ')}. "headline" writes the first part of BENCHMARKS.md.\n`);
   } catch (error) {
     say(`${error instanceof Error ? error.message : error}\n`);

@@ -4,6 +4,7 @@ import { parseArgs } from 'node:util';
 /** @import { Options } from './types.d.mts' */
 
 export const USAGE = `usage: npm run bench -- <scenario> [options]
+       npm run bench -- <script> [its own options]
        npm run bench -- headline
 
   --json               also print one JSON object per setting, at the end

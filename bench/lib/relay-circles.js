@@ -1,4 +1,4 @@
-/** A process of bench/relay.js, with many circles of friends who share a list. Their databases are in RAM. */
+/** A process of bench/relay/relay.js, with many circles of friends who share a list. Their databases are in RAM. */
 import { setTimeout as after } from 'node:timers/promises';
 import { MemoryLevel } from 'memory-level';
 import { createIdentity, createNode, withGossip } from '../../dist/index.js';

@@ -52,7 +52,7 @@ export const person = {
   /** Ends once the board can be read, and a newcomer has stored all of it. @param {System & Place} given */
   async open(given) {
     /** @type {{ load: OpenBoard }} */
-    const { load } = await import(`../stores/${given.module}.js`);
+    const { load } = await import(`../systems/stores/${given.module}.js`);
     const open = await load(given);
     const before = cpuMs();
     board = await open(given);
