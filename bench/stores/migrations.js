@@ -1,4 +1,5 @@
-// What one migration costs a store with a long log: npm run bench -- migrations [--changes 100000] [--baseline <checkout>]
+// What one migration costs a store with a long log:
+// npm run bench -- migrations [--changes 100000] [--baseline <checkout>]
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

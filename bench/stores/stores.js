@@ -1,5 +1,6 @@
 // A store's edit, typing, a newcomer and a restart, beside Yjs, Loro and automerge-repo.
-// npm run bench -- stores [--changes 10000,100000] [--cards 200] [--systems a,b] [--rows a,b] [--turns 3] [--cache <dir>]
+// npm run bench -- stores [--changes 10000,100000] [--cards 200] [--systems a,b] [--rows a,b] [--turns 3]
+//   [--cache <dir>]
 // `--turns 0` only fills the cache.
 import { parseArgs } from 'node:util';
 import {
