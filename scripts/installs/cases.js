@@ -15,7 +15,7 @@ const JEST_COMMAND = blocksIn('docs/guides/jest.md', 'sh')[0].trim().split(' ');
 
 /** The README's program gets its three parts above the last line. */
 const [CHAT, TRUST, OPERATOR, RESTART] = blocksIn('README.md', 'js');
-const [STORE] = blocksIn('docs/guides/share-a-store.md', 'js');
+const [STORE] = blocksIn('docs/guides/stores.md', 'js');
 const README = {
   'chat.mjs': CHAT.replace(/.*\n$/, (last) => TRUST + OPERATOR + RESTART + last),
   'store.mjs': STORE,
@@ -140,7 +140,7 @@ export const cases = ({ file, git, commit }) => ({
     page: '.',
   },
   'Next.js': {
-    how: 'Use [`share`](share-a-web-app.md#a-store) or `tabNode` in a client component.',
+    how: 'Use [`share`](web-pages.md#a-store) or `tabNode` in a client component.',
     packages: ['next', 'react', 'react-dom'],
     files: {
       'note.mjs': NOTE,
@@ -192,13 +192,13 @@ export default function Page() {
     run: [['vitest', 'run', '--globals', '--environment=jsdom']],
   },
   Jest: {
-    how: 'Follow [the recipe](jest.md#javascript).',
+    how: 'Follow [the recipe](testing.md#javascript).',
     packages: ['jest', 'zod'],
     files: { 'chat.test.mjs': JEST_TEST },
     run: [JEST_COMMAND],
   },
   'ts-jest': {
-    how: 'Follow [the recipe](jest.md#typescript).',
+    how: 'Follow [the recipe](testing.md#typescript).',
     packages: ['jest', 'zod', 'ts-jest', 'typescript@5', '@types/jest', '@types/node'],
     files: { 'chat.test.ts': JEST_TEST, 'jest.config.json': JEST_CONFIG },
     run: [JEST_COMMAND],

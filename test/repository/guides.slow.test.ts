@@ -35,15 +35,15 @@ async function end(...all: readonly Running[]): Promise<void> {
 }
 
 test('two friends talk, and go on after both started again without a link', async () => {
-  const ann = start('group-chat', 'Ann');
-  const bob = start('group-chat', 'Bob', await linkOf(ann));
+  const ann = start('groups', 'Ann');
+  const bob = start('groups', 'Bob', await linkOf(ann));
   ann.write('Are you there?');
   await reads(bob, 'Ann: Are you there?');
   bob.write('Yes');
   await reads(ann, 'Bob: Yes');
   await end(ann, bob);
 
-  const [annAgain, bobAgain] = [start('group-chat', 'Ann'), start('group-chat', 'Bob')];
+  const [annAgain, bobAgain] = [start('groups', 'Ann'), start('groups', 'Bob')];
   annAgain.write('And now?');
   await reads(bobAgain, 'Ann: Are you there?');
   await reads(bobAgain, 'Ann: And now?');
@@ -51,8 +51,8 @@ test('two friends talk, and go on after both started again without a link', asyn
 });
 
 test('two friends share a list, and the one who was away gets the changes', async () => {
-  const ann = start('shared-documents', 'Ann-2');
-  const bob = start('shared-documents', 'Bob-2', await linkOf(ann));
+  const ann = start('documents', 'Ann-2');
+  const bob = start('documents', 'Bob-2', await linkOf(ann));
   await linkOf(bob);
   ann.write('milk');
   await reads(bob, 'To buy: milk');
@@ -61,7 +61,7 @@ test('two friends share a list, and the one who was away gets the changes', asyn
   await reads(bob, 'To buy: milk, eggs');
   bob.write('milk');
   await reads(bob, 'To buy: eggs');
-  const annAgain = start('shared-documents', 'Ann-2');
+  const annAgain = start('documents', 'Ann-2');
   await reads(annAgain, 'To buy: eggs');
   await end(annAgain, bob);
 });
@@ -110,7 +110,7 @@ test('a friend sends a photo, and a page shows it', async () => {
 });
 
 test('the React components show the chat and the list', async () => {
-  for (const guide of ['group-chat', 'shared-documents'])
+  for (const guide of ['groups', 'documents'])
     writeFileSync(
       builtFile(`${guide}-react.js`),
       transformSync(codeIn(guide, 'jsx'), { loader: 'jsx', jsx: 'automatic' }).code,

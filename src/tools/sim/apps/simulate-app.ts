@@ -1,4 +1,4 @@
-/** `simulateApp`: deterministic simulation of a user's app on many real nodes. See docs/guides/testing-your-app.md. */
+/** `simulateApp`: deterministic simulation of a user's app on many real nodes. See docs/guides/testing.md. */
 import { expectObject } from '../../../base/argument-checks.ts';
 import { expect, HearsayError } from '../../../base/errors.ts';
 import { seededRandom, type Random } from '../../../base/random.ts';
