@@ -9,9 +9,9 @@ function blocksIn(page, language) {
     .map((block) => block[2]);
 }
 
-const [JEST_TEST] = blocksIn('docs/guides/jest.md', 'js');
-const [JEST_CONFIG] = blocksIn('docs/guides/jest.md', 'json');
-const JEST_COMMAND = blocksIn('docs/guides/jest.md', 'sh')[0].trim().split(' ');
+const JEST_TEST = blocksIn('docs/guides/testing.md', 'js').at(-1);
+const [JEST_CONFIG] = blocksIn('docs/guides/testing.md', 'json');
+const JEST_COMMAND = blocksIn('docs/guides/testing.md', 'sh')[0].trim().split(' ');
 
 /** The README's program gets its three parts above the last line. */
 const [CHAT, TRUST, OPERATOR, RESTART] = blocksIn('README.md', 'js');

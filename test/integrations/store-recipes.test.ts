@@ -14,9 +14,7 @@ import { befriend, TestNetwork } from '../support/nodes.ts';
 import { changesOf, until } from '../support/until.ts';
 
 const { default: undoable } = createRequire(import.meta.url)('redux-undo') as { default: typeof Undoable };
-const guide = ['share-a-store', 'undo-and-text']
-  .map((name) => readFileSync(new URL(`../../docs/guides/${name}.md`, import.meta.url), 'utf8'))
-  .join('');
+const guide = readFileSync(new URL('../../docs/guides/stores.md', import.meta.url), 'utf8');
 const todo = (title: string) => ({ id: crypto.randomUUID(), title });
 type Todos = ReturnType<typeof todo>[];
 

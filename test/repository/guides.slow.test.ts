@@ -9,9 +9,11 @@ import { builtFile, spawnModule, type Running } from '../support/child.ts';
 const dir = mkdtempSync(join(tmpdir(), 'hearsay-guides-'));
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
-/** The first code of a language in a guide. */
+/** The first code of a language in a guide, or below one of its headings: `groups#Roles`. */
 function codeIn(guide: string, language: string): string {
-  const text = readFileSync(new URL(`../../docs/guides/${guide}.md`, import.meta.url), 'utf8');
+  const [name, heading = ''] = guide.split('#');
+  const page = readFileSync(new URL(`../../docs/guides/${name}.md`, import.meta.url), 'utf8');
+  const text = page.slice(page.indexOf(`# ${heading}`));
   return new RegExp(`^\`\`\`${language}\\n(.*?)^\`\`\``, 'ms').exec(text)?.[1] ?? '';
 }
 
@@ -67,7 +69,7 @@ test('two friends share a list, and the one who was away gets the changes', asyn
 });
 
 test('a founder names an admin, and hands the group over', async () => {
-  const program = start('roles');
+  const program = start('groups#Roles');
   expect(await program.line()).toBe('Ann: admin, Bob: owner');
   expect([await program.ended, program.errors]).toEqual([{ code: 0, signal: null }, '']);
 });

@@ -1,5 +1,5 @@
 /** Finds broken tables, broken links and commit hashes in every Markdown file of the repository. */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { parsePage, readPages, type Page } from '../support/markdown.ts';
@@ -108,6 +108,22 @@ describe('links', () => {
   test('every link leads to an existing file and heading', () => {
     expect(links.length).toBeGreaterThan(400);
     expect(pages.flatMap(brokenLinks)).toEqual([]);
+  });
+
+  test('every page that the code names, in a message or a comment, exists with that heading', () => {
+    const naming = ['src', 'scripts'].flatMap((folder) =>
+      readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' })
+        .filter((name) => /\.[jt]sx?$/.test(name))
+        .flatMap((name) => readFileSync(join(ROOT, folder, name), 'utf8').match(/\bdocs\/[\w/-]+\.md[#\w-]*/g) ?? []),
+    );
+    expect(naming.length).toBeGreaterThan(20);
+    expect(brokenLinks(parsePage('code', naming.map((target) => `[](${target})`).join('\n')))).toEqual([]);
+  });
+
+  test.each(['docs/README.md', 'llms.txt'])('%s lists the chapters of the manual in their order', (path) => {
+    const chapters = readdirSync(join(ROOT, 'docs/manual')).map((name) => `docs/manual/${name}`);
+    const linked = links.filter(({ from }) => from === path).map(({ to }) => to);
+    expect(linked.join()).toContain(chapters.sort().join());
   });
 
   test('published documents link only to published files', () => {

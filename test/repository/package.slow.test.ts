@@ -26,6 +26,7 @@ test('the npm package has the library and its documents, and nothing that only i
   const paths = files.map(({ path }) => path);
   expect(paths).toEqual(expect.arrayContaining(['README.md', 'LICENSE', 'docs/reference/cli.md']));
   expect(paths.filter((path) => /^(bench|build|examples|scripts|src|test)\/|\.map$/.test(path))).toEqual([
+    'examples/lend/README.md',
     'examples/README.md',
   ]);
   expect(size).toBeLessThan(4_800_000);

@@ -1,5 +1,5 @@
 /**
- * The part of a group's core that enforces roles (docs/guides/roles.md). It reports changes of roles to the app, and
+ * The part of a group's core that enforces roles (docs/guides/groups.md). It reports changes of roles to the app, and
  * keeps readers from writing. When the local user changes a role, `role-change-signer.ts` signs the statements, and
  * publishes them through the class in this file.
  */
