@@ -114,7 +114,7 @@ export class AppView implements AppOutbox {
     const { rounds, reader } = this.#port;
     const writer = this.#port.writer();
     this.#app.turned();
-    writer?.noteServedLinks();
+    writer?.turn();
     if (this.#isServed && (!rounds.isDue || rounds.isRunning) && this.#isDue) {
       this.#port.links.hurry();
       rounds.request();
