@@ -20,6 +20,15 @@ export function announceIfVisible(device: PeerId): void {
   channel.close();
 }
 
+/** Reports each time that this page alone is hidden or shown. @returns a function that ends the reports */
+export function watchPage(report: (isHidden: boolean) => void): () => void {
+  const { document } = page;
+  if (document?.hidden === undefined) return () => undefined;
+  const changed = (): void => report(document.hidden === true);
+  document.addEventListener('visibilitychange', changed);
+  return () => document.removeEventListener('visibilitychange', changed);
+}
+
 /**
  * A device begins as visible, and outside a page it stays so.
  * @param report may get the same value several times in a row
@@ -36,11 +45,11 @@ export function watchVisibility(device: PeerId, clock: Clock, report: (isHidden:
   };
   const channel = channelOf(device);
   channel.onmessage = renewLease;
-  document.addEventListener('visibilitychange', renewLease);
+  const unwatch = watchPage(renewLease);
   renewLease();
   return () => {
     cancel?.();
     channel.close();
-    document.removeEventListener('visibilitychange', renewLease);
+    unwatch();
   };
 }

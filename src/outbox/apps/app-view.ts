@@ -162,8 +162,9 @@ export class AppView implements AppOutbox {
     const half = id.slice(0, 2 * HALF_ID_BYTES);
     const found = new Map<PeerId, WhyNot>();
     if (writer === undefined || !writer.app.isTelling) return found;
+    const isGathered = writer.isGathering && this.#isServed && !this.#port.rounds.isFull;
     for (const pal of this.#app.cursor.readersToCome(halfOf(half), writer.admitted))
-      found.set(pal as PeerId, this.#hindrance);
+      found.set(pal as PeerId, isGathered ? 'gathering' : this.#hindrance);
     for (const pal of this.#app.offers.readersToCome(half)) found.set(pal, this.#hindrance);
     for (const stem of this.#unsentStems) if (stem.id.startsWith(half)) found.set(stem.to, this.#hindrance);
     const { rumors } = writer;
