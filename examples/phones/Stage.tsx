@@ -4,7 +4,15 @@ import './stage.css';
 import { hintOf, NAMES, type Name, type Story } from './story.ts';
 import { startAgain, urlOf, useObstacle, usePhones } from './use-phones.ts';
 
-const STEPS = ['Cat goes offline', 'Ann offers a tent', 'Ann offers her keys', 'Ann goes offline', 'Cat comes back'];
+declare const CODE: string; // serve.mjs fills it in.
+
+const STEPS = [
+  'Bob and Cat go offline',
+  'Ann offers a tent',
+  'Ann offers her keys',
+  'Ann leaves, Bob comes',
+  'Bob leaves, Cat comes',
+];
 const FRIENDS = { Ann: 'Bob’s friend', Bob: 'Friend of both', Cat: 'Bob’s friend' };
 
 type Phones = ReturnType<typeof usePhones>;
@@ -55,17 +63,24 @@ function Stage() {
           <Phone key={name} name={name} story={story} flip={() => flip(name)} />
         ))}
       </div>
+      <figure className="source box">
+        <figcaption className="faint small">
+          These lines of <code>examples/lend/src/lend.ts</code> do it. The tent is for <code>far</code>, two hops. The
+          keys are for <code>friends</code>, one hop. With <code>outbox</code>, an offer waits at the relay.
+        </figcaption>
+        <pre tabIndex={0}>{CODE}</pre>
+      </figure>
     </>
   );
 }
 
-function Steps({ story, flip, offer, canOffer }: Phones) {
+function Steps({ story, switchTo, offer, canOffer }: Phones) {
   const { done, text, click } = hintOf(story);
   const isThing = click === 'tent' || click === 'keys';
   const isReady = isThing ? canOffer : click !== undefined;
   // One button stays in one place, so that it keeps the pointer and the keyboard's focus through all steps.
-  const next = () => isReady && click && (isThing ? offer(click) : flip(click));
-  const label = isThing ? `Offer the ${click}` : click && `Switch ${click} ${story.phones[click].isOn ? 'off' : 'on'}`;
+  const next = () => isReady && click && (isThing ? offer(click) : switchTo(click));
+  const label = isThing ? `Offer the ${click}` : click && `Only ${click} online`;
   return (
     <div className="box">
       <ol>
@@ -87,17 +102,17 @@ function Steps({ story, flip, offer, canOffer }: Phones) {
   );
 }
 
-function Outcome({ story: { phones, wasAnnAway } }: { story: Story }) {
+function Outcome({ story: { phones, hasOverlapped } }: { story: Story }) {
   const haveKeysSpread = phones.Cat.offers.includes('keys');
   return (
     <div className="box outcome">
-      <h2>{wasAnnAway ? 'The tent reached Cat after Ann had left.' : 'The tent reached Cat.'}</h2>
+      <h2>{hasOverlapped ? 'The tent reached Cat.' : 'The tent reached Cat, with no two phones online together.'}</h2>
       <p>Ann offered it to friends of friends, so Bob’s phone passed it on.</p>
       <h2>{haveKeysSpread ? 'Cat has the keys, too.' : 'The keys stopped at Bob.'}</h2>
       <p>{haveKeysSpread ? 'Ann’s friends or her offer have changed.' : 'Ann offered them only to her own friends.'}</p>
       <p className="hint">
         <b>Your turn.</b> Tap the tent on Cat’s phone, and ask for it. Ann finds the question under Chats, even if you
-        switch Bob and Cat off first.
+        switch Cat off first.
       </p>
     </div>
   );

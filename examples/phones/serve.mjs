@@ -78,11 +78,23 @@ async function buildPhone(relay) {
   return files.set('service-worker.js', 'self.onactivate = () => self.registration.unregister();');
 }
 
+/** The lines of the lending page that the stage shows. They are read from its source, so that they stay true. */
+function excerpt() {
+  const lines = readFileSync(here('../lend/src/lend.ts'), 'utf8').split(/\r?\n/);
+  const shown = lines.filter((line) => /^(export )?const (AUDIENCES|NETWORK|tab|app|publish) =/.test(line));
+  return shown.map((line) => line.replace(/^export /, '')).join('\n');
+}
+
 async function buildStage(origins) {
   const run = randomUUID();
   const { outputFiles } = await build({
     entryPoints: { stage: here('Stage.tsx') },
-    define: { ORIGINS: JSON.stringify(origins), RUN: JSON.stringify(run), 'process.env.NODE_ENV': '"production"' },
+    define: {
+      CODE: JSON.stringify(excerpt()),
+      ORIGINS: JSON.stringify(origins),
+      RUN: JSON.stringify(run),
+      'process.env.NODE_ENV': '"production"',
+    },
     loader: { '.woff2': 'file' },
     jsx: 'automatic',
     format: 'esm',

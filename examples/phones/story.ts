@@ -19,8 +19,8 @@ export interface Story {
   readonly round: string;
   readonly phones: Readonly<Record<Name, Phone>>;
   readonly isSetUp: boolean;
-  /** Set once the tent has reached Cat. */
-  readonly wasAnnAway?: boolean;
+  /** Two phones were on together while the tent was on its way to Cat. */
+  readonly hasOverlapped?: boolean;
   readonly isOver?: boolean;
 }
 
@@ -28,7 +28,7 @@ export interface Hint {
   /** The number of steps that are done, up to 5. */
   readonly done: number;
   readonly text: string;
-  /** A phone to switch, or a thing for Ann to offer. Missing while the visitor has to wait. */
+  /** The only phone to be on next, or a thing for Ann to offer. Missing while the visitor has to wait. */
   readonly click?: Name | Thing;
 }
 
@@ -47,28 +47,34 @@ export function withPhone(story: Story, name: Name, change: Partial<Phone>): Sto
   const first = Object.values(FIRST_OFFERS).flat();
   const isSetUp = story.isSetUp || [Ann, Bob, Cat].every((phone) => phone.isSettled && has(phone, ...first));
   const isOver = story.isOver || (Cat.isOn && Cat.isSettled && has(Cat, 'tent') && has(Bob, 'keys'));
-  return { ...story, phones, isSetUp, isOver, ...(has(Cat, 'tent') && { wasAnnAway: story.wasAnnAway ?? !Ann.isOn }) };
+  const isOnItsWay = has(Ann, 'tent') && !has(story.phones.Cat, 'tent');
+  const hasOverlapped = story.hasOverlapped || (isOnItsWay && [Ann, Bob, Cat].filter(({ isOn }) => isOn).length > 1);
+  return { ...story, phones, isSetUp, isOver, hasOverlapped };
 }
 
 export function hintOf(story: Story): Hint {
   const { Ann, Bob, Cat } = story.phones;
   if (!story.isSetUp) return { done: 0, text: 'The phones are making their keys, and becoming friends …' };
   if (story.isOver) return { done: 5, text: '' };
-  if (!has(Ann, 'tent') && Cat.isOn)
-    return { done: 0, text: 'Start here. Cat will be away while Ann offers two more things.', click: 'Cat' };
-  if (!has(Ann, 'tent', 'keys') || !has(Bob, 'tent', 'keys')) return hintForOffers(Ann, Bob);
-  if (Ann.isOn) return { done: 3, text: 'Bob has both offers. Ann leaves before Cat comes back.', click: 'Ann' };
-  if (!Cat.isOn) return { done: 4, text: 'Which of the two offers will she get?', click: 'Cat' };
-  if (!Bob.isOn && !Bob.isSettled) return { done: 4, text: 'Bob left before he had passed it on.', click: 'Bob' };
+  if (!has(Ann, 'tent') && (Bob.isOn || Cat.isOn))
+    return { done: 0, text: 'Start here. From now on, only one phone is online at a time.', click: 'Ann' };
+  if (!has(Bob, 'tent', 'keys')) return hintForOffers(Ann, Bob);
+  if (!Bob.isSettled)
+    return Bob.isOn
+      ? { done: 3, text: 'Bob’s phone is passing on what it may …' }
+      : { done: 3, text: 'Bob left before he had passed it on.', click: 'Bob' };
+  if (!Cat.isOn) return { done: 4, text: 'Bob has both offers. Which of them will Cat get?', click: 'Cat' };
   return { done: 4, text: 'Cat’s phone is catching up …' };
 }
 
 function hintForOffers(ann: Phone, bob: Phone): Hint {
   const done = has(ann, 'tent') ? 2 : 1;
-  const hasOffered = has(ann, 'tent', 'keys');
-  if (!ann.isOn && !(hasOffered && ann.isSettled)) return { done, text: 'Ann’s phone has to send it.', click: 'Ann' };
+  if (has(ann, 'tent', 'keys') && ann.isSettled)
+    return bob.isOn
+      ? { done: 3, text: 'Bob’s phone is catching up …' }
+      : { done: 3, text: 'Both offers wait at the relay for Bob, her only friend.', click: 'Bob' };
+  if (!ann.isOn) return { done, text: 'Ann’s phone has to send it.', click: 'Ann' };
   if (!has(ann, 'tent')) return { done, text: 'It is for her friends, and for their friends.', click: 'tent' };
-  if (!hasOffered) return { done, text: 'They are private: only for her own friends.', click: 'keys' };
-  if (!bob.isOn) return { done, text: 'Ann’s offers wait for Bob, her only friend.', click: 'Bob' };
-  return { done, text: 'They are on their way to Bob …' };
+  if (!has(ann, 'keys')) return { done, text: 'They are private: only for her own friends.', click: 'keys' };
+  return { done, text: 'They are on their way to the relay …' };
 }

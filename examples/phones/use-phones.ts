@@ -53,8 +53,9 @@ export function usePhones() {
     setStarted((names) => names.filter((one) => one !== name));
     setStory((before) => withPhone(before, name, change));
   };
+  const switchTo = (name: Name) => NAMES.filter((one) => story.phones[one].isOn !== (one === name)).forEach(flip);
   const offer = (thing: Thing) => tell('Ann', { type: 'Offer', thing });
-  return { story, failure, flip, offer, canOffer: started.includes('Ann') };
+  return { story, failure, flip, switchTo, offer, canOffer: started.includes('Ann') };
 }
 
 /** Says why this tab cannot show the phones, if so. */

@@ -8,7 +8,7 @@ import { findChromium, openBrowser, type Browser, type Screen, type Tab } from '
 import { find, press, ROOT, serveFiles, withFonts } from './shared-page.ts';
 
 const SCRIPT = `${ROOT}scripts/phones.js`;
-const LAPTOP = { width: 1360, height: 680, isCalm: true };
+const LAPTOP = { width: 1360, height: 768, isCalm: true };
 const AT_FIRST = ['City bikeBob', 'Cordless drillAnn, via Bob', 'Step ladderAnn, via Bob'];
 const WITH_TENT = [...AT_FIRST, 'Tent for twoAnn, via Bob'];
 
@@ -69,32 +69,40 @@ test('the command refuses an argument that is no port', () => {
   });
 
   // Each test goes on from the one before it.
-  test('in five clicks, an offer reaches Cat after Ann has left, and a private one stops at Bob', async () => {
-    await ready('Switch Cat off');
+  test('in five clicks, an offer reaches Cat with no two phones on together, and a private one stops at Bob', async () => {
+    await ready('Only Ann online');
     expect(await cardsOf('Cat')).toEqual(AT_FIRST);
     await screenshot('first');
     await screenshot('narrow', { width: 900, height: 850, isDark: true });
-    await follow('Switch Cat off', 'Offer the tent', 'Offer the keys', 'Switch Ann off', 'Switch Cat on');
-    await find(tab, '.outcome h2', 'The tent reached Cat after Ann had left.');
+    await follow('Only Ann online', 'Offer the tent', 'Offer the keys', 'Only Bob online');
+    await ready('Only Cat online');
+    expect(await cardsOf('Bob')).toContain('Keys to my flatAnn');
+    await follow('Only Cat online');
+    await find(tab, '.outcome h2', 'The tent reached Cat, with no two phones online together.');
     await find(tab, '.outcome h2', 'The keys stopped at Bob.');
     expect(await cardsOf('Cat')).toEqual(WITH_TENT);
-    expect(await cardsOf('Bob')).toContain('Keys to my flatAnn');
+    await find(tab, '#Bob .off');
     // Chromium logs each dial of a phone that is off.
     expect(tab.complaints.filter((line) => !line.startsWith('WebSocket'))).toEqual([]);
     await screenshot('last');
+  });
+
+  test('the page shows the lines of the lending page that set the hops, the outbox and the wrapper', async () => {
+    const [code] = await tab.run(() => Array.from(document.querySelectorAll('.source pre'), (pre) => pre.textContent));
+    expect(code).toMatch(/far: \{ hops: 2 \}.*outbox: true.*tabNode\(.*withGossip\(.*app\.publish\(/s);
   });
 
   test('a reload keeps the offers and the switches, and a question reaches Ann while the others are off', async () => {
     await tab.reload();
     await find(tab, '#Ann .off');
     expect(await cardsOf('Cat')).toEqual(WITH_TENT);
-    if (process.env['PICTURE']) await savePicture();
-    await flip('Bob');
+    if (process.env['PICTURE']) writeFileSync(`${ROOT}docs/pictures/phones.webp`, await tab.picture('webp'));
     await press(phone('Cat'), 'Tent for two');
     await find(phone('Cat'), '[aria-label=Message]', '', 'focus');
     await tab.write('On Friday?');
     await tab.press('Enter');
     await find(phone('Cat'), '.lines .faint', 'On its way');
+    await find(phone('Cat'), '[placeholder="Your question"]');
     await cardsOf('Cat');
     await screenshot('question');
     await flip('Cat');
@@ -109,22 +117,16 @@ test('the command refuses an argument that is no port', () => {
     await tab.emulate(LAPTOP);
     await find(first, 'h1', 'The phones are in another tab.');
     await press(tab, 'Start again');
-    await ready('Switch Cat off');
+    await ready('Only Ann online');
     expect(await cardsOf('Cat')).toEqual(AT_FIRST);
   });
 
-  test('the hints lead to the end if no two phones are ever on together', async () => {
+  test('the hints lead to the end if the visitor leaves two phones on, and the page then claims less', async () => {
+    await follow('Only Ann online', 'Offer the tent', 'Offer the keys');
+    await ready('Only Bob online');
     await flip('Bob');
-    await follow('Switch Cat off', 'Offer the tent', 'Offer the keys');
-    await ready('Switch Bob on');
-    await cardsOf('Ann');
-    await flip('Ann');
-    await follow('Switch Bob on');
-    await ready('Switch Cat on');
-    await cardsOf('Bob');
-    await flip('Bob');
-    await follow('Switch Cat on');
-    await find(tab, '.outcome');
+    await follow('Only Cat online');
+    await find(tab, '.outcome h2', 'The tent reached Cat.');
     expect(await cardsOf('Cat')).toEqual(WITH_TENT);
   });
 
@@ -136,12 +138,7 @@ test('the command refuses an argument that is no port', () => {
     expect(folders()).toBe(before - 1);
     await find(tab, 'h1', 'The command has ended.');
     expect(await start(new URL(url).port)).toBe(url);
-    await ready('Switch Cat off');
+    await ready('Only Ann online');
     expect(await cardsOf('Cat')).toEqual(AT_FIRST);
   });
 });
-
-async function savePicture(): Promise<void> {
-  await cardsOf('Bob');
-  writeFileSync(`${ROOT}docs/pictures/phones.webp`, await tab.picture('webp'));
-}
