@@ -99,6 +99,6 @@ test('hearsay seen import reads a list that Windows saved', async () => {
     expect(await run(['seen', 'import', '--topic', 'any', '--dir', join(dir, 'node')], saved)).toEqual({
       code: 0,
       output: ['1 ids'],
-      errors: saved === list ? [expect.stringContaining('No app "any" has run in')] : [],
+      errors: saved === list ? [expect.stringContaining('These ids apply once the app "any" first runs in')] : [],
     });
 });

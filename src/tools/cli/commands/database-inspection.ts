@@ -48,12 +48,7 @@ export function addStore(program: Command, terminal: Terminal): void {
   add('import', 'add the output of `export`, read from standard input; the node must be stopped').action(
     async ({ dir, topic }: SeenOptions) => {
       const { importSeen } = await import('../../../store/seen/seen-export-import.ts');
-      const isNew = (): void =>
-        note(
-          terminal,
-          `No app "${topic}" has run in ${dir} yet. If one should have, check --dir and --topic.`,
-          'yellow',
-        );
+      const isNew = (): void => note(terminal, `These ids apply once the app "${topic}" first runs in ${dir}.`);
       line(terminal, `${await importSeen(dir, topic, linesOf(terminal), damaged, isNew)} ids`);
     },
   );
