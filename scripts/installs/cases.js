@@ -1,6 +1,7 @@
 // Ten lines of app for each way to install, build and test. `file` is the packed package, `git` the address of its
 // repository, and `commit` the newest one there.
 import { readFileSync } from 'node:fs';
+import { transformSync } from 'esbuild';
 
 function blocksIn(page, language) {
   const text = readFileSync(new URL(`../../${page}`, import.meta.url), 'utf8');
@@ -14,10 +15,11 @@ const [JEST_CONFIG] = blocksIn('docs/guides/testing.md', 'json');
 const JEST_COMMAND = blocksIn('docs/guides/testing.md', 'sh')[0].trim().split(' ');
 
 /** The README's program gets its three parts above the last line. */
-const [CHAT, TRUST, OPERATOR, RESTART] = blocksIn('README.md', 'js');
+const [CHAT, TRUST, OPERATOR, RESTART] = blocksIn('README.md', 'ts');
 const [STORE] = blocksIn('docs/guides/stores.md', 'js');
+const WHOLE_CHAT = CHAT.replace(/.*\n$/, (last) => TRUST + OPERATOR + RESTART + last);
 const README = {
-  'chat.mjs': CHAT.replace(/.*\n$/, (last) => TRUST + OPERATOR + RESTART + last),
+  'chat.mjs': transformSync(WHOLE_CHAT, { loader: 'ts' }).code,
   'store.mjs': STORE,
 };
 

@@ -12,6 +12,7 @@ import process from 'node:process';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { build } from 'esbuild';
+import ts from 'typescript';
 import { openWine } from './wine.js';
 
 const TIMEOUT_MS = 60_000;
@@ -117,13 +118,14 @@ async function inRuntime([name, wanted, command, ...args]) {
 
 /** Saves the README's complete programs, and installs what they import. @returns their files */
 function readmePrograms() {
-  const programs = [...readFileSync(join(root, 'README.md'), 'utf8').matchAll(/^```js\n(.*?)^```/gms)]
+  const programs = [...readFileSync(join(root, 'README.md'), 'utf8').matchAll(/^```ts\n(.*?)^```/gms)]
     .map(([, code]) => code)
     .filter((code) => /^import .*createNode/m.test(code) && code.includes('// →'));
   const imports = programs.join('').matchAll(/^import .* from '(?!node:|hearsay)((?:@[\w-]+\/)?[\w-]+)/gm);
   npm('install', ...new Set([...imports].map(([, name]) => name)));
   return programs.map((code, i) => {
-    writeFileSync(join(dir, `readme-${i}.mjs`), code);
+    // Unlike esbuild, the compiler keeps the comments that say what the program prints.
+    writeFileSync(join(dir, `readme-${i}.mjs`), ts.transpile(code, { module: 'esnext', target: 'es2023' }));
     return `readme-${i}.mjs`;
   });
 }

@@ -156,6 +156,14 @@ describe('the compiler', () => {
     expect(errorsIn([...blocksIn('ts'), names, wrong])).toEqual([expect.stringMatching(/^wrong:1: TS7006/)]);
   });
 
+  test("the README's program compiles under `strict`, with all its parts", () => {
+    const parts = pages.find(({ path }) => path === 'README.md')!.blocks.filter(({ language }) => language === 'ts');
+    const program = { ...parts[0]!, code: parts.map(({ code }) => code).join('\n') };
+    expect(parts).toHaveLength(4);
+    // The app's sending method has an empty body.
+    expect(errorsIn([program], { noUnusedParameters: false })).toEqual([]);
+  });
+
   test('JavaScript uses only exports, members and options that exist', () => {
     const code = "import { join } from 'hearsay';\ntrip.sent('hello');\ntrip.invite({ persons: 2 });\nnowhere();";
     const wrong = { path: 'wrong', line: 0, language: 'js', code };

@@ -3,6 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from '@jest/globals';
+import { transformSync } from 'esbuild';
 import { builtFile, spawnModule } from '../support/child.ts';
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
@@ -21,7 +22,7 @@ function addAboveLastLine(program: string, addition: string): string {
 async function expectCommentedOutput(program: string): Promise<void> {
   const output = [...program.matchAll(/; \/\/ → (.*)$/gm)].map(([, line]) => line);
   expect(output).not.toEqual([]);
-  writeFileSync(builtFile('front-page.js'), program);
+  writeFileSync(builtFile('front-page.js'), transformSync(program, { loader: 'ts' }).code);
   const child = spawnModule('front-page.js', [], directory);
   const { code } = await child.ended;
   expect({ code, errors: child.errors, output: child.output }).toEqual({ code: 0, errors: '', output });
