@@ -122,8 +122,8 @@ test('the React components show the chat and the list', async () => {
     `import { createNode } from 'hearsay';
     import { openDoc } from 'hearsay/yjs';
     ${REACT_PAGE}
-    import { Chat } from './group-chat-react.js';
-    import { List } from './shared-documents-react.js';
+    import { Chat } from './groups-react.js';
+    import { List } from './documents-react.js';
 
     const chat = await (await createNode({ dir: './react', name: 'Ann', listen: false })).group('chat');
     const list = openDoc(chat).getArray('shopping');
