@@ -13,7 +13,10 @@ export interface Link {
   /** Bytes sent over the link's current connection. `receivedBytes` has the same scope. */
   readonly sentBytes: number;
   readonly receivedBytes: number;
-  /** The latest round-trip time. Each call of `links()` starts a new measurement, which the next call reports. */
+  /**
+   * The latest round-trip time, or `undefined`. `links()` starts a measurement unless a ping is still unanswered, and
+   * calls after the answer report it.
+   */
   readonly rttMs: number | undefined;
   /** The newest version of the link protocol that the peer speaks. */
   readonly version: number;
@@ -28,18 +31,23 @@ export interface NodeMetrics {
   readonly receivedBytes: number;
   /** The number of failed dials. */
   readonly failedDials: number;
-  /** The number of connections that this node refused. */
+  /** Connections and uploads that this node refused, as for the event `refused`. */
   readonly refused: number;
-  /** The number of rumors that this node retained for pals, and dropped before it could deliver them. */
+  /** Messages for pals that were dropped before delivery. They count once the pal is connected. */
   readonly lost: number;
   /** The number of message ids in the seen-set. */
   readonly seen: number;
-  /** The metrics of each topic, each open group, and each running app that gossips outside a group. */
+  /**
+   * `AppMetrics` for each running app that gossips, each topic and each open group, including the hidden one of your
+   * linked devices. An app that runs with `{ in: group }` has no entry of its own, since its messages travel as those
+   * of the group.
+   */
   readonly apps: readonly AppMetrics[];
   /** Present with the option `outbox`. */
   readonly outbox?: OutboxMetrics;
 }
 
+/** The state of this device's outbox. */
 export interface OutboxMetrics {
   /** Each of `keepers`. `connecting` lasts until the first dial has an outcome. `outdated` serves no outboxes. */
   readonly keepers: readonly {
@@ -53,19 +61,26 @@ export interface OutboxMetrics {
   readonly bodies: number;
   /** The devices that the user has added, and those of them that have said that they read this outbox. */
   readonly pals: number;
+  /** Counts only those that read at one of this node's relays. */
   readonly readers: number;
   /** Whether a relay had no room for the last upload. */
   readonly isFull: boolean;
 }
 
+/** The traffic of one app, topic or group. */
 export interface AppMetrics {
+  /** The name of the app or topic. A group has an internal one that starts with `group/`. */
   readonly name: string;
+  /**
+   * For a group, this and the next two count what it floods, including heartbeats, and nothing that anti-entropy
+   * transfers.
+   */
   readonly published: number;
   readonly received: number;
   readonly relayed: number;
   /**
    * Traffic counts for each peer that subscribes to this app, that this app subscribes to, or that is a pal to which
-   * this node has yet to send some of the app's messages.
+   * this node has yet to send some of the app's messages. A group lists its neighbours.
    */
   readonly peers: readonly PeerMetrics[];
 }
@@ -81,6 +96,6 @@ export interface PeerMetrics {
   readonly copies: number;
   /** Messages that this node did not send, because the peer already had them. */
   readonly spared: number;
-  /** Messages pending for the peer, whether it is online or not. */
+  /** Messages pending for the peer, whether it is online or not. A group counts only those queued on an open link. */
   readonly waiting: number;
 }

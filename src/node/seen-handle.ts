@@ -10,7 +10,8 @@ export interface SeenHandle {
   /** A cold Observable of the seen-set's entries on disk, oldest first, each rumor id once. */
   replay(): Observable<SeenEntry>;
   /**
-   * Adds rumor ids to the seen-set, dated now. Resolves with their count once they are on disk.
+   * Adds rumor ids to the seen-set, dated now. Resolves with their count once they are on disk. An app that has never
+   * run then starts with `onLoad`, and not with `onInit`.
    * @throws HearsayError `HEARSAY_BAD_DATA` for an invalid entry, `HEARSAY_STORE_FAILED`, `HEARSAY_CLOSED`; and any
    *   error of the stream
    */

@@ -16,6 +16,7 @@ export interface Member {
 export interface PublicExport {
   readonly name: string;
   readonly entry: string;
+  readonly hasDocstring: boolean;
   /** For a function, these are the members of its inline parameter and return types. */
   readonly members: ReadonlyMap<string, Member>;
   /** The string literals that the type itself can be. */
@@ -54,7 +55,11 @@ export function publicExports(): PublicExport[] {
       if (!found.has(symbol)) found.set(symbol, { name: alias.name, entry });
     }
   const reader = new TypeReader(checker, new Set([...found.keys()].flatMap(({ declarations = [] }) => declarations)));
-  return [...found].map(([symbol, names]) => ({ ...names, ...reader.read(symbol) }));
+  return [...found].map(([symbol, names]) => ({
+    ...names,
+    hasDocstring: symbol.getDocumentationComment(checker).length > 0,
+    ...reader.read(symbol),
+  }));
 }
 
 class TypeReader {

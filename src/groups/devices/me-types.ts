@@ -7,7 +7,7 @@ import type { Backup } from './backup/backup.ts';
 /** One of your devices. */
 export interface Device {
   readonly id: PeerId;
-  /** The device's name among your devices, such as `Chrome on Android`. */
+  /** Its name among your devices, such as `Chrome on Android`, or in Node the host name. */
   readonly name: string;
   readonly isThis: boolean;
   readonly online: boolean;
@@ -15,6 +15,7 @@ export interface Device {
 
 /** A device that has opened your link from {@link Me.link}, and wants to be one of yours. */
 export interface Newcomer {
+  /** The name of the device that has your link. */
   readonly name: string;
   /**
    * A confirmation code of six digits, such as `123 456`, for your user to compare. The new device shows the same code,
@@ -60,7 +61,10 @@ export interface StillThere {
  * enumerable, say what the call could not check, or has left to the user.
  */
 export interface DeviceRemoval extends ReadonlyArray<StillThere> {
-  /** The groups with a keeper that could not be read. Work of the lost device that only that keeper holds is lost. */
+  /**
+   * The groups with a keeper that could not be read. Work of the lost device that only that keeper holds is lost. Each
+   * of these groups also raises `unheard`.
+   */
   readonly unread: readonly string[];
   /** The backups that the device made, and that still work. If it was stolen, revoke them. */
   readonly backups: readonly SavedBackup[];

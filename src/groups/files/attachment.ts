@@ -10,8 +10,12 @@ export interface Attachment {
   readonly file: string;
   /** The file's size in bytes. */
   readonly size: number;
+  /** The file name that the sender chose, which `attach` sanitises. */
   readonly name: string;
-  /** The media type, such as `image/jpeg`. */
+  /**
+   * The media type that the sender chose, such as `image/jpeg`. `attach` sanitises it too, so HTML has
+   * `application/octet-stream`.
+   */
   readonly type: string;
   /** The key that encrypts the file at keepers, which are not in the group. */
   readonly key: string;

@@ -7,10 +7,17 @@ import type { ChunkRange } from './chunk-layout.ts';
 
 /** The progress of a file's download. */
 export interface FileProgress {
+  /** The bytes that are on this device. Until the file is whole, it can be up to 256 KiB too low. */
   readonly loadedBytes: number;
-  /** The number of members from which the file is being downloaded. 0 while nobody who has the file is online. */
+  /**
+   * The number of devices from which the rest comes. It is 0 until the first of them answers, and while nobody who has
+   * the file is online.
+   */
   readonly from: number;
-  /** No member who is online has the file, and no keeper does. Loading waits for somebody who does. */
+  /**
+   * `true` once every online member and every keeper has been asked in vain, which takes about 3 s, and absent
+   * otherwise. Loading waits for somebody who has the file.
+   */
   readonly isUnavailable?: true;
 }
 
@@ -25,8 +32,8 @@ export interface LoadOptions {
 /** A file of a group. Its name and media type are sanitised, so they are safe to use whoever wrote them. */
 export interface GroupFile extends Attachment {
   /**
-   * Emits the latest progress, and each change. Completes when the whole file is here, or loading ends. Does not load
-   * the file itself.
+   * Emits the latest `FileProgress`, and each change. It completes when the whole file is here, or loading ends. It
+   * does not load the file, and emits nothing for a missing file until loading begins.
    */
   readonly progress$: Observable<FileProgress>;
   /**
@@ -50,11 +57,15 @@ export interface GroupFile extends Attachment {
    */
   url(options?: LoadOptions): Promise<string>;
   /**
-   * Streams the content, also while the file is still loading.
+   * Streams the content, also while the file is still loading. Throws `HEARSAY_BAD_CONFIG` unless `from` is a whole
+   * number from 0 to `size`.
    * @param options.from the byte offset at which to start. The bytes before it load later
    */
   stream(options?: { readonly from?: number }): ReadableStream<Uint8Array>;
-  /** Stops the file's download. The chunks downloaded so far stay. An automatic download resumes after a restart. */
+  /**
+   * Stops loading. The loaded chunks stay, and the next call resumes. A partly loaded file of up to `files.load`
+   * resumes by itself when the group is next opened.
+   */
   stop(): void;
   /**
    * Deletes the file on this device, to free its room. Asking for it loads it again, if somebody else has it.

@@ -56,6 +56,7 @@ export interface Gossipsub {
   removeEventListener(type: 'message', listener: (event: GossipsubEvent) => void): void;
 }
 
+/** The event in which gossipsub delivers a message. */
 export interface GossipsubEvent {
   readonly detail: { readonly topic: string; readonly data: Uint8Array };
 }

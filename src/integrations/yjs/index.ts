@@ -16,8 +16,10 @@ export type { ProviderEvents } from './provider-emitter.ts';
 const opened = new WeakMap<AnyGroup, Map<string, Y.Doc>>();
 
 /**
- * Opens a Yjs document of the group. Each call returns the same `Y.Doc` until you destroy it. Its content loads a
- * moment later, so observers that you add at once see everything. `doc.whenSynced` rejects if the group is closed.
+ * Returns the group's `Y.Doc` of that name, by default `doc`. It is the same object at each call with the same `group`
+ * object, until you destroy it. It fills a moment later, so observers that you add at once see everything.
+ * `doc.whenSynced` waits for that, and rejects with `HEARSAY_CLOSED` if the group was closed already. Throws
+ * `HEARSAY_BAD_CONFIG` if `group` is no group.
  * @param name for more than one document in a group
  * @example const list = openDoc(trip).getArray<string>('shopping');
  */
@@ -44,7 +46,9 @@ export function openDoc(group: AnyGroup, name: string = 'doc'): Y.Doc {
 }
 
 /**
- * Resolves when every change up to now is on this device's disk, in each group that shares the document.
+ * Resolves once every change so far is on this device's disk, in each group that shares the document. It rejects if a
+ * change cannot be saved, with `HEARSAY_REFUSED` for a reader's change, with `HEARSAY_CLOSED` for a change after its
+ * provider or group was closed, and with `HEARSAY_BAD_CONFIG` if no group has ever shared the document.
  * @example list.push(['milk']); await whenSaved(doc);
  * @throws HearsayError if it cannot be saved, or if no group shares the document
  */

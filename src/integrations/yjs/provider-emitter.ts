@@ -18,6 +18,7 @@ type Listener<Event> = (event: Event) => void;
 export class ProviderEmitter {
   readonly #listeners = new Map<string, Set<Listener<never>>>();
 
+  /** Accepts any name, since editors also listen for the events of other providers. */
   on<Name extends keyof ProviderEvents>(name: Name, listener: Listener<ProviderEvents[Name]>): void;
   on(name: string, listener: Listener<never>): void;
   on(name: string, listener: Listener<never>): void {

@@ -9,7 +9,7 @@ import type { Listening } from '../../transport/transport.ts';
 
 /** A person on your local network who is also searching for people. */
 export interface NearbyPerson {
-  /** A random id, which tells apart people with the same name. */
+  /** A random id, which tells apart people with the same name. It is no peer id. */
   readonly id: string;
   /** The display name that the person chose. It is not verified. */
   readonly name: string;

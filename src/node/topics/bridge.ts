@@ -52,6 +52,10 @@ export interface Bridge extends AsyncDisposable {
    * because they were too large or had no hops left.
    */
   readonly dropped: number;
+  /**
+   * An event for each dropped message. There is none for a message that `filter` rejects, or that the other topic
+   * refuses as `known`.
+   */
   readonly events$: Observable<BridgeEvent>;
   /**
    * Closes the bridge, but does not leave the topics. Resolves once each message that was sent with `topic.gossip`
@@ -195,7 +199,9 @@ export class TopicBridge implements Bridge {
 }
 
 /**
- * Connects two topics. It works until you leave one of them or close the bridge.
+ * Connects two topics. It works until you leave one of them or close the bridge. It copies all messages of `from` to
+ * `to`, also those that this node sends. Throws `HEARSAY_BAD_CONFIG` for an unknown option, if an argument is no topic,
+ * or if both are the same topic.
  * @example
  * const [news, archive] = [await node.join({ name: 'news' }), await node.join({ name: 'archive' })];
  * bridge(news, archive, { filter: (bytes) => bytes.length < 1000 });

@@ -14,7 +14,10 @@ import { UnreadQueue, type UnreadLimits } from '../../base/util/unread-queue.ts'
  * }
  */
 export interface TopicSubscription extends AsyncIterableIterator<Uint8Array>, AsyncDisposable {
-  /** The number of messages that this local subscription lost because it read too slowly. */
+  /**
+   * The number of messages that this reader has lost. Past `limits.maxUnread` unread messages or 8 MiB, it loses the
+   * oldest.
+   */
   readonly lost: number;
   /**
    * Ends this local subscription. Its unread messages are kept for the topic's next local subscription, except those

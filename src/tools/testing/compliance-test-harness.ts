@@ -22,6 +22,7 @@ export interface TransportUnderTest {
 
 /** One requirement of a transport, as a test. */
 export interface ComplianceCase {
+  /** The requirement, as a title for a test. */
   readonly name: string;
   /** Runs the case on a new transport from `make`. @throws Error saying what was expected and what happened */
   run(make: () => Promise<TransportUnderTest>): Promise<void>;

@@ -19,6 +19,7 @@ import { textOf } from './text-of.ts';
  * whichever message types (marks) it declares.
  */
 export type ShownApp = Pick<GossipApp, 'name' | 'poke' | 'config$' | 'events$' | 'trace$'> & {
+  /** Returns the `Explanation` of a message, or `undefined`. */
   explain(id: string): ReturnType<GossipApp['explain']>;
   readonly published$: Observable<Rumor>;
   readonly received$: Observable<Rumor>;

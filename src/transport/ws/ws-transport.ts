@@ -9,7 +9,8 @@ import type { Transport } from '../transport.ts';
 import type { WsTransportOptions } from './options.ts';
 
 /**
- * The default transport: WebSockets, for `ws://` and `wss://` addresses. You need it only to set options.
+ * The default transport: WebSockets, for `ws://` and `wss://` addresses. You need it only to set options. Throws
+ * `HEARSAY_BAD_CONFIG` for an invalid option.
  * @example createNode({ dir, listen: 'wss://0.0.0.0:443', transports: [wsTransport({ tls: { cert, key } })] })
  * @throws HearsayError `HEARSAY_BAD_CONFIG`
  */

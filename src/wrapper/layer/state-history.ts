@@ -14,9 +14,12 @@ export interface PastChange {
   readonly removed: number;
   /** The number of its other steps: writes, moves and edits of text. */
   readonly changed: number;
-  /** The one item that it touched. Absent if it touched several, or none. */
+  /** The one item that it touched, apart from fields outside any item. Absent if it touched several, or none. */
   readonly item?: ChangedItem;
-  /** The items and strings that it removed or overwrote. Typing under `text` is left out. */
+  /**
+   * A `GoneValue` for each item and string that it removed or overwrote, except by typing under `text`. A removed list
+   * or record gives one for each of its items.
+   */
   readonly gone: readonly GoneValue[];
 }
 
@@ -24,11 +27,16 @@ export interface PastChange {
 export interface GoneValue {
   readonly address: string;
   readonly action: 'removed' | 'overwritten';
-  /** The start of the string, or of the item's title or first string. */
+  /**
+   * The start of the string, or of the item's title or first string. It has up to 80 characters, as does `replacement`.
+   */
   readonly text?: string;
   /** The start of the string that overwrote it. */
   readonly replacement?: string;
-  /** The authors of the item and of its strings, named as in {@link PastChange.by}. Defaults have none. */
+  /**
+   * The authors of the item and of its strings, named as in `by`. Defaults have none, nor has a field that a migration
+   * made.
+   */
   readonly writers: readonly PeerId[];
   /** 1, and one more for each object in the item's lists. */
   readonly count: number;
@@ -38,6 +46,7 @@ export interface GoneValue {
 export interface GoneTarget {
   /** Its change, or several that overwrote it in turn. */
   readonly id: string | readonly string[];
+  /** That of the `GoneValue`. Changes that lack it are skipped. */
   readonly address: string;
 }
 
@@ -49,7 +58,11 @@ export interface ChangedItem {
   readonly address: string;
   /** A move is an edit, and so is a new or a removed field. */
   readonly action: 'added' | 'removed' | 'edited';
-  /** The start of a field such as `title` or `text`, after the change or before the removal. */
+  /**
+   * Up to 80 characters of the item's text after the change, or before its removal. The text comes from the first of
+   * these fields that has one: `title`, `name`, `text`, `label`, `content`, `task`, `todo`, `value`, `description`. A
+   * string is its own title.
+   */
   readonly title?: string;
 }
 

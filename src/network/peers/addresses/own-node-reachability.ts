@@ -9,7 +9,8 @@ export type PortMappingStatus = 'not-listening' | 'not-asked' | 'open' | 'closed
 export interface Reach {
   /**
    * The scope from which the node can be dialled. `anybody`: everywhere. `through-friends`: through pals that act as
-   * relays, from wherever those can be dialled. `network`: only its own network. `nobody`: it has to dial others.
+   * relays, from wherever those can be dialled. `network`: only its own network. `nobody`: it has to dial others. The
+   * node infers this from its addresses, and does not test them.
    */
   readonly who: 'anybody' | 'through-friends' | 'network' | 'nobody';
   /** A sentence for the user that says from where the node can be dialled, and how to improve that. */

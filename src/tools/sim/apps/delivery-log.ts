@@ -12,6 +12,7 @@ export type MessageSource =
       readonly events$: Observable<AgentEvent>;
     }
   | {
+      /** The stream of a group. The simulation reads `id`, `data` and `from.me` of each message. */
       readonly messages$: Observable<{
         readonly id: string;
         readonly data: unknown;
@@ -19,18 +20,25 @@ export type MessageSource =
       }>;
     };
 
+/** The fields of a rumor that the simulation reads. */
 export interface ObservedMessage {
   readonly id: string;
   readonly data: unknown;
   readonly hops: number;
 }
 
+/** The arrival of a message at one simulated person. */
 export interface MessageDelivery {
   /** The index of the simulated person who received the message, from 0. */
   readonly person: number;
-  /** The delay since the author sent the message, in ms. */
+  /**
+   * The time since the message was first published or received, which without proxy passing is when the author sent it.
+   */
   readonly afterMs: number;
-  /** The number of links that the first copy crossed. `undefined` in a group, where any member may supply a message. */
+  /**
+   * The links that its first copy crossed, which is exact only without proxy passing. It is `undefined` for a group,
+   * and for an app in a group.
+   */
   readonly hops: number | undefined;
 }
 

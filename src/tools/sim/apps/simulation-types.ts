@@ -28,7 +28,8 @@ export interface Simulation<App extends MessageSource> extends AsyncDisposable {
   /** Each person's app, by the person's index: the value returned by the `run` callback in the simulation's options. */
   readonly apps: readonly App[];
   /**
-   * Lets virtual time pass: timers fire, and messages arrive.
+   * Lets virtual time pass: timers fire, and messages arrive. A failing method of a wrapped object does not make it
+   * reject.
    * @throws the error of a handler that failed on an event that another person caused
    */
   pass(ms: number): Promise<void>;
@@ -48,7 +49,8 @@ export interface Simulation<App extends MessageSource> extends AsyncDisposable {
   /** Brings everyone back online. */
   back(): void;
   /**
-   * Lists the deliveries of a message, by increasing delay. Its author is not among the receivers.
+   * Lists the deliveries of a message, by increasing delay. Its author is not among the receivers. If several messages
+   * match, it lists the deliveries of all.
    * @param message the message's data, or a predicate on the data
    */
   heard(message: unknown): readonly MessageDelivery[];

@@ -120,9 +120,14 @@ const TWO_NAMES =
   'to have two names on each line, with a comma between them if they have spaces, and # before any other text';
 
 /**
- * Reads a list of edges, as published by SNAP and KONECT or saved by a spreadsheet: two names on each line. Names with
- * spaces need a comma, semicolon or tab between them, or quotes. Ignores further columns, a header, and lines that
- * start with # or %. Nodes are numbered from 0 in the order of their names in the text.
+ * Parses a `FriendGraph` from an edge list, as SNAP and KONECT publish them: two names on each line. Names with spaces
+ * need quotes, or a comma, semicolon or tab between them. A line with an empty cell in place of a name is refused.
+ * Below a header with usual column names, a line that contains the header's separator is split only there. Without such
+ * a header, a cell that contains a tab or a semicolon needs quotes. It ignores further columns, a header (usual column
+ * names, or words above numeric ids) with up to two titles above it, and lines that start with `#` or `%`, but refuses
+ * an ambiguous line: four or more words with only spaces between them, or `Ann Lee,5`. Names that differ only in case
+ * are two people, and `hearsay sim` warns of them. Nodes are numbered in the order of their first appearance. Throws
+ * `HEARSAY_BAD_CONFIG` with the line, also past its limits.
  * @throws HearsayError `HEARSAY_BAD_CONFIG` naming the line, also past 2,000,000 edges or 100,000 characters in a line
  */
 export function readEdgeList(text: string): FriendGraph {

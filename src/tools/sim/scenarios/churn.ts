@@ -12,8 +12,10 @@ import { cycleMs, grownNetwork, joinThrough, type ScenarioOutcome, type Scenario
  * overlay at the end.
  */
 export interface ChurnFigures {
+  /** The number of connected components at the end. `giantComponentShare` is the share of nodes in the largest. */
   readonly components: number;
   readonly giantComponentShare: number;
+  /** At the end: the share of nodes with a full active view. */
   readonly fullDegreeShare: number;
   /** Mean share of the live nodes that a message reaches. */
   readonly reliabilityMean: number;

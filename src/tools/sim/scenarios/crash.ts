@@ -7,6 +7,7 @@ import type { SimulatedNetwork } from '../simulated-network.ts';
 import { TraceHash } from '../trace-hash.ts';
 import { cycleMs, grownNetwork, type ScenarioOutcome, type ScenarioOptions } from './scenario-setup.ts';
 
+/** The results of the scenario `crash` for one share of crashed nodes. */
 export interface Crash {
   readonly share: number;
   /** Mean share of the surviving nodes that a message reaches, over the messages sent 5 to 15 s after the crash. */
@@ -21,7 +22,9 @@ export interface Crash {
   readonly cyclesToHeal: number | null;
 }
 
+/** The results of the scenario `crash`. */
 export interface CrashFigures {
+  /** One `Crash` for each entry of `shares`. */
   readonly crashes: readonly Crash[];
 }
 

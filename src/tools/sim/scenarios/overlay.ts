@@ -5,12 +5,14 @@
 import { averageShortestPath, clusteringCoefficient, componentSizes, flood, fullDegreeShare } from '../graph-stats.ts';
 import { grownNetwork, type ScenarioOutcome, type ScenarioOptions } from './scenario-setup.ts';
 
+/** The results of the scenario `overlay`. */
 export interface OverlayFigures {
   /** The mean distance in hops over all pairs of nodes. Above 10,000 nodes, it is sampled from 1,000 sources. */
   readonly averageShortestPath: number;
   readonly clusteringCoefficient: number;
   /** Share of nodes with a full active view. */
   readonly fullDegreeShare: number;
+  /** The mean hop count at which a flooded message reaches its last node. */
   readonly lastDeliveryHopMean: number;
   /** The mean number of copies of one flooded message that a node receives. */
   readonly copiesPerNode: number;

@@ -18,10 +18,14 @@ import { HonestNode } from '../honest-node.ts';
 import type { SimulatedNetwork } from '../simulated-network.ts';
 import { newNetwork, type ScenarioOutcome, type ScenarioOptions } from './scenario-setup.ts';
 
+/** The results of the scenario `strangers`. */
 export interface StrangersFigures {
   /** Share of the topics whose members are all connected. */
   readonly connectedShare: number;
-  /** The median time until a member has a neighbour, once its topic has two members. `mostFoundMs` is the maximum. */
+  /**
+   * The median time until a member has a neighbour, once its topic has two members. `mostFoundMs` is the maximum. A
+   * member that never gets a neighbour does not count.
+   */
   readonly medianFoundMs: number;
   readonly mostFoundMs: number;
   /**

@@ -38,12 +38,13 @@ export interface PageOptions {
 /** A web page that is being served to browsers on this machine. */
 export interface ShownPage extends AsyncDisposable {
   /**
-   * The URL to open. It contains the access key: anybody who has it can read everything, write as you and add friends.
+   * The address to open. It contains a key: anybody who has it can read everything, speak as you, and make friends. The
+   * key stays the same as long as you keep `dir`.
    */
   readonly url: string;
   /** Returns the page's URL, and a new single-use URL without the key. @internal */
   newAddress(): PageAddress;
-  /** Stops serving the page. The node keeps running. */
+  /** Stops the server, as `await using` does. The node runs on, and so does an `app` that you gave. */
   close(): Promise<void>;
 }
 
