@@ -78,7 +78,7 @@ export interface PassFigures {
 
 /**
  * Enough hops for 10,000 nodes. A rumor published at the end of its stem has to reach its origin (see
- * docs/manual/4-hiding-the-author.md).
+ * BENCHMARKS.md).
  */
 const DEFAULT_HOPS = 10;
 /** The interval between two rumors. `LINKED_APART_MS` applies to linked ones. */
