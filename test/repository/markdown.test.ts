@@ -19,6 +19,18 @@ test('only the table of releases names a commit', () => {
   expect(naming.map(({ path }) => path)).toEqual(['docs/concepts/compatibility.md', 'docs/protocol/vectors.md']);
 });
 
+test('only Compatibility, the changelog, the protocol and the baselines of benchmarks name a release', () => {
+  const mayName = /^(docs\/protocol\/|docs\/concepts\/compatibility|CHANGELOG|BENCHMARKS|test\/)/;
+  // A number with a unit is a quantity.
+  const release = /(?<![\w.-])0\.[1-9](?!\.?\d| (%|m?s\b|[kKMG]i?B))/;
+  const naming = pages
+    .filter(({ path }) => !mayName.test(path))
+    .flatMap(({ path, prose }) => prose.split('\n').map((line) => `${path}: ${line.replace(/`[^`]*`/g, '')}`))
+    .filter((line) => release.test(line));
+  expect(['A node of 0.7.', 'within 0.2 s'].map((text) => release.test(text))).toEqual([true, false]);
+  expect(naming).toEqual([]);
+});
+
 describe('tables', () => {
   function brokenTables({ path, prose, tables }: Page): string[] {
     const lines = prose.split('\n');

@@ -85,12 +85,7 @@ describe('the documents', () => {
   test.each(documents)('every command line in %s is valid', (path) => {
     const text = textIn(path);
     const typed = [...text.matchAll(/^```sh\n(.*?)^```$/gms)].flatMap(([, block = '']) => block.split('\n'));
-    const ofScenarios =
-      path === 'BENCHMARKS.md'
-        ? /### The overlay in simulation[^#]*/.exec(text)![0]
-        : path === 'docs/internals/simulator.md'
-          ? text
-          : '';
+    const ofScenarios = text.match(/^### The overlay (in simulation|under attack)$[^#]*/gm)?.join('') ?? '';
     const scenarios = spansIn(ofScenarios).filter((span) => /^[a-z-]+ --/.test(span));
     const lines = [...typed, ...spansIn(text)].filter((line) => /^(npx --offline )?hearsay [a-z-]/.test(line));
     expect([...lines, ...scenarios.map((scenario) => `hearsay sim ${scenario}`)].flatMap(faultsOf)).toEqual([]);
