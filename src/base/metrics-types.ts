@@ -4,9 +4,9 @@ import type { PeerId } from './ids.ts';
 /** A link to a peer. */
 export interface Link {
   readonly peer: PeerId;
-  /** Whether a friend relays the link, because neither end can dial the other. */
+  /** Whether the link goes through a relay, because neither end can dial the other. */
   readonly isCarried: boolean;
-  /** The friend who relays the link, if known. */
+  /** The id of that relay, if it is known. */
   readonly via: PeerId | undefined;
   /** The address that this node dialled. `undefined` if the peer dialled, or the link moved to a direct connection. */
   readonly address: string | undefined;
