@@ -25,6 +25,7 @@ export class GestureSync {
   readonly #changes: Subscription;
   /** The friends who are mutual only by the map, as of the last review. */
   #presumed: ReadonlySet<PeerId> = new Set();
+  #unheard: readonly PeerId[] | undefined;
   #isReviewDue = false;
 
   constructor(port: GestureSyncPort, map: DeviceMap) {
@@ -39,6 +40,18 @@ export class GestureSync {
     return this.#friends.filter((pal) => (this.#received(pal) ?? this.#shared(pal)) === undefined);
   }
 
+  /** The devices of the mutual friends who have not added this device on any of theirs. They may have lost them all. */
+  get unheard(): readonly PeerId[] {
+    const presumed = this.#presumed;
+    if (presumed.size === 0) return [];
+    this.#unheard ??= this.#port.pals
+      .people()
+      .flatMap(({ devices }) =>
+        devices.every((pal) => this.#received(pal) === undefined) ? devices.filter((pal) => presumed.has(pal)) : [],
+      );
+    return this.#unheard;
+  }
+
   hasAddedUser(pal: PeerId): boolean {
     const isKnown = this.#port.ownDevices().includes(pal) || this.#shared(pal)?.kind === 'hey';
     return isKnown && this.#received(pal)?.kind !== 'bye';
@@ -50,6 +63,7 @@ export class GestureSync {
 
   /** Call it after a change of the map. */
   reviewSoon(): void {
+    this.#unheard = undefined;
     if (!this.#isReviewDue) queueMicrotask(() => this.#review());
     this.#isReviewDue = true;
   }
@@ -62,6 +76,7 @@ export class GestureSync {
   #review(): void {
     this.#isReviewDue = false;
     if (this.#changes.closed) return;
+    this.#unheard = undefined;
     const before = this.#presumed;
     this.#presumed = new Set(
       this.#friends.filter((pal) => this.#received(pal) === undefined && this.hasAddedUser(pal)),

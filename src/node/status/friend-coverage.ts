@@ -7,7 +7,7 @@ import type { CorePort, GroupsPart } from '../groups-part.ts';
 import type { GossipStatus } from './status-stream.ts';
 
 type FriendCoveragePort = Pick<CorePort, 'events' | 'host'>;
-type Devices = Pick<GroupsPart, 'gestures' | 'isOurs'>;
+type Devices = Pick<GroupsPart, 'gestures' | 'isOurs' | 'backups' | 'personOf'>;
 
 const WARNED_DEVICES = 0.8 * MAX_FRIEND_DEVICES;
 
@@ -31,13 +31,16 @@ export class FriendCoverage {
       this.#port.events.emit({ type: 'many-friends', devices, limit: MAX_FRIEND_DEVICES });
   }
 
-  flagsOf(app: string): Pick<GossipStatus, 'needsMeeting' | 'unanswered' | 'isSyncing'> {
-    const unanswered = this.#leftOutBy(app).length;
+  flagsOf(app: string): Pick<GossipStatus, 'needsMeeting' | 'unanswered' | 'unansweredBy' | 'isSyncing'> {
+    const { gestures, backups } = this.#devices;
+    const leftOut = this.#leftOutBy(app);
+    const unanswered = [...leftOut, ...((backups?.restore() && gestures?.unheard) ?? [])];
+    const unansweredBy = [...new Set(unanswered.map((device) => this.#devices.personOf(device) ?? device))];
     const reachesNobody =
-      unanswered > 0 && unanswered >= [...this.#targets].filter((pal) => !this.#devices.isOurs(pal)).length;
+      leftOut.length > 0 && leftOut.length >= [...this.#targets].filter((pal) => !this.#devices.isOurs(pal)).length;
     return {
       ...(this.#targets.size > MAX_FRIEND_DEVICES && { needsMeeting: true }),
-      ...(unanswered > 0 && { unanswered }),
+      ...(unanswered.length > 0 && { unanswered: unanswered.length, unansweredBy }),
       ...(reachesNobody && { isSyncing: true }),
     };
   }

@@ -5,6 +5,7 @@ import type { AppOutbox, OutboxFlags } from '../../runtime/host/rumors/app-outbo
 import type { AppWriter } from '../writing/app-writer.ts';
 import { halfOf, type AttachedApp } from './attached-app.ts';
 import type { Audiences } from './audiences.ts';
+import type { BackupWriter } from '../backups/backup-writer.ts';
 import type { BodyUploads } from '../writing/body-uploads.ts';
 import type { OwnEnvelope, OwnChain } from '../core/own-chain.ts';
 import { hexOf, type ReadPosition } from '../core/read-position.ts';
@@ -31,6 +32,7 @@ export interface AppViewPort {
   readonly rounds: OutboxWriter;
   readonly mailReader: MailReader;
   readonly mailWriter: MailWriter;
+  readonly backupWriter: BackupWriter;
   readonly surveyor: StemSurveyor;
   readonly uploads: BodyUploads;
   /** `undefined` until the app has reported its config. */
@@ -182,7 +184,9 @@ export class AppView implements AppOutbox {
 
   get #isDue(): boolean {
     const writer = this.#port.writer();
-    return writer !== undefined && (writer.isDue || this.#port.mailWriter.hasNews(this.#app));
+    const { mailWriter, backupWriter } = this.#port;
+    if (writer === undefined) return false;
+    return writer.isDue || mailWriter.hasNews(this.#app) || backupWriter.isDue(this.#app.backupSource);
   }
 
   get #unsentStems(): ReturnType<typeof mailedStems> {
@@ -223,7 +227,7 @@ export class AppView implements AppOutbox {
     const isMirrored = (chain: OwnChain): boolean =>
       keepers.length === 0 ? chain.isConfirmed : keepers.some((keeper) => chain.isAt(keeper));
     if (![...records.chains.values()].every(isMirrored) || redemptions.hasUnposted) return true;
-    return this.#isDue || this.#port.writer()?.hasCutShort === true;
+    return this.#isDue || this.#app.isRecovering || this.#port.writer()?.hasCutShort === true;
   }
 
   get #hindrance(): WhyNot {

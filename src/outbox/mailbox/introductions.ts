@@ -127,7 +127,8 @@ export class Introductions {
   /** Where the peer finds this device, and its own first envelopes in the largest chains. */
   #directionsFor(peer: PeerId): Pick<IntroductionContent, 'at' | 'atMs' | 'after'> {
     const { records, keys } = this.#port;
-    const largest = [...records.chains].sort(([, a], [, b]) => b.bytes - a.bytes).slice(0, MAX_LISTED);
+    const shared = [...records.chains].filter(([context]) => kindIn(context) !== 'backup');
+    const largest = shared.sort(([, a], [, b]) => b.bytes - a.bytes).slice(0, MAX_LISTED);
     return {
       at: records.relays.keepers.slice(0, MAX_LISTED).map((keeper) => [keeper, this.#port.reservationAt(keeper)]),
       atMs: records.relays.saved.changedMs,

@@ -1,7 +1,7 @@
 /** A phone is lost, and another takes its place from a backup. */
 import { expect, test } from '@jest/globals';
 import '../../support/cheap-scrypt.ts';
-import { addressed, Circles, FAMILY, offer } from './circles.ts';
+import { addressed, Circles, eventsOf, FAMILY, offer } from './circles.ts';
 import type { Lender } from './lenders.ts';
 
 async function replace(town: Circles, lost: Lender, afterBackup: () => Promise<unknown>): Promise<Lender> {
@@ -41,4 +41,21 @@ test.each(['ann', 'bob'] as const)("Cat's reply reaches Ann although %s has lost
   });
   expect((name === 'ann' ? restored : ann).letters).toEqual(['Friday?']);
   expect(cat.app.replies()).toMatchObject([{ state: 'left' }]);
+});
+
+test('without an outbox, a reader hands a signed edit back, and the app is told of what it may lack', async () => {
+  const { town, ann } = await new Circles().household();
+  await offer(ann, 'a', FAMILY);
+  const restored = await replace(town, ann, () => offer(ann, 'a', FAMILY, 'edited'));
+  expect([restored.shown, eventsOf(restored, 'unrecovered').length]).toEqual([['edited'], 1]);
+});
+
+test('an answer whose key the backup lacks is reported', async () => {
+  const { town, ann, cat } = await new Circles().household();
+  await ann.post('a');
+  const restored = await replace(town, cat, () => cat.app.reply(cat.item('a').address, 'answer', 'Friday?'));
+  await town.until(restored.node.me.remove(cat.node.id, { now: true }));
+  await ann.app.reply(ann.app.replies()[0]!.address, 'answer', 'Yes');
+  await town.settle();
+  expect(eventsOf(restored, 'missed')).toMatchObject([{ count: 1 }]);
 });

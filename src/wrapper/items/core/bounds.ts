@@ -36,6 +36,14 @@ export function mayOffer(context: ItemContext, address: string, { told, hopsFrom
   return hopsFrom === undefined || peers.personOf(peer) !== peers.personOf(hopsFrom);
 }
 
+/** A backup sets back withdrawals, blocks and labels, and must not undo them for a version from the lost device. */
+export function isWithheld(context: ItemContext, address: string, { version, via }: Entry, peer: PeerId): boolean {
+  const { inheritances, secrets, peers, setup, isRecovering } = context;
+  if (isRecovering && secrets.has(address) && via !== setup.our) return true;
+  const inheritance = inheritances.get(address);
+  return inheritance?.version === version && inheritance.withheld.includes(peers.personOf(peer));
+}
+
 /** The bound that the current version of an own item seems to have, and that its secret here lacks. */
 export function missingBound(context: ItemContext, address: string, secret: Secret): 'labels' | 'hops' | undefined {
   const { entries, bodies, gossip } = context;

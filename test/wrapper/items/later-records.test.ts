@@ -1,0 +1,184 @@
+/** A backup is older than its device's items and replies, and the relay has the rest. */
+import { expect, test } from '@jest/globals';
+import '../../support/cheap-scrypt.ts';
+import { withGossip, type Backup } from '../../../src/index.ts';
+import { addressed, Circles, eventsOf, FAMILY, offer } from './circles.ts';
+import { DAY_MS, unsigned, type Lender, type Setup } from './lenders.ts';
+
+async function withRelay(setup: Setup = { marks: addressed }) {
+  const town = new Circles();
+  await town.startRelay();
+  const people = await town.household(setup);
+  const backUp = (one: Lender) => town.until(one.node.me.backup());
+  const lose = (one: Lender) => town.settle().then(() => town.stop(one));
+  const restore = async (lost: Lender, backup: Backup): Promise<Lender> => {
+    const next = await town.lender(`New${lost.name}`, { ...lost.setup, node: { ...lost.setup.node, backup } });
+    await town.until(next.node.me.remove(lost.node.id, { now: true }));
+    await town.pass(20_000);
+    return next;
+  };
+  return { ...people, backUp, lose, restore };
+}
+
+test.each([
+  ['signed', addressed],
+  ['unsigned', unsigned],
+])('a restored author edits and withdraws later %s items', async (_, marks) => {
+  const { town, ann, cat, backUp, lose, restore } = await withRelay({ marks });
+  const backup = await backUp(ann);
+  for (const id of 'ab') await ann.post(id);
+  expect(ann.node.me.isBackupStale).toBe(false);
+  await lose(ann);
+  const { address } = cat.item('a');
+  const next = await restore(ann, backup);
+  await next.post('a', 'edited');
+  expect(await next.app.withdraw('offer', 'b')).toBe(true);
+  await town.settle();
+  expect([cat.shown, cat.item('a').address, eventsOf(next, 'unrecovered')]).toEqual([['edited'], address, []]);
+});
+
+test('`run` resolves with the later items listed', async () => {
+  const { town, ann, backUp, lose } = await withRelay();
+  const backup = await backUp(ann);
+  for (let at = 0; at < 20; at += 1) await offer(ann, String(at), { to: [] });
+  await lose(ann);
+  const node = await town.until(town.node('Next', undefined, { ...ann.setup.node, backup }));
+  const run = node.run('lend', withGossip({}, { marks: addressed }));
+  expect(await town.until(run.then((app) => app.items('offer').length))).toBe(20);
+});
+
+test("friends who were away get the lost phone's last item and withdrawal from the next", async () => {
+  const { town, ann, mum, backUp, lose, restore } = await withRelay();
+  const backup = await backUp(ann);
+  await offer(ann, 'a', FAMILY);
+  await lose(mum);
+  await ann.app.withdraw('offer', 'a');
+  await offer(ann, 'b', FAMILY);
+  await lose(ann);
+  await lose(await restore(ann, backup));
+  expect(await town.visits(mum)).toEqual(['b']);
+});
+
+test('no new reader gets a withdrawn item, while the relay is down or afterwards', async () => {
+  const { town, ann, mum, bob, backUp, lose, restore } = await withRelay();
+  for (const id of 'ab') await offer(ann, id, FAMILY);
+  const backup = await backUp(ann);
+  await ann.app.withdraw('offer', 'a');
+  for (const one of [ann, mum]) await lose(one);
+  await town.stopRelay();
+  const next = await restore(ann, backup);
+  const dan = await town.lender('Dan', bob.setup);
+  await town.befriend(next, dan);
+  await town.until(next.node.pals.meet(dan.node.id, ['family']));
+  await town.settle();
+  expect([dan.shown, next.app.status.isSyncing]).toEqual([[], true]);
+  await town.startRelay();
+  await town.pass(120_000);
+  expect([next.shown, dan.shown, dan.ended]).toEqual([['b'], ['b'], []]);
+});
+
+test('a withdrawal ahead of the records also ends the address to which the item has moved', async () => {
+  const { town, ann, mum, bob, backUp, lose, restore } = await withRelay();
+  await offer(ann, 'a', {});
+  const backup = await backUp(ann);
+  await offer(ann, 'a', FAMILY);
+  for (const one of [ann, mum, bob]) await lose(one);
+  await town.stopRelay();
+  const next = await restore(ann, backup);
+  await next.app.withdraw('offer', 'a');
+  await town.startRelay();
+  await town.pass(120_000);
+  expect([next.shown, await town.visits(mum)]).toEqual([[], ['']]);
+});
+
+test('a label and a friendship that only the backup has bring nobody a later item', async () => {
+  const { town, ann, mum, bob, backUp, lose, restore } = await withRelay();
+  const backup = await backUp(ann);
+  await town.until(ann.node.pals.part(mum.node.id, ['family']));
+  await town.until(ann.node.pals.block(bob.node.id));
+  await offer(ann, 'family', FAMILY);
+  await offer(ann, 'friends', { hops: 1 });
+  await lose(ann);
+  const next = await restore(ann, backup);
+  expect([next.shown, mum.shown, bob.shown]).toEqual([['family', 'friends'], ['friends'], []]);
+  expect(eventsOf(next, 'unrecovered')).toMatchObject([{ detail: expect.arrayContaining([mum.node.id, bob.node.id]) }]);
+});
+
+test('a question that no friend had read arrives, and the restored asker reads its answer', async () => {
+  const { town, ann, bob, cat, backUp, lose, restore } = await withRelay();
+  const backup = await backUp(cat);
+  await ann.post('a');
+  await lose(bob);
+  await cat.app.reply(cat.item('a').address, 'answer', 'Friday?');
+  await lose(cat);
+  const next = await restore(cat, backup);
+  await town.start(bob);
+  await town.pass(20_000);
+  await ann.app.reply(ann.app.replies()[0]!.address, 'answer', 'Yes');
+  await town.settle();
+  expect(next.letters).toEqual(['Friday?', 'Yes']);
+});
+
+test('a revoked backup reads no records, not even those from before its revocation', async () => {
+  const { town, ann, backUp, lose } = await withRelay();
+  const backup = await backUp(ann);
+  await offer(ann, 'a', { to: [] });
+  await town.settle();
+  await town.until(ann.node.me.revoke(ann.node.me.backups[0]!.id));
+  await backUp(ann);
+  await offer(ann, 'b', { to: [] });
+  await lose(ann);
+  const thief = await town.lender('Thief', { ...ann.setup, node: { ...ann.setup.node, backup } });
+  await town.settle();
+  expect([thief.shown, await thief.app.withdraw('offer', 'a')]).toEqual([[], false]);
+  expect(eventsOf(thief, 'unrecovered')).toHaveLength(1);
+});
+
+test('under `pass` an item adds nothing for the backup, and the restored app is told', async () => {
+  const growth = [];
+  for (const hasBackup of [false, true]) {
+    const { town, ann, backUp, lose, restore } = await withRelay({ marks: unsigned, pass: 'stem', passWaitMs: DAY_MS });
+    const backup = hasBackup ? await backUp(ann) : undefined;
+    await town.settle();
+    const bytes = () => ann.node.metrics().outbox!.bytes;
+    const before = bytes();
+    await ann.post('a');
+    await town.pass(20_000);
+    growth.push(bytes() - before);
+    if (backup === undefined) continue;
+    await lose(ann);
+    const next = await restore(ann, backup);
+    expect(eventsOf(next, 'unrecovered')).toMatchObject([{ reason: expect.stringContaining('pass') }]);
+    expect(await next.app.withdraw('offer', 'a')).toBe(false);
+  }
+  expect(growth[1]).toBe(growth[0]);
+});
+
+test('under `pass`, a restored item that waited for a proxy is sent', async () => {
+  const setup = { marks: unsigned, pass: 'stem', passWaitMs: 60_000 } as const;
+  const { town, ann, mum, bob, backUp, lose, restore } = await withRelay(setup);
+  await town.stop(mum, bob);
+  await ann.post('a');
+  const backup = await backUp(ann);
+  await lose(ann);
+  await restore(ann, backup);
+  await town.start(bob);
+  await town.pass(180_000);
+  expect(bob.shown).toEqual(['a']);
+});
+
+test.each([true, false])(
+  'two restored friends meet, or are named. His old phone has met her new one: %s',
+  async (hasMet) => {
+    const { town, ann, bob, backUp, lose, restore } = await withRelay();
+    const backups = [await backUp(ann), await backUp(bob)] as const;
+    await lose(ann);
+    if (!hasMet) await lose(bob);
+    const hers = await restore(ann, backups[0]);
+    if (hasMet) await lose(bob);
+    const his = await restore(bob, backups[1]);
+    await hers.post('a');
+    await town.pass(20_000);
+    expect([his.shown, hers.app.status.unansweredBy]).toEqual(hasMet ? [['a'], undefined] : [[], [bob.node.id]]);
+  },
+);
