@@ -20,6 +20,8 @@ const loadRepair = /* @__PURE__ */ lazily(() => import('./database/corruption-re
 export interface StoreOptions {
   /** Times the expiry of the seen-set. The default is a system timer that keeps no process alive. */
   readonly clock?: Clock | undefined;
+  /** Ids expire only while this clock is confirmed. */
+  readonly wallClock?: Clock;
   /**
    * `process`: acknowledged writes survive a killed process. `power`: they also survive a power cut, since each group
    * commit is synced to the disk.
@@ -102,7 +104,7 @@ async function loadStore(
       options.durability === 'power',
       await readCompactionState(database.db),
     );
-    const damaged = await store.load((cause) => options.damaged?.(refusedBy(cause)), options.clock);
+    const damaged = await store.load((cause) => options.damaged?.(refusedBy(cause)), options.clock, options.wallClock);
     if (damaged > 0)
       repaired(`${damaged} damaged bytes in the journal`, 'some rumors, and perhaps some of the last commits');
   } catch (error) {

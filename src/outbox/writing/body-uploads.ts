@@ -1,5 +1,6 @@
 /** Sees to it that the relays have the bodies which one app lists, and no longer those that are over. I/O adapter. */
 import type { Clock } from '../../base/clock.ts';
+import { confirmedNow } from '../../base/confirmed-clock.ts';
 import { primitives } from '../../base/crypto/index.ts';
 import { untilOf, type BodyReference, type BodyReferences } from '../core/body-references.ts';
 import { DAY_MS } from '../core/read-position.ts';
@@ -126,7 +127,7 @@ export class BodyUploads {
   async erase(sessions: readonly KeeperSession[]): Promise<boolean> {
     const { references } = this;
     this.#catchUp(sessions, 'gone');
-    const old = new Set(references.expire(this.#port.clock.now()));
+    const old = new Set(references.expire(confirmedNow(this.#port.clock)));
     const erasing = references.unsettled.filter((id) => references.of(id)?.upload === 'erasing');
     const results = await inParallel([...new Set([...erasing, ...old])], BODY_WIDTH, async (id) => {
       const key = references.of(id)?.key;

@@ -1,4 +1,5 @@
 /** Deletes the own envelopes that are too old or too many. Readers find a gap, and the writer gets an event. */
+import { confirmedNow, localTimeOf } from '../../base/confirmed-clock.ts';
 import { ITEM_BYTES } from '../../keepers/wire.ts';
 import { revealGap } from '../core/drafts.ts';
 import { MAX_CHAIN_BYTES, type OwnEnvelope, type OwnChain } from '../core/own-chain.ts';
@@ -24,13 +25,13 @@ export class ChainTrimmer {
   trim(): number {
     const { records, clock } = this.#port;
     for (const [context, chain] of records.chains) {
-      const expired = chain.expired(clock.now());
+      const expired = chain.expired(confirmedNow(clock));
       const unsent = expired.filter(({ added, subject }) => added > chain.head.confirmed && subject === undefined);
       this.#delete(context, chain, expired);
       this.#report(context, unsent, 'age');
       this.#shed(context, chain, chain.oldest(chain.bytes - MAX_CHAIN_BYTES), 'size');
     }
-    return Math.min(...Array.from(records.chains.values(), ({ expiresMs }) => expiresMs));
+    return localTimeOf(clock, Math.min(...Array.from(records.chains.values(), ({ expiresMs }) => expiresMs)));
   }
 
   /** Frees this much of the user's quota in the largest chain of rumors that can. @returns whether one did */

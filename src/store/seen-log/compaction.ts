@@ -4,6 +4,7 @@
  */
 import { unref } from '#platform';
 import type { Clock } from '../../base/clock.ts';
+import { isConfirmed, onConfirmed } from '../../base/confirmed-clock.ts';
 import type { NodeLimits } from '../../base/limits.ts';
 import { readChecked, type Database } from '../database/abstract-level-operations.ts';
 import { BUCKET_MS, bucketOf, isBefore, LOG_START, valueKey, type LogPosition } from '../database/key-layout.ts';
@@ -65,7 +66,8 @@ export class Compaction {
   readonly #port: SeenLogCompactionPort;
   /**
    * The expiry clock. The wall clock may be wrong by a day and be corrected later, but expired ids do not come back. So
-   * this clock advances by at most one bucket an hour, and one at each start. It never goes back.
+   * this clock advances by at most one bucket an hour, and one when a handshake confirms the wall clock. It
+   * never goes back.
    */
   #expiryBucket: number;
   readonly #truncationPoints: TruncationPoints;
@@ -78,6 +80,10 @@ export class Compaction {
   /** The number of id records written to the seen-log since its small batches were last merged into larger ones. */
   #unmerged = 0;
   #merging = false;
+  #wallClock: Clock | undefined;
+  /** The time that has passed by the timers, which needs no confirmation. */
+  #runMs = 0;
+  #unfollow: (() => void) | undefined;
   #cancelExpiry: (() => void) | undefined;
 
   constructor(port: SeenLogCompactionPort, state: CompactionState | undefined) {
@@ -94,7 +100,9 @@ export class Compaction {
   }
 
   /** Expires old rumor ids now and every hour, until {@link stop}. Call it once the seen-log has been loaded. */
-  start(clock?: Clock): void {
+  start(clock?: Clock, wallClock?: Clock): void {
+    this.#wallClock = wallClock;
+    this.#unfollow = onConfirmed(wallClock, () => this.#expire());
     this.#unmerged = 0;
     this.#expire();
     if (clock !== undefined) return this.#schedule(clock);
@@ -110,6 +118,7 @@ export class Compaction {
   }
 
   stop(): void {
+    this.#unfollow?.();
     this.#cancelExpiry?.();
   }
 
@@ -143,7 +152,9 @@ export class Compaction {
 
   #expire(): void {
     const { seen, limits, now } = this.#port;
-    if (bucketOf(now()) > this.#expiryBucket) this.#expiryBucket += 1;
+    const mayAdvance = isConfirmed(this.#wallClock) || this.#runMs >= BUCKET_MS;
+    if (mayAdvance) this.#runMs = 0;
+    if (mayAdvance && bucketOf(now()) > this.#expiryBucket) this.#expiryBucket += 1;
     const expiryMs = this.#expiryBucket * BUCKET_MS;
     const expired: LogPosition = { bucket: bucketOf(expiryMs - limits.seenRetentionMs), sequence: 0 };
     seen.expireBefore(expired.bucket);
@@ -152,6 +163,7 @@ export class Compaction {
   }
 
   #runHourly(): void {
+    this.#runMs += EXPIRY_INTERVAL_MS;
     this.#expire();
     this.saveState();
     this.#merge({ bucket: this.#port.sequence.next.bucket, sequence: 0 });

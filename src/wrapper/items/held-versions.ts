@@ -18,11 +18,18 @@ export function endedAmong(held: readonly HeldItem[], { store, context }: ItemCo
     const { address, version } = parsed.type === 'head' ? parsed.head : parsed.candidate.version.head;
     newest.set(address, Math.max(version, newest.get(address) ?? 0));
   }
+  // An item that a wrong clock has ended will return, and needs its stem then.
+  const mayExpire = context.setup.isClockConfirmed?.() !== false;
   const isOver = ({ id, address, parsed }: HeldItem): boolean => {
-    if (parsed === undefined) return address !== undefined && context.entries.get(address)?.current?.id !== id;
+    const entry = context.entries.get(address ?? '');
+    if (parsed === undefined)
+      return address !== undefined && (entry === undefined ? mayExpire : entry.current?.id !== id);
     if (parsed.type !== 'version') return false;
     const { version } = parsed.candidate;
-    return store.isOver(version, context.nowMs) || version.head.version < (newest.get(version.head.address) ?? 0);
+    return (
+      store.isOver(version, mayExpire ? context.nowMs : 0) ||
+      version.head.version < (newest.get(version.head.address) ?? 0)
+    );
   };
   return held.filter(isOver).map(({ id }) => id);
 }
