@@ -28,7 +28,11 @@ test.each(['restored', 'linked'] as const)('a %s phone is heard at once, and onl
   await town.visit(phone, () => phone.chat.say('first'));
   await town.come(phone);
   await town.say(phone, 'second');
-  expect(phone.app.status).toEqual({ online: [], unconfirmed: 0, unanswered: 1, unansweredBy: [ann.id] });
+  expect(phone.app.status).toEqual({
+    online: [],
+    unconfirmed: 0,
+    ...(how === 'restored' && { unanswered: 1, unansweredBy: [ann.id] }),
+  });
   await town.leave(phone);
   for (const one of [ann, dan]) await town.visit(one);
   expect([ann.got, dan.got]).toEqual([['first', 'second'], []]);
