@@ -1,5 +1,6 @@
 /** Each cut of another device's log reads the relay first, and a removal that waits for it gives nothing new away. */
 import { expect, test } from '@jest/globals';
+import { defineMarks, withGossip } from '../../../src/index.ts';
 import { endOtherDevices } from '../../../src/integrations/share/page/own-access.ts';
 import { openDoc } from '../../../src/integrations/yjs/index.ts';
 import { addAt, itemsAt } from '../support/list-app.ts';
@@ -95,6 +96,32 @@ test.each([true, false])('with now: %s, new data wait for a removal that waits f
   expect(await world.until(removal)).toBe(now ? 'done' : 'refused');
   await world.settle();
   expect([seenBy(cat), seenBy(bob)]).toEqual([[['secret'], 'plan'], now ? [[], ''] : [['secret'], 'plan']]);
+});
+
+test.each([true, false])('with now: %s, apps and the status wait for the removal of a device', async (now) => {
+  const { world, relay, ann, bob, phone } = await atRelay();
+  for (const device of [phone, relay, bob]) await device.stop();
+  await bob.start({ keepers });
+  const run = async ({ node }: Device) => {
+    const app = await world.until(node.run('notes', withGossip({}, { marks: defineMarks({ note: String }) })));
+    const got: unknown[] = [];
+    app.received$.subscribe(({ data }) => got.push(data));
+    return { app, got };
+  };
+  const [author, friend] = [await run(bob), await run(ann)];
+  const isShown = () => JSON.stringify(ann.trip.people).includes('hiding');
+  await world.settle(3_000);
+  const removal = bob.node.me.remove(phone.id, { now }).catch(() => undefined);
+  await world.settle(500);
+  const calls = Promise.all([removal, author.app.publish('note', 'secret'), bob.trip.show('hiding')]);
+  await world.settle(5_000);
+  // Ann would pass both on.
+  expect([friend.got, isShown()]).toEqual([[], false]);
+  await world.until(calls);
+  await world.settle(60_000);
+  const lost = await run(await phone.start({ keepers }));
+  await world.settle();
+  expect([friend.got, isShown(), lost.got]).toEqual([['secret'], true, now ? [] : ['secret']]);
 });
 
 test.each([true, false])("with revoke: %s, the result names a removed device's last backup", async (revoke) => {
