@@ -4,9 +4,8 @@
  * `uploads` counts a node's bytes on its link to the relay. `relay` compares the relay's CPU for a visit beside 10,000
  * and 1,000 other outboxes. `link` compares a delivery between online friends with and without the option.
  */
-import { execFileSync, spawn } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -19,7 +18,7 @@ import { importBuild } from '../lib/baseline.js';
 import { treeCpuMs } from '../lib/machine.js';
 import { fillWithOutboxes } from '../lib/outbox-fills.js';
 import { startPostgres } from '../lib/postgres.js';
-import { SEED } from '../lib/relay-user.js';
+import { startRelay } from '../lib/relay-process.js';
 import { spread } from '../lib/statistics.js';
 
 /** @type {typeof import('hearsay')} */
@@ -35,18 +34,6 @@ const [NODES, BURST, WARM_BURSTS, BURSTS] = [5, 100, 60, 150];
 
 /** @typedef {Awaited<ReturnType<typeof come>>} Person */
 /** @typedef {(person: Person) => unknown} Work */
-
-/** @param {string[]} place the flag and the value that name its store */
-async function startRelay(place) {
-  const bin = fileURLToPath(new URL('../../dist/cli/bin.js', import.meta.url));
-  const args = ['relay', '--host', '127.0.0.1', '--port', '0', '--json', '--store', '20GB', ...place];
-  const env = { ...process.env, HEARSAY_SEED: SEED.toString('hex') };
-  const child = spawn(process.execPath, [bin, ...args], { env, stdio: ['ignore', 'pipe', 'inherit'] });
-  const [line] = await once(child.stdout, 'data');
-  child.stdout.resume();
-  const { url } = JSON.parse(String(line).split('\n')[0] ?? '');
-  return { url, cpuMs: () => treeCpuMs(Number(child.pid)), stop: () => (child.kill(), once(child, 'exit')) };
-}
 
 /** @param {string} name @param {string} url @param {Partial<import('hearsay').NodeOptions>} [options] */
 async function come(name, url, options) {
