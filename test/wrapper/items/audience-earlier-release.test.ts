@@ -1,10 +1,10 @@
-/** Audiences beside friends, a relay and an own device of release 0.7, over real sockets. */
+/** Audiences beside friends, a relay and an own device of releases 0.7 and 0.8, over real sockets. */
 import { expect, test } from '@jest/globals';
 import * as today from '../../../src/index.ts';
 import { closedLater, relayOptions } from '../../keepers/server/open/earlier-clients.ts';
 import { newDir } from '../../store/keeper/embedded.ts';
 import { befriend, next } from '../../support/nodes.ts';
-import { SEVENTH, versionOf } from '../../support/version.ts';
+import { EIGHTH, SEVENTH, versionOf } from '../../support/version.ts';
 import { Addressed, FAMILY } from './circles.ts';
 import { schemas } from './lenders.ts';
 
@@ -74,3 +74,38 @@ test('an own device of 0.7 offers an item with `to` to nobody, and ignores the f
   await phone.post('new', FAMILY);
   for (const one of [bob, cat]) expect(await one.shows('near!', 'new')).toBe('near!,new');
 });
+
+test('beside a friend, a laptop and a relay of 0.8, a restored phone withdraws a later item', async () => {
+  const old = await versionOf(EIGHTH);
+  const options = { keepers: closedLater(await old.createNode(relayOptions())).addresses, outbox: true };
+  const [ann, bob] = [await start(today, options), await start(old, options)];
+  await befriend(ann.node, bob.node);
+  const link = await ann.node.me.link({ confirm: () => Promise.resolve(true) });
+  const laptop = await start(old, { ...options, link });
+  const backup = await ann.node.me.backup();
+  await laptop.post('desk', {});
+  await next(ann.app.items$('offer'), (all) => all.some(({ isMine }) => isMine));
+  await laptop.leave();
+  await ann.post('bike', {});
+  await bob.shows('bike', 'desk');
+  await ann.leave();
+  const restored = await start(today, { ...options, backup });
+  await restored.shows('bike', 'desk');
+  expect([await restored.app.withdraw('offer', 'bike'), await restored.app.withdraw('offer', 'desk')]).toEqual([
+    true,
+    true,
+  ]);
+  await next(bob.app.items$('offer'), (all) => all.length === 0);
+}, 60_000);
+
+test.each(['0.8', 'today'])(
+  'the other release restores a backup of %s with its items',
+  async (maker) => {
+    const old = await versionOf(EIGHTH);
+    const ann = await start(maker === '0.8' ? old : today);
+    await ann.post('tent', {});
+    const restored = await start(maker === '0.8' ? today : old, { backup: await ann.node.me.backup() });
+    expect([await restored.shows('tent'), await restored.app.withdraw('offer', 'tent')]).toEqual(['tent', true]);
+  },
+  60_000,
+);
