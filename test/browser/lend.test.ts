@@ -380,7 +380,7 @@ async function expectUsable(tab: Tab, name: string): Promise<void> {
     await visit(cat, () => find(cat, '.card b', 'Flat keys'));
   });
 
-  test('the newest backup brings friends and offers to a new phone, and a failed restore loses nothing', async () => {
+  test('the newest backup brings later offers and chats to a new phone, and a failed restore loses nothing', async () => {
     const backup = await visit(ann, async () => {
       await go(ann, 'Me');
       await press(ann, 'Make a backup');
@@ -397,8 +397,22 @@ async function expectUsable(tab: Tab, name: string): Promise<void> {
       await press(ann, 'End older backups');
       await press(ann, 'End older backups', 'dialog');
       await find(ann, 'body:not(:has(dialog)) .actions button:only-child', 'Make a backup');
+      await offer(ann, 'Canoe');
       return { words, bytes };
     });
+    const say = async (tab: Tab, text: string): Promise<void> => {
+      await enter(tab, '[aria-label=Message]', text);
+      await find(tab, '.lines p', text);
+      await dismiss(tab);
+    };
+    const answer = async (tab: Tab, chat: string, last: string, text: string): Promise<void> => {
+      await go(tab, 'Chats');
+      await press(tab, chat);
+      await find(tab, '.lines p', last);
+      await say(tab, text);
+    };
+    await visit(bob, () => press(bob, 'Canoe').then(() => say(bob, 'On Sunday?')));
+    await visit(ann, () => answer(ann, 'Bob: Canoe', 'On Sunday?', 'Gladly'));
     ann = await person('Ann');
     const stored = (): Promise<unknown> => ann.run(async () => [{ ...localStorage }, await indexedDB.databases()]);
     await visit(ann, async () => {
@@ -426,9 +440,20 @@ async function expectUsable(tab: Tab, name: string): Promise<void> {
       await find(ann, 'body:not(:has(dialog)) .list li:only-child');
       await go(ann, 'Lend');
       await find(ann, '.card b', 'Our car');
+      await press(ann, 'Canoe');
+      await press(ann, 'Withdraw');
+      await closed(ann);
+      await answer(ann, 'Bob: Canoe', 'Gladly', 'It is yours');
       await offer(ann, 'Sledge');
+      await go(ann, 'Friends');
+      await find(ann, '.notice', 'send them a new invite');
     });
-    await visit(bob, () => find(bob, '.card', 'SledgeAnn'));
+    await visit(bob, async () => {
+      await find(bob, '.card', 'SledgeAnn');
+      await until(async () => !(await texts(bob, '.card b')).includes('Canoe'), pause);
+      await answer(bob, 'Ann: Canoe', 'It is yours', 'Thank you');
+    });
+    await visit(ann, () => answer(ann, 'Bob: Canoe', 'Thank you', 'Have fun'));
   });
 
   test('a second device gets the name, the friends and the offers, once the first has said yes', async () => {

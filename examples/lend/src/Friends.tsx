@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'react';
 import { InviteSheet, PasteSheet } from './Invites.tsx';
-import { addLabel, block, blocked, part, removeLabel, unblock, type Friend } from './lend.ts';
+import { addLabel, block, blocked, part, removeLabel, unblock, useSending, type Friend } from './lend.ts';
 import { Empty, friendWith, Icon, Sheet, useAction } from './parts.tsx';
 
 const LABELS = ['Family', 'Neighbours', 'Work'];
@@ -23,6 +23,7 @@ export function Friends({ name, people, accept }: Props) {
   const [sheet, setSheet] = useState<string>();
   const shown = people.find(({ person }) => person === sheet);
   const sorted = people.toSorted((a, b) => nameOf(a).localeCompare(nameOf(b)));
+  const { unanswered } = useSending();
   const close = () => setSheet(undefined);
   return (
     <>
@@ -33,6 +34,11 @@ export function Friends({ name, people, accept }: Props) {
         </button>
         <button onClick={() => setSheet('paste')}>I have a link</button>
       </div>
+      {unanswered !== undefined && (
+        <p className="notice">
+          Some friends have not answered this device yet. If one of them has a new phone too, send them a new invite.
+        </p>
+      )}
       {people.length === 0 ? (
         <Empty icon="people" title="Start with one friend">
           Offers travel from friend to friend, so one is enough to see many.

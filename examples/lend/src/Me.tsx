@@ -32,7 +32,7 @@ export function Me({ hasFriends }: { hasFriends: boolean }) {
       <p>
         {me.backedUpMs === undefined
           ? 'Lend has no account. If you lose your only device, you need a backup to get your friends and offers back.'
-          : `You last made a backup on ${dayOf(me.backedUpMs)}. It helps only if you have saved its file and its words. Newer offers and chats are not in it.`}
+          : `You last made a backup on ${dayOf(me.backedUpMs)}. It helps only if you have saved its file and its words. It also brings back the offers and chats that you have sent since.`}
       </p>
       {me.isBackupStale && <p className="notice">Your friends or devices have changed. Make a new backup.</p>}
       <div className="actions">
