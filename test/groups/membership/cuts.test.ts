@@ -119,9 +119,10 @@ test.each([true, false])('with now: %s, apps and the status wait for the removal
   expect([friend.got, isShown()]).toEqual([[], false]);
   await world.until(calls);
   await world.settle(60_000);
+  expect([friend.got, isShown()]).toEqual([['secret'], true]);
   const lost = await run(await phone.start({ keepers }));
   await world.settle();
-  expect([friend.got, isShown(), lost.got]).toEqual([['secret'], true, now ? [] : ['secret']]);
+  expect(lost.got).toEqual(now ? [] : ['secret']);
 });
 
 test.each([true, false])("with revoke: %s, the result names a removed device's last backup", async (revoke) => {
