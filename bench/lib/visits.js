@@ -15,14 +15,15 @@ const RELAY = 'memory://relay';
 
 /**
  * Each person's friends. Of a file with pairs of ids, it takes the people that a breadth-first search finds first.
- * @param {number} size @param {string | undefined} graph @param {Below} below @returns {Promise<number[][]>}
+ * @param {number} size @param {string | undefined} graph @param {Below} below
+ * @param {string} [first] the id at which the search begins, by default at random @returns {Promise<number[][]>}
  */
-export async function friendsOf(size, graph, below) {
-  const { holmeKim, readEdgeList } = await built('tools/sim/gossip/friend-graph-models');
+export async function friendsOf(size, graph, below, first) {
+  const { holmeKim, readNamedEdgeList } = await built('tools/sim/gossip/friend-graph-models');
   if (graph === undefined) return holmeKim(size, 8, { below });
-  /** @type {number[][]} */
-  const all = readEdgeList(readFileSync(graph, 'utf8'));
-  const found = new Set([below(all.length)]);
+  /** @type {{ graph: number[][], names: string[] }} */
+  const { graph: all, names } = readNamedEdgeList(readFileSync(graph, 'utf8'));
+  const found = new Set([first === undefined ? below(all.length) : names.indexOf(first)]);
   for (const person of found) for (const friend of all[person] ?? []) if (found.size < size) found.add(friend);
   const people = [...found];
   return people.map((person) => (all[person] ?? []).map((one) => people.indexOf(one)).filter((at) => at >= 0));
@@ -42,16 +43,22 @@ export function drawVisits(perDay, allDays, below) {
   return visits;
 }
 
+/** The library and its simulator's parts. @param {string} checkout @returns {Promise<any>} */
+export async function loadBuild(checkout) {
+  const load = (/** @type {string} */ path) => import(String(pathToFileURL(join(checkout, 'dist', `${path}.js`))));
+  const paths = ['index', 'node/node', 'base/random', 'base/util/lazy-import', 'tools/sim/apps/virtual-time'];
+  const code = Object.assign({}, ...(await Promise.all([...paths, 'tools/sim/apps/simulated-links'].map(load))));
+  await code.loadAll();
+  return code;
+}
+
 /**
  * `run` starts the app of each visit, and returns the person's actions in order. Those within the visit are performed.
  * @param {{ checkout: string, outbox: boolean, friends: number[][], visits: Visit[][],
  *   run: (code: any, node: any, person: number, nowMs: () => number) => Promise<Action[]> }} world
  */
 export async function simulateVisits({ checkout, outbox, friends, visits, run }) {
-  const load = (/** @type {string} */ path) => import(String(pathToFileURL(join(checkout, 'dist', `${path}.js`))));
-  const paths = ['index', 'node/node', 'base/random', 'base/util/lazy-import', 'tools/sim/apps/virtual-time'];
-  const code = Object.assign({}, ...(await Promise.all([...paths, 'tools/sim/apps/simulated-links'].map(load))));
-  await code.loadAll();
+  const code = await loadBuild(checkout);
   const time = new code.VirtualTime();
   const wires = new code.LinkNetwork(time, () => 40);
   const remains = [...friends, []].map(() => ({ identity: code.createIdentity(), store: new MemoryLevel() }));
