@@ -37,11 +37,11 @@ function cpuMs() {
 /** @type {Board} */
 let board;
 
-/** As many warm up first. Each is saved at once. @param {number} count @param {(n: number) => unknown} step */
-async function msPerStep(count, step) {
+/** Each is saved at once. @param {number} count @param {(n: number) => unknown} step */
+async function msPerStep(count, step, warmUp = count) {
   let before = 0;
-  for (let n = 0; n < 2 * count; n += 1) {
-    if (n === count) before = cpuMs();
+  for (let n = 0; n < warmUp + count; n += 1) {
+    if (n === warmUp) before = cpuMs();
     step(n);
     await (board.written ?? board.saved)();
   }
@@ -71,8 +71,8 @@ export const person = {
     await board.saved();
     return digestOf(board.cards());
   },
-  /** @param {{ cards: number, changes: number, count: number }} size */
-  edit: ({ cards, changes, count }) => msPerStep(count, (n) => board.edit(editOf(changes + n, cards))),
+  /** @param {{ cards: number, changes: number, count: number, warmUp?: number }} size */
+  edit: ({ cards, changes, count, warmUp }) => msPerStep(count, (n) => board.edit(editOf(changes + n, cards)), warmUp),
   /** @param {number} count */
   async type(count) {
     await (board.type(0, NOTE), board.saved());

@@ -19,6 +19,8 @@ import {
 /** @import { History } from '../lib/store-runs.js' */
 
 const STEPS = 200;
+/** The edits from one of a store's checkpoints to the next. */
+const CYCLE = 1_024;
 const SYSTEMS = {
   friends: { title: 'hearsay, friends', module: 'hearsay' },
   group: { title: 'hearsay, group', module: 'hearsay', inGroup: true },
@@ -27,7 +29,7 @@ const SYSTEMS = {
   automerge: { title: 'automerge-repo', module: 'automerge' },
 };
 const ROWS = {
-  edit: { edit: 'an edit, CPU ms' },
+  edit: { edit: 'an edit, CPU ms', early: 'an edit soon after the start, CPU ms' },
   typing: { key: 'a key in a note of 20 KB, CPU ms' },
   newcomer: { join: 'a newcomer, CPU ms', kb: 'its traffic, KB', sets: 'times that its store is set' },
   restart: { restart: 'a restart, CPU ms' },
@@ -57,7 +59,11 @@ function measure(system, history) {
         const { ms, bytes, sets } = await newcomer(system, history, author, values.profile);
         Object.assign(figures, { join: ms, kb: bytes / 1_000, sets });
       }
-      if (rows.includes('edit')) figures['edit'] = await author.ask('edit', { ...history, count: STEPS });
+      if (rows.includes('edit')) {
+        figures['early'] = await author.ask('edit', { ...history, count: STEPS });
+        const changes = history.changes + 2 * STEPS;
+        figures['edit'] = await author.ask('edit', { ...history, changes, count: CYCLE, warmUp: 0 });
+      }
       if (rows.includes('typing')) figures['key'] = await author.ask('type', STEPS);
       return Object.assign(figures, { restart });
     },
