@@ -37,8 +37,23 @@ test('the pause after a push doubles from ten minutes to a day', () => {
   ]);
 });
 
-test('a busy service gets twelve attempts, and its Retry-After counts up to a day', () => {
-  expect(waits(12, { outcome: 'busy' })).toEqual([2, 4, 8, 16, 32, 64, 128, 256, 512, 1_024, 2_048, 600]);
+test('refused pushes do not lengthen the pause', () => {
+  expect(waits(3, { outcome: 'refused' })).toEqual([600, 600, 600]);
+});
+
+test.each(['ann', 'new'])('no visit brings the next request closer than a second, with the endpoint %s', (name) => {
+  const page = { ...HIDDEN, target: targetOf(name), hasSeen: true };
+  expect(dueMsOf(ring(registered(attempt(ring(idle), { outcome: 'sent' }), page, 'a', 1)))).toBe(1_000);
+});
+
+test('muted ids are saved as one text, in which two neighbours mute no third id', () => {
+  const one = registered(undefined, { ...HIDDEN, blocked: ['aaaaabbbbb', 'bbbbbccccc'] }, 'a', 0);
+  expect([typeof one.blocked, ring(one)?.isDue]).toEqual(['string', true]);
+});
+
+test('a busy service gets attempts for a day, and its Retry-After counts up to a day', () => {
+  const hourly = Array<number>(23).fill(3_600);
+  expect(waits(33, { outcome: 'busy' })).toEqual([10, 20, 40, 80, 160, 320, 640, 1_280, 2_560, ...hourly, 600]);
   expect([90_000, Infinity].flatMap((retryMs) => waits(1, { outcome: 'busy', retryMs }))).toEqual([90, 86_400]);
 });
 

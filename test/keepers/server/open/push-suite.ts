@@ -64,6 +64,13 @@ function sending(): void {
     expect(await entriesUnder(keeper.database, 'q/')).toEqual([]);
   });
 
+  test('a request that names one device many times reads its registration once', async () => {
+    await register({ blocked: [BOB.slice(0, 10)] });
+    const get = jest.spyOn(keeper.database, 'get');
+    await ring(Array<PeerId>(256).fill(ANN));
+    expect(get.mock.calls.flat(2).filter((key) => key === `p/${ANN}`)).toHaveLength(1);
+  });
+
   test('another instance repeats the push of one that died', async () => {
     push.answer = never;
     await register();
