@@ -51,26 +51,10 @@ export class PushService {
     this.requests.push({ path: request.url!, authorization, body });
     if (this.answer !== undefined) return this.answer(response);
     if (key === undefined || ttl === undefined) return response.writeHead(key ? 400 : 410).end();
-    if (!this.#isAuthorized(authorization, key)) return response.writeHead(401).end();
+    if (contactIn(authorization, key, this.origin) === undefined) return response.writeHead(401).end();
     const data = body.toString('base64url');
     this.#tell({ messageType: 'notification', channelID, version: randomUUID(), data, headers: { encoding } });
     return response.writeHead(201).end();
-  }
-
-  #isAuthorized(header: string, key: Buffer): boolean {
-    const [, head, claims = '', signature = '', k] =
-      /^vapid t=([\w-]+)\.([\w-]+)\.([\w-]+), k=([\w-]+)$/.exec(header) ?? [];
-    if (k !== key.toString('base64url')) return false;
-    const jwk = { kty: 'EC', crv: 'P-256', x: key.toString('base64url', 1, 33), y: key.toString('base64url', 33) };
-    const signer = { key: createPublicKey({ key: jwk, format: 'jwk' }), dsaEncoding: 'ieee-p1363' } as const;
-    const { aud, exp, sub } = JSON.parse(String(Buffer.from(claims, 'base64url'))) as {
-      aud: string;
-      exp: number;
-      sub: string;
-    };
-    const seconds = exp - Date.now() / 1_000;
-    const isValid = aud === this.origin && seconds > 0 && seconds <= 86_400 && /^(mailto|https):/.test(sub);
-    return isValid && verify('sha256', Buffer.from(`${head}.${claims}`), signer, Buffer.from(signature, 'base64url'));
   }
 
   #onFrame({ messageType, channelID, key = '' }: Frame): void {
@@ -86,4 +70,22 @@ export class PushService {
   #tell(frame: object): void {
     for (const socket of this.#sockets.clients) socket.send(JSON.stringify(frame));
   }
+}
+
+/** The contact in a VAPID header, if its token is valid now for this key and origin. */
+export function contactIn(header: string, key: Buffer, origin: string): string | undefined {
+  const [, head, claims = '', signature = '', k] =
+    /^vapid t=([\w-]+)\.([\w-]+)\.([\w-]+), k=([\w-]+)$/.exec(header) ?? [];
+  if (k !== key.toString('base64url')) return undefined;
+  const jwk = { kty: 'EC', crv: 'P-256', x: key.toString('base64url', 1, 33), y: key.toString('base64url', 33) };
+  const signer = { key: createPublicKey({ key: jwk, format: 'jwk' }), dsaEncoding: 'ieee-p1363' } as const;
+  const { aud, exp, sub } = JSON.parse(String(Buffer.from(claims, 'base64url'))) as {
+    aud: string;
+    exp: number;
+    sub: string;
+  };
+  const seconds = exp - Date.now() / 1_000;
+  const isValid = aud === origin && seconds > 0 && seconds <= 86_400 && /^(mailto|https):/.test(sub);
+  const isSigned = verify('sha256', Buffer.from(`${head}.${claims}`), signer, Buffer.from(signature, 'base64url'));
+  return isValid && isSigned ? sub : undefined;
 }

@@ -1,9 +1,10 @@
 /** The origins to which the relay may post pushes. Any visitor can name an endpoint, so this list prevents SSRF. */
 import { expect } from '../../../base/errors.ts';
 
-/** Those of Chrome, Firefox, Safari and Edge. */
+/** Those of Chrome, Chromium outside the stable channel, Firefox, Safari and Edge. */
 export const PUSH_ORIGINS: readonly string[] = [
   'https://fcm.googleapis.com',
+  'https://jmt17.google.com',
   'https://updates.push.services.mozilla.com',
   'https://*.push.apple.com',
   'https://*.notify.windows.com',
@@ -29,4 +30,10 @@ export function originFor(endpoint: string, origins: readonly string[]): string 
       ? protocol === 'https:' && host.endsWith(origin.slice(WILDCARD.length))
       : origin === `${protocol}//${host}`,
   );
+}
+
+/** Whether a `mailto:` or `https:` contact lacks a public domain, for which Apple refuses each push. */
+export function isLocalContact(contact: string): boolean {
+  const url = contact.replace(/^mailto:.*@/i, 'https://');
+  return !URL.canParse(url) || /^[^.]*$|^[\d.]+$|\.(local|localhost)$/.test(new URL(url).hostname);
 }
