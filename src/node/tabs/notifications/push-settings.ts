@@ -33,8 +33,11 @@ export class PushSettings {
     }
   }
 
+  /** iOS can say `default` while a subscription works. A permission that is really gone ends the subscription. */
   get isEnabled(): boolean {
-    return this.saved.isWanted === true && this.browser.permission() === 'granted';
+    const { isWanted, outcome } = this.saved;
+    const permission = this.browser.permission();
+    return isWanted === true && (permission === 'granted' || (permission === 'default' && outcome === 'on'));
   }
 
   get state(): NotificationState {
