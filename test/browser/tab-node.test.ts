@@ -233,6 +233,15 @@ suite.each([
     expect(seen).toEqual(seen.toSorted((a, b) => a - b));
   });
 
+  test('a visible tab takes the node from a hidden one, without getting the focus', async () => {
+    const setup = fresh();
+    const [visible, hidden] = [await open(setup), await open(setup)];
+    await hidden.run(() => tab.use((node) => void Object.assign(globalThis, { held: node })));
+    await hidden.run(() => (hide(), new Promise<void>((complete) => held.events$.subscribe({ complete }))));
+    await write(visible, 'seen');
+    expect(await itemsAt(hidden, 1)).toEqual(['seen']);
+  });
+
   test('without `onfreeze`, a hidden tab gives the node up once its changes are confirmed', async () => {
     const setup = fresh();
     const [bob, page] = [await friend(setup), await open(setup)];

@@ -27,9 +27,11 @@ const OPTIONS = {
   logLevel: 'silent',
 } as const;
 
-/** A script for a browser. It can import `hearsay`. */
-export async function bundle(source: string): Promise<string> {
-  const { outputFiles } = await build({ ...OPTIONS, stdin: { contents: source, resolveDir: ROOT } });
+/** A script for a browser. It can import `hearsay`. @param root has the sources, and ends with a slash */
+export async function bundle(source: string, root: string = ROOT): Promise<string> {
+  const sources = { tsconfig: `${root}config/tsconfig.browser.json`, alias: { hearsay: `${root}src/index.ts` } };
+  const stdin = { contents: source, resolveDir: root };
+  const { outputFiles } = await build({ ...OPTIONS, ...sources, stdin, nodePaths: [`${ROOT}node_modules`] });
   return outputFiles[0]!.text;
 }
 

@@ -164,3 +164,15 @@ test('a page says that it is hidden within the same task, which is the last of o
   expect(ann.node.metrics().sentBytes).toBeGreaterThan(sentBytes);
   await town.leave(ann);
 });
+
+test('a visible page that runs no app has seen nothing, so the push follows once it has left', async () => {
+  const town = await new RingingTown().startRelay();
+  const [ann, bob] = await town.line(['Ann', 'Bob']);
+  bob.node = await town.until(town.node('visitor', bob.remains, { keepers: town.keepers, outbox: true }));
+  registerForPush(bob.node, bob.name);
+  await town.visit(ann, () => ann.app.publish('loud', 'hello'));
+  expect(town.push.take()).toEqual([]);
+  await town.leave(bob);
+  await town.pass(60_000);
+  expect(town.push.take()).toEqual(['Bob']);
+});

@@ -33,7 +33,7 @@ export class PushRegistrar {
   #target: PushTarget | undefined;
   #muted: Muted = { blocked: [], unheard: [] };
   #isVisible = false;
-  /** A visible page has registered while it was still reading. */
+  /** A visible page has registered before it had shown all messages. */
   #owesSeen = false;
 
   /** Call {@link review} to begin. */
@@ -76,7 +76,7 @@ export class PushRegistrar {
       this.#relay = relay;
       this.#target = undefined;
       if (relay !== undefined) this.#events.connected();
-    } else if (this.#owesSeen && !this.#port.isReading()) void this.#send();
+    } else if (this.#owesSeen && this.#hasShownAll) void this.#send();
   }
 
   trustChanged(): void {
@@ -93,6 +93,11 @@ export class PushRegistrar {
     delete this.#port.follower;
   }
 
+  /** A page that runs no app reads no message. */
+  get #hasShownAll(): boolean {
+    return !this.#port.isReading() && this.#port.hears().length > 0;
+  }
+
   get #session(): KeeperSession | undefined {
     return this.#relay === 'outdated' ? undefined : this.#relay;
   }
@@ -102,7 +107,7 @@ export class PushRegistrar {
     const isVisible = this.#isVisible;
     this.#renewal.clear();
     if (target === undefined || this.#session === undefined) return;
-    const hasSeen = wasVisible && !this.#port.isReading();
+    const hasSeen = wasVisible && this.#hasShownAll;
     this.#owesSeen = isVisible && !hasSeen;
     const renewalMs = this.#port.clock.now() + RENEWAL_MS;
     const refused = await this.#session.poke(PUSH_REGISTER, { target, isVisible, hasSeen, ...this.#muted });
