@@ -30,11 +30,16 @@ Object.assign(globalThis, { page, dialled, WebSocket: class extends WebSocket {
     dialled.add(new URL(url).hostname);
   }
 } });`;
+const AS_FIREFOX = `navigator.permissions.query = async ({ name }) => {
+  if (name !== 'local-network') throw new TypeError(name);
+  return { state: 'prompt' };
+};`;
 
 const chromium = await findChromium();
 const dir = mkdtempSync(join(tmpdir(), 'hearsay-local-'));
 let server: WebServer;
 let ann: HearsayNode;
+let startAnn: () => Promise<HearsayNode>;
 let browser: Browser;
 
 beforeAll(async () => {
@@ -44,7 +49,7 @@ beforeAll(async () => {
   ann = await createNode({ dir, listen: 'ws://127.0.0.1:0', transports });
   const { port } = new URL(ann.addresses[0]!);
   await ann.close();
-  ann = await createNode({ dir, listen: `ws://127.0.0.1:${port}`, announce: `ws://${ANN}:${port}`, transports });
+  startAnn = () => createNode({ dir, listen: `ws://127.0.0.1:${port}`, announce: `ws://${ANN}:${port}`, transports });
   const spaces = [server.port, port].map((one) => `127.0.0.1:${one}=public`).join();
   browser = await openBrowser(
     chromium,
@@ -64,12 +69,17 @@ afterAll(async () => {
 });
 
 const inBrowser = (): void => {
-  test('a page of the web does not look for a friend who is away in the local network', async () => {
+  test.each([
+    ['Chrome', ''],
+    ['Firefox', AS_FIREFOX],
+  ])('a public page seeks no absent friend in the local network, by the permission of %s', async (name, script) => {
+    ann = await startAnn();
     const tab = await browser.open(`http://${SITE}:${server.port}/`);
     expect(
       await tab.run(() => navigator.permissions.query({ name: 'local-network-access' }).then(({ state }) => state)),
     ).toBe('prompt');
-    await tab.run(() => page.start({ dir: 'asks' }));
+    await tab.load(script);
+    await tab.run((own) => page.start({ dir: own }), name);
     const link = await ann.pals.invite();
     await tab.run((invite) => page.redeem(invite), link);
     expect(await tab.run(() => [...dialled])).toEqual([ANN]);
