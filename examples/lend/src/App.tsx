@@ -2,6 +2,7 @@ import { useEffect, useMemo, useState } from 'react';
 import { Borrow } from './Borrow.tsx';
 import { chatsOf, Chats } from './Chats.tsx';
 import { Friends } from './Friends.tsx';
+import { InstallFirst, isInIosBrowser, MoveToHomeScreen } from './HomeScreen.tsx';
 import { useInvites } from './Invites.tsx';
 import { people$, ready, rename, replies$, useSending } from './lend.ts';
 import { Me } from './Me.tsx';
@@ -24,11 +25,13 @@ sessionStorage.removeItem(FIRST_SCREEN);
 
 export function App() {
   const [name, setName] = useState(() => localStorage.getItem(NAME));
+  const [isAdvised, setAdvised] = useState(!isInIosBrowser);
   const choose = async (chosen: string) => {
     await rename(chosen);
     localStorage.setItem(NAME, chosen);
     setName(chosen);
   };
+  if (name === null && !isAdvised) return <InstallFirst onSkip={() => setAdvised(true)} />;
   return (
     <>
       {name === null ? <Welcome choose={choose} /> : <Screens name={name} />}
@@ -73,21 +76,25 @@ function Screens({ name }: { name: string }) {
   const chats = useMemo(() => chatsOf(replies ?? []), [replies]);
   const invites = useInvites(() => setScreen(SCREENS[3]));
   const toAnswer = chats.filter(({ last }) => !last.isMine).length;
+  const hasFriends = people.length > 0;
+  // A browser may clear a site's storage. Firefox asks the user, so this waits until there is something to lose.
+  useEffect(() => void (hasFriends && navigator.storage?.persist().catch(console.warn)), [hasFriends]);
   return (
     <>
       <header>
         <h1>{screen.title}</h1>
-        <Status isNew={people.length === 0 && screen.label === 'Borrow'} />
+        <Status isNew={!hasFriends && screen.label === 'Borrow'} />
       </header>
       <main>
         {invites.notices}
+        {isInIosBrowser && hasFriends && <MoveToHomeScreen toBackup={() => setScreen(SCREENS[4])} />}
         <NotifyOffer hasWritten={chats.some(({ first }) => first.isMine)} />
         {screen.label === 'Borrow' && <Borrow name={name} people={people} />}
         {screen.label === 'Lend' && <Mine name={name} people={people} />}
         {screen.label === 'Chats' && <Chats name={name} chats={chats} people={people} />}
         {screen.label === 'Chats' && <NotifySwitch />}
         {screen.label === 'Friends' && <Friends name={name} people={people} accept={invites.accept} />}
-        {screen.label === 'Me' && <Me hasFriends={people.length > 0} />}
+        {screen.label === 'Me' && <Me hasFriends={hasFriends} />}
       </main>
       <nav>
         {SCREENS.map((one) => (

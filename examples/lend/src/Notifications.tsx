@@ -1,5 +1,6 @@
 import { useState } from 'react';
 import { BehaviorSubject } from 'rxjs';
+import { isInIosBrowser } from './HomeScreen.tsx';
 import { notifications, useOffers } from './lend.ts';
 import { useAction, useLatest } from './parts.tsx';
 
@@ -7,7 +8,9 @@ const ASKED = 'lend-asked-to-notify';
 /** The question shows both on the screen and in an open sheet. */
 const wasAsked$ = new BehaviorSubject(false);
 const STATES = {
-  unsupported: 'This browser cannot notify you. An iPhone can, if you use Lend from its Home Screen.',
+  unsupported: isInIosBrowser
+    ? 'Lend can notify you only from your Home Screen. It starts empty there, so make a backup under Me first.'
+    : 'This browser cannot notify you.',
   denied: 'Notifications are blocked in your browser’s settings.',
   unavailable: 'Notifications are not available right now.',
   off: 'Notifications are off.',

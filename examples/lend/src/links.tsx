@@ -29,18 +29,26 @@ export function useOpenedLink() {
 }
 
 export function SharedLink({ url }: { url: string }) {
-  const [isCopied, setCopied] = useState(false);
-  const { act, problem } = useAction();
   // Dark on white also in dark mode, as scanners expect.
   const draw = (canvas: HTMLCanvasElement | null) =>
     void (canvas && generate(url).toCanvas(canvas, { on: [0, 0, 0, 255], off: [255, 255, 255, 255] }));
+  return (
+    <>
+      <canvas className="qr" role="img" aria-label="QR code of the link" ref={draw} />
+      <LinkToCopy url={url} />
+    </>
+  );
+}
+
+export function LinkToCopy({ url }: { url: string }) {
+  const [isCopied, setCopied] = useState(false);
+  const { act, problem } = useAction();
   const copy = async () => {
     await navigator.clipboard.writeText(url);
     setCopied(true);
   };
   return (
     <>
-      <canvas className="qr" role="img" aria-label="QR code of the link" ref={draw} />
       <input readOnly aria-label="Link" value={url} onFocus={({ target }) => target.select()} />
       {problem}
       <div className="actions">
