@@ -3,6 +3,7 @@
  * connection of their own, which is as anonymous as a dial: on the node's link, they would name its friends to the
  * relay. I/O adapter.
  */
+import { pageHost } from '#platform';
 import type { Clock } from '../../../base/clock.ts';
 import { assertNever } from '../../../base/errors.ts';
 import { isRelayAddress, pathSuffixIn, reservationIdIn, standbyAddress } from '../../../transport/address/url-paths.ts';
@@ -55,6 +56,8 @@ class RelayQueries {
   readonly #url: string;
   readonly #clock: Clock;
   #pendingDials = 0;
+  /** A browser prints each failed dial in its console, so a page asks first once one has failed. */
+  #mustAsk = false;
   #connection: Connection | undefined;
   #abort = new AbortController();
   #cancelTimer: () => void = () => undefined;
@@ -67,11 +70,14 @@ class RelayQueries {
 
   async dial(call: string, address: string, signal: AbortSignal, dial: () => Promise<Connection>): Promise<Connection> {
     // A connection for one query would cost as much as the dial.
-    const isAlone = this.#pendingDials === 0 && this.#batcher.isClosed;
+    const isAlone = this.#pendingDials === 0 && this.#batcher.isClosed && !this.#mustAsk;
     this.#pendingDials += 1;
     try {
       if (isAlone || (await unlessAborted(this.#ask(call), address, signal))) return await dial();
       throw unreachable(address);
+    } catch (error) {
+      this.#mustAsk = pageHost() !== undefined;
+      throw error;
     } finally {
       this.#pendingDials -= 1;
     }

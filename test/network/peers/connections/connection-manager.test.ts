@@ -311,6 +311,19 @@ describe('when many are missing', () => {
     }
   });
 
+  test('900 absent pals are all redialled within an hour, by one timer for many', () => {
+    const story = new Story({}, seededRandom(1));
+    for (let n = 0; n < 900; n += 1) story.adds(n.toString(16).padStart(64, '0') as PeerId);
+    const batches: (readonly string[])[] = [];
+    for (; story.nowMs < 60 * MINUTE_MS; story.untilNext()) {
+      const searches = story.did();
+      if (story.nowMs > MINUTE_MS) batches.push(searches);
+      for (const search of searches) story.finds(search.slice('Search '.length), undefined);
+    }
+    expect(new Set(batches.flat()).size).toBe(900);
+    expect(batches.flat().length / batches.length).toBeGreaterThan(16);
+  });
+
   test('others take at most half of the searches under way, so that there is room for pals', () => {
     const story = new Story({ maxLinks: 4 });
     for (const peer of [ann, bob, cat]) story.needs(peer);
