@@ -9,7 +9,9 @@ async function firstUse(how: string): Promise<unknown[]> {
 }
 
 test('a call whose node closes while its code loads is refused, and leaves nothing running', async () => {
-  expect(await firstUse('close')).toEqual(['run', 'join', 'group', 'backup'].map((name) => [name, 'HEARSAY_CLOSED']));
+  expect(await firstUse('close')).toEqual(
+    ['run', 'state', 'join', 'group', 'backup'].map((name) => [name, 'HEARSAY_CLOSED']),
+  );
 });
 
 test('the first simulation of a process takes as much virtual time as the second', async () => {
