@@ -446,7 +446,7 @@ async function expectUsable(tab: Tab, name: string): Promise<void> {
       await answer(ann, 'Bob: Canoe', 'Gladly', 'It is yours');
       await offer(ann, 'Sledge');
       await go(ann, 'Friends');
-      await find(ann, '.notice', 'send them a new invite');
+      await find(ann, '.notice', 'Some friends have not answered');
     });
     await visit(bob, async () => {
       await find(bob, '.card', 'SledgeAnn');
