@@ -37,9 +37,9 @@ export class Friends {
       return node.id;
     };
     const [near, far] = [await each(this.#near, idOf), await each(this.#far, idOf)];
-    const visitor = await meetVisitor(near);
+    const visitor = /** @type {PeerId} */ (await meetVisitor(near));
     await this.#visits(this.#near, ({ pals }, _, at) =>
-      Promise.all([pals.meet(visitor), pals.meet(String(far[at % far.length]), [HEARD])]),
+      Promise.all([pals.meet(visitor), pals.meet(/** @type {PeerId} */ (far[at % far.length]), [HEARD])]),
     );
     await this.#visits(this.#far, ({ pals }, _, at) =>
       Promise.all(near.filter((_, friend) => friend % far.length === at).map((id) => pals.meet(id, [HEARD]))),
