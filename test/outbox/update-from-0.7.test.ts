@@ -1,10 +1,10 @@
-/** Friends, backups and relays of release 0.7, over real sockets. */
+/** Friends, backups and relays of release 0.7, and an update from 0.8, over real sockets. */
 import { expect, test } from '@jest/globals';
 import * as today from '../../src/index.ts';
 import { closedLater, relayOptions } from '../keepers/server/open/earlier-clients.ts';
 import { newDir } from '../store/keeper/embedded.ts';
 import { next } from '../support/nodes.ts';
-import { SEVENTH, versionOf } from '../support/version.ts';
+import { EIGHTH, SEVENTH, versionOf } from '../support/version.ts';
 import { registerForPush } from './ringing.ts';
 
 class Phone {
@@ -52,9 +52,9 @@ class Phone {
   }
 }
 
-/** Release 0.7 has made them friends through the mailbox, and runs their relay. */
-async function friends() {
-  const earlier = await versionOf(SEVENTH);
+/** The earlier release has made them friends through the mailbox, and runs their relay. */
+async function friends(commit: string = SEVENTH) {
+  const earlier = await versionOf(commit);
   const keepers = closedLater(await earlier.createNode(relayOptions())).addresses;
   const [ann, bob] = [new Phone(earlier, { keepers }), new Phone(earlier, { keepers })];
   const link = await ann.visit(({ node }) => node.pals.invite());
@@ -65,8 +65,11 @@ async function friends() {
   return { ann, bob, keepers };
 }
 
-test('friends of 0.7 lose no line while they update in turn, and then get their first link', async () => {
-  const { ann, bob } = await friends();
+test.each([
+  ['0.7', SEVENTH],
+  ['0.8', EIGHTH],
+])('friends of %s lose no line while they update in turn, and then get their first link', async (_, commit) => {
+  const { ann, bob } = await friends(commit);
   await ann.says('a', 'b');
   ann.hearsay = today;
   await ann.says('c', 'd');
