@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import { restoreNotice, statementsInNotice } from '../../src/groups/devices/signed-device-lists.ts';
 import { dataIn } from '../../src/marks/payload-cbor-codec.ts';
-import { Town, Visitor } from './visitors.ts';
+import { named, Town, Visitor } from './visitors.ts';
 import '../support/cheap-scrypt.ts';
 
 /** Ann is Bob's mutual friend. Dan has not added Bob back, and would hear anybody. */
@@ -101,4 +101,30 @@ test('a friend who has dropped the user since the backup ends the presumption', 
   await town.visit(phone, () => phone.chat.say('aware'));
   await town.visit(ann, () => ann.app.configure({ hear: 'anybody' }));
   expect(ann.got).toEqual([]);
+});
+
+test('both sides are told of the lines that a lost phone has taken with it', async () => {
+  const town = await new Town().startRelay();
+  const [ann, bob] = await town.line(['Ann', 'Bob']);
+  await town.come(bob);
+  const phone = new Visitor('Phone');
+  phone.options = { outbox: true, backup: await town.until(bob.node.me.backup()) };
+  for (const text of ['short', 'long'.repeat(500)]) await town.say(bob, text);
+  await town.leave(bob);
+  await town.visit(phone, () => phone.node.me.remove(bob.id, { now: true }));
+  // Ann learns of the removal while her app is closed.
+  ann.node = await town.until(town.node('Ann', ann.remains, { keepers: town.keepers, outbox: true }));
+  await town.pass(5_000);
+  await town.leave(ann);
+  for (const one of [ann, phone, ann]) await town.visit(one);
+  expect([ann.got, named(ann, 'missed')]).toMatchObject([[], [{ peer: bob.id, count: 2 }]]);
+
+  await town.come(phone);
+  const third = new Visitor('Third');
+  third.options = { outbox: true, backup: await town.until(phone.node.me.backup()) };
+  await town.leave(phone);
+  await town.visit(ann, () => town.say(ann, 'Where are you?'));
+  await town.visit(third, () => third.node.me.remove(phone.id, { now: true }));
+  for (const one of [ann, third, ann, third]) await town.visit(one);
+  expect([third.got, named(third, 'missed')]).toMatchObject([[], [{ peer: ann.id, count: 1 }]]);
 });
