@@ -36,10 +36,14 @@ export function mayOffer(context: ItemContext, address: string, { told, hopsFrom
   return hopsFrom === undefined || peers.personOf(peer) !== peers.personOf(hopsFrom);
 }
 
-/** A backup sets back withdrawals, blocks and labels, and must not undo them for a version from the lost device. */
-export function isWithheld(context: ItemContext, address: string, { version, via }: Entry, peer: PeerId): boolean {
+/** Whether an own version waits for its bounds, or the peer is a reader only because a backup has set them back. */
+export function isWithheld(context: ItemContext, address: string, entry: Entry, peer: PeerId): boolean {
   const { inheritances, secrets, peers, setup, isRecovering } = context;
-  if (isRecovering && secrets.has(address) && via !== setup.our) return true;
+  const { version, via, told } = entry;
+  const secret = secrets.get(address);
+  if (secret === undefined) return false;
+  if (isRecovering && via !== setup.our) return true;
+  if (told !== undefined && mayLackLabels(context, entry, secret) && !peers.isOwn(peer)) return true;
   const inheritance = inheritances.get(address);
   return inheritance?.version === version && inheritance.withheld.includes(peers.personOf(peer));
 }
@@ -51,13 +55,20 @@ export function missingBound(context: ItemContext, address: string, secret: Secr
   const body = bodies.get(address);
   if (entry?.current === undefined || entry.current.version <= recordedOf(secret)) return undefined;
   const isLabelled = body !== undefined && gossip.versionIn(body)?.isLabelled === true;
-  if (isLabelled && secret.labels.length === 0) return 'labels';
+  if (isLabelled && (secret.labels.length === 0 || mayLackLabels(context, entry, secret))) return 'labels';
   const limit = Math.min(secret.hops ?? Infinity, secret.limit?.hops ?? Infinity);
   return hasFewerHops(context, entry, limit) ? 'hops' : undefined;
 }
 
+/** Without an audience, each edit can take one more label from `tell`, which only its record shows. */
+function mayLackLabels({ setup, isDiscreet }: ItemContext, { current }: Entry, secret: Secret): boolean {
+  if (secret.audience !== undefined || current === undefined || current.version <= recordedOf(secret)) return false;
+  // Release 0.8 sends no record for a reissue, which keeps its expiry. Under `pass`, so does an edit on the same day.
+  return isDiscreet || current.expires > recordedOf(secret) + (setup.ruleOf(current.mark)?.ttlMs ?? 0);
+}
+
 /** Whether a version may have started with fewer hops than an edit under this limit would. */
 function hasFewerHops({ gossip, peers, isDiscreet }: ItemContext, entry: Entry, limit: number): boolean {
-  if (isDiscreet) return (entry.declared?.hops ?? Infinity) < Math.min(limit, gossip.givenHops);
+  if (isDiscreet) return (entry.declared?.hops ?? 1) < Math.min(limit, gossip.givenHops);
   return entry.reach + (peers.isOwn(entry.via) ? 0 : DETOUR_HOPS) < Math.min(limit, gossip.config.hops);
 }
