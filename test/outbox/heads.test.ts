@@ -1,5 +1,6 @@
 /** A forwarded edit costs what a post does, and a withdrawal still finds every way. */
 import { afterEach, expect, jest, test } from '@jest/globals';
+import { envelopeBytes } from '../../src/outbox/format/envelope.ts';
 import { RestingHeads } from '../../src/outbox/writing/resting-heads.ts';
 import { LastingPokeTable } from '../../src/runtime/host/lasting/lasting-poke-table.ts';
 import { SavedRecords } from '../../src/runtime/host/state/saved-records.ts';
@@ -20,9 +21,14 @@ test('the edits of three friends take one envelope of versions and one of heads'
   await town.start(hub);
   await town.settle();
   const before = envelopesOf(hub);
+  const bytes = (): number => hub.node.metrics().outbox?.bytes ?? NaN;
+  const maxBytes = bytes() + 2 * envelopeBytes(3, 0) + 3 * 180;
   await town.stop(hub);
   for (const one of [ann, bob, cat]) await town.visit(one, () => one.post(one.name, 'new'));
-  await town.visit(hub, () => expect(envelopesOf(hub) - before).toBe(2));
+  await town.visit(hub, () => {
+    expect(envelopesOf(hub) - before).toBe(2);
+    expect(bytes()).toBeLessThanOrEqual(maxBytes);
+  });
   await town.visit(ann, () => expect(ann.shown).toEqual(['new', 'new', 'new']));
 });
 
