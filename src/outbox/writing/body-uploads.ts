@@ -138,13 +138,10 @@ export class BodyUploads {
       if (!refusals.every((refused) => refused === undefined || refused === 'full' || refused === 'not-yours'))
         return false;
       for (const session of sessions) this.#presentAt(session).delete(id);
+      // Readers wait for a body that has no marker, so a full relay is asked again in its next session.
+      const marked = sessions.filter((_, at) => refusals[at] !== 'full').map(({ keeper }) => keeper);
       if (old.has(id)) references.set(id, undefined);
-      else
-        references.settle(
-          id,
-          'gone',
-          sessions.map(({ keeper }) => keeper),
-        );
+      else references.settle(id, 'gone', marked);
       return true;
     });
     return !results.includes(false);
