@@ -37,7 +37,7 @@ const PROGRESS_EVERY = 250;
 
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
-function seedsIn(ranges: string): readonly number[] {
+export function seedsIn(ranges: string): readonly number[] {
   return ranges.split(',').flatMap((range) => {
     const [, first, last = first, every = 1] = /^(\d{1,10})(?:-(\d{1,10})(?:\/([1-9]\d*))?)?$/.exec(range) ?? [];
     if (!(Number(first) <= Number(last))) throw new RangeError(`"${range}" is no range of seeds.`);

@@ -21,7 +21,7 @@ const EXCUSED: Readonly<Record<string, string>> = {
   ...Object.fromEntries(
     ['items', 'items$', 'replies', 'replies$', 'ended$', 'withdraw', 'reply', 'remove'].map((name) => [
       `app.${name}`,
-      'The histories in `visits` have an app with items.',
+      'The histories in `search` have an app with items.',
     ]),
   ),
 };

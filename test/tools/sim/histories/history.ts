@@ -28,8 +28,6 @@ import { Picker, type Kind } from './steps/step.ts';
 import { unseenRemoval } from './steps/unseen-removal.ts';
 import { drawVanishings, VANISHINGS } from './steps/vanishings.ts';
 import { WAITING } from './steps/waiting.ts';
-import { runVisits } from './visits/history.ts';
-import { hasVisits } from './visits/seeds.ts';
 import { World } from './world.ts';
 
 const WEIGHTED = { ...MESSAGES, ...MEMBERS, ...DEVICES, ...FRIENDS, ...FAULTS, ...SETTLING };
@@ -186,7 +184,6 @@ function themeOf(seed: number): Theme {
 
 /** Runs the history of a seed, or these steps in the world of that seed. It ends at the first violation. */
 export async function runHistory(seed: number, given: readonly Step[] | undefined, options: Options): Promise<History> {
-  if (hasVisits(seed)) return runVisits(seed, given, options);
   const world = new World(seed, options.strict ?? [], options.ignored ?? []);
   const { model, counts, members } = world;
   if (options.isLogged === true) model.lines = [];

@@ -7,7 +7,6 @@ import { expectToHold, ROOT } from './expect-to-hold.ts';
 import type { Step } from './history.ts';
 import { MUTANTS } from './mutants.ts';
 import { Pool } from './pool.ts';
-import type { VisitStep } from './visits/all-steps.ts';
 
 /** Ann's group with Bob and Cat, for the faults of protocol v3. */
 const TRIO: readonly Step[] = [
@@ -18,29 +17,6 @@ const TRIO: readonly Step[] = [
   ['join', { by: 'Ann', group: 'trip', who: 'Bob' }],
   ['join', { by: 'Ann', group: 'trip', who: 'Cat' }, 3000],
 ];
-/** Ann and Bob become friends through the relay's mailbox. Ann is online for these steps. */
-const withOutboxes = (...steps: readonly VisitStep[]): readonly Step[] =>
-  [
-    ['addRelay', { relay: 'Ray' }],
-    ['add', { device: 'Ann' }],
-    ['add', { device: 'Bob' }],
-    ['befriend', { by: 'Ann', whom: 'Bob' }],
-    ['close', { by: 'Bob' }],
-    ['come', { by: 'Ann' }, 8000],
-    ...steps,
-    ['settle', {}],
-  ] as never;
-const WITH_PROXY: readonly VisitStep[] = [
-  ['come', { by: 'Bob' }, 8000],
-  ['leave', { by: 'Bob' }, 8000],
-];
-const WITHOUT_FORWARDER = withOutboxes(
-  ['add', { device: 'Cat' }],
-  ['befriend', { by: 'Bob', whom: 'Cat', together: true }, 8000],
-  ['post', { by: 'Ann', id: 1, n: 1 }, 8000],
-  ['quit', { by: 'Bob' }],
-  ['reply', { by: 'Cat', to: 'Ann post 1', n: 2 }, 8000],
-);
 const REMOVAL: readonly Step[] = [
   ...TRIO,
   ['remove', { by: 'Ann', group: 'trip', whom: 'Cat', now: true }],
@@ -285,38 +261,6 @@ const SHRUNK: Readonly<Record<string, readonly Step[]>> = {
     ...TRIO.slice(0, -1),
     ['joinLater', { by: 'Ann', group: 'trip', who: 'Cat', hours: 0, restart: 'kill' }],
   ],
-  'sheds-for-others': withOutboxes(
-    ['say', { by: 'Ann', n: 1 }, 8000],
-    ['fillRelay', { relay: 'Ray', leftBytes: 0 }, 8000],
-    ['say', { by: 'Ann', n: 2 }, 8000],
-  ),
-  'phone-has-no-mutuals': withOutboxes(
-    ['backUp', { by: 'Ann' }],
-    ['close', { by: 'Ann' }],
-    ['restore', { by: 'Ann', device: 'Ann2' }],
-    ['say', { by: 'Ann2', n: 1 }],
-    ['close', { by: 'Ann2' }],
-    ['come', { by: 'Bob' }, 8000],
-  ),
-  'no-friend-addresses': withOutboxes(
-    ['close', { by: 'Ann' }],
-    ['come', { by: 'Bob' }, 8000],
-    ['close', { by: 'Bob' }],
-    ['meet', { by: 'Ann', whom: 'Bob' }],
-  ),
-  'label-takes-nothing-back': withOutboxes(
-    ['label', { by: 'Ann', whom: 'Bob' }],
-    ['post', { by: 'Ann', id: 1, n: 1, to: ['close'] }, 8000],
-    ['label', { by: 'Ann', whom: 'Bob' }, 8000],
-  ),
-  'stem-outlives-item': withOutboxes(
-    ...WITH_PROXY,
-    ['post', { by: 'Ann', id: 1, n: 1 }, 8000],
-    ['unpost', { by: 'Ann', id: 1, mark: 'post' }, 8000],
-  ),
-  'stem-forgets-delivery': withOutboxes(...WITH_PROXY, ['whisper', { by: 'Ann', n: 1 }, 8000]),
-  'no-direct-copy': WITHOUT_FORWARDER,
-  'no-receipts': WITHOUT_FORWARDER,
 };
 
 /** Other ids and latencies, in case a change of the sources has shifted a race. */

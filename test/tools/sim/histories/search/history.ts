@@ -1,0 +1,62 @@
+/** A history is plain data. No step knows another, so a shrink can leave out any step, field, setting or bound. */
+import type { Bounds } from './tables/bounds.ts';
+import type { Manners } from './tables/manners.ts';
+import type { Settings } from './tables/settings.ts';
+import type { Args, StepName } from './tables/steps.ts';
+
+export const SECOND = 1_000;
+export const MINUTE = 60 * SECOND;
+export const HOUR = 60 * MINUTE;
+export const DAY = 24 * HOUR;
+export const ITEM_LIFE_MS = 60 * DAY;
+
+export type Person = 'Ann' | 'Bob' | 'Cat' | 'Dan';
+
+export interface Step extends Args, Manners {
+  readonly do: StepName;
+  readonly by: Person;
+}
+
+/** A step whose other fields the generator draws. */
+export type Outline = Pick<Step, 'do'> & Partial<Step>;
+
+export interface History {
+  /** Decides the identities and all random choices of the nodes. */
+  readonly seed: number;
+  readonly settings: Settings & Bounds;
+  readonly steps: readonly Step[];
+}
+
+/** A row of any table. */
+export interface Feature {
+  /** The settings beside which it makes no sense, or is refused. */
+  readonly excludes?: readonly string[];
+}
+
+/** One of the values of some rows of a table. */
+export type Drawn<Table extends Record<string, { readonly values: readonly unknown[] }>> = {
+  readonly [Name in keyof Table]?: Table[Name]['values'][number] extends number
+    ? number
+    : Table[Name]['values'][number];
+};
+
+export interface Choice extends Feature {
+  /** The share of the seeds that have it. */
+  readonly percent: number;
+  readonly values: readonly unknown[];
+}
+
+/** As it stands in `past-faults.ts`. */
+export function printed({ seed, settings, steps }: History): string {
+  const literal = (fields: object): string => {
+    const parts = Object.entries(fields).map(([name, value]) => `${name}: ${JSON.stringify(value)}`);
+    return `{ ${parts.join(', ').replaceAll('"', "'")} }`;
+  };
+  const lines = steps.map((step) => `  ${literal(step)},\n`);
+  return `{ seed: ${seed}, settings: ${literal(settings)}, steps: [\n${lines.join('')}] }`;
+}
+
+export function parsed(text: string): History {
+  const quoted = text.replaceAll(/(\w+):/g, '"$1":').replaceAll("'", '"');
+  return JSON.parse(quoted.replaceAll(/,(?=\s*[\]}])/g, '')) as History;
+}

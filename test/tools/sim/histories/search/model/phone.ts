@@ -1,0 +1,94 @@
+/** What the user of one device has seen. A tick is a moment in the order of all that the ledger records. */
+import type { Person } from '../history.ts';
+import type { Message } from './ledger.ts';
+
+export type List = 'friends' | 'family' | 'blocked';
+
+export interface Policy extends Readonly<Record<List | 'own', readonly Phone[]>> {
+  readonly tell: List;
+  readonly hear: List;
+  readonly hops: number;
+}
+
+export interface Screen {
+  readonly items: readonly Message[];
+  readonly replies: readonly { readonly message: Message; readonly state: string | undefined }[];
+  readonly entries: readonly Message[];
+  readonly status: {
+    readonly unconfirmed: number;
+    readonly unanswered?: number;
+  };
+}
+
+/** An event of the node or the app. */
+export interface Report {
+  readonly name: string;
+  readonly count: number;
+  readonly reason: string | undefined;
+  readonly tick: number;
+}
+
+const NOBODY: Policy = { friends: [], family: [], blocked: [], own: [], tell: 'friends', hear: 'friends', hops: 2 };
+
+export const lists = (policy: Policy, list: List, person: Person): boolean =>
+  policy[list].some((phone) => phone.person === person);
+
+export class Phone {
+  readonly person: Person;
+  readonly name: string;
+  readonly bornAt: number;
+  lostAt = Infinity;
+  /** When the backup was made from which it was restored. */
+  backedUpAt: number | undefined;
+  /** When it returned to a copy of its directory from before the first step. */
+  rolledBackAt = 0;
+  screen: Screen = { items: [], replies: [], entries: [], status: { unconfirmed: 0 } };
+  readonly reports: Report[] = [];
+  /** When it said, at working relays, that the tab can be closed. */
+  readonly syncs: number[] = [];
+  /** What its handler has got, in that order, and from whom. */
+  readonly handled = new Map<Message, Phone | undefined>();
+  /** The keys of the items whose eviction it has reported. */
+  readonly evicted = new Set<string | undefined>();
+  readonly #policies: { readonly tick: number; readonly policy: Policy }[] = [];
+  #digest = '';
+
+  constructor(person: Person, name: string, bornAt: number) {
+    this.person = person;
+    this.name = name;
+    this.bornAt = bornAt;
+  }
+
+  get isLost(): boolean {
+    return this.lostAt < Infinity;
+  }
+
+  get policy(): Policy {
+    return this.#policies.at(-1)?.policy ?? NOBODY;
+  }
+
+  sees(tick: number, policy: Policy): void {
+    const digest = JSON.stringify(policy);
+    if (digest !== this.#digest) this.#policies.push({ tick, policy });
+    this.#digest = digest;
+  }
+
+  /** All that it has had between two ticks. */
+  policies(from: number, to: number = Infinity): readonly Policy[] {
+    return this.#policies
+      .filter(({ tick }, at) => tick <= to && (this.#policies[at + 1]?.tick ?? this.lostAt) >= from)
+      .map(({ policy }) => policy);
+  }
+
+  /** The sum of the counts of these events. */
+  reported(names: readonly string[], from: number): number {
+    return this.reports.reduce(
+      (sum, { name, tick, count }) => sum + (tick > from && names.includes(name) ? count : 0),
+      0,
+    );
+  }
+
+  toJSON(): string {
+    return this.name;
+  }
+}

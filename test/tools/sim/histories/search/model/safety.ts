@@ -1,0 +1,114 @@
+/** The promises that hold at every moment: only at its audience, once, and in order. They have no excuses. */
+import { DAY } from '../history.ts';
+import type { Ledger, Message } from './ledger.ts';
+import { lists, type Phone, type Report } from './phone.ts';
+import { policiesOf, waysBetween } from './reach.ts';
+
+const SEEN_RETENTION_MS = 14 * DAY;
+
+/** A handler gets a message. @param isAgain whether the app's saved state has it already */
+export function checkDelivery(
+  ledger: Ledger,
+  reader: Phone,
+  message: Message,
+  src: Phone | undefined,
+  isAgain: boolean,
+): void {
+  const { pass, noOutbox, unsigned } = ledger.settings;
+  const { kind, by, tick } = message;
+  const text = `${reader.name} gets ${message.name} from ${src?.name}`;
+  ledger.holds(reader, message);
+  ledger.port.log(text);
+  // In an embargo, the disk does not say whose a stem is.
+  const mayReturn = pass === 'stem-now' || (pass === 'stem' && noOutbox) || reader.rolledBackAt > tick;
+  const isForgotten = noOutbox && ledger.port.nowMs() - message.atMs > SEEN_RETENTION_MS;
+  if (kind !== 'item' && !isForgotten && (isAgain || (reader === by && !mayReturn))) ledger.broke('once', text);
+  if (!unsigned && !pass && reader.policies(tick).every(({ blocked }) => blocked.includes(by)))
+    ledger.broke('audience', `${text}, despite a block`);
+  if (reader.handled.has(message)) return;
+  const later = src && !pass && overtaker(reader, message, src);
+  if (later && reader.reported(['missed'], tick) === 0) ledger.broke('order', `${text} after ${later.name}`);
+  reader.handled.set(message, src);
+}
+
+/** A line that the same friend has had later, and has brought sooner. */
+function overtaker(reader: Phone, message: Message, src: Phone): Message | undefined {
+  const placeOf = ({ holders }: Message): number => holders.get(src) ?? NaN;
+  if (message.mark !== 'line' || src.rolledBackAt > message.tick) return undefined;
+  for (const [other, from] of reader.handled)
+    if (
+      from === src &&
+      other.mark === 'line' &&
+      other.by === message.by &&
+      other.number > message.number &&
+      placeOf(other) > placeOf(message)
+    )
+      return other;
+  return undefined;
+}
+
+/** Call it after each step, when its changes of trust are known. */
+export function checkArrivals(ledger: Ledger): void {
+  for (const { reader, message, tick } of ledger.arrivals.splice(0)) {
+    const text = `${reader.name} has ${message.name}`;
+    if (message.state === 'refused') ledger.broke('refused-stays', text);
+    if (!mayHave(ledger, reader, message, tick)) ledger.broke('audience', text);
+  }
+}
+
+function mayHave(ledger: Ledger, reader: Phone, message: Message, tick: number): boolean {
+  const { by, about, holders } = message;
+  if (reader.person === by.person) return true;
+  if (about !== undefined) return reader.person === about.by.person;
+  const limits = ledger.settings.pass
+    ? [Infinity]
+    : policiesOf(ledger, by.person, message.tick).map(({ hops }) => hops);
+  const hops = message.isForFriends ? 1 : Math.max(...limits);
+  if (waysBetween(ledger, by.person, reader.person).every(({ length }) => length > hops + 1)) return false;
+  return [...holders].some(([sender, since]) => since < tick && maySend(ledger, sender, reader, message, tick));
+}
+
+/** A change takes back what is unread, once its device has reached the relay. */
+function maySend(ledger: Ledger, sender: Phone, reader: Phone, message: Message, tick: number): boolean {
+  if (sender.person === reader.person) return true;
+  const isAuthor = sender.person === message.by.person;
+  if (message.isForFriends && !isAuthor) return false;
+  const synced = sender.syncs.findLast((at) => at < tick && at > ledger.relayChangedAt) ?? 0;
+  const isEnd = (next: Message): boolean => next.by === sender && next.tick < synced && next.tick > sender.rolledBackAt;
+  if (ledger.successors(message).some(isEnd)) return false;
+  const from = Math.max(message.tick, synced);
+  const isHeard = reader
+    .policies(message.tick)
+    .some((policy) => message.kind === 'entry' || policy.hear === 'friends' || lists(policy, 'family', sender.person));
+  return (
+    isHeard &&
+    sender
+      .policies(from)
+      .some(
+        (policy) =>
+          lists(policy, message.kind === 'entry' ? 'friends' : policy.tell, reader.person) &&
+          !policy.blocked.includes(reader) &&
+          (!isAuthor || !message.isForFamily || lists(policy, 'family', reader.person)),
+      )
+  );
+}
+
+export function checkScreen(ledger: Ledger, reader: Phone): void {
+  const { items, replies, entries } = reader.screen;
+  const listed = [...replies.map(({ message }) => message), ...entries];
+  if (new Set(listed).size < listed.length) ledger.broke('once', `${reader.name} lists a message twice`);
+  for (const item of items) {
+    const own = ledger
+      .successors(item)
+      .find(({ by, tick, kind }) => by === reader && tick > reader.rolledBackAt && kind === 'withdrawal');
+    if (own) ledger.broke('stays-withdrawn', `${reader.name} shows ${item.name} after its own ${own.name}`);
+  }
+}
+
+/** Telling the user does not justify a loss far from any bound. */
+export function checkReport(ledger: Ledger, phone: Phone, { name, reason }: Report): void {
+  const { quotaBytes, MAX_CHAIN_BYTES, MAX_RUMORS, maxPayloadWindowBytes } = ledger.settings;
+  const size = MAX_CHAIN_BYTES ?? MAX_RUMORS ?? maxPayloadWindowBytes;
+  if (name === 'outbox-trimmed' && ((reason === 'quota' && !quotaBytes) || (reason === 'size' && !size)))
+    ledger.broke('no-needless-loss', `${phone.name} sheds messages for its ${reason}`);
+}

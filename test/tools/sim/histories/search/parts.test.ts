@@ -1,0 +1,41 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { expect, test } from '@jest/globals';
+import { draw } from './draw.ts';
+import { parsed, printed, type History } from './history.ts';
+import { EXCUSES } from './model/excuses.ts';
+import type { Outcome } from './run.ts';
+import { shrink } from './shrink.ts';
+import { FEATURES } from './tables/features.ts';
+
+const DOCS = new URL('../../../../../docs/', import.meta.url);
+const MANUAL = [...readdirSync(DOCS, { recursive: true, encoding: 'utf8' }), '../SECURITY.md']
+  .filter((page) => page.endsWith('.md') && !page.endsWith('simulator.md'))
+  .map((page) => readFileSync(new URL(page, DOCS), 'utf8').replaceAll(/\[([^\]]*)\]\([^)]*\)/g, '$1'));
+
+test('the manual has the sentence that each excuse quotes', () => {
+  const quotes = Object.values(EXCUSES).map(({ manual }) => manual);
+  expect(quotes.filter((quote) => !MANUAL.some((page) => page.includes(quote)))).toEqual([]);
+});
+
+test('the generator draws every row of every table', () => {
+  const drawn = Array.from({ length: 200 }, (_, seed) => draw(seed)).flatMap(({ settings, steps }) => [
+    ...Object.keys(settings),
+    ...steps.flatMap((step) => [step.do, ...Object.keys(step)]),
+  ]);
+  expect(FEATURES.filter((name) => !drawn.includes(name))).toEqual([]);
+});
+
+test('a printed history can be read again', () => {
+  expect(parsed(printed(draw(7)))).toEqual(draw(7));
+});
+
+test('a shrink leaves only the steps, fields and settings that the failure needs', async () => {
+  const needed = { do: 'say', by: 'Cat', count: 99 } as const;
+  async function run(history: History): Promise<Outcome> {
+    const fails = history.settings.hops === 9 && history.steps.some(({ count }) => count === needed.count);
+    return { history, violation: { promise: fails ? 'order' : 'once', text: '' }, features: [], duties: {}, lines: [] };
+  }
+  const { seed, settings, steps } = draw(7);
+  const failing = { seed, settings: { ...settings, hops: 9 }, steps: steps.with(3, { ...needed, killed: true }) };
+  expect((await shrink(await run(failing), run)).history).toEqual({ seed, settings: { hops: 9 }, steps: [needed] });
+});

@@ -1,0 +1,190 @@
+/** Histories that have once failed. */
+import type { History, Step } from './history.ts';
+
+/** Ann publishes a note for her family while Bob is not in it. */
+const NOTE_FOR_LABEL: readonly Step[] = [
+  { do: 'label', by: 'Ann' },
+  { do: 'tell', by: 'Ann' },
+  { do: 'note', by: 'Ann' },
+  { do: 'tell', by: 'Ann' },
+];
+
+export const PAST_FAULTS: Readonly<Record<string, History>> = {
+  'an absent friend who gains a label gets its items': {
+    seed: 1,
+    settings: { apart: true },
+    steps: [...NOTE_FOR_LABEL, { do: 'label', by: 'Ann' }],
+  },
+  'an absent friend who gains a label gets its items after a crash': {
+    seed: 1,
+    settings: { apart: true },
+    steps: [...NOTE_FOR_LABEL, { do: 'label', by: 'Ann', briefMs: 0, killed: true }],
+  },
+  'an absent friend who gains a label gets an edit of its items': {
+    seed: 1,
+    settings: { apart: true },
+    steps: [
+      ...NOTE_FOR_LABEL,
+      { do: 'label', by: 'Ann', briefMs: 0, stays: true },
+      { do: 'note', by: 'Ann', hasty: true },
+    ],
+  },
+  'a withdrawal on a second device reaches a friend whom `tell` has barred since': {
+    seed: 1,
+    settings: { twoDevices: true, apart: true },
+    steps: [
+      { do: 'label', by: 'Ann' },
+      { do: 'note', by: 'Ann' },
+      { do: 'visit', by: 'Bob' },
+      { do: 'tell', by: 'Ann', device: 1 },
+      { do: 'withdraw', by: 'Ann', device: 1 },
+      { do: 'lose', by: 'Ann' },
+    ],
+  },
+  'a second device gets an answer that it reads ahead of the keys': {
+    seed: 1,
+    settings: { twoDevices: true, apart: true },
+    steps: [
+      { do: 'note', by: 'Bob', stays: true },
+      { do: 'reply', by: 'Ann' },
+      { do: 'reply', by: 'Bob' },
+      { do: 'lose', by: 'Ann' },
+    ],
+  },
+  'an inviter gets the items that its guest had before the two were mutuals': {
+    seed: 1,
+    settings: { neverMet: true, apart: true },
+    steps: [
+      { do: 'post', by: 'Cat', to: 'friends' },
+      { do: 'invite', by: 'Ann' },
+    ],
+  },
+  'a friend learns of a removal from a new device that she has not heard of': {
+    seed: 1,
+    settings: { apart: true },
+    steps: [
+      { do: 'link', by: 'Ann' },
+      { do: 'lose', by: 'Ann' },
+      { do: 'say', by: 'Ann' },
+    ],
+  },
+  'an inviter keeps no item that its guest has replaced before the two were mutuals': {
+    seed: 1,
+    settings: { neverMet: true, apart: true },
+    steps: [
+      { do: 'invite', by: 'Ann' },
+      { do: 'note', by: 'Cat', bytes: 2_000 },
+      { do: 'visit', by: 'Ann', hasty: true, briefMs: 0, stays: true },
+      { do: 'tell', by: 'Cat', hasty: true, briefMs: 0, stays: true },
+      { do: 'note', by: 'Cat', bytes: 2_000, hasty: true },
+    ],
+  },
+  'a reply arrives although an edit has turned its way back around': {
+    seed: 1,
+    settings: { graph: 'square', hops: 3, unsigned: true, apart: true },
+    steps: [
+      { do: 'note', by: 'Ann' },
+      { do: 'visit', by: 'Bob' },
+      { do: 'visit', by: 'Cat', stays: true },
+      { do: 'note', by: 'Ann', stays: true },
+      { do: 'reply', by: 'Cat', stays: true },
+      { do: 'visit', by: 'Dan' },
+    ],
+  },
+  'a visit that ends during an upload loses and repeats nothing': {
+    seed: 1,
+    settings: { apart: true, rests: true },
+    steps: [
+      { do: 'say', by: 'Ann', count: 14, bytes: 7_000, cutAfterBytes: 20_000, killed: true },
+      { do: 'visit', by: 'Ann', hasty: true, cutAfterBytes: 40_000, killed: true },
+    ],
+  },
+  'a removed label takes back a post that another own device has uploaded': {
+    seed: 1,
+    settings: { twoDevices: true, apart: true },
+    steps: [
+      { do: 'post', by: 'Ann', to: 'family' },
+      { do: 'visit', by: 'Ann', device: 1 },
+      { do: 'label', by: 'Ann' },
+      { do: 'visit', by: 'Ann', device: 1 },
+    ],
+  },
+  'an unsigned post that a friend brings to a second device stays within its audience': {
+    seed: 1,
+    settings: { twoDevices: true, unsigned: true, graph: 'triangle', hops: 3, noOutbox: true },
+    steps: [
+      { do: 'visit', by: 'Bob', stays: true },
+      { do: 'post', by: 'Ann', to: 'family' },
+      { do: 'visit', by: 'Cat', stays: true },
+      { do: 'visit', by: 'Ann', device: 1 },
+    ],
+  },
+  'an edit takes back an unread version that a friend had uploaded before its author did': {
+    seed: 1,
+    settings: { graph: 'square', hops: 3 },
+    steps: [
+      { do: 'visit', by: 'Ann', stays: true },
+      { do: 'note', by: 'Bob', hasty: true, stays: true },
+      { do: 'visit', by: 'Ann' },
+      { do: 'note', by: 'Bob' },
+      { do: 'visit', by: 'Cat' },
+    ],
+  },
+  'a post survives that one device narrows, and another widens before the first address is withdrawn there': {
+    seed: 1,
+    settings: { twoDevices: true, pass: 'stem', apart: true },
+    steps: [
+      { do: 'post', by: 'Ann' },
+      { do: 'meet', by: 'Ann' },
+      { do: 'visit', by: 'Bob' },
+      { do: 'post', by: 'Ann', to: 'friends', stays: true },
+      { do: 'post', by: 'Ann', device: 1 },
+    ],
+  },
+  'an invite whose acceptance the relay has lost completes after its expiry': {
+    seed: 1,
+    settings: { neverMet: true, apart: true },
+    steps: [
+      { do: 'invite', by: 'Ann' },
+      { do: 'post', by: 'Ann', to: 'friends' },
+      { do: 'relayWiped', by: 'Ann' },
+      { do: 'wait', by: 'Ann', days: 32 },
+    ],
+  },
+  'a device goes on reading outboxes after a publication has met a full disk': {
+    seed: 4224,
+    settings: { twoDevices: true, furnished: true, apart: true },
+    steps: [
+      { do: 'label', by: 'Ann', stays: true },
+      { do: 'say', by: 'Ann', fullDisk: true, stays: true },
+      { do: 'update', by: 'Ann' },
+      { do: 'post', by: 'Ann', device: 1, to: 'friends' },
+    ],
+  },
+  'an edit at a full relay holds up no later line': {
+    seed: 343,
+    settings: { apart: true },
+    steps: [
+      { do: 'relayFull', by: 'Ann' },
+      { do: 'post', by: 'Ann' },
+      { do: 'post', by: 'Ann' },
+      { do: 'say', by: 'Ann' },
+    ],
+  },
+  'a withdrawal reaches the restored phone of a friend whom `tell` has barred': {
+    seed: 20,
+    settings: { furnished: true, backedUp: true },
+    steps: [
+      { do: 'tell', by: 'Bob' },
+      { do: 'restore', by: 'Ann' },
+    ],
+  },
+  'a node that closes on a full disk does not spin': {
+    seed: 1,
+    settings: { furnished: true },
+    steps: [
+      { do: 'withdraw', by: 'Ann', briefMs: 0, stays: true },
+      { do: 'visit', by: 'Ann', hasty: true, fullDisk: true },
+    ],
+  },
+};

@@ -1,0 +1,44 @@
+/** Runs one history on whole nodes, up to its first broken promise. */
+import type { History } from './history.ts';
+import type { Violation } from './model/ledger.ts';
+import { checkArrivals } from './model/safety.ts';
+import { BOUNDS } from './tables/bounds.ts';
+import { begin } from './world/beginning.ts';
+import { end } from './world/ending.ts';
+import { PROBES, resetBounds } from './world/probes.ts';
+import { take } from './world/visit.ts';
+import { World } from './world/world.ts';
+
+export interface Outcome {
+  readonly history: History;
+  readonly violation: Violation | undefined;
+  /** The rows that have taken effect. A small bound counts only if it was reached. */
+  readonly features: readonly string[];
+  /** The number of duties that were kept, broken, or excused under each name. */
+  readonly duties: Readonly<Record<string, number>>;
+  readonly lines: readonly string[];
+}
+
+export async function run(history: History, isLogged: boolean = false): Promise<Outcome> {
+  const world = new World(history, isLogged);
+  const { ledger } = world;
+  const duties: Record<string, number> = {};
+  resetBounds(history.settings);
+  try {
+    await begin(world);
+    for (const step of history.steps) {
+      if (ledger.violation === undefined) await take(world, step);
+      checkArrivals(ledger);
+    }
+    if (ledger.violation === undefined)
+      for (const { result } of await end(world)) duties[result] = (duties[result] ?? 0) + 1;
+    checkArrivals(ledger);
+  } catch (error) {
+    ledger.broke('call-works', `${(error as Error).stack}`);
+  }
+  for (const computer of world.computers) computer.kill();
+  // What the dead processes still do must not reach the next history.
+  await world.until(() => false, 1);
+  const settings = Object.keys(history.settings).filter((name) => !(name in BOUNDS) || PROBES.reached.has(name));
+  return { history, violation: ledger.violation, features: [...settings, ...world.used], duties, lines: world.lines };
+}

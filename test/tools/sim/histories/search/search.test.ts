@@ -1,0 +1,48 @@
+import { fileURLToPath } from 'node:url';
+import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { draw } from './draw.ts';
+import { printed, type History } from './history.ts';
+import { PAST_FAULTS } from './past-faults.ts';
+import { openSearch, type SearchPool } from './search-pool.ts';
+import { shrink } from './shrink.ts';
+import { Summary } from './summary.ts';
+import type { Result } from './worker.ts';
+
+const SEEDS = Array.from({ length: 60 }, (_, at) => at + 1);
+
+let pool: SearchPool;
+beforeAll(async () => {
+  pool = await openSearch(fileURLToPath(new URL('../../../../../', import.meta.url)));
+});
+afterAll(() => pool.close());
+
+async function expectToHold(history: History): Promise<Result> {
+  const result = await pool.run(history);
+  if (result.violation === undefined) return result;
+  const shrunk = await shrink(result, (one) => pool.run(one));
+  throw new Error(
+    `${JSON.stringify(shrunk.violation)}\nFor \`npm run search -- --history <file>\`:\n${printed(shrunk.history)}`,
+  );
+}
+
+const summary = new Summary();
+test.each(SEEDS)('history %i keeps every promise', async (seed) => summary.add(await expectToHold(draw(seed))));
+
+test('those histories excuse at most 15 % of their duties while nobody is told', () => {
+  expect(summary.silentShare).toBeLessThanOrEqual(0.15);
+});
+
+test.each(Object.entries(PAST_FAULTS))('%s', async (_, history) => {
+  const { features } = await expectToHold(history);
+  expect(features).toEqual(
+    expect.arrayContaining(history.steps.filter(({ fullDisk }) => !fullDisk).map((step) => step.do)),
+  );
+});
+
+test('a small bound has a gauge, and leaves no trace in the next history', async () => {
+  const usual = { seed: 1, settings: {}, steps: [{ do: 'say', by: 'Ann', count: 70 }], isLogged: true } as const;
+  const { lines } = await pool.run(usual);
+  const { features } = await pool.run({ ...usual, settings: { MAX_RUMORS: 64, MAX_ROUTE_BYTES: 12_000 } });
+  expect(features).toEqual(['MAX_RUMORS', 'say', 'count']);
+  expect((await pool.run(usual)).lines).toEqual(lines);
+});

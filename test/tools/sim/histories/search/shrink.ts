@@ -1,0 +1,33 @@
+/** Leaves out steps, fields, settings and bounds for as long as the same promise breaks. What stays names the fault. */
+import type { History } from './history.ts';
+import type { Outcome } from './run.ts';
+
+const omit = <T extends object>(fields: T, names: readonly string[]): T =>
+  Object.fromEntries(Object.entries(fields).filter(([name]) => !names.includes(name))) as T;
+
+/** Tries to drop all parts, and else each half in the same way. */
+async function bisect<T>(parts: readonly T[], drop: (some: readonly T[]) => Promise<boolean>): Promise<void> {
+  if (parts.length === 0 || (await drop(parts)) || parts.length === 1) return;
+  await bisect(parts.slice(parts.length >> 1), drop);
+  await bisect(parts.slice(0, parts.length >> 1), drop);
+}
+
+export async function shrink(failing: Outcome, run: (history: History) => Promise<Outcome>): Promise<Outcome> {
+  let best = failing;
+  async function attempt(change: Partial<History>): Promise<boolean> {
+    const next = await run({ ...best.history, ...change });
+    if (next.violation?.promise === failing.violation?.promise) best = next;
+    return best === next;
+  }
+  const dropSteps = (): Promise<void> =>
+    bisect(best.history.steps, (some) => attempt({ steps: best.history.steps.filter((step) => !some.includes(step)) }));
+
+  await dropSteps();
+  await bisect(Object.keys(best.history.settings), (names) =>
+    attempt({ settings: omit(best.history.settings, names) }),
+  );
+  const fields = new Set(best.history.steps.flatMap((step) => Object.keys(omit(step, ['do', 'by']))));
+  await bisect([...fields], (names) => attempt({ steps: best.history.steps.map((step) => omit(step, names)) }));
+  if (best.history.steps.length > 3) await dropSteps();
+  return best;
+}

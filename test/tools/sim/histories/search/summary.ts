@@ -1,0 +1,58 @@
+/** What a run has covered: the bounds that it reached, the pairs of features that met, and its excuses. */
+import { EXCUSES } from './model/excuses.ts';
+import { BOUNDS } from './tables/bounds.ts';
+import { canMeet, FEATURES } from './tables/features.ts';
+import type { Result } from './worker.ts';
+
+const MAX_NAMED_PAIRS = 40;
+
+const pairsOf = (names: readonly string[]): readonly string[] =>
+  names.flatMap((a) => names.flatMap((b) => (a < b && canMeet(a, b) ? `${a}+${b}` : [])));
+
+export class Summary {
+  readonly failed: number[] = [];
+  /** Of seeds for a feature or a pair, and of duties for a verdict. */
+  readonly #counts = new Map<string, number>();
+  #seeds = 0;
+  #duties = 0;
+  #cpuMs = 0;
+
+  add({ history, violation, features, duties, cpuMs }: Result): void {
+    this.#seeds += 1;
+    this.#cpuMs += cpuMs;
+    if (violation !== undefined) this.failed.push(history.seed);
+    for (const name of [...features, ...pairsOf(features)]) this.#counts.set(name, this.count(name) + 1);
+    for (const [name, count] of Object.entries(duties)) {
+      this.#counts.set(name, this.count(name) + count);
+      this.#duties += count;
+    }
+  }
+
+  count(name: string): number {
+    return this.#counts.get(name) ?? 0;
+  }
+
+  /** The share of the duties that were excused while nobody was told. */
+  get silentShare(): number {
+    return excuses(false).reduce((sum, name) => sum + this.count(name), 0) / Math.max(1, this.#duties);
+  }
+
+  toString(): string {
+    const counted = (names: readonly string[]): string => names.map((name) => `${name} ${this.count(name)}`).join(', ');
+    const possible = pairsOf(FEATURES);
+    const unmet = possible.filter((pair) => this.count(pair) === 0);
+    return [
+      `Seeds that reached a bound: ${counted(Object.keys(BOUNDS))}`,
+      `Pairs of features that met: ${possible.length - unmet.length} of ${possible.length}`,
+      ...(unmet.length > 0 && unmet.length <= MAX_NAMED_PAIRS ? [`Never met: ${unmet.join(', ')}`] : []),
+      `Duties: ${this.#duties}, ${counted(['kept', 'broken'])}`,
+      `Excused, and somebody was told: ${counted(excuses(true))}`,
+      `Excused, and nobody was told (${(100 * this.silentShare).toFixed(1)} %): ${counted(excuses(false))}`,
+      `${this.failed.length} of ${this.#seeds} histories fail, with ${Math.round(this.#cpuMs / this.#seeds)} ms of CPU each.`,
+    ].join('\n');
+  }
+}
+
+function excuses(areTold: boolean): readonly string[] {
+  return Object.entries(EXCUSES).flatMap(([name, { isTold = false }]) => (isTold === areTold ? name : []));
+}

@@ -1,0 +1,37 @@
+/** What holds for a whole history. Without any, Bob is the friend of Ann and Cat, with outboxes at one relay. */
+import type { Choice, Drawn } from '../history.ts';
+
+const ON = [true] as const;
+export const WITH_OUTBOX = { excludes: ['noOutbox'] } as const;
+
+export const SETTINGS = {
+  noOutbox: { percent: 25, values: ON },
+  /** Devices with an outbox can also be dialled. Otherwise their links are circuits at the relay. */
+  listens: { percent: 20, values: ON, ...WITH_OUTBOX },
+  twoRelays: { percent: 15, values: ON, ...WITH_OUTBOX },
+  /** The friends have never been online together. */
+  neverMet: { percent: 20, values: ON, ...WITH_OUTBOX },
+  /** In a triangle, Ann and Cat are friends. In a square, Dan is a friend of both. */
+  graph: { percent: 25, values: ['triangle', 'triangle', 'square'] },
+  /** With an outbox, a message waits a day for its proxy, unless the value ends in `-now`. */
+  pass: { percent: 22, values: ['coin', 'stem', 'stem', 'coin-now', 'stem-now'] },
+  unsigned: { percent: 20, values: ON },
+  direct: { percent: 40, values: ON, excludes: ['pass', 'unsigned', 'noOutbox'] },
+  hops: { percent: 25, values: [3] },
+  /** Bob's app lacks the extra marks from the start. */
+  outdated: { percent: 25, values: ON },
+  operators: { percent: 20, values: ON },
+  /** Ann has a second device from the start. */
+  twoDevices: { percent: 20, values: ON },
+  /** Ann and Cat have posts from the start. */
+  furnished: { percent: 70, values: ON },
+  backedUp: { percent: 45, values: ON },
+  /** Bob's app has been open for so long that it gathers its forwards. Only a fault closes it. */
+  longOpen: { percent: 15, values: ON, ...WITH_OUTBOX },
+  /** At the end, each device visits alone. */
+  apart: { percent: 60, values: ON, ...WITH_OUTBOX },
+  /** At the end, the devices must fall silent. */
+  rests: { percent: 15, values: ON, ...WITH_OUTBOX },
+} as const satisfies Record<string, Choice>;
+
+export type Settings = Drawn<typeof SETTINGS>;

@@ -1,0 +1,96 @@
+/** What users and operators do. A step returns `false` where it does not apply. */
+import { DAY, type Feature, type Person, type Step } from '../history.ts';
+import type { Version } from '../world/app.ts';
+import * as devices from '../world/device-actions.ts';
+import type { Device } from '../world/device.ts';
+import * as messages from '../world/message-actions.ts';
+import type { Lie, Relay } from '../world/relay.ts';
+import * as trust from '../world/trust-actions.ts';
+import { WITH_OUTBOX } from './settings.ts';
+
+export interface Args {
+  /** Which of the user's devices acts. Each index wraps around. */
+  readonly device?: number;
+  /** An index into the items, replies or relays. */
+  readonly which?: number;
+  readonly whom?: Person;
+  /** With `each`, every write of a burst has a key of its own. */
+  readonly key?: number | 'each';
+  readonly to?: 'all' | 'friends' | 'family';
+  readonly hops?: number;
+  readonly days?: number;
+  readonly kiB?: number;
+  readonly version?: Version;
+  readonly lie?: Lie;
+}
+
+export interface Kind extends Feature {
+  /** A `write` and a `call` take place during a visit with the app, and `node` during one without it. */
+  readonly needs: 'write' | 'call' | 'node' | 'nothing';
+  /** How often seeds choose it, beside the other writes or the other faults. @defaultValue 1 */
+  readonly weight?: number;
+  readonly args?: { readonly [Name in keyof Args]: readonly Args[Name][] };
+  /** @param at counts the writes of a burst */
+  run(device: Device, step: Step, at: number): unknown;
+}
+
+const which = [0, 1, 2, 3, 4, 5];
+const whom = ['Ann', 'Bob', 'Cat', 'Dan'] as const;
+const key = [0, 0, 1, 'each'] as const;
+
+const atRelay = (run: (relay: Relay, step: Step) => unknown, args?: Kind['args']): Kind => ({
+  needs: 'nothing',
+  args: { which: [0, 1], ...args },
+  run({ world }, step) {
+    const relay = world.relays[(step.which ?? 0) % world.relays.length];
+    world.ledger.relayChanged();
+    return relay !== undefined && run(relay, step);
+  },
+  ...WITH_OUTBOX,
+});
+
+export type StepName =
+  | ('say' | 'post' | 'note' | 'withdraw' | 'reply' | 'addToList' | 'visit' | 'meet' | 'wait')
+  | ('label' | 'block' | 'part' | 'invite' | 'tell' | 'hear' | 'setHops')
+  | ('link' | 'backUp' | 'restore' | 'lose' | 'oldCopy' | 'update' | 'otherApp' | 'closeApp')
+  | ('relayOff' | 'relayWiped' | 'relayOldCopy' | 'relayReplaced' | 'relayMoves')
+  | ('relayFull' | 'relaySlow' | 'relayLies');
+
+export const STEPS: Readonly<Record<StepName, Kind>> = {
+  say: { needs: 'write', weight: 3, run: messages.say },
+  post: { needs: 'write', weight: 3, args: { key, to: ['all', 'friends', 'family'] }, run: messages.post },
+  note: { needs: 'write', args: { key }, run: messages.note },
+  withdraw: { needs: 'write', weight: 2, args: { which }, run: messages.withdraw },
+  reply: { needs: 'write', weight: 3, args: { which }, run: messages.reply },
+  addToList: { needs: 'write', run: messages.addToList },
+
+  visit: { needs: 'call', run: () => undefined },
+  meet: { needs: 'nothing', run: ({ world }) => world.meet() },
+  wait: { needs: 'nothing', args: { days: [1, 10, 20, 40] }, run: ({ world }, { days = 1 }) => world.wait(days * DAY) },
+
+  label: { needs: 'call', weight: 2, args: { whom }, run: trust.label },
+  block: { needs: 'call', args: { whom }, run: trust.block },
+  part: { needs: 'call', args: { whom }, run: trust.part },
+  invite: { needs: 'call', run: trust.invite },
+  tell: { needs: 'call', run: (device) => trust.narrow(device, 'tell') },
+  hear: { needs: 'call', run: (device) => trust.narrow(device, 'hear') },
+  setHops: { needs: 'call', args: { hops: [1, 2, 3] }, run: trust.setHops, excludes: ['pass'] },
+
+  link: { needs: 'nothing', run: devices.link },
+  backUp: { needs: 'call', run: devices.backUp },
+  restore: { needs: 'nothing', weight: 4, run: devices.restore },
+  lose: { needs: 'nothing', run: devices.lose },
+  oldCopy: { needs: 'nothing', run: devices.oldCopy },
+  update: { needs: 'nothing', args: { version: ['without', 'without', 'strict', 'whole'] }, run: devices.update },
+  otherApp: { needs: 'node', weight: 2, args: { kiB: [80, 300, 600] }, run: devices.otherApp },
+  closeApp: { needs: 'call', run: (device) => device.closeApp() },
+
+  relayOff: atRelay((relay) => (relay.isOn ? relay.kill() : relay.start())),
+  relayWiped: atRelay((relay) => relay.wipe()),
+  relayOldCopy: atRelay((relay) => relay.returnToCopy()),
+  relayReplaced: atRelay((relay) => relay.replace()),
+  relayMoves: atRelay((relay) => relay.move()),
+  relayFull: atRelay((relay) => relay.fill()),
+  relaySlow: atRelay((relay) => relay.slowDown()),
+  relayLies: atRelay((relay, { lie = 'replay' }) => relay.tell(lie), { lie: ['replay', 'withhold', 'garble'] }),
+};

@@ -1,0 +1,15 @@
+/** The errors that are no faults. */
+import type { Computer } from './computer.ts';
+import { PlantedException } from './planted-exception.ts';
+
+/** The manual announces it, and the call has changed nothing. */
+export function isRefusal(error: unknown): boolean {
+  const { code, value, cause } = error as Record<string, unknown>;
+  return /HEARSAY_OVERLOADED|maxSavedBytes|unknown-hops|unknown-labels/.test([error, code, value, cause].join());
+}
+
+/** The search has caused it. */
+export function isInjected({ disk }: Computer, error: unknown): boolean {
+  const { cause, code } = error as Record<string, unknown>;
+  return (cause ?? error) instanceof PlantedException || (disk.isFull && code === 'HEARSAY_STORE_FAILED');
+}

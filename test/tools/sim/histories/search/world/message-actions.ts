@@ -1,0 +1,86 @@
+/** The steps that write. */
+import type { Step } from '../history.ts';
+import type { Message } from '../model/ledger.ts';
+import { numberOf, textOf, type ItemMark } from './app.ts';
+import { running } from './computer.ts';
+import type { Device } from './device.ts';
+import { isRefusal } from './expected-errors.ts';
+
+async function write(device: Device, message: Message, call: Promise<unknown>): Promise<void> {
+  try {
+    message.state = (await device.call(call)) === false ? 'refused' : 'saved';
+  } catch (error) {
+    if (!isRefusal(error)) throw error;
+    device.world.log(device.name, 'is refused', error);
+    message.state = 'refused';
+  }
+}
+
+const isExtra = ({ version }: Device, { extra }: Step): boolean => extra === true && version === 'whole';
+
+export function say(device: Device, step: Step, at: number): Promise<void> {
+  const mark = isExtra(device, step) ? 'extra-line' : 'line';
+  const message = device.world.ledger.write(device.phone, { kind: 'line', mark });
+  // Lines of different sizes take different ways, so a burst has both.
+  const bytes = at % 4 === 3 ? Math.min(step.bytes ?? 0, 300) : step.bytes;
+  return write(device, message, device.app.publish(mark, { text: textOf(message.number, bytes) }));
+}
+
+export function post(device: Device, step: Step, at: number): Promise<void> {
+  const { to = 'all' } = step;
+  const mark = isExtra(device, step) ? 'extra-post' : 'post';
+  // `pass` refuses a choice of readers.
+  return publishItem(device, mark, { ...step, to: to === 'family' && device.world.settings.pass ? 'all' : to }, at);
+}
+
+/** An item without an `audience`, to which a label in `tell` sticks. */
+export const note = (device: Device, step: Step, at: number): Promise<void> => publishItem(device, 'note', step, at);
+
+function publishItem(device: Device, mark: ItemMark, step: Step, at: number): Promise<void> {
+  const { phone, world } = device;
+  const { to = 'all', bytes } = step;
+  const key = `${phone.person}/${mark}/${step.key === 'each' ? at : (step.key ?? 0)}`;
+  const hadLabel = device.items.some(({ data, labels }) => data.key === key && labels !== undefined);
+  const isForFamily = mark === 'note' ? hadLabel || phone.policy.tell === 'family' : to === 'family';
+  device.look();
+  const message = world.ledger.write(phone, {
+    kind: 'item',
+    mark,
+    key,
+    isForFamily,
+    isForFriends: to !== 'all',
+    isMisdated: device.clockErrorMs !== 0,
+  });
+  return write(device, message, device.app.publish(mark, { text: textOf(message.number, bytes), key, to }));
+}
+
+export async function withdraw(device: Device, { which = 0 }: Step): Promise<unknown> {
+  device.look();
+  const own = device.phone.screen.items.filter(({ by }) => by.person === device.phone.person);
+  const item = own[which % own.length];
+  return item !== undefined && withdrawItem(device, item);
+}
+
+export async function withdrawItem(device: Device, { mark, key = '' }: Message): Promise<Message> {
+  const message = device.world.ledger.write(device.phone, { kind: 'withdrawal', mark, key });
+  await write(device, message, device.app.withdraw(mark as ItemMark, key));
+  return message;
+}
+
+export async function reply(device: Device, { which = 0, bytes }: Step): Promise<unknown> {
+  const { app, phone, world } = device;
+  const ofOthers = (all: readonly { address: string; data: { text: string } }[]) =>
+    all
+      .map(({ address, data }) => ({ address, about: world.ledger.message(numberOf(data.text)) }))
+      .filter(({ about }) => about.by.person !== phone.person);
+  const choices = [...ofOthers(app.replies()).slice(-3), ...ofOthers(device.items)];
+  const chosen = choices[which % choices.length];
+  if (chosen === undefined) return false;
+  const message = world.ledger.write(phone, { kind: 'reply', mark: 'answer', about: chosen.about });
+  return write(device, message, app.reply(chosen.address, 'answer', { text: textOf(message.number, bytes) }));
+}
+
+export function addToList(device: Device, { bytes }: Step): Promise<void> {
+  const message = device.world.ledger.write(device.phone, { kind: 'entry', mark: 'add', isForFriends: true });
+  return write(device, message, running(device.list).call.add(textOf(message.number, bytes)));
+}

@@ -1,0 +1,13 @@
+/** The state that the search shares with the sources, into which its bundle injects this file. */
+import type { Bounds } from '../tables/bounds.ts';
+
+export const PROBES = {
+  mutants: [] as readonly string[],
+  reached: new Set<string>(),
+  setters: new Map<string, (value: number | undefined) => void>(),
+};
+
+export function resetBounds(bounds: Bounds): void {
+  PROBES.reached.clear();
+  for (const [name, set] of PROBES.setters) set(bounds[name as keyof Bounds]);
+}

@@ -1,0 +1,77 @@
+/** The steps that change whom a user trusts. Most undo themselves when they are taken again. */
+import type { PeerId } from '../../../../../../src/base/ids.ts';
+import { machine } from '../../machine/machine.ts';
+import { DAY, type Step } from '../history.ts';
+import type { List } from '../model/phone.ts';
+import { LABEL } from './app.ts';
+import type { Device } from './device.ts';
+import { STAY_MS } from './world.ts';
+
+/** Puts a person on a list or takes them off it. It takes the first candidate if `whom` is none. */
+async function toggle(
+  device: Device,
+  { whom }: Step,
+  list: List,
+  candidates: readonly PeerId[],
+  call: (id: PeerId, isOn: boolean) => Promise<unknown>,
+): Promise<unknown> {
+  const { world, phone } = device;
+  const others = candidates.filter((one) => world.phoneOf(one)?.person !== phone.person);
+  const id = others.find((one) => world.phoneOf(one)?.person === whom) ?? others[0];
+  const other = id && world.phoneOf(id);
+  if (!other) return false;
+  const isOn = !phone.policy[list].includes(other);
+  const choice = world.ledger.choose(phone, list, other.person, isOn);
+  await device.call(call(id, isOn));
+  choice.isSaved = true;
+  return true;
+}
+
+export function label(device: Device, step: Step): Promise<unknown> {
+  const { pals } = device.node;
+  return toggle(device, step, 'family', pals.targets(), (id, isOn) => pals[isOn ? 'meet' : 'part'](id, [LABEL]));
+}
+
+/** A user can also block a stranger who has signed a reply. */
+export function block(device: Device, step: Step): Promise<unknown> {
+  const { pals } = device.node;
+  const signers = device.app.replies().flatMap(({ by, isMine }) => (by && !isMine ? by : []));
+  const known = [...pals.blocked(), ...pals.targets(), ...signers];
+  return toggle(device, step, 'blocked', known, (id, isOn) => pals[isOn ? 'block' : 'unblock'](id));
+}
+
+export function part(device: Device, step: Step): Promise<unknown> {
+  const { pals } = device.node;
+  const known = [...pals.targets(), ...pals.leeches()];
+  return toggle(device, step, 'friends', known, (id, isOn) => pals[isOn ? 'meet' : 'part'](id));
+}
+
+export async function invite(device: Device): Promise<unknown> {
+  const { world, phone } = device;
+  const isKnown = ({ phone: { person } }: Device): boolean =>
+    person === phone.person ||
+    world.ledger.choices.some(({ by, whom }) => by.person === phone.person && whom === person);
+  const guest = world.devices.find((other) => !isKnown(other));
+  return guest !== undefined && device.node.addresses.length > 0 && befriend(device, guest);
+}
+
+export async function befriend(inviter: Device, guest: Device): Promise<void> {
+  const { ledger, settings } = inviter.world;
+  const link = await inviter.call(inviter.node.pals.invite({ ttlMs: 30 * DAY }));
+  ledger.choose(inviter.phone, 'friends', guest.phone.person, true);
+  ledger.choose(guest.phone, 'friends', inviter.phone.person, true);
+  if (settings.neverMet) await inviter.stop();
+  await guest.open();
+  // The wait outlasts the process, whose end rejects the call.
+  guest.node.pals.redeem(link, { wait: true }).catch(() => undefined);
+  await machine.time.pass(STAY_MS / 2);
+  if (settings.neverMet) await guest.stop();
+}
+
+export function narrow(device: Device, field: 'tell' | 'hear'): Promise<void> {
+  const whos = device.phone.policy[field] === 'family' ? 'mutuals' : { label: LABEL };
+  return device.call(device.app.configure({ [field]: whos }));
+}
+
+export const setHops = (device: Device, { hops = 1 }: Step): Promise<void> =>
+  device.call(device.app.configure({ hops }));

@@ -1,0 +1,96 @@
+/** Takes one step in its manners: the user opens the app, waits for news, acts, waits again, and leaves. */
+import { machine } from '../../machine/machine.ts';
+import { DAY, SECOND, type Step } from '../history.ts';
+import { checkCaughtUp } from '../model/duties.ts';
+import { STEPS } from '../tables/steps.ts';
+import type { Device } from './device.ts';
+import { isInjected } from './expected-errors.ts';
+import { plantException, removeException } from './planted-exception.ts';
+import { STAY_MS, type World } from './world.ts';
+
+const PATIENCE_MS = 20 * SECOND;
+
+export async function take(world: World, step: Step): Promise<void> {
+  const own = world.devicesOf(step.by);
+  const device = own[(step.device ?? 0) % own.length];
+  if (device === undefined) return;
+  world.log('STEP', device.name, step);
+  try {
+    await (STEPS[step.do].needs === 'nothing' ? act(device, step) : visit(device, step));
+  } catch (error) {
+    if (!isInjected(device, error)) world.failed('call-works', error);
+    device.kill();
+  }
+  removeException();
+  device.uplink.mend();
+  device.clockErrorMs = 0;
+  device.disk.crash = undefined;
+  device.disk.isFull = false;
+}
+
+async function visit(device: Device, step: Step): Promise<void> {
+  const { world } = device;
+  const uses = (manner: keyof Step): boolean => step[manner] !== undefined && Boolean(world.used.add(manner));
+  if (uses('clockDays')) await device.stop();
+  device.clockErrorMs = (step.clockDays ?? 0) * DAY;
+  if (uses('offline')) device.uplink.goOffline();
+  await (STEPS[step.do].needs === 'node' ? device.start() : device.open());
+  if (!uses('hasty')) await stay(device);
+  injectFaults(device, step);
+  try {
+    await act(device, step);
+  } catch (error) {
+    if (!isInjected(device, error) || STEPS[step.do].needs === 'node') throw error;
+  }
+  if (device.isOpen && uses('closesTab')) await world.until(() => !device.isOpen || device.mayClose, PATIENCE_MS);
+  else await machine.time.pass(uses('briefMs') ? (step.briefMs ?? 0) : STAY_MS);
+  noteStatus(device);
+  for (const other of world.devices)
+    if (other !== device && !step.closesTab && step.briefMs === undefined) noteStatus(other);
+  if (device.uplink.leftBytes < 0) uses('cutAfterBytes');
+  if (uses('killed') || step.closesTab) device.kill();
+  else if (!uses('stays') && !(world.settings.longOpen && step.by === 'Bob')) await device.stop();
+}
+
+function injectFaults(device: Device, step: Step): void {
+  const { used } = device.world;
+  for (const manner of ['crashBeforeWrite', 'crashAfterWrite'] as const) {
+    const writesLeft = step[manner];
+    const kill = (): void => {
+      used.add(manner);
+      device.kill();
+    };
+    if (writesLeft !== undefined) device.disk.crash = { writesLeft, isWritten: manner === 'crashAfterWrite', kill };
+  }
+  if (step.throwOnce !== undefined) plantException(step.throwOnce, () => used.add('throwOnce'));
+  if (step.fullDisk) used.add('fullDisk');
+  device.disk.isFull = step.fullDisk === true;
+  device.uplink.leftBytes = step.cutAfterBytes ?? Infinity;
+}
+
+async function act(device: Device, step: Step): Promise<void> {
+  const { needs, run } = STEPS[step.do];
+  const { used } = device.world;
+  if ((await run(device, step, 0)) === false) return;
+  used.add(step.do);
+  if (needs !== 'write') return;
+  for (const manner of ['bytes', 'count', 'extra']) if (manner in step) used.add(manner);
+  for (let at = 1; at < (step.count ?? 1); at += 1) await run(device, step, at);
+}
+
+/** The user stays for the news. */
+export async function stay(device: Device, ms: number = STAY_MS): Promise<void> {
+  await machine.time.pass(ms);
+  if (noteStatus(device) && device.version === 'whole') checkCaughtUp(device.world.ledger, device.phone);
+}
+
+/** @returns whether the device says that it has nothing left to do at its relays */
+function noteStatus(device: Device): boolean {
+  const { relays, ledger } = device.world;
+  device.look();
+  if (!device.isOpen || relays.length === 0 || !relays.every(({ isGood }) => isGood)) return false;
+  const keepers = device.node.metrics().outbox?.keepers ?? [];
+  const isSynced = device.mayClose && keepers.every(({ state }) => state === 'ready') && !device.disk.isFull;
+  if (isSynced) device.phone.syncs.push(ledger.tick());
+  return isSynced;
+}
