@@ -15,6 +15,8 @@ export interface UnheardPort {
   isUnheard(mark: Mark): boolean;
   dispatch(event: Message): void;
   report(event: AgentEvent): void;
+  /** The number of held events has changed. */
+  counted(count: number): void;
 }
 
 export class UnheardEvents {
@@ -27,6 +29,7 @@ export class UnheardEvents {
   readonly #heard = new Set<Mark>();
   readonly #unheard = new BoundedCounters();
   #untilMs: number;
+  #isCounted = true;
   #cancelTimer: (() => void) | undefined;
 
   constructor(clock: Clock, limits: UnreadLimits, port: UnheardPort) {
@@ -34,6 +37,10 @@ export class UnheardEvents {
     this.#port = port;
     this.#held = new UnreadQueue(limits, ({ data }) => sizeOf(data));
     this.#untilMs = clock.now() + BACKLOG_MS;
+  }
+
+  get size(): number {
+    return this.#held.length;
   }
 
   /** Takes an event that must wait. Otherwise the caller dispatches it, and the earlier ones have gone ahead. */
@@ -71,6 +78,13 @@ export class UnheardEvents {
     }
     this.#waiting.clear();
     for (const event of all) this.#port.dispatch(event);
+    if (all.length > 0) this.#isCounted = false;
+    this.#tellCount();
+  }
+
+  #tellCount(): void {
+    if (!this.#isCounted) this.#port.counted(this.size);
+    this.#isCounted = true;
   }
 
   #hasListener(): boolean {
@@ -94,10 +108,12 @@ export class UnheardEvents {
     this.#cancelTimer = this.#clock.after(delayMs, () => {
       this.#cancelTimer = undefined;
       act();
+      this.#tellCount();
     });
   }
 
   #hold(event: Message): void {
+    this.#isCounted = false;
     this.#held.push(event);
     this.#waiting.add(event.mark);
   }
@@ -109,6 +125,7 @@ export class UnheardEvents {
     for (const event of this.#held.takeAll()) {
       if (this.#waiting.has(event.mark) || this.#port.isUnheard(event.mark)) this.#hold(event);
       else {
+        this.#isCounted = false;
         this.#heard.add(event.mark);
         this.#port.dispatch(event);
       }
