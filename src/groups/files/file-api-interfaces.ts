@@ -88,6 +88,8 @@ export interface FilesContext {
   /** The node's directory, below which it stores files. `undefined` if its database came without one. */
   readonly dir: string | undefined;
   readonly bulkTransfers: BulkTransferPort;
+  /** All of the node's groups, open or not. */
+  readonly groupNames?: () => readonly string[];
 }
 
 export interface FilesPort {

@@ -153,6 +153,38 @@ describe('files, in real folders', () => {
     await ann.leave();
     expect(await events).toContainEqual({ name: 'undelivered', reason: expect.stringContaining('wave.gif') });
   });
+
+  test('an event names that file after a restart, too', async () => {
+    const { ann, annNode, bobNode } = await pair();
+    await bobNode.close();
+    const gif = await ann.attach(new Uint8Array(9));
+    await ann.send(gif, { ephemeral: true });
+    await annNode.close();
+    const trip = await (await restart(annNode)).group('trip');
+    const events = firstValueFrom(trip.events$.pipe(toArray()));
+    await trip.leave();
+    expect(await events).toContainEqual({ name: 'undelivered', reason: expect.stringContaining(gif.file) });
+  });
+
+  test("a document that names a closed group's file raises an event", async () => {
+    const first = await start();
+    const photo = await (await first.group('family')).attach(new Uint8Array(9), { name: 'us.png' });
+    await first.close();
+    const work = await (await restart(first)).group('work');
+    const event = firstValueFrom(work.events$);
+    openDoc(work).getMap('cover').set('photo', photo);
+    expect(await event).toMatchObject({ name: 'not-saved', reason: expect.stringContaining('us.png') });
+  });
+
+  test('after a leave and a new invite, a keeper has an earlier file, or lists it as not kept', async () => {
+    const { ann, bob, annNode, bobNode } = await pair();
+    const { photo } = await sendAndLeave(ann, 20_000);
+    const again = await annNode.accept(await bob.invite(), { files: { load: 0 } });
+    await bobNode.close();
+    await annNode.pals.redeem(await (await start(true)).pals.invite());
+    await until(() => again.keepers.some(({ hasAll }) => hasAll), pause);
+    expect([filesAt(annNode), again.keepers[0]?.notKept]).toEqual([0, [photo]]);
+  });
 });
 
 describe('documents, on a virtual clock', () => {
