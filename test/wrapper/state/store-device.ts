@@ -3,11 +3,8 @@ import { expect } from '@jest/globals';
 import type { StateHistory } from '../../../src/wrapper/layer/state-history.ts';
 import { copyOf, textOf } from '../../../src/wrapper/layer/values.ts';
 import type { StateRules } from '../../../src/wrapper/state/shared-store.ts';
-import { loadReplica, stateForm } from '../../../src/wrapper/state/state-form.ts';
+import { stateForm } from '../../../src/wrapper/state/state-form.ts';
 import { exchange, OfflineDevice, type Disk } from '../layer/offline-device.ts';
-
-// A mutant has its own copy of the module.
-await loadReplica();
 
 /** Data of any shape. */
 export type Loose = ReturnType<typeof JSON.parse>;
