@@ -81,3 +81,17 @@ test.each<[string, (hub: Lender, bob: Lender) => Promise<unknown>]>([
   expect(bob.shown).toEqual(['Bob', 'Cat']);
   expect(await queuedDuring(() => town.visit(hub, () => town.settle()))).toBe(0);
 });
+
+test('a withdrawal that rests in the outbox outlasts its erasure', async () => {
+  const { town, hub, ann, bob } = await circle();
+  await town.visit(ann, () => ann.app.withdraw('offer', 'Ann'));
+  await town.visit(hub, () => hub.app.configure({ hops: 0 }));
+  hub.setup = { node: { ...hub.setup.node, outbox: false } };
+  await town.visit(hub);
+  await town.start(bob);
+  await town.settle();
+  expect(bob.shown).toContain('Ann');
+  await town.start(hub);
+  await town.pass(20_000);
+  expect(bob.shown).not.toContain('Ann');
+});
