@@ -182,3 +182,17 @@ test.each([true, false])(
     expect([his.shown, hers.app.status.unansweredBy]).toEqual(hasMet ? [['a'], undefined] : [[], [bob.node.id]]);
   },
 );
+
+test('a block covers a restored phone whose first list already has the removal of the blocked one', async () => {
+  const { town, ann, bob, backUp, lose, restore } = await withRelay();
+  const backup = await backUp(bob);
+  await town.until(ann.node.pals.block(bob.node.id));
+  for (const one of [ann, bob]) await lose(one);
+  const next = await restore(bob, backup);
+  await next.post('his');
+  await town.start(ann);
+  await town.settle();
+  await ann.post('hers');
+  await town.pass(20_000);
+  expect([ann.shown, next.shown]).toEqual([['hers'], ['his']]);
+});
