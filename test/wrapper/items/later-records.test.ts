@@ -196,3 +196,20 @@ test('a block covers a restored phone whose first list already has the removal o
   await town.pass(20_000);
   expect([ann.shown, next.shown]).toEqual([['hers'], ['his']]);
 });
+
+test('a restored forwarder that gets a question ahead of its item carries the answer', async () => {
+  const { town, ann, bob, cat, backUp, lose, restore } = await withRelay({ marks: unsigned });
+  const backup = await backUp(bob);
+  await ann.post('a');
+  await town.settle();
+  await cat.app.reply(cat.item('a').address, 'answer', 'Friday?');
+  for (const one of [ann, bob]) await lose(one);
+  await restore(bob, backup);
+  await lose(cat);
+  await town.start(ann);
+  await town.pass(20_000);
+  await ann.app.reply(ann.app.replies()[0]!.address, 'answer', 'Yes');
+  await town.start(cat);
+  await town.pass(20_000);
+  expect(cat.letters).toEqual(['Friday?', 'Yes']);
+});
