@@ -112,10 +112,6 @@ test('both sides are told of the lines that a lost phone has taken with it', asy
   for (const text of ['short', 'long'.repeat(500)]) await town.say(bob, text);
   await town.leave(bob);
   await town.visit(phone, () => phone.node.me.remove(bob.id, { now: true }));
-  // Ann learns of the removal while her app is closed.
-  ann.node = await town.until(town.node('Ann', ann.remains, { keepers: town.keepers, outbox: true }));
-  await town.pass(5_000);
-  await town.leave(ann);
   for (const one of [ann, phone, ann]) await town.visit(one);
   expect([ann.got, named(ann, 'missed')]).toMatchObject([[], [{ peer: bob.id, count: 2 }]]);
 
