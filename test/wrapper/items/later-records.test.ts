@@ -148,7 +148,7 @@ test('under `pass` an item adds nothing for the backup, and the restored app is 
     if (backup === undefined) continue;
     await lose(ann);
     const next = await restore(ann, backup);
-    expect(eventsOf(next, 'unrecovered')).toMatchObject([{ reason: expect.stringContaining('pass') }]);
+    expect(eventsOf(next, 'unrecovered')).toMatchObject([{ value: 'pass' }]);
     expect(await next.app.withdraw('offer', 'a')).toBe(false);
   }
   expect(growth[1]).toBe(growth[0]);
@@ -212,4 +212,20 @@ test('a restored forwarder that gets a question ahead of its item carries the an
   await town.start(cat);
   await town.pass(20_000);
   expect(cat.letters).toEqual(['Friday?', 'Yes']);
+});
+
+test('a third phone from the same file removes the second, and stays a friend', async () => {
+  const { town, ann, bob, backUp, lose, restore } = await withRelay();
+  const backup = await backUp(ann);
+  await lose(ann);
+  const second = await restore(ann, backup);
+  await second.post('a');
+  await lose(second);
+  const third = await town.lender('Third', second.setup);
+  await town.pass(20_000);
+  await town.until(third.node.me.remove(second.node.id, { now: true }));
+  await third.post('b');
+  await town.pass(20_000);
+  expect([bob.shown, await third.app.withdraw('offer', 'a')]).toEqual([['a', 'b'], false]);
+  expect(eventsOf(third, 'unrecovered')).toMatchObject([{ value: 'no-key', detail: [{ mark: 'offer', key: 'a' }] }]);
 });
