@@ -1,4 +1,4 @@
-/** Puts in one fault at a time. Each history is what the search made of a seed that found it. */
+/** Puts in one fault at a time. Most histories are what the search made of a seed that found it. */
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { History } from './history.ts';
@@ -57,6 +57,17 @@ const SHRUNK: Readonly<Record<string, History & { readonly promise: PromiseName 
     settings: { pass: 'stem', apart: true, rests: true },
     steps: [{ do: 'post', by: 'Cat' }],
   },
+  'withdrawal-gathered': {
+    promise: 'closing',
+    seed: 1,
+    settings: { furnished: true, longOpen: true },
+    steps: [
+      { do: 'say', by: 'Ann' },
+      { do: 'withdraw', by: 'Ann' },
+      { do: 'visit', by: 'Bob', closesTab: true },
+      { do: 'visit', by: 'Cat' },
+    ],
+  },
   'lines-overtake': {
     promise: 'order',
     seed: 59,
@@ -76,6 +87,17 @@ const SHRUNK: Readonly<Record<string, History & { readonly promise: PromiseName 
       { do: 'otherApp', by: 'Cat', kiB: 600 },
     ],
   },
+  'backlog-overwritten': {
+    promise: 'arrives',
+    seed: 1,
+    settings: { noOutbox: true, FIRST_CAPACITY: 2, maxPayloadWindowBytes: 131072 },
+    steps: [
+      { do: 'say', by: 'Ann', count: 6 },
+      { do: 'otherApp', by: 'Ann', kiB: 140 },
+      { do: 'say', by: 'Ann' },
+      { do: 'otherApp', by: 'Ann', kiB: 80 },
+    ],
+  },
   'loss-by-count': {
     promise: 'closing',
     seed: 464,
@@ -84,6 +106,79 @@ const SHRUNK: Readonly<Record<string, History & { readonly promise: PromiseName 
       { do: 'relayOff', by: 'Ann' },
       { do: 'say', by: 'Cat', count: 70 },
     ],
+  },
+  'device-lacks-replies': {
+    promise: 'arrives',
+    seed: 1,
+    settings: { furnished: true, MAX_BYTES_PER_PEER: 24000 },
+    steps: [
+      { do: 'visit', by: 'Ann', stays: true },
+      { do: 'reply', by: 'Bob', count: 3, bytes: 7000 },
+      { do: 'reply', by: 'Bob', count: 3, bytes: 7000 },
+      { do: 'link', by: 'Ann' },
+    ],
+  },
+  'reply-waits-for-lost-phone': {
+    promise: 'arrives',
+    seed: 271,
+    settings: { furnished: true, backedUp: true },
+    steps: [
+      { do: 'restore', by: 'Ann' },
+      { do: 'restore', by: 'Ann' },
+      { do: 'reply', by: 'Cat' },
+    ],
+  },
+  'restore-revives': {
+    promise: 'stays-withdrawn',
+    seed: 198,
+    settings: { furnished: true },
+    steps: [
+      { do: 'restore', by: 'Ann' },
+      { do: 'withdraw', by: 'Ann', which: 5 },
+      { do: 'restore', by: 'Ann' },
+    ],
+  },
+  'restore-orphans': {
+    promise: 'can-withdraw',
+    seed: 116,
+    settings: { backedUp: true },
+    steps: [
+      { do: 'post', by: 'Ann' },
+      { do: 'restore', by: 'Ann' },
+    ],
+  },
+  'restored-asker': {
+    promise: 'arrives',
+    seed: 1241,
+    settings: { outdated: true, furnished: true, backedUp: true },
+    steps: [
+      { do: 'reply', by: 'Bob', which: 5 },
+      { do: 'reply', by: 'Bob', which: 5 },
+      { do: 'reply', by: 'Cat', which: 3 },
+      { do: 'restore', by: 'Bob' },
+    ],
+  },
+  'passed-item-stranded': {
+    promise: 'arrives',
+    seed: 48,
+    settings: { pass: 'stem', outdated: true, operators: true, furnished: true, backedUp: true },
+    steps: [{ do: 'restore', by: 'Ann' }],
+  },
+  'two-restores': {
+    promise: 'arrives',
+    seed: 47,
+    settings: { backedUp: true },
+    steps: [
+      { do: 'restore', by: 'Cat' },
+      { do: 'restore', by: 'Bob' },
+      { do: 'post', by: 'Bob' },
+    ],
+  },
+  'wrong-year-erases': {
+    promise: 'arrives',
+    seed: 35,
+    settings: { furnished: true },
+    steps: [{ do: 'visit', by: 'Cat', clockDays: 365 }],
   },
   'retired-mark': {
     promise: 'no-crash',

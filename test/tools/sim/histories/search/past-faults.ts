@@ -187,4 +187,22 @@ export const PAST_FAULTS: Readonly<Record<string, History>> = {
       { do: 'visit', by: 'Ann', hasty: true, fullDisk: true },
     ],
   },
+  "a reply that only a lost phone's outbox had leaves again from its backup": {
+    seed: 353,
+    settings: { furnished: true },
+    steps: [
+      { do: 'reply', by: 'Ann' },
+      { do: 'restore', by: 'Ann' },
+      { do: 'restore', by: 'Ann' },
+    ],
+  },
+  'an item that was in its embargo at the backup leaves from the restored phone': {
+    seed: 20280,
+    settings: { noOutbox: true, pass: 'coin' },
+    steps: [
+      { do: 'note', by: 'Ann' },
+      { do: 'restore', by: 'Ann' },
+      { do: 'restore', by: 'Ann' },
+    ],
+  },
 };

@@ -38,6 +38,8 @@ export class Phone {
   readonly name: string;
   readonly bornAt: number;
   lostAt = Infinity;
+  /** The device that was restored from its backup. */
+  successor: Phone | undefined;
   /** When the backup was made from which it was restored. */
   backedUpAt: number | undefined;
   /** When it returned to a copy of its directory from before the first step. */

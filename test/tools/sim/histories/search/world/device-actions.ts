@@ -40,6 +40,7 @@ export async function restore(device: Device): Promise<unknown> {
   device.kill();
   phone.lostAt = world.ledger.tick();
   const next = new Device(world, phone.person);
+  phone.successor = next.phone;
   next.phone.backedUpAt = backup.tick;
   await next.open({ backup: backup.file });
   return remove(next, device);
