@@ -205,4 +205,22 @@ export const PAST_FAULTS: Readonly<Record<string, History>> = {
       { do: 'restore', by: 'Ann' },
     ],
   },
+  "a device whose app lacks a mark keeps its user's private post from the friends": {
+    seed: 1,
+    settings: { outdated: true },
+    steps: [
+      { do: 'link', by: 'Bob' },
+      { do: 'post', by: 'Bob', device: 1, to: 'family', extra: true },
+      { do: 'visit', by: 'Bob' },
+    ],
+  },
+  "a device whose app lacks a mark keeps its user's unsigned private post from the friends": {
+    seed: 1,
+    settings: { outdated: true, unsigned: true },
+    steps: [
+      { do: 'link', by: 'Bob' },
+      { do: 'post', by: 'Bob', device: 1, to: 'family', extra: true },
+      { do: 'visit', by: 'Bob' },
+    ],
+  },
 };

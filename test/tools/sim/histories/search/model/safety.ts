@@ -80,7 +80,10 @@ function maySend(ledger: Ledger, sender: Phone, reader: Phone, message: Message,
   if (sender.person === reader.person) return true;
   const isAuthor = sender.person === message.by.person;
   if (message.isForFriends && !isAuthor) return false;
-  const synced = sender.syncs.findLast((at) => at < tick && at > ledger.relayChangedAt) ?? 0;
+  // A reader who has found a message listed at a full relay has its key, and gets its content later.
+  const mayLackRoom = ledger.settings.quotaBytes !== undefined;
+  const readAt = (mayLackRoom && reader.syncs.find((at) => at > message.tick)) || tick;
+  const synced = sender.syncs.findLast((at) => at < Math.min(tick, readAt) && at > ledger.relayChangedAt) ?? 0;
   const isEnd = (next: Message): boolean =>
     next.by === sender && next.tick < synced && message.tick > sender.rolledBackAt;
   if (ledger.successors(message).some(isEnd)) return false;
