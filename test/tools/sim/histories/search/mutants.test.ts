@@ -99,7 +99,7 @@ const SHRUNK: Readonly<Record<string, History & { readonly promise: PromiseName 
     ],
   },
   'loss-by-count': {
-    promise: 'closing',
+    promise: 'arrives',
     seed: 464,
     settings: { apart: true, MAX_RUMORS: 64 },
     steps: [
@@ -121,9 +121,8 @@ const SHRUNK: Readonly<Record<string, History & { readonly promise: PromiseName 
   'reply-waits-for-lost-phone': {
     promise: 'arrives',
     seed: 271,
-    settings: { furnished: true, backedUp: true },
+    settings: { listens: true, furnished: true, backedUp: true },
     steps: [
-      { do: 'restore', by: 'Ann' },
       { do: 'restore', by: 'Ann' },
       { do: 'reply', by: 'Cat' },
     ],
@@ -144,6 +143,7 @@ const SHRUNK: Readonly<Record<string, History & { readonly promise: PromiseName 
     settings: { backedUp: true },
     steps: [
       { do: 'post', by: 'Ann' },
+      { do: 'reply', by: 'Bob' },
       { do: 'restore', by: 'Ann' },
     ],
   },
