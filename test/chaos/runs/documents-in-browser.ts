@@ -25,7 +25,7 @@ const MAX_MS = 200;
 declare const editor: typeof inPage;
 
 /** The script of the page, to be bundled for a browser. */
-export const PAGE = "import { editor } from './chaos/editor-page.ts'; globalThis.editor = editor;";
+export const PAGE = "import { editor } from './test/chaos/runs/editor-page.ts'; globalThis.editor = editor;";
 
 /** @param script {@link PAGE}, bundled */
 export async function runDocumentsInBrowser(

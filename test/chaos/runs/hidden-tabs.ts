@@ -25,7 +25,7 @@ export interface HiddenVerdict {
 declare const friend: typeof inPage;
 
 /** The script of the page, to be bundled for a browser. */
-export const PAGE = "import { friend } from './chaos/hidden-page.ts'; globalThis.friend = friend;";
+export const PAGE = "import { friend } from './test/chaos/runs/hidden-page.ts'; globalThis.friend = friend;";
 
 const NAMES = ['Ann', 'Bob'];
 const MINUTE_MS = 60_000;
