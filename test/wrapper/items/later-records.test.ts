@@ -56,7 +56,7 @@ test("friends who were away get the lost phone's last item and withdrawal from t
   await offer(ann, 'b', FAMILY);
   await lose(ann);
   await lose(await restore(ann, backup));
-  expect(await town.visits(mum)).toEqual(['b']);
+  expect([await town.visits(mum), eventsOf(mum, 'missed')]).toEqual([['b'], []]);
 });
 
 test('no new reader gets a withdrawn item, while the relay is down or afterwards', async () => {
@@ -228,4 +228,15 @@ test('a third phone from the same file removes the second, and stays a friend', 
   await town.pass(20_000);
   expect([bob.shown, await third.app.withdraw('offer', 'a')]).toEqual([['a', 'b'], false]);
   expect(eventsOf(third, 'unrecovered')).toMatchObject([{ value: 'no-key', detail: [{ mark: 'offer', key: 'a' }] }]);
+});
+
+test("a reader is told of a withdrawal that only a removed forwarder's outbox has", async () => {
+  const { town, ann, bob, cat, backUp, lose, restore } = await withRelay();
+  const backup = await backUp(bob);
+  await ann.post('a');
+  await lose(cat);
+  await ann.app.withdraw('offer', 'a');
+  for (const one of [ann, bob]) await lose(one);
+  await lose(await restore(bob, backup));
+  expect([await town.visits(cat, cat), eventsOf(cat, 'missed')]).toMatchObject([['a', 'a'], [{ count: 1 }]]);
 });

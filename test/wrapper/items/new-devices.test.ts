@@ -1,6 +1,7 @@
 /** A phone is lost, and another takes its place from a backup. */
 import { expect, test } from '@jest/globals';
 import '../../support/cheap-scrypt.ts';
+import { MAX_ROUTE_BYTES } from '../../../src/wrapper/items/core/reply-routes.ts';
 import { addressed, Circles, eventsOf, FAMILY, offer } from './circles.ts';
 import type { Lender } from './lenders.ts';
 
@@ -58,4 +59,15 @@ test('an answer whose key the backup lacks is reported', async () => {
   await ann.app.reply(ann.app.replies()[0]!.address, 'answer', 'Yes');
   await town.settle();
   expect(eventsOf(restored, 'missed')).toMatchObject([{ count: 1 }]);
+});
+
+test('a forwarder names the replies that it had no room to keep for a restored author', async () => {
+  const { town, ann, bob, cat } = await new Circles().household();
+  const count = Math.ceil(MAX_ROUTE_BYTES / 8_000);
+  await ann.post('a');
+  const restored = await replace(town, ann, async () => {
+    await town.stop(ann);
+    for (let at = 0; at < count; at += 1) await cat.app.reply(cat.item('a').address, 'answer', 'x'.repeat(8_000));
+  });
+  expect(eventsOf(bob, 'evicted')).toMatchObject([{ count: count - restored.letters.length }]);
 });
