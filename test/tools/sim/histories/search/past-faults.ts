@@ -223,4 +223,9 @@ export const PAST_FAULTS: Readonly<Record<string, History>> = {
       { do: 'visit', by: 'Bob' },
     ],
   },
+  "a reply finds its way back through a proxy whose app lacks the item's mark": {
+    seed: 21870,
+    settings: { pass: 'stem', outdated: true, furnished: true, maxHeld: 4 },
+    steps: [{ do: 'reply', by: 'Cat', which: 3 }],
+  },
 };

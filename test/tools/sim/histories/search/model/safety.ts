@@ -14,19 +14,12 @@ export function checkDelivery(
   src: Phone | undefined,
   isAgain: boolean,
 ): void {
-  const { pass, noOutbox, unsigned } = ledger.settings;
-  const { kind, by, tick } = message;
+  const { pass, unsigned } = ledger.settings;
+  const { by, tick } = message;
   const text = `${reader.name} gets ${message.name} from ${src?.name}`;
   ledger.holds(reader, message);
   ledger.port.log(text);
-  // In an embargo, the disk does not say whose a stem is. Nor does the quarantine: see docs/known-issues.md.
-  const mayReturn =
-    pass === 'stem-now' ||
-    (pass === 'stem' && noOutbox) ||
-    (pass && message.mark === 'extra-line') ||
-    reader.rolledBackAt > tick;
-  const isForgotten = noOutbox && ledger.port.nowMs() - message.atMs > SEEN_RETENTION_MS;
-  if (kind !== 'item' && !isForgotten && (isAgain || (reader === by && !mayReturn))) ledger.broke('once', text);
+  if (isRepeat(ledger, reader, message, isAgain)) ledger.broke('once', text);
   if (!unsigned && !pass && reader.policies(tick).every(({ blocked }) => blocked.includes(by)))
     ledger.broke('audience', `${text}, despite a block`);
   if (reader.handled.has(message)) return;
@@ -36,6 +29,19 @@ export function checkDelivery(
   if (later && !hasLeftLog && reader.reported(['missed', 'lagged'], tick) === 0)
     ledger.broke('order', `${text} after ${later.name}`);
   reader.handled.set(message, src);
+}
+
+function isRepeat(ledger: Ledger, reader: Phone, message: Message, isAgain: boolean): boolean {
+  const { pass, noOutbox } = ledger.settings;
+  const { kind, by, tick } = message;
+  // In an embargo, the disk does not say whose a stem is. Nor does the quarantine: see docs/known-issues.md.
+  const mayReturn =
+    pass === 'stem-now' ||
+    (pass === 'stem' && noOutbox) ||
+    (pass && message.mark === 'extra-line') ||
+    reader.rolledBackAt > tick;
+  const isForgotten = noOutbox && ledger.port.nowMs() - message.atMs > SEEN_RETENTION_MS;
+  return kind !== 'item' && !isForgotten && (isAgain || (reader === by && !mayReturn));
 }
 
 /** A line that the same friend has had later, and has brought sooner. */

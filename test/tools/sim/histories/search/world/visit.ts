@@ -28,9 +28,14 @@ export async function take(world: World, step: Step): Promise<void> {
   device.disk.isFull = false;
 }
 
+/** Tells whether the step has a manner, which then counts as used. */
+const mannersOf =
+  ({ used }: World, step: Step) =>
+  (manner: keyof Step): boolean =>
+    step[manner] !== undefined && Boolean(used.add(manner));
+
 async function visit(device: Device, step: Step): Promise<void> {
-  const { world } = device;
-  const uses = (manner: keyof Step): boolean => step[manner] !== undefined && Boolean(world.used.add(manner));
+  const uses = mannersOf(device.world, step);
   if (uses('clockDays')) await device.stop();
   device.clockErrorMs = (step.clockDays ?? 0) * DAY;
   if (uses('offline')) device.uplink.goOffline();
@@ -42,6 +47,12 @@ async function visit(device: Device, step: Step): Promise<void> {
   } catch (error) {
     if (!isInjected(device, error) || STEPS[step.do].needs === 'node') throw error;
   }
+  await leave(device, step);
+}
+
+async function leave(device: Device, step: Step): Promise<void> {
+  const { world } = device;
+  const uses = mannersOf(world, step);
   if (device.isOpen && uses('closesTab')) await world.until(() => !device.isOpen || device.mayClose, PATIENCE_MS);
   else await machine.time.pass(uses('briefMs') ? (step.briefMs ?? 0) : STAY_MS);
   noteStatus(device);
