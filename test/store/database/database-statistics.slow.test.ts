@@ -89,7 +89,7 @@ describe('exporting and importing seen ids', () => {
     expect(await command(['seen', 'import', '--dir', other, '--topic', AGENT], lines.join('\n'))).toEqual({
       code: 0,
       output: ['2500 ids'],
-      errors: [expect.stringContaining('No app')],
+      errors: [expect.stringContaining('These ids apply once')],
     });
     const there = await openStore({ dir: other }, nodeLimits(), Date.now);
     expect([there.seenCount, there.seen(idOf(2_499)), there.seen(idOf(9_999))]).toEqual([
