@@ -228,4 +228,12 @@ export const PAST_FAULTS: Readonly<Record<string, History>> = {
     settings: { pass: 'stem', outdated: true, furnished: true, maxHeld: 4 },
     steps: [{ do: 'reply', by: 'Cat', which: 3 }],
   },
+  'a start with a clock that is a year behind keeps an item that waits for a proxy': {
+    seed: 30326,
+    settings: { pass: 'stem-now' },
+    steps: [
+      { do: 'post', by: 'Ann' },
+      { do: 'hear', by: 'Ann', clockDays: -365 },
+    ],
+  },
 };
