@@ -240,3 +240,18 @@ test("a reader is told of a withdrawal that only a removed forwarder's outbox ha
   await lose(await restore(bob, backup));
   expect([await town.visits(cat, cat), eventsOf(cat, 'missed')]).toMatchObject([['a', 'a'], [{ count: 1 }]]);
 });
+
+test('a withdrawal that waited for a lost phone reaches the next, although `tell` bars it', async () => {
+  const { town, ann, bob, backUp, lose, restore } = await withRelay();
+  await offer(ann, 'a', { hops: 1 });
+  await town.settle();
+  const backup = await backUp(bob);
+  await lose(bob);
+  await ann.app.configure({ tell: { label: 'family' } });
+  await ann.app.withdraw('offer', 'a');
+  await lose(ann);
+  const next = await restore(bob, backup);
+  expect(next.shown).toEqual(['a']);
+  await lose(next);
+  expect(await town.visits(ann, next)).toEqual(['', '']);
+});
