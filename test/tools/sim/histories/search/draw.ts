@@ -5,9 +5,10 @@
 import { seededRandom } from '../../../../../src/base/random.ts';
 import type { Choice, History, Outline, Person, Step } from './history.ts';
 import { BOUNDS } from './tables/bounds.ts';
+import { COUNT_BOUNDS } from './tables/count-bounds.ts';
 import { canMeet } from './tables/features.ts';
 import { MANNERS } from './tables/manners.ts';
-import { SETTINGS } from './tables/settings.ts';
+import { LAST_SETTINGS, SETTINGS } from './tables/settings.ts';
 import { STEPS, type StepName } from './tables/steps.ts';
 
 /** Faults often need several steps at one device, so most casts have a lead. */
@@ -32,7 +33,7 @@ export function draw(seed: number, without: readonly string[] = []): History {
   for (const [name, { percent, values }] of Object.entries<Choice>(SETTINGS))
     if (has(name, percent)) settings[name] = pick(values);
   const smallPercent = pick([0, 20, 60, 90]);
-  const bounds = Object.entries(BOUNDS).filter(([name]) => has(name, smallPercent));
+  const bounds = Object.entries(BOUNDS).filter(([name]) => !(name in COUNT_BOUNDS) && has(name, smallPercent));
   for (const [name, { values }] of bounds) settings[name] = pick(values);
 
   const names = (Object.keys(STEPS) as StepName[]).filter(fits);
@@ -62,5 +63,22 @@ export function draw(seed: number, without: readonly string[] = []): History {
   const loads = several(Math.ceil(bounds.length / 5), bounds).map(([, { load }]) => load);
   for (const outlines of [...faults.map((name) => [{ do: name }]), ...loads])
     steps.splice(random.below(steps.length + 1), 0, ...outlines.map(stepOf));
-  return { seed, settings, steps };
+  return withRows({ seed, settings, steps }, { ...LAST_SETTINGS, ...(smallPercent > 0 ? COUNT_BOUNDS : {}) }, fits);
+}
+
+/** Each of these rows has a random stream of its own, so a further one changes no other choice of a seed. */
+function withRows(
+  history: History,
+  rows: Readonly<Record<string, Choice & { readonly load?: readonly Step[] }>>,
+  fits: (name: string) => boolean,
+): History {
+  const settings: Record<string, unknown> = { ...history.settings };
+  const steps = [...history.steps];
+  for (const [name, { percent, values, requires, load = [] }] of Object.entries(rows)) {
+    const random = seededRandom(`search ${history.seed} ${name}`);
+    if (random.below(100) >= percent || !fits(name) || (requires && !(requires in settings))) continue;
+    settings[name] = values[random.below(values.length)];
+    steps.splice(random.below(steps.length + 1), 0, ...load);
+  }
+  return { ...history, settings, steps };
 }

@@ -31,6 +31,8 @@ export interface History {
 export interface Feature {
   /** The settings beside which it makes no sense, or is refused. */
   readonly excludes?: readonly string[];
+  /** The setting without which it is not drawn. */
+  readonly requires?: string;
 }
 
 /** One of the values of some rows of a table. */

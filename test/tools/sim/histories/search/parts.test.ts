@@ -3,6 +3,7 @@ import { expect, test } from '@jest/globals';
 import { draw } from './draw.ts';
 import { parsed, printed, type History } from './history.ts';
 import { EXCUSES } from './model/excuses.ts';
+import { LAPSE_EXCUSES } from './model/lapses.ts';
 import type { Outcome } from './run.ts';
 import { shrink } from './shrink.ts';
 import { FEATURES } from './tables/features.ts';
@@ -13,7 +14,7 @@ const MANUAL = [...readdirSync(DOCS, { recursive: true, encoding: 'utf8' }), '..
   .map((page) => readFileSync(new URL(page, DOCS), 'utf8').replaceAll(/\[([^\]]*)\]\([^)]*\)/g, '$1'));
 
 test('the manual has the sentence that each excuse quotes', () => {
-  const quotes = Object.values(EXCUSES).map(({ manual }) => manual);
+  const quotes = Object.values({ ...EXCUSES, ...LAPSE_EXCUSES }).map(({ manual }) => manual);
   expect(quotes.filter((quote) => !MANUAL.some((page) => page.includes(quote)))).toEqual([]);
 });
 

@@ -36,6 +36,7 @@ export async function run(history: History, isLogged: boolean = false): Promise<
   } catch (error) {
     ledger.broke('call-works', `${(error as Error).stack}`);
   }
+  for (const name of ledger.excused.values()) duties[name] = (duties[name] ?? 0) + 1;
   for (const computer of world.computers) computer.kill();
   // What the dead processes still do must not reach the next history.
   await world.until(() => false, 1);

@@ -46,3 +46,38 @@ test('a small bound has a gauge, and leaves no trace in the next history', async
   expect(features).toEqual(['MAX_RUMORS', 'say', 'count']);
   expect((await pool.run(usual)).lines).toEqual(lines);
 });
+
+test.each<[string, History['settings'], History['steps']]>([
+  [
+    'ending-lost',
+    { backedUp: true },
+    [
+      { do: 'post', by: 'Ann' },
+      { do: 'meet', by: 'Ann' },
+      { do: 'visit', by: 'Cat' },
+      { do: 'withdraw', by: 'Ann' },
+      { do: 'restore', by: 'Bob' },
+    ],
+  ],
+  [
+    'reply-not-kept',
+    { furnished: true, backedUp: true, MAX_ROUTE_BYTES: 12_288 },
+    [
+      { do: 'reply', by: 'Cat', count: 5, bytes: 7_000 },
+      { do: 'visit', by: 'Bob' },
+      { do: 'restore', by: 'Ann' },
+    ],
+  ],
+  [
+    'own-from-quarantine',
+    { pass: 'stem' },
+    [
+      { do: 'say', by: 'Ann', extra: true },
+      { do: 'update', by: 'Ann' },
+      { do: 'visit', by: 'Bob' },
+      { do: 'visit', by: 'Ann' },
+    ],
+  ],
+])('a run counts the excuse %s', async (name, settings, steps) => {
+  expect((await expectToHold({ seed: 1, settings, steps })).duties).toHaveProperty(name);
+});

@@ -1,5 +1,6 @@
 /** What a run has covered: the bounds that it reached, the pairs of features that met, and its excuses. */
 import { EXCUSES } from './model/excuses.ts';
+import { LAPSE_EXCUSES } from './model/lapses.ts';
 import { BOUNDS } from './tables/bounds.ts';
 import { canMeet, FEATURES } from './tables/features.ts';
 import type { Result } from './worker.ts';
@@ -54,5 +55,6 @@ export class Summary {
 }
 
 function excuses(areTold: boolean): readonly string[] {
-  return Object.entries(EXCUSES).flatMap(([name, { isTold = false }]) => (isTold === areTold ? name : []));
+  const names = Object.entries(EXCUSES).flatMap(([name, { isTold = false }]) => (isTold === areTold ? name : []));
+  return areTold ? names : [...names, ...Object.keys(LAPSE_EXCUSES)];
 }

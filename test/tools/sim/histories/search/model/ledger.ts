@@ -6,6 +6,7 @@ import { Phone, type List } from './phone.ts';
 export type PromiseName =
   | ('arrives' | 'closing' | 'no-needless-loss' | 'audience' | 'once' | 'order' | 'refused-stays')
   | ('no-stale' | 'stays-withdrawn' | 'can-withdraw' | 'choice-holds')
+  | ('adds-up' | 'closes' | 'says-why' | 'explains' | 'streams' | 'confirmed')
   | ('links' | 'rests' | 'call-works' | 'no-crash');
 
 export interface Violation {
@@ -22,6 +23,8 @@ interface Draft {
   readonly isForFamily?: boolean;
   /** Its device had a wrong clock. */
   readonly isMisdated?: boolean;
+  /** The only friend whom its audience names. */
+  readonly onlyFor?: Person | undefined;
   /** It has one hop. */
   readonly isForFriends?: boolean;
 }
@@ -67,6 +70,8 @@ export class Ledger {
   readonly choices: Choice[] = [];
   /** The arrivals whose audience is not checked yet. */
   readonly arrivals: { readonly reader: Phone; readonly message: Message; readonly tick: number }[] = [];
+  /** The name of the excuse for each lapse. */
+  readonly excused = new Map<string, string>();
   violation: Violation | undefined;
   /** The tick of the first step. */
   beganAt = 0;

@@ -1,5 +1,6 @@
 /** The promises that hold at every moment: only at its audience, once, and in order.  */
 import { DAY } from '../history.ts';
+import { judgeLapse } from './lapses.ts';
 import type { Ledger, Message } from './ledger.ts';
 import { lists, type Phone, type Report } from './phone.ts';
 import { policiesOf, waysBetween } from './reach.ts';
@@ -19,27 +20,21 @@ export function checkDelivery(
   const text = `${reader.name} gets ${message.name} from ${src?.name}`;
   ledger.holds(reader, message);
   ledger.port.log(text);
-  if (isRepeat(ledger, reader, message, isAgain)) ledger.broke('once', text);
+  if (isRepeat(ledger, reader, message, isAgain)) judgeLapse(ledger, { promise: 'once', text, phone: reader, message });
   if (!unsigned && !pass && reader.policies(tick).every(({ blocked }) => blocked.includes(by)))
     ledger.broke('audience', `${text}, despite a block`);
   if (reader.handled.has(message)) return;
   const later = src && !pass && overtaker(reader, message, src);
-  // See docs/known-issues.md.
-  const hasLeftLog = ledger.messages.length - message.number >= (ledger.settings.MAX_RUMORS ?? Infinity);
-  if (later && !hasLeftLog && reader.reported(['missed', 'lagged'], tick) === 0)
-    ledger.broke('order', `${text} after ${later.name}`);
+  if (later && reader.reported(['missed', 'lagged'], tick) === 0)
+    judgeLapse(ledger, { promise: 'order', text: `${text} after ${later.name}`, phone: reader, message });
   reader.handled.set(message, src);
 }
 
 function isRepeat(ledger: Ledger, reader: Phone, message: Message, isAgain: boolean): boolean {
   const { pass, noOutbox } = ledger.settings;
   const { kind, by, tick } = message;
-  // In an embargo, the disk does not say whose a stem is. Nor does the quarantine: see docs/known-issues.md.
-  const mayReturn =
-    pass === 'stem-now' ||
-    (pass === 'stem' && noOutbox) ||
-    (pass && message.mark === 'extra-line') ||
-    reader.rolledBackAt > tick;
+  // In an embargo, the disk does not say whose a stem is.
+  const mayReturn = pass === 'stem-now' || (pass === 'stem' && noOutbox) || reader.rolledBackAt > tick;
   const isForgotten = noOutbox && ledger.port.nowMs() - message.atMs > SEEN_RETENTION_MS;
   return kind !== 'item' && !isForgotten && (isAgain || (reader === by && !mayReturn));
 }
@@ -65,31 +60,32 @@ export function checkArrivals(ledger: Ledger): void {
   for (const { reader, message, tick } of ledger.arrivals.splice(0)) {
     const text = `${reader.name} has ${message.name}`;
     if (message.state === 'refused') ledger.broke('refused-stays', text);
-    if (!mayHave(ledger, reader, message, tick)) ledger.broke('audience', text);
+    if (mayHave(ledger, reader, message, tick, tick)) continue;
+    const listedAt = Math.min(tick, reader.syncs.find((at) => at > message.tick) ?? tick);
+    const wasListed = mayHave(ledger, reader, message, tick, listedAt);
+    judgeLapse(ledger, { promise: 'audience', text, phone: reader, message, wasListed });
   }
 }
 
-function mayHave(ledger: Ledger, reader: Phone, message: Message, tick: number): boolean {
+function mayHave(ledger: Ledger, reader: Phone, message: Message, tick: number, readAt: number): boolean {
   const { by, about, holders } = message;
   if (reader.person === by.person) return true;
   if (about !== undefined) return reader.person === about.by.person;
+  if (message.onlyFor !== undefined && message.onlyFor !== reader.person) return false;
   const limits = ledger.settings.pass
     ? [Infinity]
     : policiesOf(ledger, by.person, message.tick).map(({ hops }) => hops);
   const hops = message.isForFriends ? 1 : Math.max(...limits);
   if (waysBetween(ledger, by.person, reader.person).every(({ length }) => length > hops + 1)) return false;
-  return [...holders].some(([sender, since]) => since < tick && maySend(ledger, sender, reader, message, tick));
+  return [...holders].some(([sender, since]) => since < tick && maySend(ledger, sender, reader, message, readAt));
 }
 
 /** A change takes back what is unread, once its device has reached the relay. */
-function maySend(ledger: Ledger, sender: Phone, reader: Phone, message: Message, tick: number): boolean {
+function maySend(ledger: Ledger, sender: Phone, reader: Phone, message: Message, readAt: number): boolean {
   if (sender.person === reader.person) return true;
   const isAuthor = sender.person === message.by.person;
   if (message.isForFriends && !isAuthor) return false;
-  // A reader who has found a message listed at a full relay has its key, and gets its content later.
-  const mayLackRoom = ledger.settings.quotaBytes !== undefined;
-  const readAt = (mayLackRoom && reader.syncs.find((at) => at > message.tick)) || tick;
-  const synced = sender.syncs.findLast((at) => at < Math.min(tick, readAt) && at > ledger.relayChangedAt) ?? 0;
+  const synced = sender.syncs.findLast((at) => at < readAt && at > ledger.relayChangedAt) ?? 0;
   const isEnd = (next: Message): boolean =>
     next.by === sender && next.tick < synced && message.tick > sender.rolledBackAt;
   if (ledger.successors(message).some(isEnd)) return false;

@@ -1,13 +1,22 @@
-/** The rows of all four tables. */
+/** The rows of all tables. */
 import type { Feature } from '../history.ts';
 import { BOUNDS } from './bounds.ts';
 import { MANNERS } from './manners.ts';
-import { SETTINGS } from './settings.ts';
+import { LAST_SETTINGS, SETTINGS } from './settings.ts';
 import { STEPS } from './steps.ts';
 
-const ROWS: Readonly<Record<string, object & Feature>> = { ...SETTINGS, ...BOUNDS, ...STEPS, ...MANNERS };
+const ROWS: Readonly<Record<string, object & Feature>> = {
+  ...SETTINGS,
+  ...LAST_SETTINGS,
+  ...BOUNDS,
+  ...STEPS,
+  ...MANNERS,
+};
 
 export const FEATURES = Object.keys(ROWS);
 
-export const canMeet = (a: string, b: string): boolean =>
-  !ROWS[a]?.excludes?.includes(b) && !ROWS[b]?.excludes?.includes(a);
+const withRequired = (name: string): readonly string[] => [name, ROWS[name]?.requires ?? name];
+const excludes = (a: string, b: string): boolean =>
+  withRequired(a).some((one) => withRequired(b).some((other) => ROWS[one]?.excludes?.includes(other)));
+
+export const canMeet = (a: string, b: string): boolean => !excludes(a, b) && !excludes(b, a);

@@ -34,4 +34,12 @@ export const SETTINGS = {
   rests: { percent: 15, values: ON, ...WITH_OUTBOX },
 } as const satisfies Record<string, Choice>;
 
-export type Settings = Drawn<typeof SETTINGS>;
+/** Drawn last, since no other row depends on them. */
+export const LAST_SETTINGS = {
+  /** A post for friends names one of them. */
+  byPerson: { percent: 30, values: ON, excludes: ['pass', 'maxHeld'] },
+  /** At the end, a burst must get through visits that are cut off. */
+  cutVisits: { percent: 5, values: ON, excludes: ['noOutbox', 'pass', 'maxHeld'] },
+} as const satisfies Record<string, Choice>;
+
+export type Settings = Drawn<typeof SETTINGS & typeof LAST_SETTINGS>;

@@ -23,7 +23,12 @@ export function say(device: Device, step: Step, at: number): Promise<void> {
   const message = device.world.ledger.write(device.phone, { kind: 'line', mark });
   // Lines of different sizes take different ways, so a burst has both.
   const bytes = at % 4 === 3 ? Math.min(step.bytes ?? 0, 300) : step.bytes;
-  return write(device, message, device.app.publish(mark, { text: textOf(message.number, bytes) }));
+  const publishing = device.app.publish(mark, { text: textOf(message.number, bytes) });
+  return write(
+    device,
+    message,
+    publishing.then((id) => (device.lastLineId = id)),
+  );
 }
 
 export function post(device: Device, step: Step, at: number): Promise<void> {
@@ -42,6 +47,11 @@ function publishItem(device: Device, mark: ItemMark, step: Step, at: number): Pr
   const key = `${phone.person}/${mark}/${step.key === 'each' ? at : (step.key ?? 0)}`;
   const hadLabel = device.items.some(({ data, labels }) => data.key === key && labels !== undefined);
   const isForFamily = mark === 'note' ? hadLabel || phone.policy.tell === 'family' : to === 'family';
+  const { pals } = device.node;
+  const friends = pals
+    .targets()
+    .filter((id) => !pals.blocked().includes(id) && world.phoneOf(id)?.person !== phone.person);
+  const person = world.settings.byPerson && to === 'friends' ? friends[at % friends.length] : undefined;
   device.look();
   const message = world.ledger.write(phone, {
     kind: 'item',
@@ -49,9 +59,14 @@ function publishItem(device: Device, mark: ItemMark, step: Step, at: number): Pr
     key,
     isForFamily,
     isForFriends: to !== 'all',
+    onlyFor: person && world.phoneOf(person)?.person,
     isMisdated: device.clockErrorMs !== 0,
   });
-  return write(device, message, device.app.publish(mark, { text: textOf(message.number, bytes), key, to }));
+  return write(
+    device,
+    message,
+    device.app.publish(mark, { text: textOf(message.number, bytes), key, to, ...(person && { person }) }),
+  );
 }
 
 export async function withdraw(device: Device, { which = 0 }: Step): Promise<unknown> {

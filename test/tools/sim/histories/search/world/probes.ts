@@ -4,7 +4,7 @@ import type { Bounds } from '../tables/bounds.ts';
 export const PROBES = {
   mutants: [] as readonly string[],
   reached: new Set<string>(),
-  setters: new Map<string, (value: number | undefined) => void>(),
+  setters: [] as [bound: string, set: (value: number | undefined) => void][],
 };
 
 export function resetBounds(bounds: Bounds): void {

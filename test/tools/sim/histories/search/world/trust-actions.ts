@@ -5,6 +5,7 @@ import { DAY, type Step } from '../history.ts';
 import type { List } from '../model/phone.ts';
 import { LABEL } from './app.ts';
 import type { Device } from './device.ts';
+import { isRefusal } from './expected-errors.ts';
 import { STAY_MS } from './world.ts';
 
 /** Puts a person on a list or takes them off it. It takes the first candidate if `whom` is none. */
@@ -22,9 +23,13 @@ async function toggle(
   if (!other) return false;
   const isOn = !phone.policy[list].includes(other);
   const choice = world.ledger.choose(phone, list, other.person, isOn);
-  await device.call(call(id, isOn));
-  choice.isSaved = true;
-  return true;
+  try {
+    await device.call(call(id, isOn));
+    choice.isSaved = true;
+  } catch (error) {
+    if (list !== 'blocked' || world.settings.MAX_BLOCKED === undefined || !isRefusal(error)) throw error;
+  }
+  return choice.isSaved;
 }
 
 export function label(device: Device, step: Step): Promise<unknown> {

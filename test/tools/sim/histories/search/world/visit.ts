@@ -1,14 +1,13 @@
 /** Takes one step in its manners: the user opens the app, waits for news, acts, waits again, and leaves. */
 import { machine } from '../../machine/machine.ts';
-import { DAY, SECOND, type Step } from '../history.ts';
+import { DAY, type Step } from '../history.ts';
 import { checkCaughtUp } from '../model/duties.ts';
 import { STEPS } from '../tables/steps.ts';
 import type { Device } from './device.ts';
 import { isInjected } from './expected-errors.ts';
 import { plantException, removeException } from './planted-exception.ts';
+import { awaitClosing, checkExplanation, checkStreams } from './status-checks.ts';
 import { STAY_MS, type World } from './world.ts';
-
-const PATIENCE_MS = 20 * SECOND;
 
 export async function take(world: World, step: Step): Promise<void> {
   const own = world.devicesOf(step.by);
@@ -53,7 +52,7 @@ async function visit(device: Device, step: Step): Promise<void> {
 async function leave(device: Device, step: Step): Promise<void> {
   const { world } = device;
   const uses = mannersOf(world, step);
-  if (device.isOpen && uses('closesTab')) await world.until(() => !device.isOpen || device.mayClose, PATIENCE_MS);
+  if (device.isOpen && uses('closesTab')) await awaitClosing(device, step);
   else await machine.time.pass(uses('briefMs') ? (step.briefMs ?? 0) : STAY_MS);
   noteStatus(device);
   for (const other of world.devices)
@@ -92,6 +91,7 @@ async function act(device: Device, step: Step): Promise<void> {
 /** The user stays for the news. */
 export async function stay(device: Device, ms: number = STAY_MS): Promise<void> {
   await machine.time.pass(ms);
+  await checkStreams(device);
   if (noteStatus(device) && device.version === 'whole') checkCaughtUp(device.world.ledger, device.phone);
 }
 
@@ -100,8 +100,9 @@ function noteStatus(device: Device): boolean {
   const { relays, ledger } = device.world;
   device.look();
   if (!device.isOpen || relays.length === 0 || !relays.every(({ isGood }) => isGood)) return false;
-  const keepers = device.node.metrics().outbox?.keepers ?? [];
-  const isSynced = device.mayClose && keepers.every(({ state }) => state === 'ready') && !device.disk.isFull;
-  if (isSynced) device.phone.syncs.push(ledger.tick());
-  return isSynced;
+  const isSynced = device.mayClose && device.isServed && !device.disk.isFull;
+  if (!isSynced) return false;
+  device.phone.syncs.push(ledger.tick());
+  checkExplanation(device);
+  return true;
 }

@@ -1,0 +1,44 @@
+/** The promises about what one device tells its user: its status, its streams and `explain`. */
+import { machine } from '../../machine/machine.ts';
+import { SECOND, type Step } from '../history.ts';
+import { judgeLapse } from '../model/lapses.ts';
+import type { Device } from './device.ts';
+
+export const PATIENCE_MS = 20 * SECOND;
+
+/** The user waits until the status allows closing the tab. */
+export async function awaitClosing(device: Device, step: Step): Promise<void> {
+  const { world, uplink, phone } = device;
+  const { relays, ledger, settings } = world;
+  if (await world.until(() => !device.isOpen || device.mayClose, PATIENCE_MS)) return;
+  if (!uplink.isGood || step.fullDisk || step.clockDays) return;
+  device.look();
+  const { status } = device.app;
+  const says = `${device.name} says ${JSON.stringify({ ...status, online: undefined })}`;
+  if (!settings.quotaBytes && relays.some(({ isGood }) => isGood))
+    judgeLapse(ledger, { promise: 'closes', text: `${says} beside a good relay`, phone });
+  else if (
+    status.unconfirmed > 0 &&
+    !status.isKeeperFull &&
+    device.isServed &&
+    relays.every(({ isPrompt }) => isPrompt)
+  )
+    judgeLapse(ledger, { promise: 'says-why', text: `${says} at a full relay`, phone });
+}
+
+export async function checkStreams(device: Device): Promise<void> {
+  // A stream emits after the change is on disk.
+  if (!device.hasStaleStream) return;
+  await machine.time.pass(SECOND);
+  if (device.hasStaleStream)
+    device.world.ledger.broke('streams', `the streams of ${device.name} differ from its lists`);
+}
+
+export function checkExplanation({ world, app, name, lastLineId }: Device): void {
+  const explanation = lastLineId === undefined ? undefined : app.explain(lastLineId);
+  for (const { peer, reason } of explanation?.peers ?? []) {
+    const reader = world.devices.find(({ id }) => id === peer);
+    if (reason === 'at-keeper' && reader && !world.relays.some((relay) => reader.usedRelays.has(relay.name)))
+      world.ledger.broke('explains', `${name} says at-keeper of ${reader.name}, who reads elsewhere`);
+  }
+}
