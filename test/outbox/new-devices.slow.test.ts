@@ -124,3 +124,13 @@ test('both sides are told of the lines that a lost phone has taken with it', asy
   for (const one of [ann, third, ann, third]) await town.visit(one);
   expect([third.got, named(third, 'missed')]).toMatchObject([[], [{ peer: ann.id, count: 1 }]]);
 });
+
+test("the user's other device is told of the lines that it had not read from a removed one", async () => {
+  const { town, bob, phone } = await withNewPhone('linked');
+  await town.visit(phone, () => town.say(phone, 'last'));
+  await town.main.stop();
+  await town.visit(bob, () => bob.node.me.remove(phone.id, { now: true }));
+  await town.main.start();
+  await town.visit(bob);
+  expect([bob.got, named(bob, 'missed')]).toMatchObject([[], [{ peer: phone.id, count: 1 }]]);
+});
