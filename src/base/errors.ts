@@ -67,11 +67,18 @@ export type ErrorDetails = {
 
 /** The only error this package throws on purpose, and the only one it puts on a stream. */
 export class HearsayError extends Error {
+  /** The same for all codes. */
   override readonly name = 'HearsayError';
+  /** The kind of error: docs/reference/errors.md gives the causes of each. */
   readonly code: ErrorCode;
+  /** The option, argument, agent or component at fault. */
   readonly field: string;
   /** For a bad argument: the requirement that it broke, such as "to be a string". */
   readonly rule: string | undefined;
+  /**
+   * The offending value or its kind, or the reason of a refusal, if any. The contents of an identity file are redacted,
+   * here and in the message.
+   */
   readonly value: unknown;
 
   constructor(code: ErrorCode, details: ErrorDetails) {

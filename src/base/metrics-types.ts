@@ -54,7 +54,7 @@ export interface OutboxMetrics {
     readonly address: string;
     readonly state: 'connecting' | 'ready' | 'away' | 'outdated';
   }[];
-  /** The envelopes of all apps, and their size at a relay. */
+  /** The number of envelopes of all apps. `bytes` is their size at a relay. */
   readonly envelopes: number;
   readonly bytes: number;
   /** The large messages that this device has uploaded. */
@@ -76,7 +76,9 @@ export interface AppMetrics {
    * transfers.
    */
   readonly published: number;
+  /** Rumors of others that it has received. */
   readonly received: number;
+  /** Rumors of others that it has forwarded. */
   readonly relayed: number;
   /**
    * Traffic counts for each peer that subscribes to this app, that this app subscribes to, or that is a pal to which

@@ -21,9 +21,14 @@ export type Poked<P> = { readonly [M in keyof P]: { readonly mark: M; readonly d
  * handlers except `onPoke` and `onPeek` are the same as in an ordinary `Agent`.
  */
 export interface AgentDefinition<P, R> extends Omit<Agent, 'onPoke' | 'onPeek'> {
+  /** A schema for each mark. Give both `pokes` and `onPoke`, or neither. */
   readonly pokes?: P;
+  /** For each path, a function from the bowl to its value. */
   readonly peeks?: R & PeekReaders;
-  /** Receives only declared pokes whose data match their schema, from the local app or from a peer. */
+  /**
+   * Receives only declared pokes whose data match their schema, from the local app or from a peer. Any other poke of a
+   * peer is refused with `bad-form`, or with `forbidden` if `open.pokes` does not list its mark.
+   */
   readonly onPoke?: (command: Poked<P>, bowl: Bowl) => Effects;
 }
 
@@ -47,6 +52,7 @@ export interface DeclaredApp<P, R> {
    * @throws HearsayError as `App.poke` does, `HEARSAY_UNKNOWN_MARK`, `HEARSAY_BAD_DATA`
    */
   poke<M extends keyof P & Mark>(mark: M, ...data: Argument<InputOf<P[M]>>): Promise<void>;
+  /** Returns the result of the function that `peeks` has for this path. */
   peek<At extends keyof R & Path>(path: At): R[At] extends (bowl: Bowl) => infer Value ? Value : never;
 }
 

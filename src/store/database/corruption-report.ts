@@ -5,6 +5,7 @@ import { HearsayError } from '../../base/errors.ts';
 export interface Rescue {
   /** A description of the corruption, by LevelDB or hearsay. */
   readonly found: string;
+  /** Whether the node has repaired the database, or moved it aside and begun with an empty one. */
   readonly outcome: 'repaired' | 'set-aside';
   /** Descriptions of the lost data for the user: counts of lost database entries, and names of lost files. */
   readonly lost: readonly string[];

@@ -23,19 +23,22 @@ export interface PastChange {
   readonly gone: readonly GoneValue[];
 }
 
-/** An item or a string that a {@link PastChange} removed or overwrote. */
+/** A record or a string that a {@link PastChange} removed or overwrote. */
 export interface GoneValue {
+  /** Names this value for `revert`. */
   readonly address: string;
+  /** The change's effect on it. */
   readonly action: 'removed' | 'overwritten';
   /**
-   * The start of the string, or of the item's title or first string. It has up to 80 characters, as does `replacement`.
+   * The start of the string, or of the record's title or first string. It has up to 80 characters, as does
+   * `replacement`.
    */
   readonly text?: string;
   /** The start of the string that overwrote it. */
   readonly replacement?: string;
   /**
-   * The authors of the item and of its strings, named as in `by`. Defaults have none, nor has a field that a migration
-   * made.
+   * The authors of the record and of its strings, named as in `by`. Defaults have none, nor has a field that a
+   * migration made.
    */
   readonly writers: readonly PeerId[];
   /** 1, and one more for each object in the item's lists. */
@@ -78,16 +81,17 @@ export interface HistoryOptions {
 export interface StateHistory {
   /**
    * Takes back this session's newest step, and keeps what friends did since.
-   * @returns whether the store has changed
+   * @returns whether the store has changed: `false` if friends have since overwritten all that the step changed
    */
   readonly undo: () => boolean;
   /** Takes back the last {@link undo}. @returns whether the store has changed */
   readonly redo: () => boolean;
   /** Whether a step is left. Read it again at `changed$`. */
   readonly canUndo: boolean;
+  /** Whether an undone step is left. Read it again at `changed$`. */
   readonly canRedo: boolean;
   /**
-   * The newest changes of everybody, oldest first.
+   * A page of everybody's applied changes, by default the newest, oldest first.
    * @throws HearsayError `HEARSAY_BAD_CONFIG`, `HEARSAY_CLOSED`
    */
   history(options?: HistoryOptions): Promise<PastChange[]>;
@@ -97,8 +101,8 @@ export interface StateHistory {
    */
   stateBefore(id: string): Promise<unknown>;
   /**
-   * Takes back anybody's change, or up to 10,000 in any order, and keeps later work. That is one step of undo.
-   * With an `address`, it brings back only that entry of `gone`.
+   * Takes back anybody's change, or up to 10,000 in any order, and keeps later work. That is one step of undo. With an
+   * `address`, it brings back only that record or string of `gone`. If one id is unknown, it takes back nothing.
    * @returns whether the store has changed, once that is on disk
    * @throws HearsayError as {@link stateBefore} and `saved` do
    * @example await app.revert((await app.history()).findLast(({ removed }) => removed > 10).id);

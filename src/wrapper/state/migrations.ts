@@ -12,9 +12,11 @@ import type { Tree } from './tree.ts';
 // eslint-disable-next-line @typescript-eslint/no-explicit-any -- An app need not keep the types of its earlier forms.
 export interface Migration<New = unknown, Old = any> {
   /**
-   * Returns the data in the next form. It must be pure, since each device runs it, and again after each late edit.
-   * @param data a copy
-   * @param idOf gives an object or a list of `data` an id that is equal on all devices, and survives late edits
+   * Returns the shared data in the next form, synchronously. It must be pure, since each device runs it, and again
+   * after each late edit. hearsay runs it twice, and refuses two different results.
+   * @param data a copy of the log's data, without `local` fields and without defaults that no change has sent
+   * @param idOf gives an object or a list of `data` an id that is equal on all devices, and survives late edits: 16
+   *   characters of base64url. It throws for a copy of such a part
    */
   up(data: Old, idOf: (part: object) => string): New;
   /** The `schemas` of the version before. Required if the app has any: `{}` says that this version had none. */
