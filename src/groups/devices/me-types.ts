@@ -9,7 +9,9 @@ export interface Device {
   readonly id: PeerId;
   /** Its name among your devices, such as `Chrome on Android`, or in Node the host name. */
   readonly name: string;
+  /** Whether it is the device on which this node runs. */
   readonly isThis: boolean;
+  /** Whether it is online, as far as this device can tell. */
   readonly online: boolean;
 }
 
@@ -26,6 +28,7 @@ export interface Newcomer {
 
 /** A group in which `remove` or `revoke` could not end the access of the device or backup. Tell your user of each. */
 export interface StillThere {
+  /** The group's local name. */
   readonly group: string;
   /**
    * The names of the group's other members, as far as this device knows them. Since the removal of your lost device or
@@ -119,16 +122,20 @@ export interface Me {
   /**
    * Makes an invite link for one more device of yours. Pass it to `createNode({ dir, link })` on that device, which
    * then gets all your groups with their history, and all your friends. The link works once, for an hour, while this
-   * node is running. Show it as a QR code.
-   * @param options.confirm asks your user whether the new device is theirs. It gets no data before the user agrees
+   * node is running, and until it has made 16 more links or 8 devices have tried this one. `node.pals.uninvite(link)`
+   * ends it earlier. Show it as a QR code.
+   * @param options.confirm asks your user whether the new device is theirs. Any result but `true` refuses the device,
+   *   which gets no data before the user agrees
    * @throws HearsayError `HEARSAY_NO_ADDRESS` if nobody can dial this node
    */
   link(options: { readonly confirm: (newcomer: Newcomer) => boolean | Promise<boolean> }): Promise<string>;
   /**
    * Removes a lost device from all your groups, which get new keys, and from your friends' lists. The lost device keeps
    * the data that it has, and gets nothing new. Any device of yours can remove any other. If the lost device was
-   * restored from a backup, that backup is revoked, too. So are devices that it added to a group as yours, and that
-   * {@link devices} does not list.
+   * restored from a backup, that backup is revoked, too, while your other devices from that backup stay. The call also
+   * removes the devices that the lost one added to a group as yours, and that {@link devices} does not list.
+   *
+   * The call first catches up, and keeps accepted work unless you pass `revoke`: see docs/reference/membership.md.
    * @param options.now Removes the device even while members of some group are offline. Its actions in that group that
    *   this device has not received may be undone: its chat messages, and its admission of friends. It also proceeds if
    *   a keeper cannot be read.
@@ -160,7 +167,7 @@ export interface Me {
   /**
    * Revokes a backup in all your groups, which get new keys. The backup file can still be decrypted, but gives no
    * access to newer data. A device that was restored from the backup remains one of your devices if {@link devices}
-   * lists it.
+   * lists it once the call has caught up (docs/reference/membership.md#catching-up).
    * @param id the backup's id, from {@link backups}. If an earlier call returned a group with the reason `failed`, you
    *   can retry with the same id for as long as the revocation keeps failing in that group
    * @returns each group in which the backup could not be revoked, with the reason. Only an empty list means success
@@ -174,7 +181,7 @@ export interface Me {
    */
   readonly backedUpMs: number | undefined;
   /**
-   * Whether your friends, blocks, trust policies, groups or devices differ from those in the backup of
+   * Whether your friends, their labels, blocks, trust policies, groups or devices differ from those in the backup of
    * {@link backedUpMs}. Restoring it would undo that, so save a new one. `false` without a backup.
    */
   readonly isBackupStale: boolean;

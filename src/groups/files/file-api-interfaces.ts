@@ -21,6 +21,7 @@ export interface FileProgress {
   readonly isUnavailable?: true;
 }
 
+/** The options of the calls that read a {@link GroupFile}. */
 export interface LoadOptions {
   /**
    * Aborting this signal rejects the call with the signal's reason. The file's download stops too, unless another call,
