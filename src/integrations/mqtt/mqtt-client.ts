@@ -15,6 +15,7 @@ import { PacketReader, type Packet } from './packet-reader.ts';
 export interface MqttBroker {
   /** Its WebSocket URL, such as `wss://broker.example:8884/mqtt`. */
   readonly url: string;
+  /** The login at this broker. Neither it nor the password enters an address or an invite. */
   readonly username?: string | undefined;
   /** Needs a `username`. */
   readonly password?: string | undefined;

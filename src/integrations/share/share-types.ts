@@ -38,14 +38,23 @@ export interface ShareOptions<Store = object, State = unknown> extends Partial<S
 
 /** A page under `share`. */
 export interface SharedPage {
-  /** The app in the current group. It stays the same object when the user switches to another. */
+  /**
+   * The app in the current group. It stays the same object when the user switches to another. Its `close()` also
+   * removes the bar, and gives `keys` back to `localStorage`.
+   */
   readonly app: TabApp & StateHistory;
+  /** Gives access to the page's node, by `use`. */
   readonly tab: Pick<TabNode, 'use'>;
-  /** As `tab.use`, with the group that the page shows, for example for its files. */
+  /**
+   * As `tab.use`, with the group that the page shows, for example for its files. It first waits until the app has
+   * started.
+   */
   readonly inGroup: <T>(work: (group: Group) => T | PromiseLike<T>) => Promise<T>;
   /**
-   * Resolves with the page's address and a link in its fragment. With a name, that is a personal link: a password.
-   * @param options.role the person's role from the first opening on. It needs a personal link
+   * Resolves with the page's address, without its query, and with a link in its fragment. With a name, that is a
+   * personal link for a new person, which works as a password. Otherwise it is an ordinary one.
+   * @param options.role the person's role from the first opening on, by default `'member'`. The others need a personal
+   *   link, and the relay has the role before the call resolves
    * @throws HearsayError as `group.invite`, `group.setRole` and `tab.use` do
    */
   readonly invite: (
@@ -61,7 +70,8 @@ export interface SharedPage {
   readonly signOut: (options?: { readonly force?: boolean }) => Promise<void>;
   /**
    * Founds a new group with the present data and their attachments, and shows it in all tabs. The old group stays, and
-   * tells its members that it has moved. Resolves with the names of the other people, who need new links.
+   * tells its members that it has moved. Once the page shows the new group, the call resolves with the names of the old
+   * one's other people, who need new links.
    * @throws HearsayError `HEARSAY_TOO_LARGE` if the data alone exceed the quota, `HEARSAY_NOT_A_MEMBER`,
    *   `HEARSAY_REFUSED` for a reader or an outdated app, and as `tab.use` does
    */

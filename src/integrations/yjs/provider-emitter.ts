@@ -27,6 +27,7 @@ export class ProviderEmitter {
     this.#listeners.set(name, (this.#listeners.get(name) ?? new Set()).add(listener));
   }
 
+  /** As `on`, for the next such event only. */
   once<Name extends keyof ProviderEvents>(name: Name, listener: Listener<ProviderEvents[Name]>): void;
   once(name: string, listener: Listener<never>): void;
   once(name: string, listener: Listener<never>): void {
@@ -38,6 +39,7 @@ export class ProviderEmitter {
     this.on(name, first);
   }
 
+  /** Removes a listener of `on` or `once`. */
   off(name: string, listener: Listener<never>): void {
     this.#listeners.get(name)?.delete(listener);
   }

@@ -90,14 +90,15 @@ export type TopicEvent =
  * await topic.gossip(new TextEncoder().encode('Hello, everybody!'));
  */
 export interface Topic extends AsyncIterable<Uint8Array>, AsyncDisposable {
+  /** The name that was given to `node.join`. */
   readonly name: string;
   /** The longest message that {@link gossip} accepts, in bytes. */
   readonly maxMessageBytes: number;
   /** The peers that receive this node's messages directly. */
   readonly neighbors: readonly PeerId[];
   /**
-   * Sends a message to everybody in the topic, except the subscribers on this node. Members who come within ten minutes
-   * get it, too. If this node has no neighbour, the call waits up to 10 seconds for the first one.
+   * Sends a copy of the bytes to all members within `hops`, except the subscribers on this node. Members who come
+   * within ten minutes get it, too. If this node has no neighbour, the call waits up to 10 seconds for the first one.
    * @throws HearsayError `HEARSAY_TOO_LARGE`, `HEARSAY_BAD_DATA` if `bytes` is not a Uint8Array, `HEARSAY_CLOSED` after
    *   {@link leave}, `HEARSAY_STORE_FAILED`
    * @example
@@ -108,13 +109,13 @@ export interface Topic extends AsyncIterable<Uint8Array>, AsyncDisposable {
   /**
    * Emits each message of other nodes once, and completes on leaving. `for await (const bytes of topic)` reads the same
    * messages. Messages that arrive while the topic has no local subscription wait for the next one, up to
-   * `limits.maxUnread`.
+   * `limits.maxUnread` or 8 MiB. A bridge from the topic counts as a subscription.
    */
   readonly messages$: Observable<Uint8Array>;
   /**
    * Starts a subscription that queues the topic's messages until you read them, up to `limits.maxUnread`. The node
    * stays in the topic until you close the subscription, so it receives messages even after {@link leave}.
-   * @throws HearsayError `HEARSAY_CLOSED`
+   * @throws HearsayError `HEARSAY_CLOSED` after {@link leave}
    */
   subscribe(): TopicSubscription;
   /**
@@ -123,8 +124,9 @@ export interface Topic extends AsyncIterable<Uint8Array>, AsyncDisposable {
    */
   readonly events$: Observable<TopicEvent>;
   /**
-   * Leaves the topic. Resolves once the connected neighbours have acknowledged all accepted messages, or after
-   * `limits.closeTimeoutMs` and an `Undelivered` event. Safe to call twice.
+   * Closes this handle, as `await using` does. The node leaves the topic with its last handle and subscription.
+   * Resolves once the connected neighbours have acknowledged all accepted messages, or after `limits.closeTimeoutMs`
+   * and an `Undelivered` event. Safe to call twice.
    */
   leave(): Promise<void>;
 }

@@ -8,6 +8,7 @@ import { MAX_MESSAGE_BYTES, type Connection, type Listening, type Transport } fr
 
 /** The transport that one test case of the compliance suite runs on. Make a new one for each case. */
 export interface TransportUnderTest {
+  /** The implementation to test. */
   readonly transport: Transport;
   /** Returns a free address to listen on at each call, such as one with port 0 or a new name. */
   listenAddress(): string;

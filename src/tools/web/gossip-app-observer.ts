@@ -21,6 +21,7 @@ import { textOf } from './text-of.ts';
 export type ShownApp = Pick<GossipApp, 'name' | 'poke' | 'config$' | 'events$' | 'trace$'> & {
   /** Returns the `Explanation` of a message, or `undefined`. */
   explain(id: string): ReturnType<GossipApp['explain']>;
+  /** This and `received$` are those of a {@link GossipApp} with any marks. */
   readonly published$: Observable<Rumor>;
   readonly received$: Observable<Rumor>;
 };

@@ -63,9 +63,12 @@ export interface WsTransportOptions {
  * `http.ServerResponse` that most such handlers need.
  */
 export interface WebRequest {
+  /** This and `method` are those of Node's `IncomingMessage`. */
   readonly url?: string | undefined;
   readonly method?: string | undefined;
 }
+
+/** The part of Node's `ServerResponse` that a page needs: `writeHead` and `end`. */
 export interface WebResponse {
   writeHead(status: number, headers?: Readonly<Record<string, string>>): unknown;
   end(body?: string | Uint8Array): unknown;

@@ -11,17 +11,24 @@ export type NotificationState = 'unsupported' | 'denied' | 'unavailable' | 'off'
 
 /** Web Push for this browser profile. It needs `outbox`, a service worker, and `--push` at the first of `keepers`. */
 export interface TabNotifications {
+  /** It is known before the node opens, as of the last visit. */
   readonly state: NotificationState;
   /** Emits the state at once, and then each change. */
   readonly state$: Observable<NotificationState>;
   /**
-   * Asks for the user's permission, so call it directly in the handler of a tap. The choice is saved.
-   * @returns the new state, which is `off` if the user has dismissed the question
+   * Asks for the user's permission, so call it directly in the handler of a tap. It then moves the node to this tab,
+   * subscribes, and registers at the first of `keepers`. The choice is saved.
+   * @returns the new state, which is `off` if the user has dismissed the question, and `pending` if the relay has not
+   *   answered within 20 s
    * @throws HearsayError `HEARSAY_BAD_CONFIG` without `outbox` or a service worker, `HEARSAY_NOT_SUPPORTED` if the
    *   relay sends no pushes, `HEARSAY_REFUSED`, `HEARSAY_UNREACHABLE`
    */
   enable(): Promise<NotificationState>;
-  /** Ends the browser's subscription, and needs no relay for that. @throws HearsayError `HEARSAY_UNREACHABLE` */
+  /**
+   * Ends the browser's subscription, and needs no relay for that. The node deletes the registration as soon as it
+   * reaches the relay.
+   * @throws HearsayError `HEARSAY_UNREACHABLE` if the browser fails to end the subscription
+   */
   disable(): Promise<void>;
 }
 

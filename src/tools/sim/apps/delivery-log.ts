@@ -24,6 +24,7 @@ export type MessageSource =
 export interface ObservedMessage {
   readonly id: string;
   readonly data: unknown;
+  /** The hops that are left, as in a `Rumor`. */
   readonly hops: number;
 }
 

@@ -3,6 +3,7 @@ import type { HearsayNode } from '../../../node/hearsay-node.ts';
 import type { FriendGraph, GraphName } from '../gossip/friend-graph-models.ts';
 import type { MessageSource, MessageDelivery } from './delivery-log.ts';
 
+/** The options of `simulateApp`. */
 export interface SimulateAppOptions<App extends MessageSource> {
   /**
    * Starts your app on one person's node, and returns what `node.run`, `node.group` or `node.accept` gave you. Each

@@ -12,6 +12,7 @@ export type FriendGraph = readonly (readonly number[])[];
 
 /** The kinds of generated graph. `overlay` has no pals, only the neighbours in a topic's overlay. */
 export const GRAPH_NAMES = ['small-world', 'holme-kim', 'regular', 'overlay'] as const;
+/** A kind of generated friend graph: see docs/reference/simulation.md#graphname. */
 export type GraphName = (typeof GRAPH_NAMES)[number];
 
 /** Share of the edges of a Watts-Strogatz graph that are rewired to a random node (our choice). */

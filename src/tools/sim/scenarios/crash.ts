@@ -9,6 +9,7 @@ import { cycleMs, grownNetwork, type ScenarioOutcome, type ScenarioOptions } fro
 
 /** The results of the scenario `crash` for one share of crashed nodes. */
 export interface Crash {
+  /** The share of nodes that crashed, from 0 to 1. */
   readonly share: number;
   /** Mean share of the surviving nodes that a message reaches, over the messages sent 5 to 15 s after the crash. */
   readonly reliabilityMean: number;

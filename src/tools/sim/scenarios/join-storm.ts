@@ -5,8 +5,9 @@ import { joinThrough, newNetwork, type ScenarioOutcome, type ScenarioOptions } f
 
 /** The figures of `join-storm`: the overlay one minute after the joins. */
 export interface JoinStormFigures {
+  /** The number of connected components, a minute after the storm. */
   readonly components: number;
-  /** Links that are in the active view of only one end. */
+  /** Links that are in the active view of only one end, a minute after the storm. */
   readonly asymmetricLinks: number;
 }
 

@@ -9,6 +9,7 @@ import { grownNetwork, type ScenarioOutcome, type ScenarioOptions } from './scen
 export interface OverlayFigures {
   /** The mean distance in hops over all pairs of nodes. Above 10,000 nodes, it is sampled from 1,000 sources. */
   readonly averageShortestPath: number;
+  /** The mean share of a node's pairs of neighbours that are neighbours themselves. */
   readonly clusteringCoefficient: number;
   /** Share of nodes with a full active view. */
   readonly fullDegreeShare: number;
@@ -16,6 +17,7 @@ export interface OverlayFigures {
   readonly lastDeliveryHopMean: number;
   /** The mean number of copies of one flooded message that a node receives. */
   readonly copiesPerNode: number;
+  /** The number of connected components. */
   readonly components: number;
 }
 
