@@ -7,6 +7,8 @@ import { ROOT } from './sources.ts';
 export interface Member {
   /** Whether another export declares the member, and so documents it. */
   readonly isInherited: boolean;
+  /** Whether it has a docstring, or the nearest docstring above it names it, as for a pair of counters. */
+  readonly isDescribed: boolean;
   /** The names and the string literals inside its declaration: nested options, fields and values. */
   readonly words: readonly string[];
   /** Its values, if its type is a union of string literals. */
@@ -57,7 +59,9 @@ export function publicExports(): PublicExport[] {
   const reader = new TypeReader(checker, new Set([...found.keys()].flatMap(({ declarations = [] }) => declarations)));
   return [...found].map(([symbol, names]) => ({
     ...names,
-    hasDocstring: symbol.getDocumentationComment(checker).length > 0,
+    hasDocstring:
+      symbol.getDocumentationComment(checker).length > 0 ||
+      symbol.getJsDocTags(checker).some(({ name }) => name === 'deprecated'),
     ...reader.read(symbol),
   }));
 }
@@ -91,6 +95,7 @@ class TypeReader {
       const values = same.map((member) => this.#valuesOf(member));
       members.set(name, {
         isInherited: own.length === 0,
+        isDescribed: same.some(({ declarations = [] }) => declarations.some((one) => isDescribed(name, one))),
         words: own.flatMap((member) => member.declarations ?? []).flatMap((one) => this.#wordsIn(one)),
         values: values.every((each) => each.length > 0) ? values.flat() : undefined,
       });
@@ -154,6 +159,16 @@ function isPublic({ name, declarations = [] }: ts.Symbol): boolean {
 
 function isInternal(node: ts.Node): boolean {
   return ts.getJSDocTags(node).some(({ tagName }) => tagName.text === 'internal');
+}
+
+function isDescribed(name: string, member: ts.Node): boolean {
+  const docstringOf = (node: ts.Node): string | undefined => ts.getJSDocCommentsAndTags(node).at(-1)?.getText();
+  const above: ts.Node[] = [ownerOf(member)];
+  member.parent.forEachChild((sibling) => {
+    if (sibling.pos < member.pos) above.push(sibling);
+  });
+  const nearest = above.map(docstringOf).findLast((text) => text !== undefined) ?? '';
+  return docstringOf(member) !== undefined || nearest.includes(`\`${name}\``);
 }
 
 function isInSource(node: ts.Node): boolean {
