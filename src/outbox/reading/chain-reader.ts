@@ -19,6 +19,8 @@ export interface ChainReading {
   take(entries: readonly Entry[], gap: number): Promise<boolean>;
   /** The position or the view has changed. */
   changed(): void;
+  /** The relay has not answered a request. */
+  readonly failed?: (() => void) | undefined;
 }
 
 /** Envelopes that are taken as one. */
@@ -42,7 +44,10 @@ export async function readChain(reading: ChainReading): Promise<boolean> {
   while (isUnread(reading)) {
     const after = Math.max(position.serial, view.skipped[chain] ?? 0);
     const [page] = await Promise.all([session.read(storeId, chain, after), reading.prepareKey()]);
-    if (page === undefined) return false;
+    if (page === undefined) {
+      reading.failed?.();
+      return false;
+    }
     if (page.items.length === 0 || page.last <= after) return true;
     const envelopes = openAll(reading, page.items);
     const [first] = envelopes;
