@@ -97,6 +97,18 @@ async function withTea(profile?: string): Promise<Tab> {
     await tab.close();
   });
 
+  test.each([0, 1])('an update hands back the keys only if they have outside edits: %i', async (count) => {
+    const tab = await withTea(`Outside${count}`);
+    await tab.run(() => page.app.close());
+    await evaluate(tab, `edit((costs) => costs[0].euros += ${count})`);
+    await go(tab, release(1, 'var warnings = []; console.warn = (_, event) => warnings.push(event)'));
+    await tab.run(() => page.app.saved());
+    await shows(tab, '1200');
+    const handedBack = { name: 'state-replaced', previous: { costs: [{ cents: 1300 }] } };
+    expect(await evaluate(tab, 'warnings')).toMatchObject(Array(count).fill(handedBack));
+    await tab.close();
+  });
+
   test('an edit of an old page whose app never ran counts in its own version', async () => {
     const tab = await withTea('Early');
     const rest = site.files.get('/hearsay-node.js')!;

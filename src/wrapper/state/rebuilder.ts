@@ -10,8 +10,9 @@ import { atOnce, inSlices, type Work } from '../layer/slices.ts';
 import { textOf } from '../layer/values.ts';
 import { errorOf } from '../object/object-events.ts';
 import { decodeState, encodeState } from '../object/snapshot-codec.ts';
-import { versionOf } from './changes.ts';
+import { CHANGE_FORMAT, versionOf } from './changes.ts';
 import { collisionIn } from './id-collisions.ts';
+import type { LastSession } from './outside-edits.ts';
 import { overriddenWrites, type OverriddenWrite } from './overridden-writes.ts';
 import type { SharedStore } from './shared-store.ts';
 import { hasSameResult, resultsOf, sampleOf, type StepSample } from './step-samples.ts';
@@ -120,6 +121,19 @@ export class Rebuilder {
   /** The whole log, read at once. */
   replay(): VersionReplay {
     return new VersionReplay(this.#parts.store.versions, atOnce(this.#read()).changes);
+  }
+
+  /** Call it before the first `update`. @param history where that session left off, if the log still passes there */
+  lastSession(history = ''): LastSession {
+    const { port, store } = this.#parts;
+    const { changes, histories } = atOnce(this.#read());
+    const last = histories.indexOf(history);
+    const [format = '', bytes] = (port.read('rebuilt') ?? []) as [string?, Uint8Array?];
+    const isReadable = bytes !== undefined && format.startsWith(CACHE_FORMAT) && format.endsWith(` ${CHANGE_FORMAT}`);
+    return {
+      replay: new VersionReplay(store.versions, last < 0 ? changes : changes.slice(0, last + 1)),
+      rebuilt: isReadable ? (decodeState(bytes) as Rebuilt) : undefined,
+    };
   }
 
   async #run(): Promise<void> {

@@ -13,6 +13,7 @@ import { isSame } from './comparison.ts';
 import { changesData } from './diff.ts';
 import { EarlierVersion } from './earlier-version.ts';
 import type { LocalTree } from './local-tree.ts';
+import { isCopyOfLog } from './outside-edits.ts';
 import { callsOf } from './parts-with-files.ts';
 import type { Rebuilder } from './rebuilder.ts';
 import type { SharedStore } from './shared-store.ts';
@@ -94,7 +95,7 @@ export class StateStart {
   }
 
   /** Hands over data that the log is about to replace. Leaves the tree at the tip of the log, equal to {@link held}. */
-  finish(local: LocalTree, bring: (value: unknown) => Step[]): void {
+  finish(local: LocalTree, rebuilder: Rebuilder, bring: (value: unknown) => Step[]): void {
     const previous = this.held;
     const differsAt = (entry: Entry<StateChange>): boolean => {
       const tree = local.at(entry);
@@ -106,16 +107,25 @@ export class StateStart {
     // A copy that only lacks what arrived while the app was closed loses nothing.
     const isKnown =
       this.#isFirst ||
-      this.#hasOtherSteps ||
-      this.#log.isPartial ||
       textOf(previous) === textOf(this.#store.initial) ||
-      (this.#leftOff && !differsAt(this.#leftOff));
+      (!this.#mayHaveOtherForm && this.#leftOff && !differsAt(this.#leftOff));
     if (isKnown) {
       local.at(this.#log.tip);
       bring(previous);
-    } else if (differsAt(this.#log.tip)) this.#port.report({ name: 'state-replaced', previous, detail: REPLACED });
+    } else if (differsAt(this.#log.tip)) this.#handBack(previous, rebuilder);
     for (const path of this.#store.unknownPaths) this.#port.report({ name: 'unknown-path', path });
     for (const event of this.#store.takeWarnings(true)) this.#port.report(event);
+  }
+
+  #handBack(previous: unknown, rebuilder: Rebuilder): void {
+    const port = this.#port;
+    if (!this.#mayHaveOtherForm) port.report({ name: 'state-replaced', previous, detail: REPLACED });
+    else if (!isCopyOfLog(previous, rebuilder.lastSession(this.#progress[0]), this.#store, () => port.newId()))
+      port.report({ name: 'state-replaced', reason: 'migration', previous });
+  }
+
+  get #mayHaveOtherForm(): boolean {
+    return this.#hasOtherSteps || this.#log.isPartial;
   }
 
   /** Whether the last session had other migrations, as before an update or a rollback. */

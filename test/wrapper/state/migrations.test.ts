@@ -29,6 +29,41 @@ function pair(options: Options = V1, cards: unknown[] = [card('a'), card('b')]) 
   return { ann, cat };
 }
 
+describe('the persisted copy at an update', () => {
+  const converted = (data: Loose): Loose => SHOUT.up(data, String);
+
+  test.each([
+    ['the earlier form', (data: Loose) => data],
+    ['the form of its own `migrate`', converted],
+    ['the earlier form, with a new field', (data: Loose) => ({ ...data, tags: [] })],
+  ])('in %s is handed back only if it was edited without hearsay', (_, formOf) => {
+    for (const outside of [[], [card('outside')]]) {
+      const { ann, cat } = pair();
+      cat.take(ann.edit((s) => (s.cards[0].name = 'newer')).disk.log);
+      const held = formOf({ cards: [...cat.value.cards, ...outside] });
+      const updated = restart(cat, { ...V1, held }, formOf(EMPTY));
+      expect(names(updated)).toBe('newer,B');
+      expect(updated.events).toEqual(
+        outside.map(() => ({ name: 'state-replaced', reason: 'migration', previous: held })),
+      );
+    }
+  });
+
+  test.each([0, 1])('is handed back at a rollback only with an outside edit, of which it has %i', (count) => {
+    const ann = pair().ann.edit((s) => (s.cards[0].name = 'newer'));
+    const { events } = restart(ann, { held: { cards: ann.value.cards.slice(count) } });
+    expect(events.filter(({ name }) => name === 'state-replaced')).toHaveLength(count);
+  });
+
+  test('is no loss if it only lacks what arrived while the app was closed, and has its dates as text', () => {
+    const { cat } = pair({}, [card('a', { due: new Date(0) })]);
+    const bob = new StoreDevice('bob', EMPTY).take(cat.disk.log).edit((s) => s.cards.push(card('b')));
+    cat.disk.log.push(...bob.disk.log.slice(1));
+    const updated = restart(cat, { ...V1, held: JSON.parse(JSON.stringify(cat.value)) });
+    expect([names(updated), updated.events]).toEqual(['A,B', []]);
+  });
+});
+
 describe('two versions', () => {
   test('a migration logs nothing, late edits count, and the old device is told at each start', async () => {
     const { ann, cat } = pair();
