@@ -68,6 +68,12 @@ const PAGE = `
   const { put } = IDBObjectStore.prototype;
   const full = () => { throw new DOMException('The quota has been exceeded.', 'QuotaExceededError'); };
   globalThis.setFull = (isFull) => void (IDBObjectStore.prototype.put = isFull ? full : put);
+  globalThis.leaveRoom = (chars) => {
+    let length = 0;
+    for (let step = 2 ** 23; step >= 1; step /= 2)
+      try { localStorage.setItem('filler', 'x'.repeat(length + step)); length += step; } catch {}
+    localStorage.setItem('filler', 'x'.repeat(Math.max(0, length - chars)));
+  };
   globalThis.hide = () => {
     Object.defineProperty(document, 'hidden', { value: true });
     document.dispatchEvent(new Event('visibilitychange'));
@@ -85,6 +91,7 @@ declare const [held, Document]: [HearsayNode, { readonly prototype: object }];
 declare const load: () => Promise<void>;
 declare const setLost: (isLost: boolean) => void;
 declare const setFull: (isFull: boolean) => void;
+declare const leaveRoom: (chars: number) => void;
 declare const hide: () => void;
 declare const stashed: () => string[];
 declare const add: (item: string) => void;
@@ -383,6 +390,23 @@ suite.each([
     await page.reload();
     await page.run((given) => (start(given), app.saved()), setup);
     expect(await itemsAt(page, 0)).toEqual(['one']);
+  });
+
+  test('the next start reports a change for which neither the database nor the stash had room', async () => {
+    const setup = fresh();
+    const page = await open(setup);
+    await page.run(async () => {
+      leaveRoom(500);
+      setFull(true);
+      add('x'.repeat(1_000));
+      await app.saved().catch(() => undefined);
+    });
+    await page.reload();
+    await page.run((given) => (leaveRoom(Infinity), start(given), app.saved()), setup);
+    expect(await page.run(() => [events, stashed()])).toEqual([
+      [expect.stringMatching(/^call-rejected .*no room/)],
+      [],
+    ]);
   });
 
   test('the status says that storage is blocked, until the app starts', async () => {
