@@ -15,8 +15,7 @@ test('the pages include those at the top, in docs/ and in test/', () => {
 
 test('only the table of releases names a commit', () => {
   const naming = pages.filter(({ prose }) => /`(?=\d*[a-f])[\da-f]{7,8}`/.test(prose));
-  // The test vectors have bytes that look alike.
-  expect(naming.map(({ path }) => path)).toEqual(['docs/concepts/compatibility.md', 'docs/protocol/vectors.md']);
+  expect(naming.map(({ path }) => path)).toEqual(['docs/concepts/compatibility.md']);
 });
 
 test('only Compatibility, the changelog, the protocol and the baselines of benchmarks name a release', () => {

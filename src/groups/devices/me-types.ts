@@ -96,7 +96,7 @@ export interface SavedBackup {
 
 /** Describes a restored backup, whose contents may be out of date. */
 export interface Restored {
-  /** When the backup was made, in ms since 1970. `undefined` for one of release 0.4 or earlier. */
+  /** When the backup was made, in ms since 1970. `undefined` if an early release made it without a date. */
   readonly atMs: number | undefined;
   /** Your friends who came from the backup. Ask your user about them, who may have dropped or blocked some since. */
   readonly friends: readonly Friend[];
