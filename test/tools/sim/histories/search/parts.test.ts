@@ -12,10 +12,14 @@ const DOCS = new URL('../../../../../docs/', import.meta.url);
 const MANUAL = [...readdirSync(DOCS, { recursive: true, encoding: 'utf8' }), '../SECURITY.md']
   .filter((page) => page.endsWith('.md') && !page.endsWith('simulator.md'))
   .map((page) => readFileSync(new URL(page, DOCS), 'utf8').replaceAll(/\[([^\]]*)\]\([^)]*\)/g, '$1'));
+/** The members of the status and of items are described in their docstrings. */
+const API_REFERENCE = ['src/node/running-app.ts', 'src/node/status/status-stream.ts'].map((file) =>
+  readFileSync(new URL(`../${file}`, DOCS), 'utf8').replaceAll(/\n +\* /g, ' '),
+);
 
 test('the manual has the sentence that each excuse quotes', () => {
   const quotes = Object.values({ ...EXCUSES, ...LAPSE_EXCUSES }).map(({ manual }) => manual);
-  expect(quotes.filter((quote) => !MANUAL.some((page) => page.includes(quote)))).toEqual([]);
+  expect(quotes.filter((quote) => ![...MANUAL, ...API_REFERENCE].some((page) => page.includes(quote)))).toEqual([]);
 });
 
 test('the generator draws every row of every table', () => {
