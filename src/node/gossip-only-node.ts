@@ -51,7 +51,7 @@ const STAND_IN: Agent = { open: { paths: ['/group', '/welcome'] }, onWatch: () =
 function withoutGroups({ identity, run }: CorePort): GroupsPart {
   return {
     devicesOf: (peer) => [peer],
-    heirsOf: () => [],
+    furtherDevicesOf: () => [],
     isOurs: () => false,
     nameOf: () => undefined,
     isRemoved: () => false,

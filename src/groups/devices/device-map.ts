@@ -21,6 +21,8 @@ export const ENDED = 'ended/';
 export const endedKey = (pal: string, label: string): string => `${ENDED}${pal}/${label}`;
 /** For a friend's device that was added automatically: the device whose friendship and labels it inherited. */
 export const VIA = 'via/';
+/** For each device of a friend who has several: that friend's id. It serves a device that lacks the signed list. */
+export const PERSON = 'person/';
 /** A friend's latest gesture to any of the user's devices. */
 export const GESTURE_OF = 'gesture/';
 /** Set once the map has all of them, so that a friend without one has not added the user. */
