@@ -171,8 +171,9 @@ export class Invites {
    * Serves `node.pals.redeem`.
    * @param isForGroup true if the caller joins the link's group next. Otherwise a guest link is rejected
    * @param siblings the user's other devices, on which the group's decision can depend
+   * @param signal counts until the request leaves
    */
-  async redeem(link: string, isForGroup = false, siblings?: string): Promise<PeerId> {
+  async redeem(link: string, isForGroup = false, siblings?: string, signal?: AbortSignal): Promise<PeerId> {
     const { inviter, addresses, token, isGuest = false, group, hasPurpose } = parseInvite(link, this.port.now());
     if ((isGuest && !isForGroup) || group !== undefined)
       throw new HearsayError('HEARSAY_BAD_INVITE', {
@@ -186,6 +187,7 @@ export class Invites {
       });
     }
     await this.port.connect(addresses, inviter);
+    signal?.throwIfAborted();
     const hash = tokenHash(token);
     const answers = this.#app.watch('/redeems').pipe(
       map(({ data }) => data as RedeemAnswer),

@@ -105,3 +105,25 @@ test('a node waits with at most 16 links, and uninvite ends a wait', async () =>
   await bob.close();
   expect((await net.node('bob', {}, bob.remains)).pals.waiting()).toEqual(links.slice(1, 16));
 });
+
+test.each(['part', 'uninvite'])('`%s` during the dial keeps the request from leaving', async (how) => {
+  const net = new TestNetwork();
+  const [ann, bob] = [await net.node('ann'), await net.node('bob')];
+  const [link, other] = [await ann.pals.invite(), await ann.pals.invite()];
+  const outcome = outcomeOf(bob.pals.redeem(link, wait));
+  await (how === 'part' ? bob.pals.part(ann.id) : bob.pals.uninvite(link));
+  // This request follows the first on the same connection.
+  await bob.pals.redeem(other);
+  expect([await outcome, ann.pals.placesLeft(link)]).toMatchObject([{ code: 'HEARSAY_CLOSED' }, 1]);
+});
+
+test('a node tells of a request that its inviter has accepted after `uninvite`', async () => {
+  const net = new TestNetwork();
+  const [ann, bob] = [await net.node('ann'), await net.node('bob')];
+  const link = await ann.pals.invite();
+  const told = next(bob.events$, ({ type }) => type === 'invite-not-cancelled');
+  const ended = next(ann.pals.changes$, ({ type }) => type === 'meet').then(() => bob.pals.uninvite(link));
+  await expect(bob.pals.redeem(link, wait)).rejects.toMatchObject({ code: 'HEARSAY_CLOSED' });
+  await ended;
+  expect([await told, bob.pals.mutuals()]).toMatchObject([{ peer: ann.id }, [ann.id]]);
+});
