@@ -15,6 +15,14 @@ const ID_FIELDS = ['id', '_id', 'uuid', 'uid', 'guid'];
 
 type Place = Pick<TreeNode, 'address' | 'key'>;
 
+/** An old item, and a new list that has only a copy of it, because an earlier list has taken its address. */
+export type Copy = readonly [item: string, list: string];
+
+export interface Grafted {
+  readonly tree: Tree;
+  readonly copies: readonly Copy[];
+}
+
 /** The id that `idOf` gives a migration: the address, in base64url. */
 export function lastingIdOf({ address }: TreeNode): string {
   return address.replaceAll('+', '-').replaceAll('/', '_');
@@ -24,7 +32,7 @@ export function lastingIdOf({ address }: TreeNode): string {
  * @param origins the node of each object and list that the migration was given
  * @throws Invalid
  */
-export function graft(old: Tree, value: unknown, origins: ReadonlyMap<unknown, TreeNode>): Tree {
+export function graft(old: Tree, value: unknown, origins: ReadonlyMap<unknown, TreeNode>): Grafted {
   return new Graft(old, origins).run(value);
 }
 
@@ -37,6 +45,7 @@ class Graft {
   readonly #itemsById = new Map<unknown, TreeNode>();
   readonly #strings = new Map<string, TreeNode>();
   readonly #claimed = new Set<TreeNode>();
+  readonly #copies: Copy[] = [];
 
   constructor(old: Tree, origins: ReadonlyMap<unknown, TreeNode>) {
     this.#old = old;
@@ -44,12 +53,13 @@ class Graft {
     if (old.root !== undefined) this.#index(old.root, undefined);
   }
 
-  run(value: unknown): Tree {
+  run(value: unknown): Grafted {
     const top = newNode('', '', 'object', Rank.default);
     this.#nodes.set('', top);
     top.kids = [this.#create(top, { address: addressOf('', 'state'), key: 'state' }, value, undefined)];
     for (const node of this.#old.nodes.values()) if (isGone(node)) this.#keepTombstone(node);
-    return new Tree(this.#nodes);
+    const copies = this.#copies.filter(([item, list]) => this.#nodes.get(item)?.parent?.address !== list);
+    return { tree: new Tree(this.#nodes), copies };
   }
 
   /** @param owner the id of the nearest object above that has one */
@@ -83,21 +93,26 @@ class Graft {
     if (!Array.isArray(value))
       return membersOf(value).map(([key, field]) => this.#create(node, placeOf(key), field, owner));
     const items: unknown[] = Array.from(value);
-    const matches = this.#match(this.#alive.get(node.address)?.kids?.filter(isItem) ?? [], items);
+    const matches = this.#match(node.address, items);
     const keyFor = numbering((key) => this.#alive.has(addressOf(node.address, key)));
     return items.map((item, at) => this.#create(node, matches[at] ?? placeOf(keyFor(nameOf(item))), item, owner));
   }
 
   /** The old item that each new one continues. Each test goes through the whole list before the next. */
-  #match(olds: readonly TreeNode[], items: readonly unknown[]): (TreeNode | undefined)[] {
+  #match(list: string, items: readonly unknown[]): (TreeNode | undefined)[] {
+    const olds = this.#alive.get(list)?.kids?.filter(isItem) ?? [];
     const oldKey = numbering();
     const newKey = numbering();
     const byName = new Map(olds.map((old) => [oldKey(nameOf(valueOf(old))), old]));
     const namesakes = items.map((item) => byName.get(newKey(nameOf(item))));
+    const claim = (old: TreeNode | undefined): TreeNode | undefined => {
+      if (old !== undefined && this.#claimed.has(old)) this.#copies.push([old.address, list]);
+      return this.#claim(old);
+    };
     return items
-      .map((item) => this.#claim(this.#origins.get(item)))
-      .map((found, at) => found ?? this.#claim(namesakes[at]))
-      .map((found, at) => found ?? this.#claim(this.#itemsById.get(globalIdIn(membersOf(items[at])))))
+      .map((item) => claim(this.#origins.get(item)))
+      .map((found, at) => found ?? claim(namesakes[at]))
+      .map((found, at) => found ?? claim(this.#itemsById.get(globalIdIn(membersOf(items[at])))))
       .map((found, at) => found ?? this.#claim(olds.length === items.length ? olds[at] : undefined));
   }
 

@@ -11,11 +11,13 @@ import { textOf } from '../layer/values.ts';
 import { errorOf } from '../object/object-events.ts';
 import { decodeState, encodeState } from '../object/snapshot-codec.ts';
 import { CHANGE_FORMAT, versionOf } from './changes.ts';
+import type { Grafted } from './graft.ts';
 import { collisionIn } from './id-collisions.ts';
 import type { LastSession } from './outside-edits.ts';
 import { overriddenWrites, type OverriddenWrite } from './overridden-writes.ts';
 import type { SharedStore } from './shared-store.ts';
 import { hasSameResult, resultsOf, sampleOf, type StepSample } from './step-samples.ts';
+import { swappedCopies } from './swapped-copies.ts';
 import { encodeTree } from './tree-codec.ts';
 import { withRefusals, type Problem, type StateChange } from './tree-follower.ts';
 import type { Tree } from './tree.ts';
@@ -59,6 +61,7 @@ interface Outcome {
   readonly overridden: readonly OverriddenWrite[];
   /** The event for the first step that drops an item over its id. */
   readonly collision: AgentEvent | undefined;
+  readonly swaps: readonly AgentEvent[];
 }
 
 export class Rebuilder {
@@ -69,6 +72,8 @@ export class Rebuilder {
   readonly #parts: Parts;
   #running: Promise<void> | undefined;
   #unsaved: Pick<Outcome, 'rebuilt' | 'samples'> | undefined;
+  /** Those of the last rebuild, which an earlier run may have made. */
+  #samples: readonly StepSample[] = [];
   #hasRestored = false;
   #hasCollision = false;
   /** The changes whose faults the last rebuild had, and so has reported. */
@@ -92,7 +97,12 @@ export class Rebuilder {
     if (this.#hasRestored) return;
     this.#hasRestored = true;
     const { log, port, store } = this.#parts;
-    const [format, bytes, samples] = (port.read('rebuilt') ?? []) as [string, Uint8Array, StepSample[]];
+    const [format = '', bytes, samples] = (port.read('rebuilt') ?? []) as [
+      string | undefined,
+      Uint8Array,
+      StepSample[],
+    ];
+    if (isReadable(format)) this.#samples = samples;
     if (format !== CACHE_FORMAT + store.format) return;
     this.isCorrected = !samples.every((sample) => hasSameResult(store.versions, sample));
     const rebuilt = decodeState(bytes) as Rebuilt;
@@ -129,10 +139,9 @@ export class Rebuilder {
     const { changes, histories } = atOnce(this.#read());
     const last = histories.indexOf(history);
     const [format = '', bytes] = (port.read('rebuilt') ?? []) as [string?, Uint8Array?];
-    const isReadable = bytes !== undefined && format.startsWith(CACHE_FORMAT) && format.endsWith(` ${CHANGE_FORMAT}`);
     return {
       replay: new VersionReplay(store.versions, last < 0 ? changes : changes.slice(0, last + 1)),
-      rebuilt: isReadable ? (decodeState(bytes) as Rebuilt) : undefined,
+      rebuilt: bytes !== undefined && isReadable(format) ? (decodeState(bytes) as Rebuilt) : undefined,
     };
   }
 
@@ -152,11 +161,12 @@ export class Rebuilder {
   }
 
   /** Call it in the task that moves the log, so that the app gets the events with the state that they describe. */
-  #report({ problems, overridden, collision, faults }: Outcome): void {
+  #report({ problems, overridden, collision, swaps, faults }: Outcome): void {
     const { port, report } = this.#parts;
     for (const [change, own] of problems) for (const problem of own) report(change, problem);
     for (const { address, path, value } of overridden)
       port.report({ name: 'call-rejected', reason: 'overridden', path, value }, `${address} ${textOf(value)}`);
+    for (const swap of swaps) port.report(swap);
     if (collision !== undefined && !this.#hasCollision) port.report(collision);
     this.#hasCollision = collision !== undefined;
     for (const { error, change } of faults.filter((fault) => !this.#faulty.has(fault.change.id))) {
@@ -170,6 +180,7 @@ export class Rebuilder {
     const { log, port } = this.#parts;
     const { rebuilt, faults, changes, samples } = outcome;
     this.#report(outcome);
+    this.#samples = samples;
     const lacksMost = faults.length > MAX_LEFT_OUT || faults.some(({ change }) => change.position === 0);
     this.failure = hasOwnCopy && lacksMost ? faults[0]?.error : undefined;
     if (this.failure !== undefined) return;
@@ -192,8 +203,11 @@ export class Rebuilder {
     const whole = new VersionReplay(store.versions, changes.slice(0, length));
     const samples: StepSample[] = [];
     let collision: AgentEvent | undefined;
-    const result = (from: number, given: Tree, value: unknown): void => {
-      samples.push(sampleOf(from, given, value));
+    const swaps: AgentEvent[] = [];
+    const result = (from: number, given: Tree, value: unknown, grafted: Grafted): void => {
+      samples.push(sampleOf(from, given, value, grafted.copies));
+      const last = this.#samples.find(([step]) => step === from);
+      if (last !== undefined) swaps.push(...swappedCopies(store.versions, last, grafted).slice(0, MAX_PROBLEMS));
       collision ??= collisionIn(store.versions, from, given, value);
     };
     const { replay, tree, faults } = yield* whole.lastGood(current, visit, { result });
@@ -209,7 +223,7 @@ export class Rebuilder {
     const isPartial = isFaulty || collision !== undefined;
     const history = histories[length - 1] ?? '';
     const rebuilt = { history, snapshot, tail: changes.slice(length), isPartial, results: resultsOf(samples) };
-    return { rebuilt, faults, changes, samples, problems: met.slice(-MAX_PROBLEMS), overridden, collision };
+    return { rebuilt, faults, changes, samples, problems: met.slice(-MAX_PROBLEMS), overridden, collision, swaps };
   }
 
   *#read(): Work<Reading> {
@@ -233,6 +247,11 @@ export class Rebuilder {
         add({ ...change, context: change.context, position: changes.length, version: versionOf(change.text) });
     return { changes, histories };
   }
+}
+
+/** Whether this release can read a saved rebuild, whatever steps and schemas have made it. */
+function isReadable(format: string): boolean {
+  return format.startsWith(CACHE_FORMAT) && format.endsWith(` ${CHANGE_FORMAT}`);
 }
 
 /** The number of changes before the tail, which has none of an earlier version. */

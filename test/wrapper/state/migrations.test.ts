@@ -64,6 +64,49 @@ describe('the persisted copy at an update', () => {
   });
 });
 
+describe('a step that fills two lists', () => {
+  const starred = (cards: Loose[]): Loose[] => cards.filter(({ star }) => star);
+  const cards = (): unknown[] => [card('a long id'), card('another id', { star: true })];
+
+  test.each<[string, Migration['up']]>([
+    ['the same objects', (data) => ({ top: starred(data.cards), ...data })],
+    ['copies', (data) => ({ top: starred(data.cards).map((one) => ({ ...one })), ...data })],
+  ])('with %s reports each late edit that takes newer edits to the other list', async (_, up) => {
+    const options = { migrations: [{ up }] };
+    const { ann, cat } = pair(options, cards());
+    const swapTo = (path: string) => [{ name: 'duplicate-id', reason: 'migration', path, value: { id: 'a long id' } }];
+    ann.edit((s) => (s.cards[0].likes = 7));
+    await meet(
+      ann,
+      cat.edit((s) => (s.cards[0].star = true)),
+    );
+    await meet(
+      ann,
+      cat.edit((s) => s.cards.push(card('a third id', { star: true }))),
+    );
+    expect([ann.value.top[0].likes, ann.events]).toMatchObject([7, swapTo('top.*')]);
+    ann.disk.log = [...cat.edit((s) => (s.cards[0].star = false)).disk.log];
+    const again = restart(ann, options);
+    expect([again.value.cards[0].likes, again.told('duplicate-id')]).toMatchObject([7, swapTo('cards.*')]);
+  });
+
+  test.each<[string, Migration['up']]>([
+    ['the full list comes first', (data) => ({ ...data, top: starred(data.cards) })],
+    [
+      'each record is in one',
+      (data) => ({ top: starred(data.cards), cards: data.cards.filter(({ star }: Loose) => !star) }),
+    ],
+  ])('reports nothing if %s', async (_, up) => {
+    const { ann, cat } = pair({ migrations: [{ up }] }, cards());
+    for (const star of [true, false])
+      await meet(
+        ann,
+        cat.edit((s) => (s.cards[0].star = star)),
+      );
+    expect(ann.events).toEqual([]);
+  });
+});
+
 describe('two versions', () => {
   test('a migration logs nothing, late edits count, and the old device is told at each start', async () => {
     const { ann, cat } = pair();
