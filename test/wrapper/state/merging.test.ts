@@ -338,3 +338,22 @@ test('wrappers that the app renumbers are known by the id that they wrap', () =>
   const devices = race({ a: listOf('ABCDE') }, [(s) => (s.a = listOf('ABCE')), (s) => (s.a = listOf('BCDE'))]);
   expect(merged(...devices)).toMatchObject({ a: [...'BCE'].map((id) => ({ track: { id } })) });
 });
+
+test.each([0, 3])('a record that is created twice hands back a counter that had increments: %i', (likes) => {
+  const create = (name: string, clock: number) =>
+    new StoreDevice(name, { films: {} }, { counters, clock }).edit((s) => (s.films.up = { likes: 0 }));
+  const ann = create('ann', 0).edit((s) => (s.films.up.likes += likes));
+  const bob = create('bob', 50).edit((s) => (s.films.up.likes += 1));
+  expect(merged(ann, bob)).toEqual({ films: { up: { likes: 1 } } });
+  const event = { reason: 'counter', peer: 'bob', path: 'films.up.likes', previous: likes };
+  for (const one of [ann, bob]) expect(one.told('state-replaced')).toMatchObject(likes > 0 ? [event] : []);
+});
+
+test.each([
+  [[6, 0, 0], 0],
+  [[0, 6, 0], 0],
+  [[0, 0, 6], 1],
+])('the second of two resets clears an increment that sorts before it: %j gives %i', (writes, n) => {
+  const all = writes.map((value, at) => new StoreDevice(`d${at}`, { n: 5 }, { counters }).edit((s) => (s.n = value)));
+  expect(merged(...all)).toEqual({ n });
+});
