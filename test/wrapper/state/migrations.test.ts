@@ -231,6 +231,19 @@ describe('two versions', () => {
     expect(names(ann).split(',').sort()).toEqual(['B', 'real']);
   });
 
+  test.each<[string, (state: Loose) => unknown, unknown]>([
+    ['deletes', (s) => s.cards.shift(), { id: 'a', name: 'real' }],
+    ['edits', (s) => (s.cards[0].title = 'sample'), 'real'],
+    ['adds to', (s) => s.cards.push(card('c')), 'real'],
+  ])(
+    'real data go back to their author if an old device %s its samples before it has the log',
+    async (_, edit, value) => {
+      const ann = new StoreDevice('ann', EMPTY, { ...V1, held: { cards: [{ id: 'a', name: 'real' }] } });
+      await meet(ann, new StoreDevice('cat', { cards: [card('a')] }).edit(edit));
+      expect(ann.events).toMatchObject([{ name: 'call-rejected', reason: 'superseded', value }]);
+    },
+  );
+
   test.each(['999999999999999', '1e9', '-1', '0', '1.5', '"1"'])(
     'a claim of version %s blocks no edit',
     async (claim) => {
