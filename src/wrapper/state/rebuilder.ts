@@ -137,10 +137,10 @@ export class Rebuilder {
   lastSession(history = ''): LastSession {
     const { port, store } = this.#parts;
     const { changes, histories } = atOnce(this.#read());
-    const last = histories.indexOf(history);
+    const lengths = new Set([histories.indexOf(history) + 1 || changes.length, changes.length]);
     const [format = '', bytes] = (port.read('rebuilt') ?? []) as [string?, Uint8Array?];
     return {
-      replay: new VersionReplay(store.versions, last < 0 ? changes : changes.slice(0, last + 1)),
+      replays: Array.from(lengths, (length) => new VersionReplay(store.versions, changes.slice(0, length))),
       rebuilt: bytes !== undefined && isReadable(format) ? (decodeState(bytes) as Rebuilt) : undefined,
     };
   }

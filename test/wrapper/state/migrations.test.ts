@@ -55,6 +55,29 @@ describe('the persisted copy at an update', () => {
     expect(events.filter(({ name }) => name === 'state-replaced')).toHaveLength(count);
   });
 
+  test('is no loss at a rollback in a log that the newer version began', () => {
+    const ann = new StoreDevice('ann', EMPTY, V1).edit((s) => s.cards.push({ id: 'a', name: 'A' }));
+    expect(restart(ann, {}).told('state-replaced')).toEqual([]);
+  });
+
+  test('is no loss if the last session had logged an edit, but not its progress', () => {
+    const { cat } = pair();
+    const progress = cat.disk.values.get('progress');
+    cat.edit((s) => s.cards.pop()).disk.values.set('progress', progress);
+    expect(restart(cat, V1).events).toEqual([]);
+  });
+
+  test.each([
+    [2, 0],
+    [1, 1],
+  ])('with a new default inside an object, and the size %i where the log has 2, gives %i events', (size, count) => {
+    const cat = new StoreDevice('cat', { cards: [card('a')], view: { size: 1, zoom: 1 } });
+    cat.edit((s) => (s.view = { size: 2, zoom: 2 }));
+    const held = { ...cat.value, view: { size, zoom: 2, isDark: false } };
+    const updated = restart(cat, { ...V1, held }, { cards: [], view: { size: 1, zoom: 1, isDark: false } });
+    expect(updated.events).toHaveLength(count);
+  });
+
   test('is no loss if it only lacks what arrived while the app was closed, and has its dates as text', () => {
     const { cat } = pair({}, [card('a', { due: new Date(0) })]);
     const bob = new StoreDevice('bob', EMPTY).take(cat.disk.log).edit((s) => s.cards.push(card('b')));
