@@ -1,7 +1,9 @@
 /** `storageState` over a stand-in for a page's storage. test/browser drives it in Chromium. */
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 import type { AgentEvent } from '../../src/base/agent.ts';
+import { KeyVersions } from '../../src/integrations/share/page/key-versions.ts';
 import { storageState, type StorageState } from '../../src/integrations/stores/index.ts';
+import { hookedStorageState } from '../../src/integrations/stores/storage-state.ts';
 import type { StateRules } from '../../src/wrapper/state/shared-store.ts';
 import { stateForm } from '../../src/wrapper/state/state-form.ts';
 import { exchange, OfflineDevice } from '../wrapper/layer/offline-device.ts';
@@ -13,15 +15,23 @@ const opened: StorageState[] = [];
 let heard: Loose[];
 let listeners: ((event: object) => void)[];
 let isFull: boolean;
+let quota: number;
 
 beforeEach(() => {
   [heard, listeners, isFull] = [[], [], false];
+  quota = Infinity;
   class Storage {
     getItem(this: Loose, key: string): string | null {
       return Object.hasOwn(this, key) ? this[key] : null;
     }
     setItem(this: Loose, key: string, text: string): void {
-      if (isFull) throw new Error('full');
+      if (
+        isFull ||
+        Object.entries({ ...this, [key]: text })
+          .flat()
+          .join('').length > quota
+      )
+        throw new Error('full');
       this[key] = text;
     }
     removeItem(key: string): void {
@@ -257,4 +267,38 @@ test('on a server it has no data', () => {
   const state = storageState(['app']);
   state.set({ app: [1] });
   expect([state.get(), 'Storage' in page]).toEqual([{ app: [1] }, false]);
+});
+
+describe('keys with `migrations`', () => {
+  const up = (data: Loose) => Object.fromEntries(Object.entries(data).map(([key, euros]) => [key, `${euros}00`]));
+
+  function load(): StorageState {
+    opened.pop()?.close();
+    const options: Loose = { name: 'costs', migrations: [{ up }] };
+    const state = hookedStorageState(['tea', 'pie'], new KeyVersions(options, () => true));
+    opened.push(state);
+    return state;
+  }
+
+  test('are converted exactly once, however little room the storage has', () => {
+    for (quota = 10; quota < 120; quota += 1) {
+      page.localStorage.clear();
+      Object.assign(page.localStorage, { tea: '12', pie: '3' });
+      for (let loads = 0; loads < 2; loads += 1)
+        expect([load().get(), page.localStorage.getItem('tea')]).toEqual([{ tea: '1200', pie: '300' }, '1200']);
+      opened.pop()?.close();
+    }
+  });
+
+  test('refuse a write whose version finds no room', () => {
+    quota = 30;
+    load();
+    expect(() => page.localStorage.setItem('tea', '5')).toThrow('full');
+    expect(load().get()).toEqual({});
+  });
+
+  test("take friends' data where the storage is blocked", () => {
+    Object.defineProperty(page, 'localStorage', { value: undefined });
+    expect(() => load().set({ tea: '5' })).not.toThrow();
+  });
 });

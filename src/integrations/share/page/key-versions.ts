@@ -4,7 +4,7 @@
  */
 import { provisionalId, type Converted } from '../../../wrapper/state/provisional-ids.ts';
 import { store, storedKeys, storedText } from '../../stores/storage-patch.ts';
-import { textOf, valueOf, type KeyHooks, type StoredData } from '../../stores/storage-state.ts';
+import { textOf, valueOf, type KeyHooks, type KeyTexts, type StoredData } from '../../stores/storage-state.ts';
 import type { ShareOptions } from '../share-types.ts';
 import { PageMemory } from './page-memory.ts';
 
@@ -25,7 +25,7 @@ export class KeyVersions implements KeyHooks {
     this.#isTouched = isTouched;
   }
 
-  prepare(owns: (key: string) => boolean): void {
+  prepare(owns: (key: string) => boolean): KeyTexts | undefined {
     const current = this.#steps.length;
     const keys = new Map(
       storedKeys()
@@ -37,20 +37,24 @@ export class KeyVersions implements KeyHooks {
     // After a rollback, the page might take the newer form for damage. The log has those data.
     for (const [key, version] of keys) {
       if (version <= current) continue;
-      this.#store(key, undefined);
+      this.#storeAll(new Map([[key, undefined]]));
       this.#isBlind = true;
     }
+    let texts: KeyTexts | undefined;
     try {
-      if (Math.min(...keys.values()) < current) this.#convert(keys, owns);
+      if (Math.min(...keys.values()) < current) texts = this.#convert(keys, owns);
+      if (texts !== undefined) this.#storeAll(texts);
       if (current > 0) this.#noteOwnWritesAtEnd(owns);
+      return undefined;
     } catch {
-      this.#isBlind = true; // The app's start reports a step that fails.
+      this.#isBlind ||= texts === undefined; // The app's start reports a step that fails.
+      return texts;
     }
   }
 
-  stored(key: string, text: string | undefined): void {
-    const version = this.#steps.length;
-    if (version > 0) noteOf(key).write(text === undefined ? undefined : [version, checksumOf(text)]);
+  store(key: string, text: string | undefined): void {
+    if (this.#steps.length === 0) store(key, text);
+    else this.#storeAll(new Map([[key, text]]));
   }
 
   /** A page that misses its data writes its defaults, which must not replace everybody's. */
@@ -76,14 +80,14 @@ export class KeyVersions implements KeyHooks {
     };
     const note = (): void => {
       for (const key of storedKeys().filter(owns))
-        if (versionOf(key) === 0 && foreign.get(key) !== storedText(key)) this.stored(key, storedText(key));
+        if (versionOf(key) === 0 && foreign.get(key) !== storedText(key)) this.#note(key, storedText(key));
     };
     // This listener precedes the one that stops such events. A page that returns from the cache has missed some.
     addEventListener('storage', hear, true);
     addEventListener('pagehide', note, { once: true });
   }
 
-  #convert(keys: ReadonlyMap<string, number>, owns: (key: string) => boolean): void {
+  #convert(keys: ReadonlyMap<string, number>, owns: (key: string) => boolean): KeyTexts {
     const dataOf = (wanted: number): StoredData =>
       Object.fromEntries(
         [...keys].filter(([, version]) => version === wanted).map(([key]) => [key, valueOf(storedText(key))]),
@@ -105,13 +109,31 @@ export class KeyVersions implements KeyHooks {
       data = { ...next, ...dataOf(from + 1) };
     }
     if (count > 0) this.converted.write([oldest, dataOf(oldest)]);
-    for (const key of new Set([...Object.keys(data).filter(owns), ...keys.keys()])) this.#store(key, textOf(data[key]));
+    return new Map([...Object.keys(data).filter(owns), ...keys.keys()].map((key) => [key, textOf(data[key])]));
   }
 
-  #store(key: string, text: string | undefined): void {
-    store(key, text);
-    noteOf(key).write(undefined);
-    this.stored(key, text);
+  /** Stores all texts with their notes, or none: the next load would convert a text without a note again. */
+  #storeAll(texts: KeyTexts): void {
+    const undos: (() => unknown)[] = [];
+    try {
+      for (const [key, text] of texts) {
+        const oldText = storedText(key);
+        const oldNote = noteOf(key).value;
+        store(key, text);
+        // A blocked storage has taken nothing.
+        if (storedText(key) === undefined && oldText === undefined) continue;
+        undos.push(() => store(key, oldText));
+        if (!this.#note(key, text)) throw new DOMException('`localStorage` is full.', 'QuotaExceededError');
+        undos.push(() => noteOf(key).write(oldNote));
+      }
+    } catch (error) {
+      for (const undo of undos.reverse()) undo();
+      throw error;
+    }
+  }
+
+  #note(key: string, text: string | undefined): boolean {
+    return noteOf(key).write(text === undefined ? undefined : [this.#steps.length, checksumOf(text)]);
   }
 }
 
