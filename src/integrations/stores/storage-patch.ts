@@ -17,7 +17,7 @@ interface StorageNews {
   readonly newValue: string | null;
 }
 
-interface TrustedNews extends StorageNews {
+export interface TrustedNews extends StorageNews {
   readonly isTrusted: boolean;
   readonly storageArea: unknown;
   stopImmediatePropagation(): void;

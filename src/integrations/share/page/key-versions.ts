@@ -3,10 +3,13 @@
  * them, so each key has a note of its version. The note has a checksum of the text, since 0.5 writes no notes.
  */
 import { provisionalId, type Converted } from '../../../wrapper/state/provisional-ids.ts';
-import { store, storedKeys, storedText } from '../../stores/storage-patch.ts';
+import { store, storedKeys, storedText, type TrustedNews } from '../../stores/storage-patch.ts';
 import { textOf, valueOf, type KeyHooks, type KeyTexts, type StoredData } from '../../stores/storage-state.ts';
 import type { ShareOptions } from '../share-types.ts';
 import { PageMemory } from './page-memory.ts';
+
+/** For programs without the types of the DOM. */
+declare function addEventListener(type: string, listener: (event: TrustedNews) => void, options: true | object): void;
 
 export class KeyVersions implements KeyHooks {
   /** Set while the keys may have provisional ids. */
@@ -75,7 +78,7 @@ export class KeyVersions implements KeyHooks {
    */
   #noteOwnWritesAtEnd(owns: (key: string) => boolean): void {
     const foreign = new Map<string, string | null>();
-    const hear = ({ isTrusted, key, newValue }: StorageEvent): void => {
+    const hear = ({ isTrusted, key, newValue }: TrustedNews): void => {
       if (isTrusted && key !== null && owns(key)) foreign.set(key, newValue);
     };
     const note = (): void => {
