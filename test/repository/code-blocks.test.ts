@@ -6,7 +6,7 @@
  *   comments say what it prints. guides.slow.test.ts and front-page.test.ts run those that need several terminals.
  * - `sh` parses, and names only existing scripts. test/tools/cli/documents.test.ts checks its `hearsay` commands.
  * - `json` parses.
- * - `html` runs in test/browser/share.test.ts.
+ * - `html` is not checked. test/browser/plain-page.test.ts runs the classic script in pages of its own.
  * - `text` is output or notation. So is a block without a language, which only the protocol's pages may have.
  */
 import { spawnSync } from 'node:child_process';
@@ -58,7 +58,7 @@ const CONTEXT = `
   })
     .flatMap(([type, names]) => names.split(' ').map((name) => `declare const ${name}: ${type};`))
     .join('\n')}
-  ${['@tiptap/*', 'codemirror', 'express', 'quill*', 'svelte/store', 'y-*', 'react-dom/client', '*.jsx', '*/store.js', '*/share.js'].map((name) => `declare module '${name}';`).join('\n')}
+  ${['@blocknote/*', '@tiptap/*', 'codemirror', 'express', 'quill*', 'svelte/store', 'y-*', 'react-dom/client', '*.jsx', '*/store.js', '*/share.js'].map((name) => `declare module '${name}';`).join('\n')}
 `;
 const JAVASCRIPT_OPTIONS = {
   allowJs: true,
