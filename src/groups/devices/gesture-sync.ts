@@ -25,6 +25,8 @@ export class GestureSync {
   readonly #changes: Subscription;
   /** The friends who are mutual only by the map, as of the last review. */
   #presumed: ReadonlySet<PeerId> = new Set();
+  /** Their gestures. A device's removal takes its entries out of the map, which must not end their backlogs. */
+  #lastShared: ReadonlyMap<PeerId, SentGesture | undefined> = new Map();
   #unheard: readonly PeerId[] | undefined;
   #isReviewDue = false;
 
@@ -81,6 +83,7 @@ export class GestureSync {
     this.#presumed = new Set(
       this.#friends.filter((pal) => this.#received(pal) === undefined && this.hasAddedUser(pal)),
     );
+    this.#lastShared = new Map([...this.#presumed].map((pal) => [pal, this.#shared(pal)]));
     if ([...this.#presumed].some((pal) => !before.has(pal)) || [...before].some((pal) => !this.hasAddedUser(pal)))
       this.#port.trustChanged();
     if (Object.keys(this.#news).length > 0) this.#port.reconcileSoon();
@@ -89,8 +92,8 @@ export class GestureSync {
   /** The later gesture wins, so devices that disagree do not overwrite each other in turn. */
   get #news(): Readonly<Record<string, SentGesture>> {
     const news = this.#friends.slice(0, MAX_FRIEND_DEVICES).flatMap((pal) => {
-      const received = this.#received(pal);
-      const shared = this.#shared(pal);
+      const shared = this.#inMap(pal);
+      const received = this.#received(pal) ?? this.#shared(pal);
       if (received === undefined || received.seq <= (shared?.seq ?? -1)) return [];
       const isSame = received.kind === shared?.kind && received.incarnation === shared.incarnation;
       return isSame ? [] : [[GESTURE_OF + pal, received] as const];
@@ -104,6 +107,10 @@ export class GestureSync {
   }
 
   #shared(pal: PeerId): SentGesture | undefined {
+    return this.#inMap(pal) ?? this.#lastShared.get(pal);
+  }
+
+  #inMap(pal: PeerId): SentGesture | undefined {
     const value = this.#map.get(GESTURE_OF + pal);
     return value === undefined ? undefined : readGesture(value);
   }
