@@ -10,6 +10,8 @@ export const MAX_LETTER_BYTES: number = 4 * 1_024 * 1_024;
 /** The same for one stranger's direct replies, and for those of all (our choices: a full list of the largest ones). */
 export const MAX_STRANGER_BYTES: number = 512 * 1_024;
 export const MAX_STRANGERS_BYTES: number = 32 * MAX_STRANGER_BYTES;
+/** The most bytes of hidden replies from one friend. Beyond it, the oldest go (our choice). */
+export const MAX_HIDDEN_BYTES: number = 4 * 1_024 * 1_024;
 
 /** The start of each stranger's own share. */
 const STRANGER = 'stranger ';
@@ -49,7 +51,7 @@ export class ReplyRoom {
   /** The oldest hidden reply of a share that is beyond its bound. */
   get surplus(): string | undefined {
     const { largest } = this.#hidden;
-    return this.#hidden.totalOf(largest) > MAX_LETTER_BYTES ? this.#hidden.oldestOf(largest) : undefined;
+    return this.#hidden.totalOf(largest) > MAX_HIDDEN_BYTES ? this.#hidden.oldestOf(largest) : undefined;
   }
 
   #account(id: string): void {
