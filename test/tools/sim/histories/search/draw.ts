@@ -4,12 +4,14 @@
  */
 import { seededRandom } from '../../../../../src/base/random.ts';
 import type { Choice, History, Outline, Person, Step } from './history.ts';
-import { BOUNDS } from './tables/bounds.ts';
+import { BOUNDS, type Bound } from './tables/bounds.ts';
 import { COUNT_BOUNDS } from './tables/count-bounds.ts';
 import { canMeet } from './tables/features.ts';
 import { MANNERS } from './tables/manners.ts';
 import { LAST_SETTINGS, SETTINGS } from './tables/settings.ts';
 import { STEPS, type StepName } from './tables/steps.ts';
+
+type Row = Pick<Choice, 'values'> & Partial<Choice & Pick<Bound, 'load' | 'sureLoad' | 'turn'>>;
 
 /** Faults often need several steps at one device, so most casts have a lead. */
 const CASTS: readonly (readonly Person[])[] = [
@@ -20,19 +22,24 @@ const CASTS: readonly (readonly Person[])[] = [
   ['Ann', 'Bob', 'Bob', 'Cat'],
 ];
 
+/** Two rare rows would hardly ever meet, so some seeds are crowded: each row has at least this chance there. */
+const CROWDED = { every: 8, settingPercent: 35, mannerPercent: 55, boundPercent: 30, faultPercent: 45 };
+
 /** @param without rows that are left out, which changes what the seed draws */
 export function draw(seed: number, without: readonly string[] = []): History {
   const random = seededRandom(`search ${seed}`);
   const pick = <T>(all: readonly T[]): T => all[random.below(all.length)] as T;
   const several = <T>(length: number, all: readonly T[]): T[] => Array.from({ length }, () => pick(all));
+  const crowd = isCrowded(seed) ? CROWDED : undefined;
   const settings: Record<string, unknown> = {};
   const fits = (name: string): boolean =>
     !without.includes(name) && Object.keys(settings).every((other) => !(other in SETTINGS) || canMeet(name, other));
   const has = (name: string, percent: number): boolean => random.below(100) < percent && fits(name);
 
-  for (const [name, { percent, values }] of Object.entries<Choice>(SETTINGS))
-    if (has(name, percent)) settings[name] = pick(values);
-  const smallPercent = pick([0, 20, 60, 90]);
+  for (const [name, { percent, crowdedPercent, values }] of Object.entries<Choice>(SETTINGS))
+    if (has(name, (crowd && crowdedPercent) ?? Math.max(percent, crowd?.settingPercent ?? 0)))
+      settings[name] = pick(values);
+  const smallPercent = crowd ? 0 : pick([0, 20, 60, 90]);
   const bounds = Object.entries(BOUNDS).filter(([name]) => !(name in COUNT_BOUNDS) && has(name, smallPercent));
   for (const [name, { values }] of bounds) settings[name] = pick(values);
 
@@ -40,12 +47,14 @@ export function draw(seed: number, without: readonly string[] = []): History {
   const weighted = names.flatMap((name) => Array<StepName>(STEPS[name].weight ?? 1).fill(name));
   const isWrite = (name: StepName): boolean => STEPS[name].needs === 'write';
   const writes = several(pick([1, 2, 3, 4]), weighted.filter(isWrite));
-  const faults = several(
-    pick([2, 3, 4, 4, 4, 4]),
-    weighted.filter((name) => !isWrite(name)),
-  );
+  const faults = crowd
+    ? names.filter((name) => !isWrite(name) && has(name, crowd.faultPercent))
+    : several(
+        pick([2, 3, 4, 4, 4, 4]),
+        weighted.filter((name) => !isWrite(name)),
+      );
   const manners = Object.entries<Choice>(MANNERS)
-    .filter(([name, { percent }]) => has(name, percent))
+    .filter(([name, { percent }]) => has(name, Math.max(percent, crowd?.mannerPercent ?? 0)))
     .map(([name, { values }]) => ({ name, values, percent: pick([20, 35, 60]) }));
   const cast = pick(CASTS);
 
@@ -58,27 +67,36 @@ export function draw(seed: number, without: readonly string[] = []): History {
     return { ...fields, by: pick(cast), ...given };
   }
 
-  const kinds = several(pick([6, 10, 14]), [writes, writes, writes, faults, faults, ['visit' as const]]);
+  const kinds = crowd
+    ? names.filter(isWrite).map((name) => [name])
+    : several(pick([6, 10, 14]), [writes, writes, writes, faults, faults, ['visit' as const]]);
   const steps = kinds.map((some) => stepOf({ do: pick(some) }));
   const loads = several(Math.ceil(bounds.length / 5), bounds).map(([, { load }]) => load);
   for (const outlines of [...faults.map((name) => [{ do: name }]), ...loads])
     steps.splice(random.below(steps.length + 1), 0, ...outlines.map(stepOf));
-  return withRows({ seed, settings, steps }, { ...LAST_SETTINGS, ...(smallPercent > 0 ? COUNT_BOUNDS : {}) }, fits);
+  const rows = { ...LAST_SETTINGS, ...(crowd ? BOUNDS : smallPercent > 0 && COUNT_BOUNDS) };
+  return withRows({ seed, settings, steps }, rows, fits);
 }
 
+const isCrowded = (seed: number): boolean => seed % CROWDED.every === 0;
+const turnOf = (load: readonly Outline[]): number => Math.max(0, ...load.map((step) => STEPS[step.do].turn ?? 0));
+
 /** Each of these rows has a random stream of its own, so a further one changes no other choice of a seed. */
-function withRows(
-  history: History,
-  rows: Readonly<Record<string, Choice & { readonly load?: readonly Step[] }>>,
-  fits: (name: string) => boolean,
-): History {
+function withRows(history: History, rows: Readonly<Record<string, Row>>, fits: (name: string) => boolean): History {
+  const { seed } = history;
   const settings: Record<string, unknown> = { ...history.settings };
-  const steps = [...history.steps];
-  for (const [name, { percent, values, requires, load = [] }] of Object.entries(rows)) {
-    const random = seededRandom(`search ${history.seed} ${name}`);
-    if (random.below(100) >= percent || !fits(name) || (requires && !(requires in settings))) continue;
+  const blocks = history.steps.map((step): readonly Outline[] => [step]);
+  const sureLoads = new Map<readonly Outline[], number>();
+  for (const [name, row] of Object.entries(rows)) {
+    const { percent = 0, values, requires, load = [], sureLoad = load } = row;
+    const random = seededRandom(`search ${seed} ${name}`);
+    const chance = isCrowded(seed) ? (row.crowdedPercent ?? Math.max(percent, CROWDED.boundPercent)) : percent;
+    if (random.below(100) >= chance || !fits(name) || (requires && !(requires in settings))) continue;
     settings[name] = values[random.below(values.length)];
-    steps.splice(random.below(steps.length + 1), 0, ...load);
+    if (isCrowded(seed)) sureLoads.set(sureLoad, row.turn ?? turnOf(sureLoad));
+    else if (!blocks.includes(load)) blocks.splice(random.below(blocks.length + 1), 0, load);
   }
-  return { ...history, settings, steps };
+  const inTurn = (turn: number) => [...sureLoads.keys()].filter((load) => sureLoads.get(load) === turn);
+  const steps = [inTurn(0), inTurn(1), blocks, inTurn(2), inTurn(3)].flat(2);
+  return { seed, settings, steps: steps.map((step) => ({ ...step, by: step.by ?? 'Ann' })) };
 }

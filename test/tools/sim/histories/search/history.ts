@@ -45,6 +45,8 @@ export type Drawn<Table extends Record<string, { readonly values: readonly unkno
 export interface Choice extends Feature {
   /** The share of the seeds that have it. */
   readonly percent: number;
+  /** The share of the crowded seeds, if not the generator's. */
+  readonly crowdedPercent?: number;
   readonly values: readonly unknown[];
 }
 

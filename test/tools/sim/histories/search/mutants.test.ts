@@ -195,6 +195,55 @@ const SHRUNK: Readonly<Record<string, History & { readonly promise: PromiseName 
     settings: { furnished: true, apart: true, MAX_CHAIN_BYTES: 32768 },
     steps: [{ do: 'reply', by: 'Cat', count: 5, bytes: 7000 }],
   },
+  'cut-read-starts-over': { promise: 'adds-up', seed: 1, settings: { cutVisits: true }, steps: [] },
+  'syncs-for-absent-relay': {
+    promise: 'closes',
+    seed: 1,
+    settings: { twoRelays: true },
+    steps: [
+      { do: 'relayOff', by: 'Ann' },
+      { do: 'say', by: 'Ann', closesTab: true },
+    ],
+  },
+  'full-relay-unnamed': {
+    promise: 'says-why',
+    seed: 1,
+    settings: {},
+    steps: [
+      { do: 'relayFull', by: 'Ann' },
+      { do: 'say', by: 'Ann', closesTab: true },
+    ],
+  },
+  'at-any-keeper': {
+    promise: 'explains',
+    seed: 1,
+    settings: {},
+    steps: [
+      { do: 'relayMoves', by: 'Ann' },
+      { do: 'say', by: 'Ann' },
+    ],
+  },
+  'peek-tells-no-stream': {
+    promise: 'streams',
+    seed: 30059,
+    settings: { furnished: true },
+    steps: [
+      { do: 'say', by: 'Cat', clockDays: 90, stays: true },
+      { do: 'visit', by: 'Cat', stays: true },
+    ],
+  },
+  'restored-reply-waits': {
+    promise: 'confirmed',
+    seed: 40045,
+    settings: { furnished: true, MAX_ROUTE_BYTES: 12288 },
+    steps: [
+      { do: 'relayOff', by: 'Ann' },
+      { do: 'reply', by: 'Ann', count: 5, bytes: 7000 },
+      { do: 'reply', by: 'Bob', count: 5, bytes: 7000 },
+      { do: 'backUp', by: 'Bob' },
+      { do: 'restore', by: 'Bob' },
+    ],
+  },
 };
 
 /** Other ids and draws, in case a change of the sources has shifted a race. */

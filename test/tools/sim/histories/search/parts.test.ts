@@ -1,12 +1,16 @@
 import { readdirSync, readFileSync } from 'node:fs';
+import { basename } from 'node:path';
 import { expect, test } from '@jest/globals';
+import { DEFAULT_NODE_LIMITS } from '../../../../../src/base/limits.ts';
 import { draw } from './draw.ts';
 import { parsed, printed, type History } from './history.ts';
 import { EXCUSES } from './model/excuses.ts';
 import { LAPSE_EXCUSES } from './model/lapses.ts';
 import type { Outcome } from './run.ts';
 import { shrink } from './shrink.ts';
+import { BOUNDS } from './tables/bounds.ts';
 import { FEATURES } from './tables/features.ts';
+import { GOSSIP_PATH, UNDRAWN_BOUNDS } from './tables/undrawn-bounds.ts';
 
 const DOCS = new URL('../../../../../docs/', import.meta.url);
 const MANUAL = [...readdirSync(DOCS, { recursive: true, encoding: 'utf8' }), '../SECURITY.md']
@@ -28,6 +32,28 @@ test('the generator draws every row of every table', () => {
     ...steps.flatMap((step) => [step.do, ...Object.keys(step)]),
   ]);
   expect(FEATURES.filter((name) => !drawn.includes(name))).toEqual([]);
+});
+
+test('each bound on the way of a message is drawn, or has a reason why not', () => {
+  const sources = new URL('../../../../../src/', import.meta.url);
+  const declaration = /^(?:export )?const (MAX_\w+|\w+_SHARE|\w+_LIFE_MS|\w*RETENTION_\w+)\b/gm;
+  const constants = readdirSync(sources, { recursive: true, encoding: 'utf8' })
+    .filter((file) => file.endsWith('.ts') && GOSSIP_PATH.test(file.replaceAll('\\', '/')))
+    .flatMap((file) =>
+      Array.from(
+        readFileSync(new URL(file, sources), 'utf8').matchAll(declaration),
+        ([, name]) => `${basename(file, '.ts')} ${name}`,
+      ),
+    );
+  const options = Object.keys(DEFAULT_NODE_LIMITS).flatMap((name) => (name.startsWith('max') ? `limits ${name}` : []));
+  const drawn = Object.entries(BOUNDS).map(([name, { gauge, home = gauge[0], constant = name }]) =>
+    name in DEFAULT_NODE_LIMITS ? `limits ${name}` : `${basename(home, '.ts')} ${constant}`,
+  );
+  const undrawn = Object.values(UNDRAWN_BOUNDS)
+    .flat()
+    .map((line) => line.split(' '))
+    .flatMap(([file, ...names]) => names.map((name) => `${file} ${name}`));
+  expect([...constants, ...options].filter((bound) => !drawn.includes(bound)).sort()).toEqual(undrawn.sort());
 });
 
 test('a printed history can be read again', () => {

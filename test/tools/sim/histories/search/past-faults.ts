@@ -236,4 +236,26 @@ export const PAST_FAULTS: Readonly<Record<string, History>> = {
       { do: 'hear', by: 'Ann', clockDays: -365 },
     ],
   },
+  "a new device's line outlasts the removal of the device that had told it of the friends": {
+    seed: 50441,
+    settings: { backedUp: true },
+    steps: [
+      { do: 'link', by: 'Ann' },
+      { do: 'restore', by: 'Ann' },
+      { do: 'say', by: 'Ann', hasty: true },
+    ],
+  },
+  "a restored phone gives the user's other device the replies that the lost one had sent it": {
+    seed: 1,
+    settings: { twoDevices: true, furnished: true, apart: true },
+    steps: [
+      { do: 'reply', by: 'Bob', whom: 'Ann' },
+      { do: 'reply', by: 'Ann', whom: 'Bob' },
+      { do: 'backUp', by: 'Ann' },
+      { do: 'restore', by: 'Ann' },
+      { do: 'backUp', by: 'Bob' },
+      { do: 'visit', by: 'Ann', device: 1 },
+      { do: 'restore', by: 'Bob' },
+    ],
+  },
 };

@@ -31,7 +31,11 @@ export async function run(history: History, isLogged: boolean = false): Promise<
       checkArrivals(ledger);
     }
     if (ledger.violation === undefined)
-      for (const { result } of await end(world)) duties[result] = (duties[result] ?? 0) + 1;
+      for (const { result, text } of await end(world)) {
+        // A duty that was late counts once, as excused.
+        if (result !== 'kept') ledger.excused.delete(text);
+        if (!ledger.excused.has(text)) duties[result] = (duties[result] ?? 0) + 1;
+      }
     checkArrivals(ledger);
   } catch (error) {
     ledger.broke('call-works', `${(error as Error).stack}`);

@@ -69,6 +69,15 @@ test.each<[string, History['settings'], History['steps']]>([
     ],
   ],
   [
+    'backlog-evicted',
+    { apart: true, MAX_KNOWN_PEERS: 2 },
+    [
+      { do: 'link', by: 'Cat' },
+      { do: 'say', by: 'Cat', stays: true },
+      { do: 'say', by: 'Bob' },
+    ],
+  ],
+  [
     'own-from-quarantine',
     { pass: 'stem' },
     [

@@ -2,6 +2,8 @@
 import type { History } from './history.ts';
 import type { Outcome } from './run.ts';
 
+const MAX_ROUNDS = 3;
+
 const omit = <T extends object>(fields: T, names: readonly string[]): T =>
   Object.fromEntries(Object.entries(fields).filter(([name]) => !names.includes(name))) as T;
 
@@ -22,12 +24,19 @@ export async function shrink(failing: Outcome, run: (history: History) => Promis
   const dropSteps = (): Promise<void> =>
     bisect(best.history.steps, (some) => attempt({ steps: best.history.steps.filter((step) => !some.includes(step)) }));
 
-  await dropSteps();
-  await bisect(Object.keys(best.history.settings), (names) =>
-    attempt({ settings: omit(best.history.settings, names) }),
-  );
-  const fields = new Set(best.history.steps.flatMap((step) => Object.keys(omit(step, ['do', 'by']))));
-  await bisect([...fields], (names) => attempt({ steps: best.history.steps.map((step) => omit(step, names)) }));
-  if (best.history.steps.length > 3) await dropSteps();
+  // Whole kinds go first, since that makes the further runs of a long history cheap.
+  const kinds = new Set(best.history.steps.map((step) => step.do));
+  await bisect([...kinds], (some) => attempt({ steps: best.history.steps.filter((step) => !some.includes(step.do)) }));
+  // A part can become needless once another has gone.
+  for (let round = 0; round < MAX_ROUNDS; round += 1) {
+    const before = best;
+    await dropSteps();
+    await bisect(Object.keys(best.history.settings), (names) =>
+      attempt({ settings: omit(best.history.settings, names) }),
+    );
+    const fields = new Set(best.history.steps.flatMap((step) => Object.keys(omit(step, ['do', 'by']))));
+    await bisect([...fields], (names) => attempt({ steps: best.history.steps.map((step) => omit(step, names)) }));
+    if (best === before) break;
+  }
   return best;
 }

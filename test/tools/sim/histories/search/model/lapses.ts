@@ -1,10 +1,16 @@
 /** The excuses for what must not happen, such as a repeat. Like those for duties, each quotes the manual. */
-import type { Ledger, Message, PromiseName, Violation } from './ledger.ts';
-import type { Phone } from './phone.ts';
+import { DAY, ITEM_LIFE_MS } from '../history.ts';
+import { itemOf, type Choice, type Ledger, type Message, type PromiseName, type Violation } from './ledger.ts';
+import { lists, type Phone } from './phone.ts';
 
 interface Lapse extends Violation {
   readonly phone: Phone;
   readonly message?: Message;
+  /** The device that has brought the message, or should have. */
+  readonly sender?: Phone | undefined;
+  /** The phone was in the message's audience at some time since the writing. */
+  readonly wasEverListed?: boolean;
+  readonly choice?: Choice;
   /** The phone was in the message's audience when it first read the outboxes after the writing. */
   readonly wasListed?: boolean;
 }
@@ -14,6 +20,11 @@ interface LapseExcuse {
   readonly promises: readonly PromiseName[];
   applies(ledger: Ledger, lapse: Lapse): boolean;
 }
+
+const SEEN_RETENTION_MS = 14 * DAY;
+
+/** An author gets an own message for the first time. */
+const isEcho = ({ phone, message }: Lapse): boolean => message?.by === phone && !phone.handled.has(message);
 
 export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
   'left-the-log': {
@@ -34,8 +45,136 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
   'id-evicted': {
     manual: 'A message whose id was evicted may be delivered again.',
     promises: ['once'],
-    applies: ({ messages, settings: { maxSeen = Infinity } }, { phone }) =>
-      messages.filter(({ holders }) => holders.has(phone)).length >= maxSeen,
+    applies: (_, { phone, message }) => phone.seenFullAt > (message?.tick ?? Infinity),
+  },
+  'id-expired': {
+    manual: 'An id is older than `limits.seenRetentionMs`',
+    promises: ['once'],
+    applies: ({ settings, port }, { message }) =>
+      settings.noOutbox === true && message !== undefined && port.nowMs() - message.atMs > SEEN_RETENTION_MS,
+  },
+  'own-after-embargo': {
+    manual: 'So after a restart, an app may receive its own message as if it came from a peer.',
+    promises: ['once'],
+    applies: ({ settings: { pass, noOutbox } }, lapse) =>
+      (pass === 'stem-now' || (pass === 'stem' && noOutbox === true)) && isEcho(lapse),
+  },
+  'forgotten-by-copy': {
+    manual: 'A device that returns to an earlier copy of its directory loses the later messages',
+    promises: ['once', 'order', 'choice-holds'],
+    applies({ beganAt }, { promise, phone, message, sender, choice }) {
+      if (choice) return choice.tick > beganAt && choice.by.rolledBackAt > 0;
+      const forgetful = promise === 'order' ? sender : [phone].find((one) => one === message?.by);
+      return (forgetful?.rolledBackAt ?? 0) > (message?.tick ?? Infinity);
+    },
+  },
+  'passed-out-of-order': {
+    manual: 'No order is promised between messages that different friends forward to you, or under `pass`.',
+    promises: ['order'],
+    applies: ({ settings }) => settings.pass !== undefined,
+  },
+  'waits-for-proxy': {
+    manual: 'Delivery then takes hours or days, and the author must visit again.',
+    promises: ['closing'],
+    applies: ({ settings }, { message, sender }) => settings.pass !== undefined && message?.by === sender,
+  },
+  'waits-for-next-visit': {
+    manual: "Each friend starts writing to the new device at that friend's next visit.",
+    promises: ['closing'],
+    applies: ({ beganAt }, { phone, sender }) =>
+      phone.bornAt > beganAt && (sender?.syncs.at(-1) ?? 0) < (phone.syncs.at(-2) ?? Infinity),
+  },
+  'body-lost': {
+    manual: 'A reader asks for an absent body with `again`, and reports `missed` after 30 days.',
+    promises: ['closing'],
+    // A relay that has lost or refused a body gets it only while the writer's log has it.
+    applies: ({ settings, relayChangedAt }, { message }) =>
+      (settings.maxPayloadWindowBytes ?? settings.MAX_RUMORS) !== undefined &&
+      message?.kind === 'line' &&
+      (message.tick < relayChangedAt || message.by.reported(['keeper-refused'], message.tick) > 0),
+  },
+  'secret-forgotten': {
+    manual: 'One who becomes a friend is asked for the secret again.',
+    promises: ['closing'],
+    applies: ({ settings, beganAt }, { sender }) =>
+      settings.MAX_STRANGERS !== undefined && (sender?.bornAt ?? 0) > beganAt,
+  },
+  'follows-too-many': {
+    manual: 'A device that follows 2,048 outboxes reads a further one only at its next connection',
+    promises: ['closes'],
+    applies: (_, { phone }) =>
+      phone.screen.status.unconfirmed === 0 && phone.reports.some(({ reason }) => reason?.includes('more outboxes')),
+  },
+  'answer-too-late': {
+    manual: 'After a withdrawal, `reply` can refuse to answer a reply that is still listed',
+    promises: ['call-works'],
+    applies(ledger, { message }) {
+      if (message?.about?.kind !== 'reply') return false;
+      const { atMs, key, tick } = itemOf(message);
+      return (
+        message.atMs > atMs + ITEM_LIFE_MS - DAY &&
+        ledger.versions(key).some((one) => one.kind === 'withdrawal' && one.tick > tick)
+      );
+    },
+  },
+  'introduces-in-vain': {
+    manual: 'and for a friend whom `status.unansweredBy` names',
+    promises: ['rests'],
+    applies: (_, { phone }) => phone.screen.status.unanswered !== undefined,
+  },
+  'choice-on-lost-device': {
+    manual: 'An earlier one lacks newer friends, revives dropped and blocked ones',
+    promises: ['choice-holds'],
+    applies: ({ beganAt }, { choice }) => choice !== undefined && choice.tick > beganAt && choice.by.isLost,
+  },
+  'choice-about-lost-device': {
+    manual: 'A block covers only the devices that your node knows of.',
+    promises: ['choice-holds'],
+    applies: (ledger, { choice }) =>
+      choice !== undefined && choice.tick > ledger.beganAt && ledger.phonesOf(choice.whom).some(({ isLost }) => isLost),
+  },
+  'unblock-forgotten': {
+    manual: 'A device that has missed an older unblock blocks that peer again.',
+    promises: ['choice-holds'],
+    applies: (ledger, { phone, choice }) =>
+      ledger.settings.MAX_UNBLOCKED !== undefined &&
+      choice?.list === 'blocked' &&
+      !choice.isOn &&
+      ledger.phonesOf(phone.person).length > 1,
+  },
+  'choice-withheld': {
+    manual: 'and for good any item, large message, drop, removal of a device',
+    promises: ['choice-holds'],
+    applies: (_, { phone, choice }) =>
+      choice !== undefined && choice.by !== phone && phone.cheatedAt.some((at) => at > choice.tick),
+  },
+  'quota-used-up': {
+    manual: 'No connected relay has room for the outbox, so new messages wait.',
+    promises: ['closes'],
+    applies: ({ settings }, { phone }) =>
+      settings.quotaBytes !== undefined && phone.screen.status.isKeeperFull === true,
+  },
+  'edit-swept': {
+    manual: 'Later ones are deleted by the local clock.',
+    promises: ['audience'],
+    applies: (ledger, { message, wasEverListed }) =>
+      wasEverListed === true &&
+      message !== undefined &&
+      ledger
+        .successors(message)
+        .some(({ by, tick }) =>
+          by.reports.some((one) => one.tick > tick && one.reason?.includes('clock that is unconfirmed')),
+        ),
+  },
+  'sent-before-copy': {
+    manual: 'A device that returns to an earlier copy of its directory loses the later messages',
+    promises: ['audience'],
+    // The copy lacks a friendship or a label, which its user has not ended.
+    applies: ({ choices }, { phone, message, wasEverListed }) =>
+      wasEverListed === true &&
+      message !== undefined &&
+      message.by.rolledBackAt > message.tick &&
+      !choices.some(({ by, whom, tick }) => by === message.by && whom === phone.person && tick > message.tick),
   },
   'listed-at-full-relay': {
     manual: 'If you then block that friend, the friend still gets the message once there is room.',
@@ -53,6 +192,21 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
     applies: (_, { phone: { screen, policy } }) =>
       (screen.status.unanswered ?? 0) >= Math.max(1, new Set(policy.friends.map(({ person }) => person)).size),
   },
+  'ending-unanswered': {
+    manual: 'On a new device, a withdrawal or an edit stays in `unconfirmed` until its item expires',
+    promises: ['confirmed', 'closes'],
+    applies(ledger, { phone }) {
+      const { bornAt, person, policy, screen } = phone;
+      const { unconfirmed, unanswered } = screen.status;
+      const hasFormerFriend = ledger.choices.some(
+        ({ by, list, whom }) => by.person === person && list === 'friends' && !lists(policy, 'friends', whom),
+      );
+      const ended = ledger.messages.filter((one) => one.kind === 'item' && ledger.successors(one).length > 0);
+      const areEndings =
+        unconfirmed > 0 && unconfirmed <= ended.length && screen.replies.every(({ state }) => state !== 'waiting');
+      return bornAt > ledger.beganAt && areEndings && (hasFormerFriend || unanswered !== undefined);
+    },
+  },
   'introduces-again': {
     manual: "your device leaves a small introduction at the relay again after each of that friend's visits",
     promises: ['rests'],
@@ -63,12 +217,15 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
   },
 };
 
+export function excuseOfLapse(ledger: Ledger, lapse: Lapse): string | undefined {
+  const rows = Object.entries(LAPSE_EXCUSES);
+  return rows.find(([, { promises, applies }]) => promises.includes(lapse.promise) && applies(ledger, lapse))?.[0];
+}
+
 /** Counts the first excuse that applies, or else breaks the promise. */
-export function judgeLapse(ledger: Ledger, lapse: Lapse): void {
-  const { promise, text } = lapse;
-  const [name] =
-    Object.entries(LAPSE_EXCUSES).find(([, one]) => one.promises.includes(promise) && one.applies(ledger, lapse)) ?? [];
+export function judgeLapse(ledger: Ledger, lapse: Lapse, name = excuseOfLapse(ledger, lapse)): void {
+  const { promise, text, phone, message } = lapse;
   if (name === undefined) return ledger.broke(promise, text);
   ledger.port.log('EXCUSED', name, text);
-  ledger.excused.set(`${promise} ${lapse.phone.name} ${lapse.message?.number}`, name);
+  ledger.excused.set(promise === 'closing' ? text : `${promise} ${phone.name} ${message?.number}`, name);
 }

@@ -48,7 +48,7 @@ export interface Message extends Draft {
 export const itemOf = (message: Message): Message => (message.about ? itemOf(message.about) : message);
 
 /** A user puts somebody on a list, or takes them off it. */
-interface Choice {
+export interface Choice {
   readonly by: Phone;
   readonly list: List;
   readonly whom: Person;
@@ -70,13 +70,12 @@ export class Ledger {
   readonly choices: Choice[] = [];
   /** The arrivals whose audience is not checked yet. */
   readonly arrivals: { readonly reader: Phone; readonly message: Message; readonly tick: number }[] = [];
-  /** The name of the excuse for each lapse. */
+  /** The name of the excuse for each lapse, and by its text for each duty that was late. */
   readonly excused = new Map<string, string>();
   violation: Violation | undefined;
   /** The tick of the first step. */
   beganAt = 0;
   relayChangedAt = 0;
-  relayWithheldAt = 0;
   #ticks = 0;
 
   constructor(settings: History['settings'], port: Port) {
@@ -167,9 +166,5 @@ export class Ledger {
 
   relayChanged(): void {
     this.relayChangedAt = this.tick();
-  }
-
-  relayWithheld(): void {
-    this.relayWithheldAt = this.tick();
   }
 }

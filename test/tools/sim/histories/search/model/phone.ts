@@ -14,9 +14,12 @@ export interface Screen {
   readonly items: readonly Message[];
   readonly replies: readonly { readonly message: Message; readonly state: string | undefined }[];
   readonly entries: readonly Message[];
+  readonly listStatus?: Screen['status'] | undefined;
   readonly status: {
     readonly unconfirmed: number;
     readonly unanswered?: number;
+    readonly needsMeeting?: boolean;
+    readonly isKeeperFull?: boolean;
   };
 }
 
@@ -44,10 +47,16 @@ export class Phone {
   backedUpAt: number | undefined;
   /** When it returned to a copy of its directory from before the first step. */
   rolledBackAt = 0;
+  /** When its handler last got a message while `seenCount` was at its limit. */
+  seenFullAt = 0;
   screen: Screen = { items: [], replies: [], entries: [], status: { unconfirmed: 0 } };
   readonly reports: Report[] = [];
   /** When it said, at working relays, that the tab can be closed. */
   readonly syncs: number[] = [];
+  /** When a relay has withheld or garbled something that it asked for. */
+  readonly cheatedAt: number[] = [];
+  /** The devices to which it had a link at the end of each meeting. */
+  readonly meetings: { readonly tick: number; readonly peers: readonly (Phone | undefined)[] }[] = [];
   /** What its handler has got, in that order, and from whom. */
   readonly handled = new Map<Message, Phone | undefined>();
   /** The keys of the items whose eviction it has reported. */

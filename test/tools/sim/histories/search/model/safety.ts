@@ -1,11 +1,8 @@
 /** The promises that hold at every moment: only at its audience, once, and in order.  */
-import { DAY } from '../history.ts';
 import { judgeLapse } from './lapses.ts';
 import type { Ledger, Message } from './ledger.ts';
 import { lists, type Phone, type Report } from './phone.ts';
 import { policiesOf, waysBetween } from './reach.ts';
-
-const SEEN_RETENTION_MS = 14 * DAY;
 
 /** A handler gets a message. @param isAgain whether the app's saved state has it already */
 export function checkDelivery(
@@ -20,29 +17,21 @@ export function checkDelivery(
   const text = `${reader.name} gets ${message.name} from ${src?.name}`;
   ledger.holds(reader, message);
   ledger.port.log(text);
-  if (isRepeat(ledger, reader, message, isAgain)) judgeLapse(ledger, { promise: 'once', text, phone: reader, message });
+  if (message.kind !== 'item' && (isAgain || reader === by))
+    judgeLapse(ledger, { promise: 'once', text, phone: reader, message });
   if (!unsigned && !pass && reader.policies(tick).every(({ blocked }) => blocked.includes(by)))
     ledger.broke('audience', `${text}, despite a block`);
   if (reader.handled.has(message)) return;
-  const later = src && !pass && overtaker(reader, message, src);
+  const later = src && overtaker(reader, message, src);
   if (later && reader.reported(['missed', 'lagged'], tick) === 0)
-    judgeLapse(ledger, { promise: 'order', text: `${text} after ${later.name}`, phone: reader, message });
+    judgeLapse(ledger, { promise: 'order', text: `${text} after ${later.name}`, phone: reader, message, sender: src });
   reader.handled.set(message, src);
-}
-
-function isRepeat(ledger: Ledger, reader: Phone, message: Message, isAgain: boolean): boolean {
-  const { pass, noOutbox } = ledger.settings;
-  const { kind, by, tick } = message;
-  // In an embargo, the disk does not say whose a stem is.
-  const mayReturn = pass === 'stem-now' || (pass === 'stem' && noOutbox) || reader.rolledBackAt > tick;
-  const isForgotten = noOutbox && ledger.port.nowMs() - message.atMs > SEEN_RETENTION_MS;
-  return kind !== 'item' && !isForgotten && (isAgain || (reader === by && !mayReturn));
 }
 
 /** A line that the same friend has had later, and has brought sooner. */
 function overtaker(reader: Phone, message: Message, src: Phone): Message | undefined {
   const placeOf = ({ holders }: Message): number => holders.get(src) ?? NaN;
-  if (message.mark !== 'line' || src.rolledBackAt > message.tick) return undefined;
+  if (message.mark !== 'line') return undefined;
   for (const [other, from] of reader.handled)
     if (
       from === src &&
@@ -63,7 +52,8 @@ export function checkArrivals(ledger: Ledger): void {
     if (mayHave(ledger, reader, message, tick, tick)) continue;
     const listedAt = Math.min(tick, reader.syncs.find((at) => at > message.tick) ?? tick);
     const wasListed = mayHave(ledger, reader, message, tick, listedAt);
-    judgeLapse(ledger, { promise: 'audience', text, phone: reader, message, wasListed });
+    const wasEverListed = mayHave(ledger, reader, message, tick, message.tick);
+    judgeLapse(ledger, { promise: 'audience', text, phone: reader, message, wasListed, wasEverListed });
   }
 }
 

@@ -5,7 +5,7 @@ const ON = [true] as const;
 export const WITH_OUTBOX = { excludes: ['noOutbox'] } as const;
 
 export const SETTINGS = {
-  noOutbox: { percent: 25, values: ON },
+  noOutbox: { percent: 25, crowdedPercent: 14, values: ON },
   /** Devices with an outbox can also be dialled. Otherwise their links are circuits at the relay. */
   listens: { percent: 20, values: ON, ...WITH_OUTBOX },
   twoRelays: { percent: 15, values: ON, ...WITH_OUTBOX },
@@ -14,9 +14,9 @@ export const SETTINGS = {
   /** In a triangle, Ann and Cat are friends. In a square, Dan is a friend of both. */
   graph: { percent: 25, values: ['triangle', 'triangle', 'square'] },
   /** With an outbox, a message waits a day for its proxy, unless the value ends in `-now`. */
-  pass: { percent: 22, values: ['coin', 'stem', 'stem', 'coin-now', 'stem-now'] },
-  unsigned: { percent: 20, values: ON },
-  direct: { percent: 40, values: ON, excludes: ['pass', 'unsigned', 'noOutbox'] },
+  pass: { percent: 22, crowdedPercent: 38, values: ['coin', 'stem', 'stem', 'coin-now', 'stem-now'] },
+  unsigned: { percent: 20, crowdedPercent: 20, values: ON },
+  direct: { percent: 40, crowdedPercent: 100, values: ON, excludes: ['pass', 'unsigned', 'noOutbox'] },
   hops: { percent: 25, values: [3] },
   /** Bob's app lacks the extra marks from the start. */
   outdated: { percent: 25, values: ON },
@@ -39,7 +39,7 @@ export const LAST_SETTINGS = {
   /** A post for friends names one of them. */
   byPerson: { percent: 30, values: ON, excludes: ['pass', 'maxHeld'] },
   /** At the end, a burst must get through visits that are cut off. */
-  cutVisits: { percent: 5, values: ON, excludes: ['noOutbox', 'pass', 'maxHeld'] },
+  cutVisits: { percent: 5, crowdedPercent: 40, values: ON, excludes: ['noOutbox', 'pass', 'maxHeld'] },
 } as const satisfies Record<string, Choice>;
 
 export type Settings = Drawn<typeof SETTINGS & typeof LAST_SETTINGS>;

@@ -27,8 +27,10 @@ export interface Args {
 export interface Kind extends Feature {
   /** A `write` and a `call` take place during a visit with the app, and `node` during one without it. */
   readonly needs: 'write' | 'call' | 'node' | 'nothing';
-  /** How often seeds choose it, beside the other writes or the other faults. @defaultValue 1 */
+  /** How often seeds choose it, beside the other writes or faults. 0 leaves it to crowded seeds. @defaultValue 1 */
   readonly weight?: number;
+  /** It changes who knows whom, so a crowded seed takes its bursts in this turn. Those from 2 on come last. */
+  readonly turn?: 1 | 2 | 3;
   readonly args?: { readonly [Name in keyof Args]: readonly Args[Name][] };
   /** @param at counts the writes of a burst */
   run(device: Device, step: Step, at: number): unknown;
@@ -52,7 +54,7 @@ const atRelay = (run: (relay: Relay, step: Step) => unknown, args?: Kind['args']
 export type StepName =
   | ('say' | 'post' | 'note' | 'withdraw' | 'reply' | 'addToList' | 'visit' | 'meet' | 'wait')
   | ('label' | 'block' | 'part' | 'invite' | 'tell' | 'hear' | 'setHops')
-  | ('link' | 'backUp' | 'restore' | 'lose' | 'oldCopy' | 'update' | 'otherApp' | 'closeApp')
+  | ('link' | 'backUp' | 'restore' | 'lose' | 'oldCopy' | 'update' | 'otherApp' | 'closeApp' | 'hang')
   | ('relayOff' | 'relayWiped' | 'relayOldCopy' | 'relayReplaced' | 'relayMoves')
   | ('relayFull' | 'relaySlow' | 'relayLies');
 
@@ -69,21 +71,22 @@ export const STEPS: Readonly<Record<StepName, Kind>> = {
   wait: { needs: 'nothing', args: { days: [1, 10, 20, 40] }, run: ({ world }, { days = 1 }) => world.wait(days * DAY) },
 
   label: { needs: 'call', weight: 2, args: { whom }, run: trust.label },
-  block: { needs: 'call', args: { whom }, run: trust.block },
+  block: { needs: 'call', turn: 1, args: { whom }, run: trust.block },
   part: { needs: 'call', args: { whom }, run: trust.part },
-  invite: { needs: 'call', run: trust.invite },
+  invite: { needs: 'call', turn: 1, run: trust.invite },
   tell: { needs: 'call', run: (device) => trust.narrow(device, 'tell') },
   hear: { needs: 'call', run: (device) => trust.narrow(device, 'hear') },
   setHops: { needs: 'call', args: { hops: [1, 2, 3] }, run: trust.setHops, excludes: ['pass'] },
 
-  link: { needs: 'nothing', run: devices.link },
+  link: { needs: 'nothing', turn: 2, run: devices.link },
   backUp: { needs: 'call', run: devices.backUp },
-  restore: { needs: 'nothing', weight: 4, run: devices.restore },
+  restore: { needs: 'nothing', turn: 3, weight: 4, run: devices.restore },
   lose: { needs: 'nothing', run: devices.lose },
   oldCopy: { needs: 'nothing', run: devices.oldCopy },
   update: { needs: 'nothing', args: { version: ['without', 'without', 'strict', 'whole'] }, run: devices.update },
   otherApp: { needs: 'node', weight: 2, args: { kiB: [80, 300, 600] }, run: devices.otherApp },
   closeApp: { needs: 'call', run: (device) => device.closeApp() },
+  hang: { needs: 'nothing', weight: 0, run: devices.hang },
 
   relayOff: atRelay((relay) => (relay.isOn ? relay.kill() : relay.start())),
   relayWiped: atRelay((relay) => relay.wipe()),

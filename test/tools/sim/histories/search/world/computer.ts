@@ -112,11 +112,11 @@ export class Computer {
   }
 
   /** Replaces each message that this process sends. */
-  intercept(replace: (message: Uint8Array) => readonly Uint8Array[]): void {
+  intercept(replace: (message: Uint8Array, to: PeerId) => readonly Uint8Array[]): void {
     const { links } = this;
     const send = links.send.bind(links);
     links.send = (peer, head, rest = new Uint8Array(0)) =>
-      replace(Buffer.concat([head, rest])).every((message) => send(peer, message));
+      replace(Buffer.concat([head, rest]), peer).every((message) => send(peer, message));
   }
 
   async stop(): Promise<void> {

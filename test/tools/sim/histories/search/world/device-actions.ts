@@ -90,3 +90,12 @@ export async function otherApp(device: Device, { kiB = 80 }: Step): Promise<void
   for (let at = 0; at < kiB; at += DRAFT_KIB) await device.call(app.poke('save', `${at}`.padEnd(DRAFT_KIB * 1_024)));
   await device.call(app.close());
 }
+
+/** The handler hangs at its first message, until the user kills the app. */
+export async function hang(device: Device): Promise<void> {
+  await device.stop();
+  device.hangs = true;
+  await device.open().finally(() => (device.hangs = false));
+  await machine.time.pass(STAY_MS);
+  device.kill();
+}

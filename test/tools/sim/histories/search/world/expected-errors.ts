@@ -5,7 +5,7 @@ import { PlantedException } from './planted-exception.ts';
 /** The manual announces it, and the call has changed nothing. */
 export function isRefusal(error: unknown): boolean {
   const { code, value, cause } = error as Record<string, unknown>;
-  return /HEARSAY_OVERLOADED|maxSavedBytes|unknown-hops|unknown-labels/.test([error, code, value, cause].join());
+  return /HEARSAY_OVERLOADED|max(Saved|Log)Bytes|unknown-hops|unknown-labels/.test([error, code, value, cause].join());
 }
 
 /** The search has caused it. */
@@ -13,3 +13,6 @@ export function isInjected({ disk }: Computer, error: unknown): boolean {
   const { cause, code } = error as Record<string, unknown>;
   return (cause ?? error) instanceof PlantedException || (disk.isFull && code === 'HEARSAY_STORE_FAILED');
 }
+
+/** The step that has called `reply` judges it. */
+export const isBadAddress = (error: unknown): boolean => (error as { field?: string }).field === 'address';

@@ -1,17 +1,20 @@
 /** The steps that write. */
 import type { Step } from '../history.ts';
-import type { Message } from '../model/ledger.ts';
+import { judgeLapse } from '../model/lapses.ts';
+import { itemOf, type Message } from '../model/ledger.ts';
 import { numberOf, textOf, type ItemMark } from './app.ts';
 import { running } from './computer.ts';
 import type { Device } from './device.ts';
-import { isRefusal } from './expected-errors.ts';
+import { isBadAddress, isRefusal } from './expected-errors.ts';
 
 async function write(device: Device, message: Message, call: Promise<unknown>): Promise<void> {
   try {
     message.state = (await device.call(call)) === false ? 'refused' : 'saved';
   } catch (error) {
-    if (!isRefusal(error)) throw error;
-    device.world.log(device.name, 'is refused', error);
+    const { world, phone } = device;
+    if (isBadAddress(error)) judgeLapse(world.ledger, { promise: 'call-works', text: String(error), phone, message });
+    else if (!isRefusal(error)) throw error;
+    world.log(device.name, 'is refused', error);
     message.state = 'refused';
   }
 }
@@ -82,15 +85,16 @@ export async function withdrawItem(device: Device, { mark, key = '' }: Message):
   return message;
 }
 
-export async function reply(device: Device, { which = 0, bytes }: Step): Promise<unknown> {
+export async function reply(device: Device, { which = 0, whom, key, bytes }: Step): Promise<unknown> {
   const { app, phone, world } = device;
   const ofOthers = (all: readonly { address: string; data: { text: string } }[]) =>
     all
       .map(({ address, data }) => ({ address, about: world.ledger.message(numberOf(data.text)) }))
-      .filter(({ about }) => about.by.person !== phone.person);
+      .filter(({ about }) => about.by.person !== phone.person && (whom ?? about.by.person) === about.by.person)
+      .filter(({ about }) => key === undefined || itemOf(about).key?.endsWith(`/${key}`));
   const choices = [...ofOthers(app.replies()).slice(-3), ...ofOthers(device.items)];
   const chosen = choices[which % choices.length];
-  if (chosen === undefined) return false;
+  if (chosen === undefined || device.version === 'no-answers') return false;
   const message = world.ledger.write(phone, { kind: 'reply', mark: 'answer', about: chosen.about });
   return write(device, message, app.reply(chosen.address, 'answer', { text: textOf(message.number, bytes) }));
 }

@@ -9,13 +9,13 @@ export const PATIENCE_MS = 20 * SECOND;
 /** The user waits until the status allows closing the tab. */
 export async function awaitClosing(device: Device, step: Step): Promise<void> {
   const { world, uplink, phone } = device;
-  const { relays, ledger, settings } = world;
+  const { relays, ledger } = world;
   if (await world.until(() => !device.isOpen || device.mayClose, PATIENCE_MS)) return;
   if (!uplink.isGood || step.fullDisk || step.clockDays) return;
   device.look();
   const { status } = device.app;
   const says = `${device.name} says ${JSON.stringify({ ...status, online: undefined })}`;
-  if (!settings.quotaBytes && relays.some(({ isGood }) => isGood))
+  if (relays.some(({ isGood }) => isGood))
     judgeLapse(ledger, { promise: 'closes', text: `${says} beside a good relay`, phone });
   else if (
     status.unconfirmed > 0 &&

@@ -26,6 +26,7 @@ async function toggle(
   try {
     await device.call(call(id, isOn));
     choice.isSaved = true;
+    if (device.isOn) device.lookAtPolicy();
   } catch (error) {
     if (list !== 'blocked' || world.settings.MAX_BLOCKED === undefined || !isRefusal(error)) throw error;
   }

@@ -83,7 +83,10 @@ export class World {
       for (const other of devices.filter(({ phone }) => mustLink(one.phone, phone)))
         if (!(await this.until(() => one.node.peers.includes(other.id), MINUTE)))
           ledger.broke('links', `${one.name} and ${other.name} are online, and get no link`);
-    for (const device of devices) device.look();
+    for (const device of devices) {
+      device.look();
+      device.phone.meetings.push({ tick: ledger.tick(), peers: device.node.peers.map((id) => this.phoneOf(id)) });
+    }
   }
 
   log(...parts: readonly unknown[]): void {
