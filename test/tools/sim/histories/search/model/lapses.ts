@@ -26,12 +26,20 @@ const SEEN_RETENTION_MS = 14 * DAY;
 /** An author gets an own message for the first time. */
 const isEcho = ({ phone, message }: Lapse): boolean => message?.by === phone && !phone.handled.has(message);
 
+const wasSwept = ({ by, tick }: Message): boolean =>
+  by.reports.some((one) => one.tick > tick && one.reason?.includes('clock that is unconfirmed'));
+
 export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
   'left-the-log': {
     manual: 'A message can arrive after later ones, without `missed`, if 16,384 newer ones have pushed it out',
     promises: ['order'],
-    applies: ({ messages, settings: { MAX_RUMORS = Infinity } }, { message }) =>
-      message !== undefined && messages.length - message.number >= MAX_RUMORS,
+    applies({ messages, settings: { MAX_RUMORS = Infinity } }, { message, sender }) {
+      if (message === undefined || sender === undefined) return false;
+      // A change of `hops` puts each of the sender's items into the log again.
+      const changes = new Set(sender.policies(message.tick).map(({ hops }) => hops)).size - 1;
+      const reissues = changes * sender.screen.items.filter(({ by }) => by === sender).length;
+      return messages.length - message.number + reissues >= MAX_RUMORS;
+    },
   },
   'own-from-quarantine': {
     manual: 'and a later update adds it again. Your handler then gets your own message.',
@@ -77,12 +85,6 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
     manual: 'Delivery then takes hours or days, and the author must visit again.',
     promises: ['closing'],
     applies: ({ settings }, { message, sender }) => settings.pass !== undefined && message?.by === sender,
-  },
-  'waits-for-next-visit': {
-    manual: "Each friend starts writing to the new device at that friend's next visit.",
-    promises: ['closing'],
-    applies: ({ beganAt }, { phone, sender }) =>
-      phone.bornAt > beganAt && (sender?.syncs.at(-1) ?? 0) < (phone.syncs.at(-2) ?? Infinity),
   },
   'body-lost': {
     manual: 'A reader asks for an absent body with `again`, and reports `missed` after 30 days.',
@@ -158,13 +160,12 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
     manual: 'Later ones are deleted by the local clock.',
     promises: ['audience'],
     applies: (ledger, { message, wasEverListed }) =>
-      wasEverListed === true &&
-      message !== undefined &&
-      ledger
-        .successors(message)
-        .some(({ by, tick }) =>
-          by.reports.some((one) => one.tick > tick && one.reason?.includes('clock that is unconfirmed')),
-        ),
+      wasEverListed === true && message !== undefined && ledger.successors(message).some(wasSwept),
+  },
+  'key-swept': {
+    manual: 'Later ones are deleted by the local clock.',
+    promises: ['stays-withdrawn'],
+    applies: (_, { message }) => message !== undefined && wasSwept(message),
   },
   'sent-before-copy': {
     manual: 'A device that returns to an earlier copy of its directory loses the later messages',

@@ -105,7 +105,9 @@ export function checkScreen(ledger: Ledger, reader: Phone): void {
     const own = ledger
       .successors(item)
       .find(({ by, tick, kind }) => by === reader && tick > reader.rolledBackAt && kind === 'withdrawal');
-    if (own) ledger.broke('stays-withdrawn', `${reader.name} shows ${item.name} after its own ${own.name}`);
+    if (own === undefined) continue;
+    const text = `${reader.name} shows ${item.name} after its own ${own.name}`;
+    judgeLapse(ledger, { promise: 'stays-withdrawn', text, phone: reader, message: item });
   }
 }
 
