@@ -33,13 +33,8 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
   'left-the-log': {
     manual: 'A message can arrive after later ones, without `missed`, if 16,384 newer ones have pushed it out',
     promises: ['order'],
-    applies({ messages, settings: { MAX_RUMORS = Infinity } }, { message, sender }) {
-      if (message === undefined || sender === undefined) return false;
-      // A change of `hops` puts each of the sender's items into the log again.
-      const changes = new Set(sender.policies(message.tick).map(({ hops }) => hops)).size - 1;
-      const reissues = changes * sender.screen.items.filter(({ by }) => by === sender).length;
-      return messages.length - message.number + reissues >= MAX_RUMORS;
-    },
+    applies: ({ messages, settings: { MAX_RUMORS = Infinity } }, { message }) =>
+      message !== undefined && messages.length - message.number >= MAX_RUMORS,
   },
   'own-from-quarantine': {
     manual: 'and a later update adds it again. Your handler then gets your own message.',
@@ -203,8 +198,11 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
         ({ by, list, whom }) => by.person === person && list === 'friends' && !lists(policy, 'friends', whom),
       );
       const ended = ledger.messages.filter((one) => one.kind === 'item' && ledger.successors(one).length > 0);
+      // A direct reply that a friend has can wait without counting.
       const areEndings =
-        unconfirmed > 0 && unconfirmed <= ended.length && screen.replies.every(({ state }) => state !== 'waiting');
+        unconfirmed > 0 &&
+        unconfirmed <= ended.length &&
+        (ledger.settings.direct ?? screen.replies.every(({ state }) => state !== 'waiting'));
       return bornAt > ledger.beganAt && areEndings && (hasFormerFriend || unanswered !== undefined);
     },
   },

@@ -70,6 +70,8 @@ export class Ledger {
   readonly choices: Choice[] = [];
   /** The arrivals whose audience is not checked yet. */
   readonly arrivals: { readonly reader: Phone; readonly message: Message; readonly tick: number }[] = [];
+  /** Checks that wait for the end of the step. */
+  readonly afterStep: (() => unknown)[] = [];
   /** The name of the excuse for each lapse, and by its text for each duty that was late. */
   readonly excused = new Map<string, string>();
   violation: Violation | undefined;

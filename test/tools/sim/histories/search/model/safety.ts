@@ -1,5 +1,5 @@
 /** The promises that hold at every moment: only at its audience, once, and in order.  */
-import { judgeLapse } from './lapses.ts';
+import { excuseOfLapse, judgeLapse } from './lapses.ts';
 import type { Ledger, Message } from './ledger.ts';
 import { lists, type Phone, type Report } from './phone.ts';
 import { policiesOf, waysBetween } from './reach.ts';
@@ -23,8 +23,19 @@ export function checkDelivery(
     ledger.broke('audience', `${text}, despite a block`);
   if (reader.handled.has(message)) return;
   const later = src && overtaker(reader, message, src);
-  if (later && reader.reported(['missed', 'lagged'], tick) === 0)
-    judgeLapse(ledger, { promise: 'order', text: `${text} after ${later.name}`, phone: reader, message, sender: src });
+  const isTold = (): boolean => reader.reported(['missed', 'lagged'], tick) > 0;
+  if (later && !isTold()) {
+    const lapse = {
+      promise: 'order',
+      text: `${text} after ${later.name}`,
+      phone: reader,
+      message,
+      sender: src,
+    } as const;
+    // The event follows the envelope that has shown the gap, while a link can already bring what is missing.
+    if (excuseOfLapse(ledger, lapse)) judgeLapse(ledger, lapse);
+    else ledger.afterStep.push(() => isTold() || ledger.broke('order', lapse.text));
+  }
   reader.handled.set(message, src);
 }
 
@@ -46,6 +57,7 @@ function overtaker(reader: Phone, message: Message, src: Phone): Message | undef
 
 /** Call it after each step, when its changes of trust are known. */
 export function checkArrivals(ledger: Ledger): void {
+  for (const check of ledger.afterStep.splice(0)) check();
   for (const { reader, message, tick } of ledger.arrivals.splice(0)) {
     const text = `${reader.name} has ${message.name}`;
     if (message.state === 'refused') ledger.broke('refused-stays', text);
