@@ -9,7 +9,7 @@ export interface Libp2pNode {
   getMultiaddrs(): { toString(): string }[];
   /** The protocols that have a handler already. */
   getProtocols(): string[];
-  /** Used to accept hearsay's streams. */
+  /** hearsay uses it to accept its streams. */
   handle(
     protocol: string,
     handler: (stream: Libp2pStream, connection: Libp2pConnection) => void,
@@ -17,7 +17,7 @@ export interface Libp2pNode {
   ): Promise<void>;
   /** Ends {@link handle}. */
   unhandle(protocol: string): Promise<void>;
-  /** Used to follow changes of the node's address. */
+  /** hearsay uses it to follow changes of the node's address. */
   addEventListener(type: Libp2pMove, listener: () => void): void;
   /** Ends {@link addEventListener}. */
   removeEventListener(type: Libp2pMove, listener: () => void): void;
@@ -50,7 +50,7 @@ export interface Libp2pStream {
   send(data: Uint8Array): boolean;
   /** Ends the stream. */
   abort(error: Error): void;
-  /** Used to read `data.subarray()` of each `message`, and to notice the `close`. */
+  /** hearsay uses it to read `data.subarray()` of each `message`, and to notice the `close`. */
   addEventListener(type: 'message', listener: (event: { readonly data: { subarray(): Uint8Array } }) => void): void;
   addEventListener(type: 'close', listener: () => void): void;
 }
@@ -61,7 +61,7 @@ export interface Libp2pWithGossipsub {
   readonly peerId: { toString(): string };
   /** Has the {@link Gossipsub} under `pubsub`. */
   readonly services: { readonly pubsub: Gossipsub };
-  /** Used to subscribe again after each `start` of libp2p. */
+  /** hearsay uses it to subscribe again after each `start` of libp2p. */
   addEventListener?(type: 'start', listener: () => void): void;
   /** Give both this and {@link addEventListener}, or neither. */
   removeEventListener?(type: 'start', listener: () => void): void;
@@ -71,7 +71,7 @@ export interface Libp2pWithGossipsub {
 export interface Gossipsub {
   /** Decides the form in which the validator gets a message. */
   readonly globalSignaturePolicy: string;
-  /** Used to get the topic's validator. */
+  /** hearsay uses it to get the topic's validator. */
   readonly topicValidators: { get(topic: string): ((peer: never, message: never) => unknown) | undefined };
   /** Shows a subscription that you made before the first bridge, which then stays. */
   getTopics(): string[];
@@ -81,7 +81,7 @@ export interface Gossipsub {
   unsubscribe(topic: string): void;
   /** Sends a message. */
   publish(topic: string, data: Uint8Array): Promise<unknown>;
-  /** Used to receive each `message`. */
+  /** hearsay uses it to receive each `message`. */
   addEventListener(type: 'message', listener: (event: GossipsubEvent) => void): void;
   /** Ends {@link addEventListener}. */
   removeEventListener(type: 'message', listener: (event: GossipsubEvent) => void): void;

@@ -12,7 +12,7 @@ import { Tree } from './tree.ts';
 import type { VersionReplay } from './version-replay.ts';
 import type { Rebuilt } from './versioned-log.ts';
 
-/** What the last session knew. */
+/** The log and the saved rebuild, as of the app's last run. */
 export interface LastSession {
   /** The log as far as it had noted its progress. It may have ended before its last note, so the whole log follows. */
   readonly replays: readonly VersionReplay[];
