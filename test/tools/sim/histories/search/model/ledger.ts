@@ -19,6 +19,8 @@ interface Draft {
   readonly mark: string;
   readonly key?: string;
   readonly about?: Message;
+  /** The padding of a call. */
+  readonly bytes?: number | undefined;
   /** Its first hop needs the label. */
   readonly isForFamily?: boolean;
   /** Its device had a wrong clock. */
@@ -41,6 +43,8 @@ export interface Message extends Draft {
   readonly holders: Map<Phone, number>;
   /** A call that a fault has cut off stays `open`, and may or may not take effect. */
   state: 'open' | 'saved' | 'refused';
+  /** Of an item or a reply, once a device has listed it. */
+  address?: string;
   /** A withdrawal after all devices have caught up. */
   isLast?: true;
 }

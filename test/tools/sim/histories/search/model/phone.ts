@@ -14,6 +14,7 @@ export interface Screen {
   readonly items: readonly Message[];
   readonly replies: readonly { readonly message: Message; readonly state: string | undefined }[];
   readonly entries: readonly Message[];
+  readonly unansweredBy?: readonly Person[];
   readonly listStatus?: Screen['status'] | undefined;
   readonly status: {
     readonly unconfirmed: number;
@@ -28,6 +29,10 @@ export interface Report {
   readonly name: string;
   readonly count: number;
   readonly reason: string | undefined;
+  /** Most events of the node name no app. */
+  readonly app?: string | undefined;
+  readonly peer?: Phone | undefined;
+  readonly detail?: unknown;
   readonly tick: number;
 }
 
