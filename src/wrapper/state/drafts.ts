@@ -78,6 +78,14 @@ export class Drafts {
     if (this.#held.some((draft) => draft.change === change)) this.#mayJoin = false;
   }
 
+  /** A change that was sent will not apply, and nor will the defaults that it may have carried. */
+  dropped(id: string): void {
+    const { log, local, port } = this.#parts;
+    log.withdraw({ id });
+    local.loggedDefaults = '';
+    port.write('defaults', '');
+  }
+
   /**
    * The drafts as one change, under the id that {@link send} gives to it, or to the first of several.
    * @param tree has had the drafts, and does not move
@@ -138,7 +146,10 @@ export class Drafts {
   #send({ change, calls, defaults, inverses }: Draft): void {
     const { log, local, port, refuse } = this.#parts;
     port.send(calls, (error) => {
-      if (error === undefined) return defaults && port.write('defaults', defaults.key);
+      if (error === undefined) {
+        if (defaults !== undefined && local.loggedDefaults !== '') port.write('defaults', defaults.key);
+        return;
+      }
       log.withdraw(change);
       local.loggedDefaults = undefined;
       // Other inverses see by themselves that their step is gone.

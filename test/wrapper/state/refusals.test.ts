@@ -2,11 +2,13 @@ import { describe, expect, test } from '@jest/globals';
 import { createStore } from 'zustand/vanilla';
 import { withGossip, type AgentEvent } from '../../../src/index.ts';
 import { zustandState } from '../../../src/integrations/stores/index.ts';
+import { MAX_PART_LENGTH, MAX_PARTS, STATE_MARK } from '../../../src/wrapper/state/changes.ts';
 import { withoutItems } from '../../../src/wrapper/state/without-items.ts';
 import { Timed } from '../../groups/support/timed.ts';
+import type { Logged } from '../layer/offline-device.ts';
 import { pairIn, PLACES } from '../object/pair.ts';
 import { notes } from './notes.ts';
-import { StoreDevice, type Edit } from './store-device.ts';
+import { merged, StoreDevice, type Edit } from './store-device.ts';
 
 test.each(PLACES)('%s, a change past the quota writes no part, and is handed back', async (place) => {
   const [world, hers, isGroup] = [new Timed(), notes({}), place === 'in a group'];
@@ -31,6 +33,23 @@ test.each<[string, (trap: object) => Edit]>([
   // Encoding would refuse it with another reason.
   const ann = new StoreDevice('ann', { list: [] }).edit(editWith(new URL('about:blank')));
   expect([ann.events.map(({ reason }) => reason), ann.value]).toEqual([['too-large'], { list: [] }]);
+});
+
+test('a change that the unfinished changes of others push out is handed back, and the next one is shared', () => {
+  const [ann, bob] = [new StoreDevice('ann', { notes: {} }), new StoreDevice('bob', { notes: {} })];
+  const long = 'a'.repeat(MAX_PART_LENGTH);
+  ann.edit(({ notes }) => (notes.long = long));
+  // These sort between Ann's two parts.
+  const between = ['cat', 'dan', 'eve'].flatMap((by) =>
+    Array.from({ length: 1_366 }, (_, at): Logged => {
+      return { by, count: 1 + (at + 1) / MAX_PARTS, call: [STATE_MARK, { id: by, at, of: MAX_PARTS, text: '' }] };
+    }),
+  );
+  ann.take(between.slice(0, 2 * MAX_PARTS));
+  expect(ann.told('call-rejected')).toMatchObject([{ reason: 'too-large', previous: { notes: { long } } }]);
+  ann.edit(({ notes }) => (notes.short = 'b'));
+  expect(merged(ann, bob)).toEqual({ notes: { short: 'b' } });
+  expect(bob.told('call-failed')).toMatchObject([{ reason: 'too-large', peer: 'ann' }]);
 });
 
 describe('with names alone, the items of the initial state', () => {
