@@ -47,6 +47,8 @@ export interface Message extends Draft {
   address?: string;
   /** A withdrawal after all devices have caught up. */
   isLast?: true;
+  /** An entry that has left its author's store, with an event that has its text. */
+  isHandedBack?: true;
 }
 
 export const itemOf = (message: Message): Message => (message.about ? itemOf(message.about) : message);

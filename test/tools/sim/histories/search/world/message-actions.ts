@@ -101,5 +101,5 @@ export async function reply(device: Device, { which = 0, whom, key, bytes }: Ste
 
 export function addToList(device: Device, { bytes }: Step): Promise<void> {
   const message = device.world.ledger.write(device.phone, { kind: 'entry', mark: 'add', isForFriends: true, bytes });
-  return write(device, message, running(device.list).call.add(textOf(message.number, bytes)));
+  return write(device, message, running(device.list).add(textOf(message.number, bytes)));
 }
