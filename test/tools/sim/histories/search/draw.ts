@@ -4,8 +4,7 @@
  */
 import { seededRandom } from '../../../../../src/base/random.ts';
 import type { Choice, History, Outline, Person, Step } from './history.ts';
-import { BOUNDS, type Bound } from './tables/bounds.ts';
-import { COUNT_BOUNDS } from './tables/count-bounds.ts';
+import { BOUNDS, RARE_BOUNDS, type Bound } from './tables/bounds.ts';
 import { canMeet } from './tables/features.ts';
 import { MANNERS } from './tables/manners.ts';
 import { LAST_SETTINGS, SETTINGS } from './tables/settings.ts';
@@ -40,7 +39,7 @@ export function draw(seed: number, without: readonly string[] = []): History {
     if (has(name, (crowd && crowdedPercent) ?? Math.max(percent, crowd?.settingPercent ?? 0)))
       settings[name] = pick(values);
   const smallPercent = crowd ? 0 : pick([0, 20, 60, 90]);
-  const bounds = Object.entries(BOUNDS).filter(([name]) => !(name in COUNT_BOUNDS) && has(name, smallPercent));
+  const bounds = Object.entries(BOUNDS).filter(([name]) => !(name in RARE_BOUNDS) && has(name, smallPercent));
   for (const [name, { values }] of bounds) settings[name] = pick(values);
 
   const names = (Object.keys(STEPS) as StepName[]).filter(fits);
@@ -74,7 +73,7 @@ export function draw(seed: number, without: readonly string[] = []): History {
   const loads = several(Math.ceil(bounds.length / 5), bounds).map(([, { load }]) => load);
   for (const outlines of [...faults.map((name) => [{ do: name }]), ...loads])
     steps.splice(random.below(steps.length + 1), 0, ...outlines.map(stepOf));
-  const rows = { ...LAST_SETTINGS, ...(crowd ? BOUNDS : smallPercent > 0 && COUNT_BOUNDS) };
+  const rows = { ...LAST_SETTINGS, ...(crowd ? BOUNDS : smallPercent > 0 && RARE_BOUNDS) };
   return withRows({ seed, settings, steps }, rows, fits);
 }
 

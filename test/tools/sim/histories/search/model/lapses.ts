@@ -11,6 +11,12 @@ interface Lapse extends Violation {
   /** The phone was in the message's audience at some time since the writing. */
   readonly wasEverListed?: boolean;
   readonly choice?: Choice;
+  /** The deliveries between the message and its echo. */
+  readonly newer?: number;
+  /** The phone has joined the message's topic after the writing. */
+  readonly isNewcomer?: boolean;
+  /** The message has used up one of the count of `Missed`. */
+  readonly isCounted?: boolean;
   /** The phone was in the message's audience when it first read the outboxes after the writing. */
   readonly wasListed?: boolean;
 }
@@ -69,6 +75,26 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
       if (choice) return choice.tick > beganAt && choice.by.rolledBackAt > 0;
       const forgetful = promise === 'order' ? sender : [phone].find((one) => one === message?.by);
       return (forgetful?.rolledBackAt ?? 0) > (message?.tick ?? Infinity);
+    },
+  },
+  'echo-forgotten': {
+    manual: 'A late echo can be published.',
+    promises: ['no-echo'],
+    applies: ({ settings: { MAX_PENDING_ECHOES = Infinity } }, { newer = 0 }) => newer >= MAX_PENDING_ECHOES,
+  },
+  'unread-too-long': {
+    manual: 'Beyond a limit the oldest go, with the event `Missed`.',
+    promises: ['arrives'],
+    applies: ({ settings }, { isCounted = false }) =>
+      isCounted && (settings.maxUnread ?? settings.maxUnreadBytes) !== undefined,
+  },
+  'not-recent': {
+    manual: 'from the last ten minutes and within limits',
+    promises: ['arrives'],
+    applies({ messages, settings: { MAX_RECENT = Infinity, MAX_RECENT_BYTES = Infinity } }, { message, isNewcomer }) {
+      const latest = messages.slice(message?.number);
+      const size = latest.reduce((sum, { bytes = 0 }) => sum + bytes, 0);
+      return isNewcomer === true && (latest.length > MAX_RECENT || size > MAX_RECENT_BYTES);
     },
   },
   'passed-out-of-order': {

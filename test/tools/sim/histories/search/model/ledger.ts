@@ -4,7 +4,7 @@ import type { History, Person } from '../history.ts';
 import { Phone, type List } from './phone.ts';
 
 export type PromiseName =
-  | ('arrives' | 'closing' | 'no-needless-loss' | 'audience' | 'once' | 'order' | 'refused-stays')
+  | ('arrives' | 'closing' | 'no-needless-loss' | 'audience' | 'once' | 'no-echo' | 'order' | 'refused-stays')
   | ('no-stale' | 'stays-withdrawn' | 'can-withdraw' | 'choice-holds')
   | ('adds-up' | 'closes' | 'says-why' | 'explains' | 'streams' | 'confirmed')
   | ('links' | 'rests' | 'call-works' | 'no-crash');
@@ -15,11 +15,11 @@ export interface Violation {
 }
 
 interface Draft {
-  readonly kind: 'line' | 'item' | 'withdrawal' | 'reply' | 'entry';
+  readonly kind: 'line' | 'item' | 'withdrawal' | 'reply' | 'entry' | 'public';
   readonly mark: string;
   readonly key?: string;
   readonly about?: Message;
-  /** The padding of a call. */
+  /** The padding of a call, or of a topic's message. */
   readonly bytes?: number | undefined;
   /** Its first hop needs the label. */
   readonly isForFamily?: boolean;

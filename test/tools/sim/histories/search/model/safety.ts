@@ -71,7 +71,7 @@ export function checkArrivals(ledger: Ledger): void {
 
 function mayHave(ledger: Ledger, reader: Phone, message: Message, tick: number, readAt: number): boolean {
   const { by, about, holders } = message;
-  if (reader.person === by.person) return true;
+  if (reader.person === by.person || message.kind === 'public') return true;
   if (about !== undefined) return reader.person === about.by.person;
   if (message.onlyFor !== undefined && message.onlyFor !== reader.person) return false;
   const limits = ledger.settings.pass

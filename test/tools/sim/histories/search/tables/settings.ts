@@ -34,10 +34,12 @@ export const SETTINGS = {
   rests: { percent: 15, values: ON, ...WITH_OUTBOX },
 } as const satisfies Record<string, Choice>;
 
-/** Drawn last, since no other row depends on them. */
+/** Drawn after the steps, which do not depend on them. */
 export const LAST_SETTINGS = {
   /** A post for friends names one of them. */
   byPerson: { percent: 30, values: ON, excludes: ['pass', 'maxHeld'] },
+  /** Bob's app is a port and Cat's an emitter, which talk with the agents of the others. */
+  targets: { percent: 12, crowdedPercent: 50, values: ON },
   /** At the end, a burst must get through visits that are cut off. */
   cutVisits: { percent: 5, crowdedPercent: 40, values: ON, excludes: ['noOutbox', 'pass', 'maxHeld'] },
 } as const satisfies Record<string, Choice>;

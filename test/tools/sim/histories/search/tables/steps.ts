@@ -5,6 +5,7 @@ import * as devices from '../world/device-actions.ts';
 import type { Device } from '../world/device.ts';
 import * as messages from '../world/message-actions.ts';
 import type { Lie, Relay } from '../world/relay.ts';
+import { joinLate } from '../world/topic-actions.ts';
 import * as trust from '../world/trust-actions.ts';
 import { WITH_OUTBOX } from './settings.ts';
 
@@ -52,7 +53,7 @@ const atRelay = (run: (relay: Relay, step: Step) => unknown, args?: Kind['args']
 });
 
 export type StepName =
-  | ('say' | 'post' | 'note' | 'withdraw' | 'reply' | 'addToList' | 'visit' | 'meet' | 'wait')
+  | ('say' | 'post' | 'note' | 'withdraw' | 'reply' | 'addToList' | 'quote' | 'joinLate' | 'visit' | 'meet' | 'wait')
   | ('label' | 'block' | 'part' | 'invite' | 'tell' | 'hear' | 'setHops')
   | ('link' | 'backUp' | 'restore' | 'lose' | 'oldCopy' | 'update' | 'otherApp' | 'closeApp' | 'hang')
   | ('relayOff' | 'relayWiped' | 'relayOldCopy' | 'relayReplaced' | 'relayMoves')
@@ -65,6 +66,8 @@ export const STEPS: Readonly<Record<StepName, Kind>> = {
   withdraw: { needs: 'write', weight: 2, args: { which }, run: messages.withdraw },
   reply: { needs: 'write', weight: 3, args: { which }, run: messages.reply },
   addToList: { needs: 'write', run: messages.addToList },
+  quote: { needs: 'call', weight: 0, run: messages.quote, requires: 'targets' },
+  joinLate: { needs: 'nothing', weight: 0, run: joinLate },
 
   visit: { needs: 'call', run: () => undefined },
   meet: { needs: 'nothing', run: ({ world }) => world.meet() },

@@ -143,9 +143,4 @@ export const UNDRAWN_BOUNDS: Readonly<Record<string, readonly string[]>> = {
     'revocation MAX_DETAILED',
     'signed-device-lists MAX_COVERED',
   ],
-  "It can drop data, but only of event targets, `node.join` or `tell: 'anybody'`, which the search does not run.": [
-    'echo-guard MAX_PENDING MAX_REPEATS MAX_REPEATS_IF_KEPT',
-    'limits maxUnread maxUnreadBytes',
-    'rumor-sender MAX_RECENT MAX_RECENT_BYTES',
-  ],
 };

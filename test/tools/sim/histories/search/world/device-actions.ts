@@ -72,6 +72,7 @@ export async function oldCopy(device: Device): Promise<unknown> {
   if (copy === undefined || world.ledger.phonesOf(phone.person).some(({ bornAt }) => bornAt > copy.tick)) return false;
   await device.stop();
   device.disk = new Disk(copy.disk);
+  device.received.clear();
   device.copy = undefined;
   device.backup = undefined;
   phone.rolledBackAt = world.ledger.tick();

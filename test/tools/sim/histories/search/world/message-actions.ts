@@ -1,11 +1,13 @@
 /** The steps that write. */
-import type { Step } from '../history.ts';
+import { EMPTY, filter, firstValueFrom, map, merge, mergeMap, of, throwError, timeout } from 'rxjs';
+import { SECOND, type Step } from '../history.ts';
 import { judgeLapse } from '../model/lapses.ts';
 import { itemOf, type Message } from '../model/ledger.ts';
 import { numberOf, textOf, type ItemMark } from './app.ts';
 import { running } from './computer.ts';
 import type { Device } from './device.ts';
 import { isBadAddress, isRefusal } from './expected-errors.ts';
+import { EchoingPort } from './targets.ts';
 
 async function write(device: Device, message: Message, call: Promise<unknown>): Promise<void> {
   try {
@@ -26,12 +28,38 @@ export function say(device: Device, step: Step, at: number): Promise<void> {
   const message = device.world.ledger.write(device.phone, { kind: 'line', mark });
   // Lines of different sizes take different ways, so a burst has both.
   const bytes = at % 4 === 3 ? Math.min(step.bytes ?? 0, 300) : step.bytes;
-  const publishing = device.app.publish(mark, { text: textOf(message.number, bytes) });
+  const data = { text: textOf(message.number, bytes) };
+  const { target, app } = device;
+  const publishing = target ? emitted(device, message, () => target.emit(mark, data)) : app.publish(mark, data);
   return write(
     device,
     message,
     publishing.then((id) => (device.lastLineId = id)),
   );
+}
+
+/** The user says what a friend has just said, which the app may take for a loop. */
+export async function quote(device: Device): Promise<unknown> {
+  const { target, world, phone } = device;
+  if (!(target instanceof EchoingPort) || !target.canQuote) return false;
+  const message = world.ledger.write(phone, { kind: 'line', mark: 'line' });
+  const id = emitted(device, message, () => target.quote({ text: textOf(message.number) }));
+  return write(device, message, id.then(Boolean));
+}
+
+/** An event has no promise, so `published$` or `events$` must tell its fate. @returns no id after `echo-loop` */
+function emitted({ app }: Device, { number, name }: Message, emit: () => void): Promise<string | undefined> {
+  const published = app.published$.pipe(
+    filter(({ data }) => numberOf(data.text) === number),
+    map(({ id }) => id),
+  );
+  const reported = app.events$.pipe(
+    mergeMap(({ name, error }) => (error ? throwError(() => error) : name === 'echo-loop' ? of(undefined) : EMPTY)),
+  );
+  const silence = () => throwError(() => new Error(`${name} is neither published nor reported`));
+  const fate = firstValueFrom(merge(published, reported).pipe(timeout({ first: 5 * SECOND, with: silence })));
+  emit();
+  return fate;
 }
 
 export function post(device: Device, step: Step, at: number): Promise<void> {
