@@ -60,13 +60,34 @@ test('a printed history can be read again', () => {
   expect(parsed(printed(draw(7)))).toEqual(draw(7));
 });
 
-test('a shrink leaves only the steps, fields and settings that the failure needs', async () => {
-  const needed = { do: 'say', by: 'Cat', count: 99 } as const;
+async function shrunk(failing: History, fails: (history: History) => boolean): Promise<History> {
   async function run(history: History): Promise<Outcome> {
-    const fails = history.settings.hops === 9 && history.steps.some(({ count }) => count === needed.count);
-    return { history, violation: { promise: fails ? 'order' : 'once', text: '' }, features: [], duties: {}, lines: [] };
+    const violation = { promise: fails(history) ? 'order' : 'once', text: '' } as const;
+    return { history, violation, stepsTaken: history.steps.length, features: [], duties: {}, lines: [] };
   }
-  const { seed, settings, steps } = draw(7);
-  const failing = { seed, settings: { ...settings, hops: 9 }, steps: steps.with(3, { ...needed, killed: true }) };
-  expect((await shrink(await run(failing), run)).history).toEqual({ seed, settings: { hops: 9 }, steps: [needed] });
+  return (await shrink(await run(failing), run)).history;
+}
+
+const BURST = { do: 'say', by: 'Cat', count: 99 } as const;
+const hasBurst = ({ steps }: History): boolean => steps.some(({ count }) => count === BURST.count);
+
+test.each([7, 8])('a shrink of seed %i leaves only the steps, fields and settings that fail', async (seed) => {
+  const { settings, steps } = draw(seed);
+  const failing = { seed, settings: { ...settings, hops: 9 }, steps: steps.with(3, { ...BURST, killed: true }) };
+  const least = await shrunk(failing, (history) => history.settings.hops === 9 && hasBurst(history));
+  expect(least).toEqual({ seed, settings: { hops: 9 }, steps: [BURST] });
+});
+
+test('a shrink drops two steps that undo each other', async () => {
+  const block = { do: 'block', by: 'Bob' } as const;
+  const failing = { seed: 7, settings: {}, steps: [block, BURST, block] };
+  const { steps } = await shrunk(failing, (history) => hasBurst(history) && history.steps.length !== 2);
+  expect(steps).toEqual([BURST]);
+});
+
+test('a shrink drops the steps that only shift random choices', async () => {
+  const failing = { ...draw(7), steps: [...draw(7).steps, BURST] };
+  const isUnlucky = ({ seed, steps }: History): boolean => seed === 2 || steps.length === failing.steps.length;
+  const least = await shrunk(failing, (history) => hasBurst(history) && isUnlucky(history));
+  expect(least).toEqual({ seed: 2, settings: {}, steps: [BURST] });
 });

@@ -12,6 +12,7 @@ import { World } from './world/world.ts';
 export interface Outcome {
   readonly history: History;
   readonly violation: Violation | undefined;
+  readonly stepsTaken: number;
   /** The rows that have taken effect. A small bound counts only if it was reached. */
   readonly features: readonly string[];
   /** The number of duties that were kept, broken, or excused under each name. */
@@ -23,11 +24,14 @@ export async function run(history: History, isLogged: boolean = false): Promise<
   const world = new World(history, isLogged);
   const { ledger } = world;
   const duties: Record<string, number> = {};
+  let stepsTaken = 0;
   resetBounds(history.settings);
   try {
     await begin(world);
     for (const step of history.steps) {
-      if (ledger.violation === undefined) await take(world, step);
+      if (ledger.violation !== undefined) break;
+      stepsTaken += 1;
+      await take(world, step);
       checkArrivals(ledger);
     }
     if (ledger.violation === undefined)
@@ -45,5 +49,6 @@ export async function run(history: History, isLogged: boolean = false): Promise<
   // What the dead processes still do must not reach the next history.
   await world.until(() => false, 1);
   const settings = Object.keys(history.settings).filter((name) => !(name in BOUNDS) || PROBES.reached.has(name));
-  return { history, violation: ledger.violation, features: [...settings, ...world.used], duties, lines: world.lines };
+  const features = [...settings, ...world.used];
+  return { history, violation: ledger.violation, stepsTaken, features, duties, lines: world.lines };
 }
