@@ -244,6 +244,43 @@ const SHRUNK: Readonly<Record<string, History & { readonly promise: PromiseName 
       { do: 'restore', by: 'Bob' },
     ],
   },
+  'block-misses-device': {
+    promise: 'choice-holds',
+    seed: 1,
+    settings: { twoDevices: true },
+    steps: [
+      { do: 'link', by: 'Bob' },
+      { do: 'block', by: 'Bob', device: 1, whom: 'Ann' },
+    ],
+  },
+  'unread-goes-silently': {
+    promise: 'arrives',
+    seed: 1,
+    settings: { targets: true, maxUnread: 2 },
+    steps: [{ do: 'say', by: 'Bob', count: 3 }],
+  },
+  'topic-misses-silently': {
+    promise: 'arrives',
+    seed: 1,
+    settings: { maxUnread: 2 },
+    steps: [{ do: 'joinLate', by: 'Bob' }],
+  },
+  'newcomer-gets-less': {
+    promise: 'arrives',
+    seed: 1,
+    settings: { MAX_RECENT: 2 },
+    steps: [{ do: 'joinLate', by: 'Bob' }],
+  },
+  'echo-is-published': { promise: 'no-echo', seed: 1, settings: { targets: true }, steps: [{ do: 'say', by: 'Ann' }] },
+  'loop-ends-silently': {
+    promise: 'call-works',
+    seed: 1,
+    settings: { targets: true, MAX_REPEATS: 0 },
+    steps: [
+      { do: 'say', by: 'Ann' },
+      { do: 'quote', by: 'Bob' },
+    ],
+  },
 };
 
 /** Other ids and draws, in case a change of the sources has shifted a race. */

@@ -1,6 +1,6 @@
 /** The promises that hold at every moment: only at its audience, once, and in order.  */
 import { excuseOfLapse, judgeLapse } from './lapses.ts';
-import type { Ledger, Message } from './ledger.ts';
+import type { Choice, Ledger, Message } from './ledger.ts';
 import { lists, type Phone, type Report } from './phone.ts';
 import { policiesOf, waysBetween } from './reach.ts';
 
@@ -106,6 +106,16 @@ function maySend(ledger: Ledger, sender: Phone, reader: Phone, message: Message,
           (!isAuthor || !message.isForFamily || lists(policy, 'family', reader.person)),
       )
   );
+}
+
+/** A block, and the end of a friendship or a label, cover each device of the person that was a friend. */
+export function checkChoice(ledger: Ledger, choice: Choice, named: Phone): void {
+  const { by, list, whom, isOn, tick } = choice;
+  if (isOn !== (list === 'blocked') || named.isLost) return;
+  const wasFriend = (phone: Phone): boolean => by.policies(tick, tick).every(({ friends }) => friends.includes(phone));
+  for (const phone of ledger.living.filter((one) => one.person === whom && wasFriend(one)))
+    if (by.policy[list].includes(phone) !== isOn)
+      ledger.broke('choice-holds', `${by.name} changes ${list} for ${named.name}, and not for ${phone.name}`);
 }
 
 export function checkScreen(ledger: Ledger, reader: Phone): void {

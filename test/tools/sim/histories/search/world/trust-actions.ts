@@ -3,6 +3,7 @@ import type { PeerId } from '../../../../../../src/base/ids.ts';
 import { machine } from '../../machine/machine.ts';
 import { DAY, type Step } from '../history.ts';
 import type { List } from '../model/phone.ts';
+import { checkChoice } from '../model/safety.ts';
 import { LABEL } from './app.ts';
 import type { Device } from './device.ts';
 import { isRefusal } from './expected-errors.ts';
@@ -26,7 +27,10 @@ async function toggle(
   try {
     await device.call(call(id, isOn));
     choice.isSaved = true;
-    if (device.isOn) device.lookAtPolicy();
+    if (device.isOn) {
+      device.lookAtPolicy();
+      checkChoice(world.ledger, choice, other);
+    }
   } catch (error) {
     if (list !== 'blocked' || world.settings.MAX_BLOCKED === undefined || !isRefusal(error)) throw error;
   }
