@@ -25,6 +25,11 @@ export class UnreadQueue<Message> {
     return this.#messages.length;
   }
 
+  /** The messages dropped since the last {@link takeLost}. */
+  get unreported(): number {
+    return this.lost - this.#reported;
+  }
+
   push(message: Message): void {
     this.#messages.push(message);
     this.#bytes += this.#bytesOf(message);
@@ -45,7 +50,7 @@ export class UnreadQueue<Message> {
 
   /** @returns the number of messages dropped since the last call */
   takeLost(): number {
-    const count = this.lost - this.#reported;
+    const count = this.unreported;
     this.#reported = this.lost;
     return count;
   }

@@ -15,7 +15,7 @@ export interface UnheardPort {
   isUnheard(mark: Mark): boolean;
   dispatch(event: Message): void;
   report(event: AgentEvent): void;
-  /** The number of held events has changed. */
+  /** {@link UnheardEvents.atRisk} has changed. */
   counted(count: number): void;
 }
 
@@ -39,8 +39,9 @@ export class UnheardEvents {
     this.#untilMs = clock.now() + BACKLOG_MS;
   }
 
-  get size(): number {
-    return this.#held.length;
+  /** The events that a crash would lose, and those whose loss is not reported yet. */
+  get atRisk(): number {
+    return this.#held.length + this.#held.unreported;
   }
 
   /** Takes an event that must wait. Otherwise the caller dispatches it, and the earlier ones have gone ahead. */
@@ -83,7 +84,7 @@ export class UnheardEvents {
   }
 
   #tellCount(): void {
-    if (!this.#isCounted) this.#port.counted(this.size);
+    if (!this.#isCounted) this.#port.counted(this.atRisk);
     this.#isCounted = true;
   }
 
@@ -120,7 +121,10 @@ export class UnheardEvents {
 
   #release(): void {
     const count = this.#held.takeLost();
-    if (count > 0) this.#port.report({ name: 'lagged', count, reason: 'the target had no listener' });
+    if (count > 0) {
+      this.#isCounted = false;
+      this.#port.report({ name: 'lagged', count, reason: 'the target had no listener' });
+    }
     this.#waiting.clear();
     for (const event of this.#held.takeAll()) {
       if (this.#waiting.has(event.mark) || this.#port.isUnheard(event.mark)) this.#hold(event);

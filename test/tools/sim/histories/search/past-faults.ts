@@ -258,4 +258,12 @@ export const PAST_FAULTS: Readonly<Record<string, History>> = {
       { do: 'restore', by: 'Bob' },
     ],
   },
+  'after a crash, `lagged` also counts the events that had found no room to wait for a listener': {
+    seed: 1,
+    settings: { targets: true, maxUnread: 2 },
+    steps: [
+      { do: 'say', by: 'Bob', count: 6 },
+      { do: 'visit', by: 'Cat', hasty: true, briefMs: 2000, killed: true },
+    ],
+  },
 };

@@ -2,10 +2,12 @@
 const OF_TARGETS = { percent: 30, crowdedPercent: 85, requires: 'targets' } as const;
 const OF_TOPICS = { percent: 2, crowdedPercent: 45, load: [{ do: 'joinLate', by: 'Bob' }] } as const;
 
+const LINES = { do: 'say', by: 'Bob', count: 4, bytes: 900, stays: true } as const;
 const UNHEARD_LINES = [
   { do: 'visit', by: 'Cat' },
-  { do: 'say', by: 'Bob', count: 4, bytes: 900, stays: true },
-  { do: 'visit', by: 'Cat' },
+  LINES,
+  { do: 'visit', by: 'Cat', hasty: true, briefMs: 2_000, killed: true },
+  LINES,
   ...OF_TOPICS.load,
 ] as const;
 const QUOTE = [
