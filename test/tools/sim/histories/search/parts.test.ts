@@ -36,7 +36,8 @@ test('the generator draws every row of every table', () => {
 
 test('each bound on the way of a message is drawn, or has a reason why not', () => {
   const sources = new URL('../../../../../src/', import.meta.url);
-  const declaration = /^(?:export )?const (MAX_\w+|\w+_SHARE|\w+_LIFE_MS|\w*RETENTION_\w+)\b/gm;
+  const declaration =
+    /^(?:export )?const (MAX_\w+|\w+_SHARE|\w+_LIFE_MS|\w*RETENTION_\w+|\w+_MS(?=.*\d \* (?:DAY_MS|86_400|24 \*)))\b/gm;
   const constants = readdirSync(sources, { recursive: true, encoding: 'utf8' })
     .filter((file) => file.endsWith('.ts') && GOSSIP_PATH.test(file.replaceAll('\\', '/')))
     .flatMap((file) =>

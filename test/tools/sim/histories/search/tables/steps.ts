@@ -5,6 +5,7 @@ import * as devices from '../world/device-actions.ts';
 import type { Device } from '../world/device.ts';
 import * as messages from '../world/message-actions.ts';
 import type { Lie, Relay } from '../world/relay.ts';
+import { meetStranger } from '../world/stranger.ts';
 import { joinLate } from '../world/topic-actions.ts';
 import * as trust from '../world/trust-actions.ts';
 import { WITH_OUTBOX } from './settings.ts';
@@ -18,7 +19,11 @@ export interface Args {
   /** With `each`, every write of a burst has a key of its own. */
   readonly key?: number | 'each';
   readonly to?: 'all' | 'friends' | 'family';
+  /** The number of lines that are published without an `await` between them. */
+  readonly atOnce?: number;
   readonly hops?: number;
+  /** The user meets a stranger, in place of everybody else. */
+  readonly stranger?: true;
   readonly days?: number;
   readonly kiB?: number;
   readonly version?: Version;
@@ -70,7 +75,7 @@ export const STEPS: Readonly<Record<StepName, Kind>> = {
   joinLate: { needs: 'nothing', weight: 0, run: joinLate },
 
   visit: { needs: 'call', run: () => undefined },
-  meet: { needs: 'nothing', run: ({ world }) => world.meet() },
+  meet: { needs: 'nothing', run: (device, { stranger }) => (stranger ? meetStranger(device) : device.world.meet()) },
   wait: { needs: 'nothing', args: { days: [1, 10, 20, 40] }, run: ({ world }, { days = 1 }) => world.wait(days * DAY) },
 
   label: { needs: 'call', weight: 2, args: { whom }, run: trust.label },

@@ -23,7 +23,14 @@ async function write(device: Device, message: Message, call: Promise<unknown>): 
 
 const isExtra = ({ version }: Device, { extra }: Step): boolean => extra === true && version === 'whole';
 
-export function say(device: Device, step: Step, at: number): Promise<void> {
+export async function say(device: Device, step: Step, at: number): Promise<void> {
+  const calls = Array.from({ length: step.atOnce ?? 1 }, () => publishLine(device, step, at));
+  // A later call can be refused while an earlier one is awaited.
+  for (const [, call] of calls) call.catch(() => undefined);
+  for (const [message, call] of calls) await write(device, message, call);
+}
+
+function publishLine(device: Device, step: Step, at: number): readonly [Message, Promise<unknown>] {
   const mark = isExtra(device, step) ? 'extra-line' : 'line';
   const message = device.world.ledger.write(device.phone, { kind: 'line', mark });
   // Lines of different sizes take different ways, so a burst has both.
@@ -31,11 +38,7 @@ export function say(device: Device, step: Step, at: number): Promise<void> {
   const data = { text: textOf(message.number, bytes) };
   const { target, app } = device;
   const publishing = target ? emitted(device, message, () => target.emit(mark, data)) : app.publish(mark, data);
-  return write(
-    device,
-    message,
-    publishing.then((id) => (device.lastLineId = id)),
-  );
+  return [message, publishing.then((id) => (device.lastLineId = id))];
 }
 
 /** The user says what a friend has just said, which the app may take for a loop. */
