@@ -15,6 +15,11 @@ export const PAST_FAULTS: Readonly<Record<string, History>> = {
     settings: { apart: true },
     steps: [...NOTE_FOR_LABEL, { do: 'label', by: 'Ann' }],
   },
+  "an envelope with more replies than fit the app's queue is read to its end": {
+    seed: 1,
+    settings: { furnished: true, apart: true, maxQueuedEvents: 16 },
+    steps: [{ do: 'reply', by: 'Bob', whom: 'Ann', count: 20, offline: true }],
+  },
   'an absent friend who gains a label gets its items after a crash': {
     seed: 1,
     settings: { apart: true },
