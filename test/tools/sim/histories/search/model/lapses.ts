@@ -2,6 +2,7 @@
 import { DAY, ITEM_LIFE_MS } from '../history.ts';
 import { itemOf, type Choice, type Ledger, type Message, type PromiseName, type Violation } from './ledger.ts';
 import { lists, type Phone } from './phone.ts';
+import { wasSwept } from './reports.ts';
 
 interface Lapse extends Violation {
   readonly phone: Phone;
@@ -32,8 +33,15 @@ const SEEN_RETENTION_MS = 14 * DAY;
 /** An author gets an own message for the first time. */
 const isEcho = ({ phone, message }: Lapse): boolean => message?.by === phone && !phone.handled.has(message);
 
-const wasSwept = ({ by, tick }: Message): boolean =>
-  by.reports.some((one) => one.tick > tick && one.reason?.includes('clock that is unconfirmed'));
+const trusts = ({ policy }: Phone, other: Phone): boolean =>
+  policy.friends.includes(other) && !policy.blocked.includes(other);
+
+/** Whether a device has visited with a friend on its list, then the friend, and then the device, before this tick. */
+function haveTakenTurns(phone: Phone, friend: Phone, before: number): boolean {
+  const askedAt = phone.syncs.find((at) => phone.policies(at).every(({ friends }) => friends.includes(friend)));
+  const answeredAt = friend.syncs.find((at) => at > (askedAt ?? Infinity)) ?? Infinity;
+  return phone.syncs.some((at) => at > answeredAt && at < before);
+}
 
 export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
   'left-the-log': {
@@ -72,7 +80,7 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
     manual: 'A device that returns to an earlier copy of its directory loses the later messages',
     promises: ['once', 'order', 'choice-holds'],
     applies({ beganAt }, { promise, phone, message, sender, choice }) {
-      if (choice) return choice.tick > beganAt && choice.by.rolledBackAt > 0;
+      if (choice) return choice.tick > beganAt && choice.tick < choice.by.rolledBackAt;
       const forgetful = promise === 'order' ? sender : [phone].find((one) => one === message?.by);
       return (forgetful?.rolledBackAt ?? 0) > (message?.tick ?? Infinity);
     },
@@ -119,14 +127,18 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
   'secret-forgotten': {
     manual: 'One who becomes a friend is asked for the secret again.',
     promises: ['closing'],
-    applies: ({ settings, beganAt }, { sender }) =>
-      settings.MAX_STRANGERS !== undefined && (sender?.bornAt ?? 0) > beganAt,
+    applies: ({ settings, beganAt }, { phone, message, sender }) =>
+      settings.MAX_STRANGERS !== undefined &&
+      sender !== undefined &&
+      sender.bornAt > beganAt &&
+      !haveTakenTurns(phone, sender, message?.tick ?? Infinity),
   },
   'follows-too-many': {
     manual: 'A device that follows 2,048 outboxes reads a further one only at its next connection',
     promises: ['closes'],
     applies: (_, { phone }) =>
-      phone.screen.status.unconfirmed === 0 && phone.reports.some(({ reason }) => reason?.includes('more outboxes')),
+      phone.screen.status.unconfirmed === 0 &&
+      phone.reports.some(({ reason, tick }) => tick > phone.startedAt && reason?.includes('more outboxes')),
   },
   'answer-too-late': {
     manual: 'After a withdrawal, `reply` can refuse to answer a reply that is still listed',
@@ -148,13 +160,23 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
   'choice-on-lost-device': {
     manual: 'An earlier one lacks newer friends, revives dropped and blocked ones',
     promises: ['choice-holds'],
-    applies: ({ beganAt }, { choice }) => choice !== undefined && choice.tick > beganAt && choice.by.isLost,
+    applies(ledger, { choice }) {
+      if (choice === undefined || choice.tick < ledger.beganAt || !choice.by.isLost) return false;
+      const { by, tick } = choice;
+      return (
+        by.successor === undefined || ledger.phonesOf(by.person).some(({ backedUpAt = Infinity }) => backedUpAt < tick)
+      );
+    },
   },
   'choice-about-lost-device': {
     manual: 'A block covers only the devices that your node knows of.',
     promises: ['choice-holds'],
-    applies: (ledger, { choice }) =>
-      choice !== undefined && choice.tick > ledger.beganAt && ledger.phonesOf(choice.whom).some(({ isLost }) => isLost),
+    applies(ledger, { choice }) {
+      if (choice === undefined || choice.tick < ledger.beganAt) return false;
+      const known = choice.by.policies(0, choice.tick).flatMap(({ friends }) => friends);
+      const theirs = ledger.phonesOf(choice.whom);
+      return theirs.some(({ isLost }) => isLost) && theirs.some((one) => !known.includes(one));
+    },
   },
   'unblock-forgotten': {
     manual: 'A device that has missed an older unblock blocks that peer again.',
@@ -181,12 +203,14 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
     manual: 'Later ones are deleted by the local clock.',
     promises: ['audience'],
     applies: (ledger, { message, wasEverListed }) =>
-      wasEverListed === true && message !== undefined && ledger.successors(message).some(wasSwept),
+      wasEverListed === true &&
+      message !== undefined &&
+      ledger.successors(message).some((next) => wasSwept(next, next.by)),
   },
   'key-swept': {
     manual: 'Later ones are deleted by the local clock.',
     promises: ['stays-withdrawn'],
-    applies: (_, { message }) => message !== undefined && wasSwept(message),
+    applies: (_, { message }) => message !== undefined && wasSwept(message, message.by),
   },
   'sent-before-copy': {
     manual: 'A device that returns to an earlier copy of its directory loses the later messages',
@@ -201,12 +225,17 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
   'listed-at-full-relay': {
     manual: 'If you then block that friend, the friend still gets the message once there is room.',
     promises: ['audience'],
-    applies: ({ settings }, { wasListed }) => settings.quotaBytes !== undefined && wasListed === true,
+    applies: ({ settings }, { message, wasListed }) =>
+      settings.quotaBytes !== undefined &&
+      wasListed === true &&
+      [...(message?.holders ?? [])].some(
+        ([sender, hadAt]) => sender.reported(['keeper-refused'], sender.syncs.findLast((at) => at < hadAt) ?? 0) > 0,
+      ),
   },
   'seeks-proxy': {
     manual: 'All messages that still seek a proxy count as one.',
     promises: ['closes', 'says-why'],
-    applies: ({ settings }, { phone }) => settings.pass !== undefined && phone.screen.status.unconfirmed > 0,
+    applies: ({ settings }, { phone }) => settings.pass !== undefined && phone.screen.status.unconfirmed === 1,
   },
   'syncs-unanswered': {
     manual: "and while the device's messages leave out all friends as `unanswered`",
@@ -235,10 +264,13 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
   'introduces-again': {
     manual: "your device leaves a small introduction at the relay again after each of that friend's visits",
     promises: ['rests'],
-    applies: ({ choices, beganAt }, { phone: { person } }) =>
-      choices.some(
-        ({ by, whom, list, tick }) => list !== 'family' && tick > beganAt && [by.person, whom].includes(person),
-      ),
+    // No API says whom an introduction is for, so it takes a device with which this one is not friends both ways.
+    applies: (ledger, { phone }) =>
+      ledger.choices.some(({ by, whom, list, tick }) => {
+        if (list === 'family' || tick < ledger.beganAt || ![by.person, whom].includes(phone.person)) return false;
+        const others = ledger.phonesOf(whom === phone.person ? by.person : whom);
+        return others.some((other) => !other.isLost && !(trusts(phone, other) && trusts(other, phone)));
+      }),
   },
 };
 

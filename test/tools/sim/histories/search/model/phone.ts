@@ -46,6 +46,8 @@ export class Phone {
   readonly name: string;
   readonly bornAt: number;
   lostAt = Infinity;
+  /** When its node last started. */
+  startedAt = 0;
   /** The device that was restored from its backup. */
   successor: Phone | undefined;
   /** When the backup was made from which it was restored. */

@@ -1,0 +1,88 @@
+/** Matches events and statuses with a duty: by their app, their peer, their time, their addresses and their count. */
+import { endsOf, haveMet, isFlood, type Duty, type Gap } from './gaps.ts';
+import type { Message } from './ledger.ts';
+import type { Phone, Policy, Report } from './phone.ts';
+
+const appOf = ({ kind }: Message): string => (kind === 'entry' ? 'list' : 'app');
+
+/**
+ * The reports of a device that can concern a message: those after its writing that name no other app.
+ * @param what matches the event's name, a space and its reason
+ */
+export function reportsOn(message: Message, phone: Phone, what: RegExp, from = message.tick): readonly Report[] {
+  return phone.reports.filter(
+    ({ name, reason = '', tick, app = appOf(message) }) =>
+      tick > from && app === appOf(message) && what.test(`${name} ${reason}`),
+  );
+}
+
+/** Whether a device has deleted records by an unconfirmed clock after this tick, and had this one by then. */
+export function wasSwept(message: Message, phone: Phone, after: number = message.tick): boolean {
+  const from = Math.max(after, message.holders.get(phone) ?? Infinity);
+  return reportsOn(message, phone, /clock that is unconfirmed/, from).length > 0;
+}
+
+/** How many other devices a device has added. */
+export const devicesIn = ({ friends, own }: Policy, but: Phone): number => new Set([...friends, ...own, but]).size - 1;
+
+/** Whether the sender had too many devices to serve at this tick, and the receiver was not among the first. */
+export function isBeyondLimit(gap: Gap, tick: number, limit: number = Infinity): boolean {
+  const { from, to } = gap;
+  const isCrowded = (policy: Policy): boolean => devicesIn(policy, from) > limit;
+  const wasServed = from.policies(0, tick).some((policy) => !isCrowded(policy) && policy.friends.includes(to));
+  return (
+    from.reported(['needsMeeting', 'many-friends'], 0) > 0 &&
+    from.policies(tick, tick).some(isCrowded) &&
+    !wasServed &&
+    !haveMet(gap, 0, tick)
+  );
+}
+
+/** Whether the status of such a device at a gap names the person at its other end. */
+export function isUnanswered(gaps: readonly Gap[], isSuch: (phone: Phone, friend: Phone) => boolean): boolean {
+  const names = (phone: Phone, friend: Phone): boolean =>
+    phone.screen.unansweredBy?.includes(friend.person) === true && isSuch(phone, friend);
+  return gaps.some(({ from, to }) => names(from, to) || names(to, from));
+}
+
+/** Whether a device at a gap has reported the address of the message, of a version, or of something that it answers. */
+export function isNamed(duty: Duty, gaps: readonly Gap[], what: RegExp): boolean {
+  const { ledger, message, since } = duty;
+  const thread = (one: Message): readonly Message[] => (one.about ? [one, ...thread(one.about)] : []);
+  const addresses = [...thread(message), ...ledger.versions(since.key)].flatMap(({ address }) => address ?? []);
+  return endsOf(duty, gaps)
+    .flatMap((phone) => reportsOn(since, phone, what))
+    .some(({ detail }) => Object.values(detail ?? {}).some((one) => addresses.includes(one as string)));
+}
+
+/** The reports that can count this message: each of its own end of a gap, and about no peer but the other end. */
+function lossesAt(duty: Duty, gaps: readonly Gap[]): readonly Report[] {
+  const { message, reader } = duty;
+  const about = (other: Phone, reports: readonly Report[]) => reports.filter(({ peer = other }) => peer === other);
+  const holders = endsOf(duty, gaps).filter((phone) => message.holders.has(phone) || !isFlood(duty));
+  return [
+    ...(message.kind === 'reply'
+      ? endsOf(duty, gaps).flatMap((phone) => reportsOn(message, phone, /^missed a reply/))
+      : []),
+    ...gaps.flatMap(({ from, to }) => [
+      ...about(from, reportsOn(message, to, /^missed (?!a reply)/, message.holders.get(from))),
+      ...about(to, reportsOn(message, from, /^(dropped|outbox-trimmed)/, message.holders.get(from))),
+      ...about(to, isFlood(duty) ? [] : reportsOn(message, from, /wait for one peer/)),
+    ]),
+    ...[reader, ...holders].flatMap((phone) => reportsOn(message, phone, /^(lagged|poison)/)),
+    ...[reader, ...holders].flatMap((phone) =>
+      message.mark.startsWith('extra') ? reportsOn(message, phone, /^quarantine-full/) : [],
+    ),
+    ...reportsOn(message, message.by, /^operator-dropped/),
+  ];
+}
+
+/** The first report whose count is not used up. */
+export function unspent({ counted, message }: Duty, reports: readonly Report[]): Report | undefined {
+  return reports.find((one) => new Set(counted.get(one)).add(message).size <= one.count);
+}
+
+export function counting(duty: Duty, gaps: readonly Gap[], event: RegExp = /./): Report | undefined {
+  const reports = lossesAt(duty, gaps).filter(({ name }) => event.test(name));
+  return unspent(duty, reports);
+}
