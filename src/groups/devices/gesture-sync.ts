@@ -15,6 +15,7 @@ export interface GestureSyncPort {
   /** Whether this is the user's first device, which has inherited no friends. */
   readonly isFirst: boolean;
   ownDevices(): readonly PeerId[];
+  isListFull(): boolean;
   reconcileSoon(): void;
   trustChanged(): void;
 }
@@ -52,6 +53,12 @@ export class GestureSync {
         devices.every((pal) => this.#received(pal) === undefined) ? devices.filter((pal) => presumed.has(pal)) : [],
       );
     return this.#unheard;
+  }
+
+  /** Those of {@link unheard} who may never add this device, since the user's device list is too long. */
+  get unconvinced(): readonly PeerId[] {
+    const { unheard } = this;
+    return unheard.length > 0 && this.#port.isListFull() ? unheard : [];
   }
 
   hasAddedUser(pal: PeerId): boolean {

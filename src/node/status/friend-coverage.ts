@@ -34,7 +34,8 @@ export class FriendCoverage {
   flagsOf(app: string): Pick<GossipStatus, 'needsMeeting' | 'unanswered' | 'unansweredBy' | 'isSyncing'> {
     const { gestures, backups } = this.#devices;
     const leftOut = this.#leftOutBy(app);
-    const unanswered = [...leftOut, ...((backups?.restore() && gestures?.unheard) ?? [])];
+    const doubtful = backups?.restore() === undefined ? gestures?.unconvinced : gestures?.unheard;
+    const unanswered = [...leftOut, ...(doubtful ?? [])];
     const unansweredBy = [...new Set(unanswered.map((device) => this.#devices.personOf(device) ?? device))];
     const reachesNobody =
       leftOut.length > 0 && leftOut.length >= [...this.#targets].filter((pal) => !this.#devices.isOurs(pal)).length;

@@ -271,4 +271,22 @@ export const PAST_FAULTS: Readonly<Record<string, History>> = {
       { do: 'visit', by: 'Cat', hasty: true, briefMs: 2000, killed: true },
     ],
   },
+  "an item that names a friend by a later device outlasts that device's removal": {
+    seed: 1,
+    settings: { backedUp: true, byPerson: true },
+    steps: [
+      { do: 'restore', by: 'Bob' },
+      { do: 'post', by: 'Cat', to: 'friends' },
+      { do: 'backUp', by: 'Bob' },
+      { do: 'restore', by: 'Bob' },
+    ],
+  },
+  'a linked device names the friends who cannot read its long device list': {
+    seed: 1,
+    settings: { furnished: true, backedUp: true, MAX_STATEMENTS: 3 },
+    steps: [
+      { do: 'restore', by: 'Ann' },
+      { do: 'link', by: 'Ann' },
+    ],
+  },
 };
