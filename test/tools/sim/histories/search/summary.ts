@@ -55,6 +55,6 @@ export class Summary {
 }
 
 function excuses(areTold: boolean): readonly string[] {
-  const names = Object.entries(EXCUSES).flatMap(([name, { isTold = false }]) => (isTold === areTold ? name : []));
-  return areTold ? names : [...names, ...Object.keys(LAPSE_EXCUSES)];
+  const rows = Object.entries({ ...EXCUSES, ...LAPSE_EXCUSES });
+  return rows.flatMap(([name, { isTold = false }]) => (isTold === areTold ? name : []));
 }

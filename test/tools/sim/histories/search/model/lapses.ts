@@ -24,6 +24,8 @@ interface Lapse extends Violation {
 
 interface LapseExcuse {
   readonly manual: string;
+  /** It requires an event that has told the user. */
+  readonly isTold?: true;
   readonly promises: readonly PromiseName[];
   applies(ledger: Ledger, lapse: Lapse): boolean;
 }
@@ -32,6 +34,13 @@ const SEEN_RETENTION_MS = 14 * DAY;
 
 /** An author gets an own message for the first time. */
 const isEcho = ({ phone, message }: Lapse): boolean => message?.by === phone && !phone.handled.has(message);
+
+const isEchoLate = ({ settings }: Ledger, { newer = 0 }: Lapse): boolean =>
+  newer >= (settings.MAX_PENDING_ECHOES ?? Infinity);
+
+/** Such an event comes once after each start. */
+const hasWarned = ({ reports, startedAt }: Phone, words: string): boolean =>
+  reports.some(({ reason, tick }) => tick > startedAt && reason?.includes(words));
 
 const trusts = ({ policy }: Phone, other: Phone): boolean =>
   policy.friends.includes(other) && !policy.blocked.includes(other);
@@ -85,13 +94,20 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
       return (forgetful?.rolledBackAt ?? 0) > (message?.tick ?? Infinity);
     },
   },
+  'echo-evicted': {
+    manual: 'A late echo can be published.',
+    isTold: true,
+    promises: ['no-echo'],
+    applies: (ledger, lapse) => isEchoLate(ledger, lapse) && hasWarned(lapse.phone, 'await their echo'),
+  },
   'echo-forgotten': {
     manual: 'A late echo can be published.',
     promises: ['no-echo'],
-    applies: ({ settings: { MAX_PENDING_ECHOES = Infinity } }, { newer = 0 }) => newer >= MAX_PENDING_ECHOES,
+    applies: isEchoLate,
   },
   'unread-too-long': {
     manual: 'Beyond a limit the oldest go, with the event `Missed`.',
+    isTold: true,
     promises: ['arrives'],
     applies: ({ settings }, { isCounted = false }) =>
       isCounted && (settings.maxUnread ?? settings.maxUnreadBytes) !== undefined,
@@ -136,9 +152,7 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
   'follows-too-many': {
     manual: 'A device that follows 2,048 outboxes reads a further one only at its next connection',
     promises: ['closes'],
-    applies: (_, { phone }) =>
-      phone.screen.status.unconfirmed === 0 &&
-      phone.reports.some(({ reason, tick }) => tick > phone.startedAt && reason?.includes('more outboxes')),
+    applies: (_, { phone }) => phone.screen.status.unconfirmed === 0 && hasWarned(phone, 'more outboxes'),
   },
   'answer-too-late': {
     manual: 'After a withdrawal, `reply` can refuse to answer a reply that is still listed',
