@@ -30,6 +30,8 @@ interface LapseExcuse {
   applies(ledger: Ledger, lapse: Lapse): boolean;
 }
 
+/** From about this size on, an outbox stores a signed line apart from its envelope. */
+const MIN_APART_BYTES = 900;
 const SEEN_RETENTION_MS = 14 * DAY;
 
 /** An author gets an own message for the first time. */
@@ -51,6 +53,12 @@ function haveTakenTurns(phone: Phone, friend: Phone, before: number): boolean {
   const answeredAt = friend.syncs.find((at) => at > (askedAt ?? Infinity)) ?? Infinity;
   return phone.syncs.some((at) => at > answeredAt && at < before);
 }
+
+/** A relay that has lost or refused a body gets it only while the writer's log has it. */
+const mayLackBody = ({ settings, relayChangedAt }: Ledger, { kind, tick, by }: Message): boolean =>
+  (settings.maxPayloadWindowBytes ?? settings.MAX_RUMORS) !== undefined &&
+  kind === 'line' &&
+  (tick < relayChangedAt || by.reported(['keeper-refused'], tick) > 0);
 
 export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
   'left-the-log': {
@@ -134,11 +142,22 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
   'body-lost': {
     manual: 'A reader asks for an absent body with `again`, and reports `missed` after 30 days.',
     promises: ['closing'],
-    // A relay that has lost or refused a body gets it only while the writer's log has it.
-    applies: ({ settings, relayChangedAt }, { message }) =>
-      (settings.maxPayloadWindowBytes ?? settings.MAX_RUMORS) !== undefined &&
+    applies: (ledger, { message }) => message !== undefined && mayLackBody(ledger, message),
+  },
+  'behind-lost-body': {
+    manual: 'listed in the outbox, but the relay lacks its content',
+    promises: ['closing'],
+    applies: (ledger, { phone, message }) =>
       message?.kind === 'line' &&
-      (message.tick < relayChangedAt || message.by.reported(['keeper-refused'], message.tick) > 0),
+      ledger.messages
+        .slice(0, message.number)
+        .some(
+          (one) =>
+            one.holders.has(message.by) &&
+            !one.holders.has(phone) &&
+            (one.bytes ?? 0) >= MIN_APART_BYTES &&
+            mayLackBody(ledger, one),
+        ),
   },
   'secret-forgotten': {
     manual: 'One who becomes a friend is asked for the secret again.',

@@ -19,7 +19,7 @@ interface Draft {
   readonly mark: string;
   readonly key?: string;
   readonly about?: Message;
-  /** The padding of a call, or of a topic's message. */
+  /** The padding of a line, a call or a topic's message. */
   readonly bytes?: number | undefined;
   /** Its first hop needs the label. */
   readonly isForFamily?: boolean;

@@ -207,9 +207,6 @@ export const UNDRAWN_BOUNDS: Readonly<Record<string, readonly string[]>> = {
     'tree-follower MAX_REFUSALS',
     'version-replay MAX_LEFT_OUT',
   ],
-  'It can drop a message between nodes that set it differently. Otherwise it refuses the call.': [
-    'limits maxPayloadBytes',
-  ],
   'It can drop a copy for gossipsub under `waitMs`, with `Dropped`. The search runs no libp2p.': ['bridge MAX_WAITING'],
   'It can drop unsaved work that a closed tab has left. The search runs no tabs.': [
     'action-receipts MAX_RECEIPTS',

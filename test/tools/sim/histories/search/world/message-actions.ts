@@ -1,5 +1,6 @@
 /** The steps that write. */
-import { EMPTY, filter, firstValueFrom, map, merge, mergeMap, of, throwError, timeout } from 'rxjs';
+import { filter, firstValueFrom, map, takeUntil, timer } from 'rxjs';
+import type { AgentEvent } from '../../../../../../src/base/agent.ts';
 import { SECOND, type Step } from '../history.ts';
 import { judgeLapse } from '../model/lapses.ts';
 import { itemOf, type Message } from '../model/ledger.ts';
@@ -32,13 +33,13 @@ export async function say(device: Device, step: Step, at: number): Promise<void>
 
 function publishLine(device: Device, step: Step, at: number): readonly [Message, Promise<unknown>] {
   const mark = isExtra(device, step) ? 'extra-line' : 'line';
-  const message = device.world.ledger.write(device.phone, { kind: 'line', mark });
   // Lines of different sizes take different ways, so a burst has both.
   const bytes = at % 4 === 3 ? Math.min(step.bytes ?? 0, 300) : step.bytes;
+  const message = device.world.ledger.write(device.phone, { kind: 'line', mark, bytes });
   const data = { text: textOf(message.number, bytes) };
   const { target, app } = device;
-  const publishing = target ? emitted(device, message, () => target.emit(mark, data)) : app.publish(mark, data);
-  return [message, publishing.then((id) => (device.lastLineId = id))];
+  if (target) return [message, emitted(device, message, () => target.emit(mark, data))];
+  return [message, app.publish(mark, data).then((id) => (device.lastLineId = id))];
 }
 
 /** The user says what a friend has just said, which the app may take for a loop. */
@@ -46,23 +47,30 @@ export async function quote(device: Device): Promise<unknown> {
   const { target, world, phone } = device;
   if (!(target instanceof EchoingPort) || !target.canQuote) return false;
   const message = world.ledger.write(phone, { kind: 'line', mark: 'line' });
-  const id = emitted(device, message, () => target.quote({ text: textOf(message.number) }));
-  return write(device, message, id.then(Boolean));
+  const emit = () => target.quote({ text: textOf(message.number) });
+  return write(device, message, emitted(device, message, emit, true));
 }
 
-/** An event has no promise, so `published$` or `events$` must tell its fate. @returns no id after `echo-loop` */
-function emitted({ app }: Device, { number, name }: Message, emit: () => void): Promise<string | undefined> {
-  const published = app.published$.pipe(
-    filter(({ data }) => numberOf(data.text) === number),
+/** An event has no promise, so `published$` or `events$` must tell its fate. @returns whether it is published */
+async function emitted(device: Device, message: Message, emit: () => void, mayLoop = false): Promise<boolean> {
+  const { app, world } = device;
+  const reports: AgentEvent[] = [];
+  const reporting = app.events$.subscribe((event) => reports.push(event));
+  const id$ = app.published$.pipe(
+    filter(({ data }) => numberOf(data.text) === message.number),
     map(({ id }) => id),
+    takeUntil(timer(2 * SECOND)),
   );
-  const reported = app.events$.pipe(
-    mergeMap(({ name, error }) => (error ? throwError(() => error) : name === 'echo-loop' ? of(undefined) : EMPTY)),
-  );
-  const silence = () => throwError(() => new Error(`${name} is neither published nor reported`));
-  const fate = firstValueFrom(merge(published, reported).pipe(timeout({ first: 5 * SECOND, with: silence })));
+  const publishing = firstValueFrom(id$, { defaultValue: undefined });
   emit();
-  return fate;
+  device.lastLineId = await publishing;
+  reporting.unsubscribe();
+  if (device.lastLineId !== undefined) return true;
+  // An overflow takes the last events of a burst.
+  const overflow = reports.reduce((sum, { reason, count = 0 }) => sum + (reason === 'queue full' ? count : 0), 0);
+  if (message.number + overflow >= world.ledger.messages.length) return false;
+  if (mayLoop && reports.some(({ name }) => name === 'echo-loop')) return false;
+  throw reports.find(({ error }) => error)?.error ?? new Error(`${message.name} is neither published nor reported`);
 }
 
 export function post(device: Device, step: Step, at: number): Promise<void> {

@@ -1,4 +1,4 @@
-/** The bounds of event targets and of topics. Like those of `count-bounds.ts`, each comes with its burst. */
+/** The bounds on what a listener, a topic's reader or a node takes in. */
 const OF_TARGETS = { percent: 30, crowdedPercent: 85, requires: 'targets' } as const;
 const OF_TOPICS = { percent: 2, crowdedPercent: 45, load: [{ do: 'joinLate', by: 'Bob' }] } as const;
 
@@ -17,7 +17,18 @@ const QUOTE = [
 const BOB_ONLINE = { do: 'visit', by: 'Bob', stays: true } as const;
 const ECHO_GUARD = 'wrapper/events/echo-guard.ts';
 
-export const EVENT_BOUNDS = {
+export const INTAKE_BOUNDS = {
+  // Only Cat sets it, since a limit that all share refuses the call.
+  maxPayloadBytes: {
+    percent: 3,
+    crowdedPercent: 35,
+    values: [24_576],
+    load: [
+      { do: 'say', by: 'Bob', bytes: 25_000 },
+      { do: 'meet', by: 'Ann' },
+    ],
+    gauge: ['marks/rumor-format.ts', 'bytes.length - MARK_AT - markLength > maxPayloadBytes'],
+  },
   maxUnread: {
     ...OF_TOPICS,
     percent: 4,
