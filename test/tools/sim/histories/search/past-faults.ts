@@ -281,6 +281,18 @@ export const PAST_FAULTS: Readonly<Record<string, History>> = {
       { do: 'restore', by: 'Bob' },
     ],
   },
+  'a restored phone forwards the withdrawal of an item that only the lost one had forwarded': {
+    seed: 50820,
+    settings: {},
+    steps: [
+      { do: 'restore', by: 'Bob' },
+      { do: 'post', by: 'Ann' },
+      { do: 'meet', by: 'Ann' },
+      { do: 'wait', by: 'Ann' },
+      { do: 'restore', by: 'Bob' },
+      { do: 'withdraw', by: 'Ann' },
+    ],
+  },
   'a linked device names the friends who cannot read its long device list': {
     seed: 1,
     settings: { furnished: true, backedUp: true, MAX_STATEMENTS: 3 },

@@ -50,13 +50,14 @@ test('a small bound has a gauge, and leaves no trace in the next history', async
 test.each<[string, History['settings'], History['steps']]>([
   [
     'ending-lost',
-    { backedUp: true },
+    {},
     [
       { do: 'post', by: 'Ann' },
       { do: 'meet', by: 'Ann' },
       { do: 'visit', by: 'Cat' },
       { do: 'withdraw', by: 'Ann' },
-      { do: 'restore', by: 'Bob' },
+      { do: 'link', by: 'Bob' },
+      { do: 'lose', by: 'Bob' },
     ],
   ],
   [
