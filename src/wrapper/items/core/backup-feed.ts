@@ -55,8 +55,9 @@ export class BackupFeed implements BackupSource {
     const [shared] = this.#sync.recordAt(type, address);
     if (shared === undefined) return undefined;
     if (type === 'secret') return this.#withVersion(shared, address);
-    const sealed = letters.get(address)?.isMine === true ? routes.get(address)?.bytes : undefined;
-    return { data: { ...shared, sealed } };
+    const route = letters.get(address)?.isMine === true ? routes.get(address) : undefined;
+    const copy = route?.shedTo === undefined ? { sealed: route?.bytes } : { isShed: true };
+    return { data: { ...shared, ...copy } };
   }
 
   #withVersion(shared: object, address: string): BackupRecord {

@@ -24,6 +24,8 @@ export interface KeptRecord {
   readonly told: Tags | undefined;
   /** An own reply, which its first friend may never read from the lost device's outbox. */
   readonly sealed: SealedReply | undefined;
+  /** The maker had no room to keep that reply's sealed bytes. */
+  readonly isShed: boolean;
 }
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -41,7 +43,7 @@ export function parseHeader(data: unknown): BackupHeader {
 
 /** Never throws. */
 export function parseKept(data: unknown): KeptRecord | undefined {
-  const { head, reach, expires, told, sealed } = Object(data) as Fields;
+  const { head, reach, expires, told, sealed, isShed } = Object(data) as Fields;
   const [shared] = parseSharedRecords([data]);
   if (shared === undefined) return undefined;
   return {
@@ -51,6 +53,7 @@ export function parseKept(data: unknown): KeptRecord | undefined {
     expires: countIn(expires),
     told: tagsIn(told),
     sealed: parseReply(sealed),
+    isShed: isShed === true,
   };
 }
 

@@ -301,4 +301,22 @@ export const PAST_FAULTS: Readonly<Record<string, History>> = {
       { do: 'link', by: 'Ann' },
     ],
   },
+  'a restored forwarder sends on the replies that waited in the lost outbox': {
+    seed: 52843,
+    settings: { furnished: true },
+    steps: [
+      { do: 'reply', by: 'Ann' },
+      { do: 'reply', by: 'Bob' },
+      { do: 'restore', by: 'Bob' },
+      { do: 'restore', by: 'Bob' },
+    ],
+  },
+  'a restored phone names the own replies that it cannot send again': {
+    seed: 52633,
+    settings: { furnished: true, backedUp: true, MAX_ROUTE_BYTES: 12288 },
+    steps: [
+      { do: 'reply', by: 'Ann', count: 5, bytes: 7000 },
+      { do: 'restore', by: 'Ann' },
+    ],
+  },
 };
