@@ -88,6 +88,7 @@ test.each<[string, History['settings'], History['steps']]>([
       { do: 'visit', by: 'Ann' },
     ],
   ],
+  ['echo-evicted', { targets: true, MAX_PENDING_ECHOES: 1 }, [{ do: 'say', by: 'Ann', count: 2 }]],
 ])('a run counts the excuse %s', async (name, settings, steps) => {
   expect((await expectToHold({ seed: 1, settings, steps })).duties).toHaveProperty(name);
 });

@@ -131,7 +131,8 @@ export class EchoingPort implements Target {
       const message = world.ledger.message(numberIn(line));
       const text = `${phone.name} publishes the echo of ${message.name}`;
       this.#sendAs(structuredClone(line), () => {
-        judgeLapse(world.ledger, { promise: 'no-echo', text, phone, message, newer });
+        // The warning comes with the first echo that the node still recognises.
+        setTimeout(() => judgeLapse(world.ledger, { promise: 'no-echo', text, phone, message, newer }), SECOND);
         return undefined;
       });
     }, ECHO_DELAY_MS);
