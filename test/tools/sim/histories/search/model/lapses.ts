@@ -32,6 +32,9 @@ interface LapseExcuse {
 
 /** From about this size on, an outbox stores a signed line apart from its envelope. */
 const MIN_APART_BYTES = 900;
+const BODY_LIFE_MS = 30 * DAY;
+const MAILBOX_STEMS = 48;
+const RUMOR_OVERHEAD_BYTES = 300;
 const SEEN_RETENTION_MS = 14 * DAY;
 
 /** An author gets an own message for the first time. */
@@ -60,12 +63,25 @@ const mayLackBody = ({ settings, relayChangedAt }: Ledger, { kind, tick, by }: M
   kind === 'line' &&
   (tick < relayChangedAt || by.reported(['keeper-refused'], tick) > 0);
 
+/** A forwarder lists the body that the author has uploaded, which only the author keeps at the relay. */
+function mayHoldUp(ledger: Ledger, message: Message, sender: Phone, reader: Phone): boolean {
+  const { kind, by, bytes = 0, holders, tick, atMs } = message;
+  if (!holders.has(sender) || (kind !== 'item' && bytes < MIN_APART_BYTES)) return false;
+  // By then, the reader's seen-set has forgotten the message, too.
+  if (by !== sender && ledger.port.nowMs() - atMs > BODY_LIFE_MS) return true;
+  return !holders.has(reader) && ((by !== sender && tick < ledger.relayChangedAt) || mayLackBody(ledger, message));
+}
+
 export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
   'left-the-log': {
     manual: 'A message can arrive after later ones, without `missed`, if 16,384 newer ones have pushed it out',
     promises: ['order'],
-    applies: ({ messages, settings: { MAX_RUMORS = Infinity } }, { message }) =>
-      message !== undefined && messages.length - message.number >= MAX_RUMORS,
+    applies({ messages, settings: { MAX_RUMORS = Infinity, maxPayloadWindowBytes = Infinity } }, { message }) {
+      const newer = messages.slice(message?.number).filter(({ state }) => state !== 'refused');
+      // The journal has a message once for the log, and once for the outbox.
+      const size = newer.reduce((sum, { bytes = 0 }) => sum + 2 * (bytes + RUMOR_OVERHEAD_BYTES), 0);
+      return newer.length >= MAX_RUMORS || size >= maxPayloadWindowBytes;
+    },
   },
   'own-from-quarantine': {
     manual: 'and a later update adds it again. Your handler then gets your own message.',
@@ -149,15 +165,8 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
     promises: ['closing'],
     applies: (ledger, { phone, message }) =>
       message?.kind === 'line' &&
-      ledger.messages
-        .slice(0, message.number)
-        .some(
-          (one) =>
-            one.holders.has(message.by) &&
-            !one.holders.has(phone) &&
-            (one.bytes ?? 0) >= MIN_APART_BYTES &&
-            mayLackBody(ledger, one),
-        ),
+      (message.holders.has(phone) || (message.bytes ?? 0) >= MIN_APART_BYTES) &&
+      ledger.messages.slice(0, message.number).some((one) => mayHoldUp(ledger, one, message.by, phone)),
   },
   'secret-forgotten': {
     manual: 'One who becomes a friend is asked for the secret again.',
@@ -238,7 +247,7 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
     applies: (ledger, { message, wasEverListed }) =>
       wasEverListed === true &&
       message !== undefined &&
-      ledger.successors(message).some((next) => wasSwept(next, next.by)),
+      [message, ...ledger.successors(message)].some((one) => wasSwept(one, one.by)),
   },
   'key-swept': {
     manual: 'Later ones are deleted by the local clock.',
@@ -265,10 +274,31 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
         ([sender, hadAt]) => sender.reported(['keeper-refused'], sender.syncs.findLast((at) => at < hadAt) ?? 0) > 0,
       ),
   },
+  'listed-at-lying-relay': {
+    manual: "The relay can keep what a writer has taken back, for that envelope's first audience.",
+    promises: ['audience'],
+    applies: (_, { phone, message, wasEverListed }) =>
+      wasEverListed === true && [phone.replayedAt, ...phone.cheatedAt].some((at) => at > (message?.tick ?? Infinity)),
+  },
+  'choice-between-restored': {
+    manual: 'which then shares no messages and no changes of trust with the other one',
+    promises: ['choice-holds'],
+    applies: (_, { phone, choice }) =>
+      choice?.by.backedUpAt !== undefined && phone.backedUpAt !== undefined && !choice.by.policy.own.includes(phone),
+  },
   'seeks-proxy': {
     manual: 'All messages that still seek a proxy count as one.',
     promises: ['closes', 'says-why'],
     applies: ({ settings }, { phone }) => settings.pass !== undefined && phone.screen.status.unconfirmed === 1,
+  },
+  'mailbox-full': {
+    manual: "A friend's mailbox takes 48 stems of one sender, and further ones wait as unconfirmed.",
+    promises: ['closes'],
+    applies({ settings: { pass, MAX_MAILED = MAILBOX_STEMS }, messages }, { phone }) {
+      const { unconfirmed } = phone.screen.status;
+      const held = messages.filter(({ holders }) => [...holders.keys()].at(-1) === phone);
+      return pass !== undefined && unconfirmed > 0 && unconfirmed <= held.length - MAX_MAILED;
+    },
   },
   'syncs-unanswered': {
     manual: "and while the device's messages leave out all friends as `unanswered`",
@@ -286,11 +316,13 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
         ({ by, list, whom }) => by.person === person && list === 'friends' && !lists(policy, 'friends', whom),
       );
       const ended = ledger.messages.filter((one) => one.kind === 'item' && ledger.successors(one).length > 0);
+      const waiting = screen.replies.filter(({ state }) => state === 'waiting');
+      const isForFormerFriend = ({ message: { about } }: (typeof waiting)[number]): boolean =>
+        about !== undefined && !lists(policy, 'friends', about.by.person) && hasFormerFriend;
+      const stuck = waiting.filter(isForFormerFriend).length;
       // A direct reply that a friend has can wait without counting.
       const areEndings =
-        unconfirmed > 0 &&
-        unconfirmed <= ended.length &&
-        (ledger.settings.direct ?? screen.replies.every(({ state }) => state !== 'waiting'));
+        unconfirmed > 0 && unconfirmed <= ended.length + stuck && (ledger.settings.direct ?? stuck === waiting.length);
       return bornAt > ledger.beganAt && areEndings && (hasFormerFriend || unanswered !== undefined);
     },
   },

@@ -84,6 +84,8 @@ export class Ledger {
   /** The tick of the first step. */
   beganAt = 0;
   relayChangedAt = 0;
+  /** When a relay returned to a copy of its disk. */
+  readonly relayRollbacks: number[] = [];
   #ticks = 0;
 
   constructor(settings: History['settings'], port: Port) {

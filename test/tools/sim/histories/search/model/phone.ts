@@ -62,6 +62,8 @@ export class Phone {
   readonly syncs: number[] = [];
   /** When a relay has withheld or garbled something that it asked for. */
   readonly cheatedAt: number[] = [];
+  /** When a relay last sent it old data before those that it asked for. */
+  replayedAt = 0;
   /** The devices to which it had a link at the end of each meeting. */
   readonly meetings: { readonly tick: number; readonly peers: readonly (Phone | undefined)[] }[] = [];
   /** What its handler has got, in that order, and from whom. */

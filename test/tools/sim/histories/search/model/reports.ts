@@ -23,7 +23,22 @@ export function wasSwept(message: Message, phone: Phone, after: number = message
 }
 
 /** How many other devices a device has added. */
-export const devicesIn = ({ friends, own }: Policy, but: Phone): number => new Set([...friends, ...own, but]).size - 1;
+const devicesIn = ({ friends, own }: Policy, but: Phone): number => new Set([...friends, ...own, but]).size - 1;
+
+/** Whether one end of a gap has had too many outboxes to read the other's, while the message needed that. */
+export function isUnfollowed({ ledger, since, message }: Duty, gap: Gap): boolean {
+  const { MAX_FOLLOWED = Infinity } = ledger.settings;
+  const { from, to } = gap;
+  const hadAt = message.holders.get(from) ?? Infinity;
+  const leavesOut = (reader: Phone, writer: Phone, after: number = since.tick): boolean =>
+    reportsOn(since, reader, /more outboxes/, after).length > 0 &&
+    reader.policies(since.tick).some((one) => !one.friends.includes(writer) || devicesIn(one, reader) > MAX_FOLLOWED);
+  // A new device asks for friendship in its outbox, and any reader for an initial sync.
+  if (to.bornAt > ledger.beganAt && !haveMet(gap, 0, hadAt) && leavesOut(from, to, to.bornAt)) return true;
+  if (message.kind === 'line') return !haveMet(gap, hadAt) && leavesOut(to, from);
+  const isStranger = !from.policies(0).some(({ friends }) => friends.includes(to));
+  return leavesOut(to, from) || ((isStranger || /item|entry/.test(message.kind)) && leavesOut(from, to));
+}
 
 /** Whether the sender had too many devices to serve at this tick, and the receiver was not among the first. */
 export function isBeyondLimit(gap: Gap, tick: number, limit: number = Infinity): boolean {
