@@ -233,7 +233,7 @@ const SHRUNK: Readonly<Record<string, History & { readonly promise: PromiseName 
     ],
   },
   'restored-reply-waits': {
-    promise: 'arrives',
+    promise: 'confirmed',
     seed: 40045,
     settings: { furnished: true, MAX_ROUTE_BYTES: 12288 },
     steps: [
