@@ -319,4 +319,15 @@ export const PAST_FAULTS: Readonly<Record<string, History>> = {
       { do: 'restore', by: 'Ann' },
     ],
   },
+  "a device that forgets a friend's new one among strangers says so": {
+    seed: 52751,
+    settings: { MAX_STRANGERS: 1 },
+    steps: [
+      { do: 'link', by: 'Ann' },
+      { do: 'backUp', by: 'Cat' },
+      { do: 'restore', by: 'Cat' },
+      { do: 'say', by: 'Bob' },
+      { do: 'post', by: 'Ann', device: 1 },
+    ],
+  },
 };
