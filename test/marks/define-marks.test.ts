@@ -140,7 +140,7 @@ describe('marks.encode', () => {
       mark: 'rumor',
       data: { when: 1, what: 'x' },
       max: 5,
-      error: { code: 'HEARSAY_TOO_LARGE', rule: 'to take at most 5 bytes' },
+      error: { code: 'HEARSAY_TOO_LARGE', rule: 'to take at most 5 bytes in `rumor` (limits.maxPayloadBytes)' },
     },
     { name: 'an async validator', mark: 'slow', data: 1, error: { code: 'HEARSAY_ASYNC_VALIDATOR' } },
   ])('encode throws for $name', ({ mark, data, max = 1000, error }) => {

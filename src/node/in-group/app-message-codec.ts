@@ -14,6 +14,7 @@ import type { MessageFields } from '../../groups/messages/message-log.ts';
 import { HARD_MAX_PAYLOAD_BYTES } from '../../base/limits.ts';
 import { checkToSend } from '../../marks/strip-undeclared-fields.ts';
 import { encodePayload, kindOf } from '../../marks/payload-cbor-encoder.ts';
+import { refusalOf } from '../../marks/refusal.ts';
 import type { Schema } from '../../marks/schema-validation.ts';
 import type { Random } from '../../base/random.ts';
 
@@ -82,7 +83,11 @@ export function payloadOf(mark: string, schema: Schema | undefined, data: unknow
   const checked = checkToSend(schema, data);
   // A method may take no argument.
   if (checked.ok && checked.toSend === undefined) return new Uint8Array(0);
-  if (checked.ok) return encodePayload(checked.toSend, HARD_MAX_PAYLOAD_BYTES - ENTRY_OVERHEAD_BYTES, ENTRY_DEPTH);
+  try {
+    if (checked.ok) return encodePayload(checked.toSend, HARD_MAX_PAYLOAD_BYTES - ENTRY_OVERHEAD_BYTES, ENTRY_DEPTH);
+  } catch (error) {
+    throw refusalOf(mark, error, 'the fixed limit of a group');
+  }
   const rule = `to fit the schema of \`${mark}\` (${checked.reason})`;
   throw new HearsayError('HEARSAY_BAD_DATA', { field: 'data', rule, value: kindOf(data) });
 }

@@ -1,6 +1,8 @@
 /** The console and `app.explain()` on lost messages, a wrong clock, and the latest message. */
+import { EventEmitter } from 'node:events';
 import { expect, test } from '@jest/globals';
 import * as z from 'zod';
+import { withGossip } from '../../../src/index.ts';
 import { MAX_PROBLEMS, Problems } from '../../../src/node/problems/problems.ts';
 import { createIdentity } from '../../../src/transport/identity.ts';
 import { DAY_MS } from '../../outbox/visitors.ts';
@@ -17,6 +19,21 @@ test('calls beyond the queue are printed once, and `explain` has their total', a
   }
   expect(printed).toEqual([expect.stringMatching(/^hearsay, app chat: \d+ messages lost \(`lagged`: queue full\)/)]);
   expect(await app.explain()).toContain(`\n${lost} messages lost (\`lagged\`: queue full). Calls came faster`);
+});
+
+test('each refused event is printed with its name, and a large one with the limit', async () => {
+  const town = new Programs();
+  const bus = new EventEmitter();
+  const node = await town.start('Ann');
+  await town.until(node.run('repo', withGossip(bus, { events: { snapshot: z.any(), patch: z.any() } })));
+  for (const name of ['snapshot', 'patch']) bus.emit(name, new Uint8Array(200_000));
+  bus.emit('patch', { apply: () => undefined });
+  await town.pass(1_000);
+  expect(printed).toEqual([
+    expect.stringContaining('bytes in `snapshot` (limits.maxPayloadBytes)'),
+    expect.stringContaining('bytes in `patch` (limits.maxPayloadBytes)'),
+    expect.stringContaining('`data.apply` to be plain data in `patch`'),
+  ]);
 });
 
 test.each(['missed', 'dropped', 'outbox-trimmed', 'evicted', 'actions-dropped'])(
