@@ -4,6 +4,7 @@
  */
 import { forget, refuse, save, type Bowl, type Effect } from '../base/agent.ts';
 import type { PeerId } from '../base/ids.ts';
+import { evictedEvent } from '../base/loss-events.ts';
 
 /** `forgotten` has the devices whose calls are also taken out of objects, as long as they are blocked. */
 export type BlockList = 'blocked' | 'forgotten';
@@ -48,11 +49,10 @@ export function unblock(
   const keys = new Set(devices.flatMap((device) => [`/${list}/${device}`, `/forgotten/${device}`]));
   const freed = list === 'blocked' ? devices.filter((device) => isBlockedIn(saved, device)) : [];
   const evicted = oldestUnblocked(saved, freed.length);
-  const reason = 'too many devices were unblocked, so messages from during the earliest block may still arrive';
   return [
     ...evicted.map((peer): Effect => ({
       type: 'report',
-      report: { type: 'event', event: { name: 'evicted', peer, reason } },
+      report: { type: 'event', event: evictedEvent('unblocks', { peer }) },
     })),
     ...[...keys].filter((key) => saved.has(key)).map(forget),
     ...evicted.map((device) => forget(`/unblocked/${device}`)),

@@ -5,6 +5,7 @@
 import { forget, save, type Effect } from '../base/agent.ts';
 import { primitives } from '../base/crypto/index.ts';
 import { readHex, type PeerId } from '../base/ids.ts';
+import { evictedEvent } from '../base/loss-events.ts';
 
 export type TokenRefusal = 'bad-invite' | 'invite-used' | 'invite-expired';
 
@@ -106,7 +107,7 @@ export function addInvites(
   const before = [...invitesIn(saved)].sort(([, a], [, b]) => b.expiresMs - a.expiresMs);
   const tooMany = before.slice(Math.max(0, MAX_INVITES - Object.keys(added).length));
   const isOpen = tooMany.some(([, { expiresMs, by, people }]) => expiresMs > nowMs && by.length < people);
-  const event = { name: 'evicted', reason: 'the node has too many invites, so the one that expires first has ended' };
+  const event = evictedEvent('invites');
   return [
     ...(isOpen ? [{ type: 'report', report: { type: 'event', event } } as const] : []),
     ...tooMany.map(([key]) => forget(key)),

@@ -128,8 +128,7 @@ export class PushRegistrar {
     ]);
     const hears = this.#port.hears();
     const unheard = contacts.filter((peer) => !blocked.has(peer) && !hears.some((hear) => audiences.hears(hear, peer)));
-    if (Math.max(blocked.size, unheard.length) > MAX_MUTED)
-      this.#port.evicted('too many devices are blocked or unheard, so some can still cause a notification');
+    if (Math.max(blocked.size, unheard.length) > MAX_MUTED) this.#port.evicted('muted-devices');
     return { blocked: startsOf([...blocked]), unheard: hears.length === 0 ? this.#muted.unheard : startsOf(unheard) };
   }
 }

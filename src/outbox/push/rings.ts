@@ -4,6 +4,7 @@
  */
 import type { Clock } from '../../base/clock.ts';
 import type { PeerId } from '../../base/ids.ts';
+import type { EvictedCode } from '../../base/loss-events.ts';
 import { MAX_FOLLOWED } from '../../keepers/outbox-wire.ts';
 import { MAX_RUNG, PUSH_RING } from '../../keepers/push-wire.ts';
 import type { Audiences } from '../apps/audiences.ts';
@@ -16,7 +17,7 @@ export interface RingsPort {
   readonly records: OutboxRecords;
   readonly audiences: Audiences;
   readonly clock: Clock;
-  evicted(reason: string): void;
+  evicted(code: EvictedCode): void;
   links(): readonly KeeperLink[];
   requestRound(): void;
 }
@@ -40,7 +41,7 @@ export class Rings {
     if (notices.all.size <= MAX_NOTICES) return;
     const [oldest] = [...notices.all].reduce((first, next) => (Number(next[1]) < Number(first[1]) ? next : first));
     notices.delete(oldest);
-    this.#port.evicted('too many messages wait for a relay, so the oldest will cause no notification');
+    this.#port.evicted('notifications');
   }
 
   /** Rings a device whose message has arrived, or waits in its mailbox. @param keeper the only relay to ask */

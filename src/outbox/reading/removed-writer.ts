@@ -1,5 +1,6 @@
 /** Reports the messages that were unread in the outbox of a removed device. A thief may have written them. */
 import type { PeerId } from '../../base/ids.ts';
+import { missedEvent } from '../../base/loss-events.ts';
 import { dataIn } from '../../marks/payload-cbor-codec.ts';
 import { HEAD_POKE } from '../../marks/reserved-paths.ts';
 import type { AttachedApp } from '../apps/attached-app.ts';
@@ -19,8 +20,7 @@ export function reportUnread(reading: Omit<ChainReading, 'take'>, peer: PeerId, 
       if (body === 'absent' || (body !== 'gone' && isPlain(body))) count += 1;
     }
     if (!app.isTaking) return false;
-    if (count > 0)
-      app.report({ name: 'missed', peer, count, reason: 'their device was removed before they were read' });
+    if (count > 0) app.report(missedEvent('device-removed', { peer, count }));
     return true;
   };
   // The relay reports the ends of followed outboxes alone.

@@ -16,9 +16,6 @@ export const MAX_EARLY_BYTES: number = 12 * 1024 * 1024;
 /** An Offer can claim any size, so one rumor counts as this much at most. */
 const MAX_CLAIMED_BYTES: number = REQUEST_WINDOW_BYTES / 4;
 
-/** The `reason` of the event `missed` at the end of a wait. */
-export const OVERTAKEN = 'later ones have stopped waiting for them, and they may still arrive';
-
 export interface ReorderPort {
   /** Logs a Rumor record whose turn has come. @returns `false` if the log has no room now */
   take(from: Peer, record: Uint8Array): boolean;

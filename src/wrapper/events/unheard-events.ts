@@ -6,6 +6,7 @@ import type { AgentEvent, Mark } from '../../base/agent.ts';
 import type { Clock } from '../../base/clock.ts';
 import { BoundedCounters, shouldReport } from '../../base/util/bounded-counters.ts';
 import { BACKLOG_MS, sizeOf, UnreadQueue, type UnreadLimits } from '../../base/util/unread-queue.ts';
+import { laggedEvent } from '../../base/loss-events.ts';
 import type { Message } from '../intercept/operator-types.ts';
 
 /** Most emitters do not announce a new listener, so they are asked this often while events are held (our choice). */
@@ -123,7 +124,7 @@ export class UnheardEvents {
     const count = this.#held.takeLost();
     if (count > 0) {
       this.#isCounted = false;
-      this.#port.report({ name: 'lagged', count, reason: 'the target had no listener' });
+      this.#port.report(laggedEvent('no-listener', { count }));
     }
     this.#waiting.clear();
     for (const event of this.#held.takeAll()) {

@@ -1,6 +1,6 @@
 /** The bounds outside of items that docs/reference/limits.md marks with "Reports". */
 import { expect, test } from '@jest/globals';
-import type { Effect, PeerId, RumorId } from '../../../src/index.ts';
+import type { Effect, LossCode, PeerId, RumorId } from '../../../src/index.ts';
 import { MAX_FOLLOWED } from '../../../src/keepers/outbox-wire.ts';
 import { MAX_MUTED } from '../../../src/keepers/push-wire.ts';
 import { Contacts } from '../../../src/outbox/core/contacts.ts';
@@ -16,7 +16,7 @@ import { Circles, eventsOf } from '../../wrapper/items/circles.ts';
 
 const beyond = (bound: number): PeerId[] => Array.from({ length: bound + 1 }, (_, at) => `${at}` as PeerId);
 const reportsIn = (effects: readonly Effect[]) => effects.filter(({ type }) => type === 'report');
-const EVICTED = [{ report: { event: { name: 'evicted' } } }];
+const evicted = (value: LossCode) => [{ report: { event: { name: 'evicted', value } } }];
 
 test('an open invite that a newer one ends is a problem of the node', async () => {
   const town = new Circles();
@@ -35,29 +35,31 @@ test('an app is told once that messages will cause no notification', async () =>
   await town.stopRelay();
   await town.until(Promise.all(beyond(MAX_NOTICES + 1).map((text) => ann.app.publish('answer', text))));
   await town.settle();
-  expect(eventsOf(ann, 'evicted')).toMatchObject([{ reason: expect.stringContaining('notification') }]);
+  expect(eventsOf(ann, 'evicted')).toMatchObject([
+    { value: 'notifications', reason: expect.stringContaining('notification') },
+  ]);
 });
 
 test('a registration reports the blocked devices that it cannot mute', async () => {
-  const reasons: string[] = [];
+  const codes: LossCode[] = [];
   const port = {
     trust: { listed: () => beyond(MAX_MUTED) },
     records: { contacts: { all: new Map() } },
     hears: () => [],
-    evicted: (reason: string) => reasons.push(reason),
+    evicted: (code: LossCode) => codes.push(code),
   };
   await new PushRegistrar(port as never, {} as never).register({} as never);
-  expect(reasons).toHaveLength(1);
+  expect(codes).toEqual(['muted-devices']);
 });
 
 test('forgotten hop limits of answers are reported once', () => {
   const reach = new AnswerReach(new Map(), 1_024);
-  expect(reportsIn([...'abc'].flatMap((id) => reach.record(id as RumorId, 1)))).toMatchObject(EVICTED);
+  expect(reportsIn([...'abc'].flatMap((id) => reach.record(id as RumorId, 1)))).toMatchObject(evicted('answer-hops'));
 });
 
 test('a forgotten unblock is reported', () => {
   const saved = new Map(beyond(MAX_BLOCKED).map((peer, at) => [`/${at === 0 ? '' : 'un'}blocked/${peer}`, at]));
-  expect(reportsIn(unblock({ saved, now: 0 }, ['0' as PeerId]))).toMatchObject(EVICTED);
+  expect(reportsIn(unblock({ saved, now: 0 }, ['0' as PeerId]))).toMatchObject(evicted('unblocks'));
 });
 
 test('contacts know when they have more outboxes than they follow', () => {

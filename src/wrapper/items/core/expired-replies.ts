@@ -36,7 +36,7 @@ export class ExpiredReplies {
       this.#context.expiredLetters.delete(id);
       evicted.push(id);
     }
-    this.#context.reportEvicted(evicted, 'the replies about expired items take too much room to wait for a renewal');
+    this.#context.reportEvicted(evicted, 'expired-replies');
   }
 
   get #surplus(): string | undefined {

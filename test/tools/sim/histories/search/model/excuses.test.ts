@@ -90,13 +90,13 @@ const countsOneItem = (event: string): Case =>
     yield* [lacks(cat, second), lacks(cat, first)];
   };
 
-const namesOneReply = (reason: string): Case =>
+const namesOneReply = (code: string): Case =>
   function* ({ ann, bob, cat, write, deliver, tell, restore, lacks }) {
     const about = deliver(deliver(write(ann, 'item'), bob), cat);
     const named = write(cat, 'reply', { about });
     const other = write(cat, 'reply', { about });
     const reader = restore(ann);
-    tell(bob, 'evicted', { reason, detail: [named.address] });
+    tell(bob, 'evicted', { code, detail: [named.address] });
     yield* [lacks(reader, named), lacks(reader, other)];
   };
 
@@ -117,7 +117,7 @@ const CASES: Readonly<Record<string, Case>> = {
   *'backlog-evicted'({ ann, bob, cat, write, tell, meet, lacks }) {
     const early = write(bob, 'line');
     meet(bob, cat);
-    tell(bob, 'evicted', { peer: cat, reason: 'has lost its backlog' });
+    tell(bob, 'evicted', { peer: cat, code: 'peers' });
     const line = write(bob, 'line');
     yield* [lacks(cat, line), lacks(ann, line), lacks(cat, early), lacks(cat, write(bob, 'entry'))];
     meet(bob, cat);
@@ -141,22 +141,22 @@ const CASES: Readonly<Record<string, Case>> = {
   *'not-followed'({ ann, bob, cat, write, deliver, tell, lacks }) {
     const unread = write(ann, 'line');
     const read = deliver(write(ann, 'line'), bob);
-    for (const phone of [bob, cat]) tell(phone, 'evicted', { reason: 'more outboxes' });
+    for (const phone of [bob, cat]) tell(phone, 'evicted', { code: 'outboxes' });
     yield* [lacks(cat, unread), lacks(cat, read)];
   },
   *'item-evicted'({ bob, cat, write, tell, lacks }) {
     const named = write(bob, 'item');
     const other = write(bob, 'item');
-    tell(cat, 'evicted', { reason: 'the items take more', detail: [named.address] });
+    tell(cat, 'evicted', { code: 'item-quota', detail: [named.address] });
     tell(cat, 'quarantine-full');
     yield* [lacks(cat, named), lacks(cat, other)];
   },
-  'route-evicted': namesOneReply('too many replies have come through one friend'),
-  'reply-not-kept': namesOneReply('these replies were not kept'),
+  'route-evicted': namesOneReply('reply-routes'),
+  'reply-not-kept': namesOneReply('replies-of-lost-device'),
   *'swept-for-good'({ bob, cat, write, deliver, tell, lacks }) {
     const held = deliver(write(bob, 'item'), cat);
     const unread = write(bob, 'item');
-    tell(cat, 'evicted', { reason: 'by a clock that is unconfirmed' });
+    tell(cat, 'evicted', { code: 'unconfirmed-clock' });
     yield* [lacks(cat, held), lacks(cat, unread)];
   },
   *'needs-meeting'({ bob, cat, write, show, lacks }) {
@@ -175,7 +175,7 @@ const CASES: Readonly<Record<string, Case>> = {
     const forwarded = deliver(write(ann, 'line'), bob);
     const line = write(bob, 'line');
     tell(bob, 'dropped', { peer: cat });
-    tell(bob, 'missed', { peer: ann });
+    tell(bob, 'missed', { peer: ann, code: 'left-log' });
     tell(bob, 'outbox-trimmed', { app: 'list' });
     yield* [lacks(cat, line), lacks(dan, line), lacks(cat, forwarded)];
   },
@@ -188,7 +188,7 @@ const CASES: Readonly<Record<string, Case>> = {
   *'ending-shed'({ bob, cat, write, deliver, tell, lacks }) {
     const item = deliver(write(bob, 'item'), cat);
     const withdrawal = write(bob, 'withdrawal');
-    tell(bob, 'outbox-trimmed', { reason: 'size' });
+    tell(bob, 'outbox-trimmed', { code: 'size' });
     yield* [lacks(cat, withdrawal, item), lacks(cat, write(bob, 'withdrawal'), item)];
   },
   *'kept-from-them'({ ledger, ann, bob, cat, write, deliver, tell, restore, lacks }) {
@@ -196,7 +196,7 @@ const CASES: Readonly<Record<string, Case>> = {
     const item = write(bob, 'item');
     const next = restore(bob);
     deliver(item, next);
-    tell(next, 'unrecovered', { reason: 'The backup admits' });
+    tell(next, 'unrecovered', { code: 'trust' });
     yield* [lacks(cat, item), lacks(ann, item)];
   },
   *'old-copy'({ ledger, ann, bob, cat, write, lacks }) {
@@ -205,7 +205,7 @@ const CASES: Readonly<Record<string, Case>> = {
     yield* [lacks(cat, line), lacks(bob, line)];
   },
   *'follows-too-many'({ ledger, bob, tell, lapse }) {
-    tell(bob, 'evicted', { reason: 'more outboxes' });
+    tell(bob, 'evicted', { code: 'outboxes' });
     yield lapse('closes', bob);
     bob.startedAt = ledger.tick();
     yield lapse('closes', bob);

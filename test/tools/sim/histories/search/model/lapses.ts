@@ -2,7 +2,7 @@
 import { DAY, ITEM_LIFE_MS } from '../history.ts';
 import { itemOf, type Choice, type Ledger, type Message, type PromiseName, type Violation } from './ledger.ts';
 import { lists, type Phone } from './phone.ts';
-import { wasSwept } from './reports.ts';
+import { isOneOf, wasSwept, type Cause } from './reports.ts';
 
 interface Lapse extends Violation {
   readonly phone: Phone;
@@ -44,8 +44,8 @@ const isEchoLate = ({ settings }: Ledger, { newer = 0 }: Lapse): boolean =>
   newer >= (settings.MAX_PENDING_ECHOES ?? Infinity);
 
 /** Such an event comes once after each start. */
-const hasWarned = ({ reports, startedAt }: Phone, words: string): boolean =>
-  reports.some(({ reason, tick }) => tick > startedAt && reason?.includes(words));
+const hasWarned = ({ reports, startedAt }: Phone, cause: Cause): boolean =>
+  reports.some((one) => one.tick > startedAt && isOneOf(one, [cause]));
 
 const trusts = ({ policy }: Phone, other: Phone): boolean =>
   policy.friends.includes(other) && !policy.blocked.includes(other);
@@ -122,7 +122,7 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
     manual: 'A late echo can be published.',
     isTold: true,
     promises: ['no-echo'],
-    applies: (ledger, lapse) => isEchoLate(ledger, lapse) && hasWarned(lapse.phone, 'await their echo'),
+    applies: (ledger, lapse) => isEchoLate(ledger, lapse) && hasWarned(lapse.phone, 'echoes'),
   },
   'echo-forgotten': {
     manual: 'A late echo can be published.',
@@ -180,7 +180,7 @@ export const LAPSE_EXCUSES: Readonly<Record<string, LapseExcuse>> = {
   'follows-too-many': {
     manual: 'A device that follows 2,048 outboxes reads a further one only at its next connection',
     promises: ['closes'],
-    applies: (_, { phone }) => phone.screen.status.unconfirmed === 0 && hasWarned(phone, 'more outboxes'),
+    applies: (_, { phone }) => phone.screen.status.unconfirmed === 0 && hasWarned(phone, 'outboxes'),
   },
   'answer-too-late': {
     manual: 'After a withdrawal, `reply` can refuse to answer a reply that is still listed',

@@ -29,6 +29,8 @@ export interface Report {
   readonly name: string;
   readonly count: number;
   readonly reason: string | undefined;
+  /** The stable code of its cause, if it has one. */
+  readonly code?: string | undefined;
   /** Most events of the node name no app. */
   readonly app?: string | undefined;
   readonly peer?: Phone | undefined;

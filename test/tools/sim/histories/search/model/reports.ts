@@ -1,25 +1,37 @@
 /** Matches events and statuses with a duty: by their app, their peer, their time, their addresses and their count. */
+import type { AgentEventName } from '../../../../../../src/base/agent-event-names.ts';
+import type { LossCode } from '../../../../../../src/base/loss-events.ts';
 import { endsOf, haveMet, isFlood, type Duty, type Gap } from './gaps.ts';
 import type { Message } from './ledger.ts';
 import type { Phone, Policy, Report } from './phone.ts';
 
 const appOf = ({ kind }: Message): string => (kind === 'entry' ? 'list' : 'app');
 
-/**
- * The reports of a device that can concern a message: those after its writing that name no other app.
- * @param what matches the event's name, a space and its reason
- */
-export function reportsOn(message: Message, phone: Phone, what: RegExp, from = message.tick): readonly Report[] {
-  return phone.reports.filter(
-    ({ name, reason = '', tick, app = appOf(message) }) =>
-      tick > from && app === appOf(message) && what.test(`${name} ${reason}`),
-  );
+/** The name of an event, or the code of a cause: the `value` of an app's event, or else its `reason`. */
+export type Cause =
+  AgentEventName | LossCode | 'dropped' | 'outbox-trimmed' | 'pal-added' | 'size' | 'too-large' | 'trust';
+
+const MISSED_REPLY: readonly Cause[] = ['reply-room', 'reply-key'];
+const MISSED_RUMOR: readonly Cause[] = ['left-log', 'left-outbox', 'not-at-relay', 'device-removed', 'overtaken'];
+
+export const isOneOf = ({ name, code }: Report, causes: readonly Cause[]): boolean =>
+  causes.some((cause) => cause === name || cause === code);
+
+/** The reports of a device that can concern a message: those after its writing that name no other app. */
+export function reportsOn(
+  message: Message,
+  phone: Phone,
+  causes: readonly Cause[],
+  from = message.tick,
+): readonly Report[] {
+  const app = appOf(message);
+  return phone.reports.filter((one) => one.tick > from && (one.app ?? app) === app && isOneOf(one, causes));
 }
 
 /** Whether a device has deleted records by an unconfirmed clock after this tick, and had this one by then. */
 export function wasSwept(message: Message, phone: Phone, after: number = message.tick): boolean {
   const from = Math.max(after, message.holders.get(phone) ?? Infinity);
-  return reportsOn(message, phone, /clock that is unconfirmed/, from).length > 0;
+  return reportsOn(message, phone, ['unconfirmed-clock'], from).length > 0;
 }
 
 /** How many other devices a device has added. */
@@ -31,7 +43,7 @@ export function isUnfollowed({ ledger, since, message }: Duty, gap: Gap): boolea
   const { from, to } = gap;
   const hadAt = message.holders.get(from) ?? Infinity;
   const leavesOut = (reader: Phone, writer: Phone, after: number = since.tick): boolean =>
-    reportsOn(since, reader, /more outboxes/, after).length > 0 &&
+    reportsOn(since, reader, ['outboxes'], after).length > 0 &&
     reader.policies(since.tick).some((one) => !one.friends.includes(writer) || devicesIn(one, reader) > MAX_FOLLOWED);
   // A new device asks for friendship in its outbox, and any reader for an initial sync.
   if (to.bornAt > ledger.beganAt && !haveMet(gap, 0, hadAt) && leavesOut(from, to, to.bornAt)) return true;
@@ -61,12 +73,12 @@ export function isUnanswered(gaps: readonly Gap[], isSuch: (phone: Phone, friend
 }
 
 /** Whether a device at a gap has reported the address of the message, of a version, or of something that it answers. */
-export function isNamed(duty: Duty, gaps: readonly Gap[], what: RegExp): boolean {
+export function isNamed(duty: Duty, gaps: readonly Gap[], causes: readonly Cause[]): boolean {
   const { ledger, message, since } = duty;
   const thread = (one: Message): readonly Message[] => (one.about ? [one, ...thread(one.about)] : []);
   const addresses = [...thread(message), ...ledger.versions(since.key)].flatMap(({ address }) => address ?? []);
   return endsOf(duty, gaps)
-    .flatMap((phone) => reportsOn(since, phone, what))
+    .flatMap((phone) => reportsOn(since, phone, causes))
     .some(({ detail }) => Object.values(detail ?? {}).some((one) => addresses.includes(one as string)));
 }
 
@@ -76,19 +88,17 @@ function lossesAt(duty: Duty, gaps: readonly Gap[]): readonly Report[] {
   const about = (other: Phone, reports: readonly Report[]) => reports.filter(({ peer = other }) => peer === other);
   const holders = endsOf(duty, gaps).filter((phone) => message.holders.has(phone) || !isFlood(duty));
   return [
-    ...(message.kind === 'reply'
-      ? endsOf(duty, gaps).flatMap((phone) => reportsOn(message, phone, /^missed a reply/))
-      : []),
+    ...(message.kind === 'reply' ? endsOf(duty, gaps).flatMap((phone) => reportsOn(message, phone, MISSED_REPLY)) : []),
     ...gaps.flatMap(({ from, to }) => [
-      ...about(from, reportsOn(message, to, /^missed (?!a reply)/, message.holders.get(from))),
-      ...about(to, reportsOn(message, from, /^(dropped|outbox-trimmed)/, message.holders.get(from))),
-      ...about(to, isFlood(duty) ? [] : reportsOn(message, from, /wait for one peer/)),
+      ...about(from, reportsOn(message, to, MISSED_RUMOR, message.holders.get(from))),
+      ...about(to, reportsOn(message, from, ['dropped', 'outbox-trimmed'], message.holders.get(from))),
+      ...about(to, isFlood(duty) ? [] : reportsOn(message, from, ['peer-queue'])),
     ]),
-    ...[reader, ...holders].flatMap((phone) => reportsOn(message, phone, /^(lagged|poison)/)),
+    ...[reader, ...holders].flatMap((phone) => reportsOn(message, phone, ['lagged', 'poison'])),
     ...[reader, ...holders].flatMap((phone) =>
-      message.mark.startsWith('extra') ? reportsOn(message, phone, /^quarantine-full/) : [],
+      message.mark.startsWith('extra') ? reportsOn(message, phone, ['quarantine-full']) : [],
     ),
-    ...reportsOn(message, message.by, /^operator-dropped/),
+    ...reportsOn(message, message.by, ['operator-dropped']),
   ];
 }
 
@@ -97,7 +107,7 @@ export function unspent({ counted, message }: Duty, reports: readonly Report[]):
   return reports.find((one) => new Set(counted.get(one)).add(message).size <= one.count);
 }
 
-export function counting(duty: Duty, gaps: readonly Gap[], event: RegExp = /./): Report | undefined {
-  const reports = lossesAt(duty, gaps).filter(({ name }) => event.test(name));
+export function counting(duty: Duty, gaps: readonly Gap[], event?: AgentEventName): Report | undefined {
+  const reports = lossesAt(duty, gaps).filter(({ name }) => name === (event ?? name));
   return unspent(duty, reports);
 }

@@ -67,7 +67,7 @@ async function emitted(device: Device, message: Message, emit: () => void, mayLo
   reporting.unsubscribe();
   if (device.lastLineId !== undefined) return true;
   // An overflow takes the last events of a burst.
-  const overflow = reports.reduce((sum, { reason, count = 0 }) => sum + (reason === 'queue full' ? count : 0), 0);
+  const overflow = reports.reduce((sum, { value, count = 0 }) => sum + (value === 'queue-full' ? count : 0), 0);
   if (message.number + overflow >= world.ledger.messages.length) return false;
   if (mayLoop && reports.some(({ name }) => name === 'echo-loop')) return false;
   throw reports.find(({ error }) => error)?.error ?? new Error(`${message.name} is neither published nor reported`);
