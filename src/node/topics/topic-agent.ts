@@ -4,6 +4,7 @@
  */
 import { fact, forget, refuse, save, type Agent, type Bowl, type Effect } from '../../base/agent.ts';
 import type { RumorId } from '../../base/ids.ts';
+import { withTraits } from '../../base/traits.ts';
 import { MAX_HOPS } from '../../wrapper/config.ts';
 import { withGossip, type GossipAgent } from '../../wrapper/with-gossip.ts';
 import { contentOf, invent, topicMarks, type TopicMessage, type TopicMarks } from './topic-message-format.ts';
@@ -56,7 +57,7 @@ export function topicAgent(isEnding: () => boolean): GossipAgent<TopicMarks> {
   };
   const agent = withGossip(speaker, { hops: MAX_HOPS, hear: 'anybody', tell: 'anybody', marks: topicMarks });
   // A pal is a newcomer to a topic like any other, and gets only its latest messages.
-  return { ...agent, awaitsPals: false };
+  return withTraits(agent, { awaitsPals: false });
 }
 
 function hold(number: number, { bytes, nonce, hops }: TopicMessage): Effect {

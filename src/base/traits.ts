@@ -1,0 +1,62 @@
+/**
+ * What `withGossip` tells the host about an agent. No member is optional, so a new trait does not compile until each
+ * kind of agent has a value for it. wrapper-host.ts has the other direction.
+ */
+import type { Agent, Bowl, Mark, MarkedData } from './agent.ts';
+
+export interface Traits {
+  /** Loads the code that the agent needs on demand. The host awaits it before the first event. */
+  readonly loadCode: () => Promise<unknown> | undefined;
+  /** A mark has a `key`. */
+  readonly hasItems: boolean;
+  /** Every mark has a `key`. Versions order such messages, so none waits for a missing one. */
+  readonly hasOnlyItems: boolean;
+  /** Starts to verify the signatures inside a payload, ahead of `readRumor`. */
+  readonly preverify: (mark: Mark, payload: Uint8Array, bowl: Bowl) => readonly Promise<void>[];
+  /** The marks with the option `notify`. */
+  readonly notifyingMarks: readonly Mark[];
+  /** The option of `withGossip`, with which the agent needs an outbox. */
+  readonly passWaitMs: number | undefined;
+  /** With `false`, a pal's backlog begins only at its first subscription. */
+  readonly awaitsPals: boolean;
+  /** It has operators or a target, and needs an event on `CLOSING_WIRE` before it stops. */
+  readonly intercepts: boolean;
+  /** Its target `waits`: a handler holds up only the next delivery, and a close waits for the handler. */
+  readonly awaitsDeliveries: boolean;
+  /** Set if it has a target. Copies the data of an event, including the instances of classes in them. */
+  readonly snapshot: ((message: MarkedData) => unknown) | undefined;
+  /** The `AgentParts` of the forms `events` and `marks`. */
+  readonly parts: object | undefined;
+  /** It has no `onAgent`, so messages reach the app only through `received$`. */
+  readonly isHandlerless: boolean;
+}
+
+export interface AgentWithTraits extends Agent {
+  readonly traits: Traits;
+}
+
+/** The traits of an agent that does not come from `withGossip`. */
+export const PLAIN_TRAITS: Traits = {
+  loadCode: () => undefined,
+  hasItems: false,
+  hasOnlyItems: false,
+  preverify: () => [],
+  notifyingMarks: [],
+  passWaitMs: undefined,
+  awaitsPals: true,
+  intercepts: false,
+  awaitsDeliveries: false,
+  snapshot: undefined,
+  parts: undefined,
+  isHandlerless: false,
+};
+
+export function traitsOf(agent: Agent): Traits {
+  // An app's own agent may have a field of this name.
+  const { traits } = agent as Partial<AgentWithTraits>;
+  return typeof traits?.loadCode === 'function' ? traits : PLAIN_TRAITS;
+}
+
+export function withTraits(agent: Agent, changes: Partial<Traits>): AgentWithTraits {
+  return { ...agent, traits: { ...traitsOf(agent), ...changes } };
+}
