@@ -1,5 +1,6 @@
 /** Merges the user's choices of gossip config, from this device and the others, and steps the core with the result. */
 import { refuse, save, type AgentEvent, type Bowl, type Effect, type Effects } from '../base/agent.ts';
+import { hostOf } from '../base/wrapper-host.ts';
 import { configChange, expectNoPass, fromSaved, toSaved, type GossipConfig } from './config.ts';
 import type { Input } from './core/inputs-and-effects.ts';
 import type { StaticSettings } from './effects/route-effects.ts';
@@ -79,7 +80,7 @@ export class ConfigMerger {
 
   trustChanged(bowl: Bowl): readonly Effect[] {
     // The block is already saved, so a core that has missed it must not go on.
-    bowl.markDirty?.();
+    hostOf(bowl).markDirty();
     const change = this.#choices.follow(bowl.trust?.choicesOf?.(bowl.agent));
     return [
       ...(change === undefined ? [] : [...this.#core.step({ type: 'Configured', change }, bowl), this.#choices.save()]),

@@ -2,9 +2,10 @@
  * Listens to a target of `events` while its app does not run, so that no event falls between two nodes. The standby and
  * the running app each take over within the task in which the other ends.
  */
-import type { Agent, AgentEvent, Bowl, Effect, Effects, OwnCommand, Sign } from '../../base/agent.ts';
+import type { Agent, AgentEvent, Bowl, Effect, Effects, Sign } from '../../base/agent.ts';
 import { systemClock } from '../../base/clock.ts';
 import type { NodeLimits } from '../../base/limits.ts';
+import { hostOf, NO_HOST, type OwnCommand, type WrapperHost } from '../../base/wrapper-host.ts';
 import { rulesOf } from '../../marks/define-marks.ts';
 import type { ItemCommand } from '../../marks/item-commands.ts';
 import { CLOSING_WIRE } from '../../marks/reserved-paths.ts';
@@ -35,7 +36,7 @@ export class TargetStandby {
   readonly #port: StandbyPort;
   /** Set while the standby listens. */
   #interception: Interception | undefined;
-  #pokeSelf: Bowl['pokeSelf'];
+  #host: WrapperHost = NO_HOST;
   /** The withdrawals that wait in the tab. They beat earlier edits in `outgoing`, as they do in the agent. */
   #withdrawals: Withdrawals | undefined;
   #isEnded = false;
@@ -67,7 +68,7 @@ export class TargetStandby {
     };
     try {
       this.#interception = new Interception(source, { outgoing, marks }, { agent: name, tab });
-      this.#interception.attach({ run: this, agent: name, clock: systemClock, limits });
+      this.#interception.attach({ run: this, agent: name, limits, host: { ...NO_HOST, clock: systemClock } });
     } catch {
       // Another app still has the target. The start reports that, if it lasts.
       this.#stopListening();
@@ -88,7 +89,7 @@ export class TargetStandby {
   /** Unlike `app.poke`, this does not wait for the admission to a group, so no later event overtakes it. */
   pokeSelf(command: OwnCommand): Promise<void> {
     return new Promise((resolve, reject) =>
-      this.#pokeSelf?.(command, undefined, (_refused, error) => (error === undefined ? resolve() : reject(error))),
+      this.#host.pokeSelf(command, undefined, (_refused, error) => (error === undefined ? resolve() : reject(error))),
     );
   }
 
@@ -108,7 +109,7 @@ export class TargetStandby {
 
   #start(arm: 'onInit' | 'onLoad', bowl: Bowl): Effects {
     this.#stopListening();
-    this.#pokeSelf = bowl.pokeSelf;
+    this.#host = hostOf(bowl);
     const tab: TabQueue = {
       isBlocking: () => !this.#port.isClear(),
       noteInput: (input, inOrder) => {

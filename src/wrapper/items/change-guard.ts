@@ -2,14 +2,14 @@
  * Notices a change of the item core that an exception has cut short. A complete change can wait for the next commit, as
  * it does when the app's handler throws. Half of one must never reach the disk.
  */
-import type { Bowl } from '../../base/agent.ts';
+import type { WrapperHost } from '../../base/wrapper-host.ts';
 
 export class ChangeGuard {
-  readonly #markDirty: Bowl['markDirty'];
+  readonly #host: WrapperHost;
   #fault: { readonly error: unknown } | undefined;
 
-  constructor({ markDirty }: Pick<Bowl, 'markDirty'>) {
-    this.#markDirty = markDirty;
+  constructor(host: WrapperHost) {
+    this.#host = host;
   }
 
   get isBroken(): boolean {
@@ -26,7 +26,7 @@ export class ChangeGuard {
       return change();
     } catch (error) {
       this.#fault = { error };
-      this.#markDirty?.();
+      this.#host.markDirty();
       throw error;
     }
   }

@@ -1,6 +1,7 @@
 /** Among friends, a start logs the calls of `adopt` in one commit, and publishes them in the commit that ends it. */
 import { fact, forget, save, type Bowl, type Effect } from '../../base/agent.ts';
 import { HearsayError } from '../../base/errors.ts';
+import { hostOf } from '../../base/wrapper-host.ts';
 import { SOURCE_PATH } from '../../marks/reserved-paths.ts';
 import { encodeRumor } from '../../marks/rumor-format.ts';
 import { readConfig } from '../gossip-config-accessors.ts';
@@ -22,7 +23,7 @@ export function logAdopted(
   const shared = calls.filter(({ isLocal }) => isLocal !== true);
   if (readConfig(bowl).pass !== false) expectRoomToHold(shared, bowl);
   const ids = shared.map(({ id }) => id);
-  return bowl.commit?.([...calls.flatMap(append), save(ADOPTED, ids)]);
+  return hostOf(bowl).commit([...calls.flatMap(append), save(ADOPTED, ids)]);
 }
 
 /** A call that cannot be held for a proxy would go straight to friends, and so reveal its author. */

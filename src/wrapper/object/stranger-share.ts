@@ -2,12 +2,13 @@
 import type { Bowl } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { isOwnDevice } from '../../base/own-devices.ts';
+import { hostOf } from '../../base/wrapper-host.ts';
 
 /** Calls from beyond the friends are logged only below this share of `limits.maxLogBytes` (our choice). */
 const STRANGER_SHARE = 0.75;
 
-export function hasRoomForStrangers({ logBytes, limits }: Bowl, bytes = 0): boolean {
-  return (logBytes?.() ?? 0) + bytes < STRANGER_SHARE * (limits.maxLogBytes ?? Infinity);
+export function hasRoomForStrangers(bowl: Bowl, bytes = 0): boolean {
+  return hostOf(bowl).logBytes() + bytes < STRANGER_SHARE * (bowl.limits.maxLogBytes ?? Infinity);
 }
 
 /** An unsigned call may be anybody's. */

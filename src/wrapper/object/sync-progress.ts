@@ -2,6 +2,7 @@
 import type { Bowl, Effect, ObjectTask } from '../../base/agent.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { Confirmation, ObjectProgress } from '../../base/object-exchange.ts';
+import { hostOf } from '../../base/wrapper-host.ts';
 import { readConfig } from '../gossip-config-accessors.ts';
 import { inAudience, selected } from './audience.ts';
 import type { Call } from './call-codec.ts';
@@ -98,7 +99,7 @@ export class SyncProgress implements ObjectProgress<ObjectTask> {
 
   #audienceOf({ isLocal, by, audience = ANYBODY }: Call): string {
     if (isLocal === true) return NOBODY;
-    if (this.#catchUp === undefined) return SUBSCRIBED_BY + (this.#bowl.exchange?.()?.newestSubscription ?? -1);
+    if (this.#catchUp === undefined) return SUBSCRIBED_BY + (hostOf(this.#bowl).exchange()?.newestSubscription ?? -1);
     return by === undefined ? UNSIGNED : audience;
   }
 }

@@ -1,0 +1,74 @@
+/**
+ * What the host does for `withGossip`, beyond the public members of a bowl. No member is optional, so a new service
+ * does not compile until each host offers it. traits.ts has the other direction.
+ */
+import type { Bowl, Effect, MarkedData, ObjectExchange } from './agent.ts';
+import type { Clock } from './clock.ts';
+import type { PeerId } from './ids.ts';
+
+/** Every rumor waits for the disk. Only the app's new messages are refused for the relay's sake. */
+export type Bottleneck = 'disk' | 'disk-and-relay';
+
+export interface OwnCommand extends MarkedData {
+  readonly isPublication?: boolean;
+}
+
+/** One object for all events of an agent. */
+export interface WrapperHost {
+  /** The node's option `network`. */
+  readonly network: string;
+  /** The node's clock, for use between events. Without a node, only `bowl.now` tells the time. */
+  readonly clock: Clock | undefined;
+  /** The bytes that count against `limits.maxLogBytes`. */
+  logBytes(): number;
+  /** The exchange of a wrapped object among friends. */
+  exchange(): ObjectExchange | undefined;
+  /** Writes `save` effects to disk ahead of the current event. They stay even if the event fails. */
+  commit(effects: readonly Effect[]): Promise<void> | undefined;
+  /** Gives the handler's pending promise another `limits.handlerTimeoutMs`. */
+  renewTimeout(): void;
+  /** The `admin` of an event from this peer. */
+  isAdmin(peer: PeerId): boolean;
+  /**
+   * Queues a poke of this agent, at any time. A full queue refuses it, and reports `lagged`. With `src`, it counts as a
+   * delivery, and so waits for a target's running handler.
+   */
+  pokeSelf(command: OwnCommand, src?: PeerId, answer?: (refused?: string, error?: Error) => void): void;
+  /** Whether an `app.publish` waits in the agent's queue now, or a command with `isPublication`. */
+  hasQueuedPublication(): boolean;
+  /** Has an exception printed at once. Its event waits for a commit, which an exit would prevent. */
+  noteFailure(error: Error, peer: PeerId | undefined): void;
+  /** This event has changed a wrapper's core. If it fails from here on, the agent restarts from the disk. */
+  markDirty(): void;
+  /**
+   * Backpressure. Call it before a core steps, since the host takes all rumors of a dirty event.
+   * @param bytesAhead of the event's rumors that precede its last
+   * @throws HearsayError `HEARSAY_OVERLOADED`
+   */
+  expectRoom(at: Bottleneck, bytesAhead: number): void;
+}
+
+export interface HostedBowl extends Bowl {
+  readonly host: WrapperHost;
+}
+
+/** Stands in where no node runs the agent: in an app's unit test, and in a tab that waits for the node. */
+export const NO_HOST: WrapperHost = {
+  network: '',
+  clock: undefined,
+  logBytes: () => 0,
+  exchange: () => undefined,
+  commit: () => undefined,
+  renewTimeout: () => undefined,
+  isAdmin: () => false,
+  pokeSelf: () => undefined,
+  hasQueuedPublication: () => false,
+  noteFailure: () => undefined,
+  markDirty: () => undefined,
+  expectRoom: () => undefined,
+};
+
+/** The only place that tolerates a bowl which a user's test has made. */
+export function hostOf(bowl: Pick<Bowl, 'agent'>): WrapperHost {
+  return (bowl as Partial<HostedBowl>).host ?? NO_HOST;
+}
