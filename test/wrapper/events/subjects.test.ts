@@ -1,0 +1,43 @@
+/** A plain Subject drops what nobody observes, so hearsay holds or hands back such events, as for an emitter. */
+import { expect, test } from '@jest/globals';
+import { ReplaySubject, Subject } from 'rxjs';
+import * as z from 'zod';
+import { withGossip } from '../../../src/index.ts';
+import { room, row, share } from './rooms.ts';
+
+async function helloTo(bus: Subject<{ mark: string; data: string }>, prepare = (): unknown => undefined) {
+  const { nodes, settle, people } = await row(2);
+  const [ann, bob] = [await room(nodes[0]), await share(nodes[1], bus)];
+  await nodes[1].run('other', withGossip(bus as never, { events: { other: z.string() } }));
+  await settle();
+  prepare();
+  ann.emitter.emit('chat', 'hello');
+  await settle();
+  const got: string[] = [];
+  const subscribe = () => bus.subscribe({ next: ({ data }) => got.push(data), error: () => undefined });
+  const handedBack = async (): Promise<unknown[]> => {
+    await settle();
+    await people.until(bob.app.close());
+    return bob.reported('unheard').flatMap(({ value }) => (value as { data: string }[]).map(({ data }) => data));
+  };
+  return { got, subscribe, handedBack };
+}
+
+test('the first subscriber of a Subject that two apps share gets the events that came before it', async () => {
+  const { got, subscribe, handedBack } = await helloTo(new Subject());
+  subscribe();
+  expect([await handedBack(), got]).toEqual([[], ['hello']]);
+});
+
+test('an event for a Subject that has failed is handed back', async () => {
+  const bus = new Subject<{ mark: string; data: string }>();
+  bus.subscribe({ error: () => undefined });
+  const { handedBack } = await helloTo(bus, () => bus.error(new Error('a fault of the app')));
+  expect(await handedBack()).toEqual(['hello']);
+});
+
+test('a ReplaySubject gets each event at once, since it keeps them itself', async () => {
+  const { got, subscribe } = await helloTo(new ReplaySubject());
+  subscribe();
+  expect(got).toEqual(['hello']);
+});
