@@ -10,6 +10,8 @@ import { FolderSocket } from './folder-socket.ts';
 import { loadLevel } from './leveldb-module-loader.ts';
 
 const LOCK_FILE = 'LOCK';
+/** The message of the error for a folder that this process has locked. */
+export const HELD_HERE = 'a node of this process uses it already';
 
 const HELD = Symbol.for('hearsay/held-folders');
 /**
@@ -25,15 +27,18 @@ const held: Set<string> = ((globalThis as { [HELD]?: Set<string> })[HELD] ??= ne
  */
 export async function holdFolder(folder: string): Promise<() => void> {
   const name = await realpath(folder);
-  const taken = Object.assign(new Error('a node uses it already'), { code: 'LEVEL_LOCKED' });
-  if (held.has(name)) throw taken;
+  if (held.has(name)) throw locked(HELD_HERE);
   held.add(name);
   const release = (): void => void held.delete(name);
   // The set can miss a holder: a worker thread has its own set, and a mounted folder has two real paths.
-  const isUsed = (await isLockedHere(join(folder, LOCK_FILE))) || (await new FolderSocket(folder).isListening());
-  if (!isUsed) return release;
+  const isHere = await isLockedHere(join(folder, LOCK_FILE));
+  if (!isHere && !(await new FolderSocket(folder).isListening())) return release;
   release();
-  throw taken;
+  throw locked(isHere ? HELD_HERE : 'a node uses it already');
+}
+
+function locked(message: string): Error {
+  return Object.assign(new Error(message), { code: 'LEVEL_LOCKED' });
 }
 
 /**

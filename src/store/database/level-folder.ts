@@ -11,7 +11,7 @@ import { HearsayError } from '../../base/errors.ts';
 import { JOURNAL_PREFIX, JournalFile } from '../journal/journal-file.ts';
 import { damage, DATABASE_FOLDER, rootCause, storeError, type Database } from './abstract-level-operations.ts';
 import { findLogDamage } from './find-log-damage.ts';
-import { holdFolder, withLock } from './folder-lock.ts';
+import { HELD_HERE, holdFolder, withLock } from './folder-lock.ts';
 import type { DatabaseHandle, RepairedDatabase } from './database-handle.ts';
 import { loadLevel } from './leveldb-module-loader.ts';
 import { expectFreeSpace, Reopener } from './reopener.ts';
@@ -246,9 +246,13 @@ async function withStoreErrors<T>(dir: string, work: () => Promise<T>): Promise<
     if (code !== 'LEVEL_LOCKED') throw storeError(error);
     if (NO_LOCKS.test(message))
       throw failed(dir, `The file system of ${dir} cannot lock files, and a node needs that. Use another disk.`, error);
+    const advice =
+      message === HELD_HERE
+        ? 'It runs in this process. If a module was reloaded, keep the node and replace the app: see docs/guides/servers.md#reloads in the package.'
+        : `\`hearsay status --dir "${dir}"\` shows its process id.`;
     throw new HearsayError('HEARSAY_LOCKED', {
       field: 'dir',
-      message: `Another node is using the directory ${dir}. \`hearsay status --dir "${dir}"\` shows its process id.`,
+      message: `Another node is using the directory ${dir}. ${advice}`,
       value: dir,
       cause: error,
     });

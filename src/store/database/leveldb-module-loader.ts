@@ -1,4 +1,5 @@
 /** The lazy loader of LevelDB's native module. */
+import { existsSync } from 'node:fs';
 import type * as level from 'level';
 import { HearsayError } from '../../base/errors.ts';
 import { lazily } from '../../base/util/lazy-import.ts';
@@ -14,8 +15,9 @@ export const loadLevel: () => Promise<typeof level> = lazily(async () => {
 });
 
 function explain(reason: string): string {
-  // The loader names the folder that it searched. In a bundle, that is not the package's.
-  if (/No native build.*loaded from: .*classic-level/s.test(reason))
+  // The loader names the folder that it searched. In a bundle, that is not the package's, or an invented one.
+  const folder = /No native build.*loaded from: (.*classic-level)/s.exec(reason)?.[1];
+  if (folder !== undefined && existsSync(folder))
     return `LevelDB has no native binary for ${process.platform}-${process.arch}. Install a C++ compiler and run "npm rebuild classic-level", use Node for another processor, or pass a database as \`store\`.`;
-  return `LevelDB does not load: ${reason.split('\n')[0]}. If this is a bundle, leave the packages out, as esbuild does with --packages=external. Otherwise run "npm rebuild classic-level".`;
+  return `LevelDB does not load: ${reason.split('\n')[0]}. If this is a bundle, leave hearsay out of it: with serverExternalPackages: ['hearsay'] in Next.js, or --packages=external in esbuild. Otherwise run "npm rebuild classic-level".`;
 }

@@ -47,6 +47,7 @@ describe('a database in use', () => {
     const holder = spawnFixture('store/fixtures/hold', [dir]);
     const { incarnation } = (await holder.next()) as { incarnation: string };
     await expect(open({ dir })).rejects.toMatchObject({ ...locked, value: dir });
+    await expect(open({ dir })).rejects.toThrow('shows its process id');
     await holder.kill();
     const store = await open({ dir });
     expect(store.incarnation).toBe(incarnation);
@@ -56,6 +57,7 @@ describe('a database in use', () => {
   test('a second node in the same process gets HEARSAY_LOCKED, until the first is closed', async () => {
     const store = await open({ dir });
     await expect(open({ dir })).rejects.toMatchObject({ ...locked, value: dir });
+    await expect(open({ dir })).rejects.toThrow('docs/guides/servers.md#reloads');
     await store.close();
     await (await open({ dir })).close();
   });
