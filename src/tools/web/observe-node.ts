@@ -3,6 +3,7 @@ import type { Subscription } from 'rxjs';
 import type { HearsayNode } from '../../node/hearsay-node.ts';
 import type { NodeEvent } from '../../network/peers/node-events.ts';
 import type { ViewModel } from './view-model.ts';
+import { TWIN } from '../../transport/link-core/twin-detector.ts';
 
 export function observeNode(node: HearsayNode, model: ViewModel): Subscription {
   return node.events$.subscribe((event) => {
@@ -37,7 +38,7 @@ function nodeEventText(event: NodeEvent): string | undefined {
     case 'refused':
       return `Refused a connection from ${event.host}: ${event.reason}`;
     case 'misbehaved':
-      return `broke the rules: ${event.reason}`;
+      return event.reason === TWIN ? 'runs twice, so each copy misses messages' : `broke the rules: ${event.reason}`;
     case 'dropped':
       return `missed ${event.count} messages, which are gone`;
     case 'damaged':

@@ -32,6 +32,8 @@ export interface ChannelListener {
   onBulkPiece(label: Uint8Array, piece: Uint8Array, leftBytes: number): void;
   /** The peer sent goaway: it sends nothing more on this channel, but keeps reading until the connection closes. */
   onGoaway(reason: string): void;
+  /** The peer has seen another process with this node's identity. */
+  onTwin(): void;
   /** The channel has closed. Called exactly once, after all other callbacks. */
   onClose(fault: ChannelFault): void;
 }
@@ -87,6 +89,7 @@ export class SecureChannel {
   #state: State = 'handshake';
   #peer: PeerId | undefined;
   #version = FIRST_VERSION;
+  #staticKey = '';
   #sending: FrameCipher | undefined;
   #receiving: FrameCipher | undefined;
   #frames = 0;
@@ -132,6 +135,11 @@ export class SecureChannel {
   /** The newest version of the link protocol that the peer speaks, once it is authenticated. */
   get version(): number {
     return this.#version;
+  }
+
+  /** The peer's Noise static key as text, once it is authenticated. */
+  get staticKey(): string {
+    return this.#staticKey;
   }
 
   get remoteHost(): string {
@@ -209,6 +217,11 @@ export class SecureChannel {
     this.#control({ type: 'resume', number });
   }
 
+  /** Tells the peer that another process has its identity. Link protocol v1 would end the link instead. */
+  warnOfTwin(): void {
+    if (this.#version > FIRST_VERSION) this.#control({ type: 'twin' });
+  }
+
   /** Pauses or resumes reading from the connection. */
   hold(isHeld: boolean): void {
     if (isHeld) this.#connection.pause?.();
@@ -281,10 +294,18 @@ export class SecureChannel {
     }
   }
 
-  #onHandshakeDone({ message, peer, version, send, receive }: HandshakeStep & { readonly type: 'done' }): void {
+  #onHandshakeDone({
+    message,
+    peer,
+    version,
+    remoteStatic,
+    send,
+    receive,
+  }: HandshakeStep & { readonly type: 'done' }): void {
     const rekeyAfter = this.#options.rekeyAfter ?? REKEY_AFTER;
     this.#peer = peer;
     this.#version = version;
+    this.#staticKey = String.fromCharCode(...remoteStatic);
     this.#side = undefined;
     this.#sending = new FrameCipher(send, rekeyAfter);
     this.#receiving = new FrameCipher(receive, rekeyAfter);
@@ -316,6 +337,7 @@ export class SecureChannel {
     if (isBytes(inbound)) return this.#options.listener.onMessage(inbound);
     if (inbound.type === 'goaway') return this.#options.listener.onGoaway(inbound.reason);
     if (inbound.type === 'resume') return this.#options.listener.onResume(inbound.number);
+    if (inbound.type === 'twin') return this.#options.listener.onTwin();
     if (inbound.type === 'bulk' && inbound.length > 0) this.#bulk = { label: inbound.label, leftBytes: inbound.length };
     if (inbound.type === 'pong') this.#onAnswer();
     // One pong per event-loop turn answers any number of pings.

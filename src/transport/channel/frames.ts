@@ -6,7 +6,7 @@
  *                                                            kind 1: a chunk, with more to follow
  *                                                            kind 2: a control
  *   control = 0 (ping) | 1 (pong) | 2 ‖ reason (goaway) | 3 ‖ number, 6 bytes (resume)
- *             | 4 ‖ length, 4 bytes ‖ label (bulk transfer)
+ *             | 4 ‖ length, 4 bytes ‖ label (bulk transfer) | 5 (twin)
  *
  * We skip records of kind 3 and other controls, and whatever follows a ping, a pong or a number: future versions may
  * send them.
@@ -33,11 +33,13 @@ export const MAX_REASON_LENGTH = 64;
 
 /**
  * After `goaway` the sender only reads. `resume` migrates a link: the next message here has that sequence number. After
- * `bulk`, the next `length` bytes are raw data, not frames.
+ * `bulk`, the next `length` bytes are raw data, not frames. `twin` says that another process has the receiver's
+ * identity.
  */
 export type Control =
   | { readonly type: 'ping' }
   | { readonly type: 'pong' }
+  | { readonly type: 'twin' }
   | { readonly type: 'goaway'; readonly reason: string }
   | { readonly type: 'resume'; readonly number: number }
   | { readonly type: 'bulk'; readonly length: number; readonly label: Uint8Array };
@@ -63,6 +65,7 @@ const PONG = 1;
 const GOAWAY = 2;
 const RESUME = 3;
 const BULK = 4;
+const TWIN = 5;
 const NUMBER_BYTES = 6;
 const LENGTH_BYTES = 4;
 
@@ -242,6 +245,7 @@ function headerAt(frame: Uint8Array, at: number): number {
 function encodeControl(control: Control): Uint8Array {
   if (control.type === 'ping') return Uint8Array.of(PING);
   if (control.type === 'pong') return Uint8Array.of(PONG);
+  if (control.type === 'twin') return Uint8Array.of(TWIN);
   if (control.type === 'resume') return Uint8Array.of(RESUME, ...encodeNumber(control.number, NUMBER_BYTES));
   if (control.type === 'bulk')
     return Uint8Array.of(BULK, ...encodeNumber(control.length, LENGTH_BYTES), ...control.label);
@@ -257,6 +261,8 @@ function decodeControl(body: Uint8Array): Control | FrameFault | undefined {
       return { type: 'ping' };
     case PONG:
       return { type: 'pong' };
+    case TWIN:
+      return { type: 'twin' };
     case GOAWAY: {
       const reason = String.fromCharCode(...body.subarray(1, 2 + MAX_REASON_LENGTH));
       return reason === reasonText(reason) ? { type: 'goaway', reason } : 'bad-control';

@@ -57,6 +57,7 @@ export type HandshakeStep =
       readonly peer: PeerId;
       /** The newest link protocol version that the peer speaks. */
       readonly version: number;
+      readonly remoteStatic: Uint8Array;
       readonly send: CipherState;
       readonly receive: CipherState;
     }
@@ -102,7 +103,8 @@ export class DiallingSide implements HandshakeSide {
     if (this.#expected !== undefined && peer !== this.#expected) return failed('wrong-peer');
     const last = this.#handshake.writeMessage(this.#party.certificate);
     const version = payload[CERTIFICATE_BYTES] ?? FIRST_VERSION;
-    return { type: 'done', message: last, peer, version, ...this.#handshake.split() };
+    const { remoteStatic = NONE } = this.#handshake;
+    return { type: 'done', message: last, peer, version, remoteStatic, ...this.#handshake.split() };
   }
 }
 
@@ -145,7 +147,15 @@ export class AnsweringSide implements HandshakeSide {
       return this.#party.network.key === undefined ? failed('not-hearsay') : failed('wrong-key', WRONG_KEY_REFUSAL);
     const verdict = judge(this.#party.self, payload, handshake, nowMs);
     if (!verdict.ok) return failed(verdict.fault.reason, verdict.fault.clocks && clockSkewRefusal(nowMs));
-    return { type: 'done', message: undefined, peer: verdict.peer, version: this.#version, ...handshake.split() };
+    const { remoteStatic = NONE } = handshake;
+    return {
+      type: 'done',
+      message: undefined,
+      peer: verdict.peer,
+      version: this.#version,
+      remoteStatic,
+      ...handshake.split(),
+    };
   }
 }
 

@@ -67,6 +67,10 @@ export class LinkCore {
     return this.#lastId;
   }
 
+  get newestId(): ConnectionId {
+    return this.#lastId;
+  }
+
   isUp(peer: PeerId): boolean {
     return this.#context.links.has(peer);
   }

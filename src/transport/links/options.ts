@@ -37,6 +37,13 @@ export interface LinkEvents {
 /** The verdict of {@link LinksOptions.vet} on an address. */
 export type Vetted = { readonly ok: false } | { readonly ok: true; readonly admits?: (ip: string) => boolean };
 
+export interface TwinsPort {
+  /** Only pals are watched and believed: the instances of a relay share one identity, and a stranger could lie. */
+  isPal(peer: PeerId): boolean;
+  /** Two processes have the identity of a pal, or of this node. */
+  report(peer: PeerId): void;
+}
+
 export interface LinksOptions {
   readonly identity: Identity;
   /** The network's id. Nodes of other networks are refused. */
@@ -64,5 +71,7 @@ export interface LinksOptions {
   readonly probesOnSend?: boolean;
   /** Handles dials of relay paths under this node's listening addresses. */
   readonly onVisitor?: (visitor: Visitor) => void;
+  /** Without it, twins are not noticed. */
+  readonly twins?: TwinsPort | undefined;
   readonly events: LinkEvents;
 }

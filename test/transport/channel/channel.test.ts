@@ -77,6 +77,7 @@ class End {
         },
         onBulkPiece: ([label], piece, leftBytes) =>
           this.events.push(`bulk ${label}: ${piece.length} bytes of ${piece[0]}, ${leftBytes} left`),
+        onTwin: () => undefined,
         onResume: (number) => this.events.push(`resume ${number}`),
         onGoaway: (reason) => this.events.push(`goaway ${reason}`),
         onClose: (fault) => {
