@@ -41,6 +41,8 @@ describe('a password file', () => {
 
   test.each<[string, string | Buffer, RegExp]>([
     ['a space at its end', `${password} \n`, /ends with a space/],
+    ['a space that does not break at its start', `\u00a0${password}\n`, /starts or ends with a space/],
+    ['a lone carriage return at its end', `${password}\r`, /starts or ends with a space/],
     ['two lines', `${password}\n${password}`, /has 2 lines/],
     ['a letter in another encoding', Buffer.from(password, 'latin1'), /save the file as UTF-8/],
     ['a space that does not break', password.replace(' ', '\u00a0'), /only look like a space/],
