@@ -12,6 +12,7 @@ import { HearsayError } from '../../base/errors.ts';
 import { APP_ENTRY } from '../../groups/messages/app-entry-log.ts';
 import type { MessageFields } from '../../groups/messages/message-log.ts';
 import { HARD_MAX_PAYLOAD_BYTES } from '../../base/limits.ts';
+import { checkAsReceived, refuseUnreadable } from '../../marks/check-as-received.ts';
 import { checkToSend } from '../../marks/strip-undeclared-fields.ts';
 import { encodePayload, kindOf } from '../../marks/payload-cbor-encoder.ts';
 import { refusalOf } from '../../marks/refusal.ts';
@@ -81,13 +82,17 @@ export function payloadOf(mark: string, schema: Schema | undefined, data: unknow
   if (schema === undefined)
     throw new HearsayError('HEARSAY_UNKNOWN_MARK', { field: 'mark', rule: 'to have a schema', value: mark });
   const checked = checkToSend(schema, data);
+  if (!checked.ok) {
+    const rule = `to fit the schema of \`${mark}\` (${checked.reason})`;
+    throw new HearsayError('HEARSAY_BAD_DATA', { field: 'data', rule, value: kindOf(data) });
+  }
   // A method may take no argument.
-  if (checked.ok && checked.toSend === undefined) return new Uint8Array(0);
+  if (checked.toSend === undefined) return new Uint8Array(0);
   try {
-    if (checked.ok) return encodePayload(checked.toSend, HARD_MAX_PAYLOAD_BYTES - ENTRY_OVERHEAD_BYTES, ENTRY_DEPTH);
+    const payload = encodePayload(checked.toSend, HARD_MAX_PAYLOAD_BYTES - ENTRY_OVERHEAD_BYTES, ENTRY_DEPTH);
+    checkAsReceived(mark, schema, checked.toSend, refuseUnreadable);
+    return payload;
   } catch (error) {
     throw refusalOf(mark, error, 'the fixed limit of a group');
   }
-  const rule = `to fit the schema of \`${mark}\` (${checked.reason})`;
-  throw new HearsayError('HEARSAY_BAD_DATA', { field: 'data', rule, value: kindOf(data) });
 }

@@ -11,7 +11,15 @@ import type { Bowl, Mark } from '../../base/agent.ts';
 import { expect, HearsayError } from '../../base/errors.ts';
 import type { PeerId, RumorId } from '../../base/ids.ts';
 import { isBytes } from '../../base/util/is-bytes.ts';
-import { claimedAuthor, defineMarks, signedBody, type MarkCodec, type MarkVerdict } from '../../marks/define-marks.ts';
+import { refuseUnreadable } from '../../marks/check-as-received.ts';
+import {
+  claimedAuthor,
+  defineMarks,
+  encodeChecked,
+  signedBody,
+  type MarkCodec,
+  type MarkVerdict,
+} from '../../marks/define-marks.ts';
 import { copyData, decodePayload } from '../../marks/payload-cbor-codec.ts';
 import { validate, type Schema } from '../../marks/schema-validation.ts';
 
@@ -100,7 +108,8 @@ export class CallCodec implements MarkCodec {
   ): Uint8Array {
     const nonce = bowl.random.below(2 ** 21) * 2 ** 32 + bowl.random.below(2 ** 32);
     const marks = isSigned ? this.#signed : this.#unsigned;
-    const encode = (body: Body): Uint8Array => marks.encode(method, body, bowl.limits.maxPayloadBytes, bowl);
+    const encode = (body: Body): Uint8Array =>
+      encodeChecked(marks, method, body, bowl.limits.maxPayloadBytes, bowl, refuseUnreadable);
     try {
       if (previous !== undefined) return encode({ count, nonce, data, previous });
     } catch (error) {
