@@ -1,9 +1,11 @@
 /** The platform layer for Node. `#platform` in package.json picks this file on Node and browser.ts elsewhere. */
+import { AsyncResource } from 'node:async_hooks';
 import { Resolver } from 'node:dns/promises';
 import { closeSync, openSync } from 'node:fs';
 import { devNull, hostname } from 'node:os';
 import zlib from 'node:zlib';
 import { HearsayError } from '../errors.ts';
+import type { AsyncContext } from './async-context.ts';
 
 export { Buffer } from 'node:buffer';
 export { absoluteDir } from './absolute-dir.ts';
@@ -99,4 +101,10 @@ export async function resolveTxt(
 /** Does nothing: there is no page. */
 export function onPageHide(_run: () => void): () => void {
   return () => undefined;
+}
+
+/** Captures the present async context, to run an app's code in it later. */
+export function asyncContext(): AsyncContext {
+  // Nothing destroys it. Without the option, a process with a tracer would watch for its garbage collection.
+  return new AsyncResource('hearsay', { requireManualDestroy: true });
 }

@@ -1,0 +1,13 @@
+import { expect, test } from '@jest/globals';
+import { spawnFixture } from '../support/child.ts';
+
+test("an own call runs in its caller's async context, and a friend's message in that of `node.run`", async () => {
+  expect(await spawnFixture('wrapper/fixtures/request-context', []).next()).toEqual({
+    outgoing: ['caller'],
+    method: ['caller'],
+    accept: ['the start'],
+    incoming: ['the start'],
+    handler: ['the start'],
+    received$: ['the start'],
+  });
+});
