@@ -5,6 +5,7 @@
 import type { Bowl, Effect, MarkedData, ObjectExchange } from './agent.ts';
 import type { Clock } from './clock.ts';
 import type { PeerId } from './ids.ts';
+import { PLAIN_TRAITS, type Traits } from './traits.ts';
 
 /** Every rumor waits for the disk. Only the app's new messages are refused for the relay's sake. */
 export type Bottleneck = 'disk' | 'disk-and-relay';
@@ -15,6 +16,8 @@ export interface OwnCommand extends MarkedData {
 
 /** One object for all events of an agent. */
 export interface WrapperHost {
+  /** The traits that the host has got, through any wrappers around `withGossip`. */
+  readonly traits: Traits;
   /** The node's option `network`. */
   readonly network: string;
   /** The node's clock, for use between events. Without a node, only `bowl.now` tells the time. */
@@ -54,6 +57,7 @@ export interface HostedBowl extends Bowl {
 
 /** Stands in where no node runs the agent: in an app's unit test, and in a tab that waits for the node. */
 export const NO_HOST: WrapperHost = {
+  traits: PLAIN_TRAITS,
   network: '',
   clock: undefined,
   logBytes: () => 0,
