@@ -271,12 +271,7 @@ export class ModelNode implements ExchangeIo<ModelRumor> {
       case 'CancelTimer':
         return void this.#timers.delete(JSON.stringify(effect.timer));
       case 'Relay':
-        return void Object.assign(this.exchange, {
-          maxRelayHops: effect.maxHops,
-          isSilent: effect.isSilent,
-          isDiscreet: effect.isDiscreet,
-          isPublic: effect.isPublic,
-        });
+        return this.exchange.setPolicy(effect);
       case 'Remember':
         return this.#remember(effect.id, effect);
       case 'SaveHeld':

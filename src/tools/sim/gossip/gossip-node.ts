@@ -117,12 +117,7 @@ export class GossipNode implements ExchangeIo<ParsedRumor> {
       case 'Watch':
         return this.listenTo(this.#network.at(effect.peer));
       case 'Relay':
-        return void Object.assign(this.#exchange, {
-          maxRelayHops: effect.maxHops,
-          isSilent: effect.isSilent,
-          isDiscreet: effect.isDiscreet,
-          isPublic: effect.isPublic,
-        });
+        return this.#exchange.setPolicy(effect);
       case 'Publish':
         return this.#publish(effect);
       case 'Pass':
