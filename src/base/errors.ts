@@ -137,6 +137,8 @@ export function assertNever(value: never): never {
 const IDENTITY_TEXT = /hearsay-identity-1(?:\s|\\[nrt]){1,64}[0-9a-f]+/g;
 const REDACTED = '<the contents of an identity file>';
 const SHOWN_CHARACTERS = 80;
+/** What could control a terminal or reorder text. JSON escapes only the first 32 of these. */
+const CONTROLS = /[\p{Cc}\u2028-\u202e\u2066-\u2069]/gu;
 
 function holdsIdentity(value: unknown): boolean {
   if (typeof value === 'string') return value.search(IDENTITY_TEXT) >= 0;
@@ -158,6 +160,7 @@ function show(value: unknown): string {
   }
 }
 
-function clip(text: string): string {
+function clip(given: string): string {
+  const text = given.slice(0, SHOWN_CHARACTERS + 1).replace(CONTROLS, '\u00b7');
   return text.length > SHOWN_CHARACTERS ? `\`${text.slice(0, SHOWN_CHARACTERS)}…\`` : `\`${text}\``;
 }

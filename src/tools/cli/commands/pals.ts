@@ -97,7 +97,7 @@ function palLine({ id, relation, connected, lists, name, devices }: PalRow): str
     id,
     relationText(relation).padEnd('mutual'.length),
     connected ? 'connected' : 'away',
-    ...(lists.length > 0 ? [`[${lists.join(', ')}]`] : []),
+    ...(lists.length > 0 ? [`[${printable(lists.join(', '))}]`] : []),
     ...(name === undefined ? [] : [printable(name)]),
     ...(devices === undefined ? [] : [`(${devices.length} devices)`]),
   ].join('  ');

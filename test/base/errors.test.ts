@@ -1,0 +1,10 @@
+import { expect, test } from '@jest/globals';
+import { HearsayError } from '../../src/base/errors.ts';
+
+test.each<[string, unknown]>([
+  ['a string', 'a\u001b[2J\r\n\u009b2J\u202eb'],
+  ["an error's message", new Error('a\u001b[2J\r\n\u009b2J\u202eb')],
+])('an error quotes %s without what could control a terminal', (_, value) => {
+  const { message } = new HearsayError('HEARSAY_BAD_CONFIG', { field: 'name', rule: 'to be a name', value });
+  expect(message).toMatch(/^[ -~\u00b7]*2J\u00b7b"?`$/);
+});
