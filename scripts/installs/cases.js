@@ -55,6 +55,35 @@ const page = (script) => ({
   'index.html': html(script),
 });
 
+/** The guide's recipe, around a service whose edits show in what it receives. server-trial.js drives it. */
+const inGuide = (file) => blocksIn('docs/guides/servers.md', 'js').find((block) => block.startsWith(`// ${file}`));
+const SERVER = {
+  'gossip.mjs': inGuide('gossip.mjs'),
+  'service.mjs': `export const service = {
+  save(text) {},
+  onNews: (text) => void (globalThis.latest = 'first version: ' + text),
+};
+`,
+  'app/news/route.js': `import { gossip } from '../../gossip.mjs';
+import { service } from '../../service.mjs';
+export async function POST(request) {
+  const { node } = await gossip();
+  const text = await request.text();
+  if (text === 'invite') return new Response(await node.pals.invite());
+  if (text !== '') service.save(text);
+  return new Response(globalThis.latest ?? '');
+}
+`,
+  'trial.mjs': readFileSync(new URL('server-trial.js', import.meta.url), 'utf8'),
+};
+const VITE_SERVER = `import { text } from 'node:stream/consumers';
+const configureServer = (server) => void server.middlewares.use('/news', async (request, response) => {
+  const { POST } = await server.ssrLoadModule('/app/news/route.js');
+  response.end(await (await POST({ text: () => text(request) })).text());
+});
+export default { plugins: [{ name: 'news', configureServer }], server: { watch: { ignored: ['**/data/**'] } } };
+`;
+
 const TEST = `import { talk } from './talk.mjs';
 test('two friends talk', async () => expect(await talk('nodes')).toBe('hello'), 60_000);
 `;
@@ -159,6 +188,26 @@ export default function Page() {
     },
     run: [['next', 'build']],
     page: 'out',
+  },
+  'Next.js, a route': {
+    how: "`serverExternalPackages: ['hearsay']`, and [the recipe for reloads](servers.md#reloads)",
+    packages: ['next', 'react', 'react-dom', 'zod'],
+    files: {
+      ...SERVER,
+      'instrumentation.js': inGuide('instrumentation.js'),
+      'next.config.js': "module.exports = { serverExternalPackages: ['hearsay'] };\n",
+    },
+    run: [
+      ['next', 'build'],
+      ['node', 'trial.mjs', 'built', 'next/dist/bin/next', 'start', '--hostname', '127.0.0.1'],
+      ['node', 'trial.mjs', 'edited', 'next/dist/bin/next', 'dev', '--hostname', '127.0.0.1'],
+    ],
+  },
+  'Vite, a server': {
+    how: 'Follow [the recipe for reloads](servers.md#reloads).',
+    packages: ['vite', 'zod'],
+    files: { ...SERVER, 'vite.config.mjs': VITE_SERVER },
+    run: [['node', 'trial.mjs', 'edited', 'vite/bin/vite.js', '--host', '127.0.0.1', '--strictPort']],
   },
   'esbuild for Node': {
     how: '`--packages=external`, because LevelDB has native code, and `ws` does not run in an ESM bundle',
