@@ -82,6 +82,12 @@ const host = new Host({
   random: seededRandom(1),
   isAdmin: () => false,
   pals: () => ({ isPal: () => true, isNear: () => true, known: new Map() }),
+  friends: {
+    inviters: [],
+    standingsUnder: () => () => 'owed',
+    isOwn: () => false,
+    hasOtherDevices: () => false,
+  },
   sign: () => new Uint8Array(),
   lost: nothing,
   report: nothing,

@@ -27,6 +27,8 @@ export interface Traits {
   readonly snapshot: ((message: MarkedData) => unknown) | undefined;
   /** The `AgentParts` of the forms `events` and `marks`. */
   readonly parts: object | undefined;
+  /** The user's agent has `onWatch`, which may offer a message again. */
+  readonly answersWatches: boolean;
   /** It has no `onAgent`, so messages reach the app only through `received$`. */
   readonly isHandlerless: boolean;
 }
@@ -48,6 +50,7 @@ export const PLAIN_TRAITS: Traits = {
   awaitsDeliveries: false,
   snapshot: undefined,
   parts: undefined,
+  answersWatches: false,
   isHandlerless: false,
 };
 

@@ -5,10 +5,12 @@
 import type { Clock } from '../base/clock.ts';
 import type { Host } from '../runtime/host/host.ts';
 import type { PeerId } from '../base/ids.ts';
+import type { NetworkLayer } from '../network/peers/network-layer.ts';
 import type { RunningApp } from './running-app.ts';
 
 /** How many rumors each connected peer has not acknowledged. */
 type Unacknowledged = ReadonlyMap<PeerId, number>;
+type Network = Pick<NetworkLayer, 'dialsEnded' | 'peers' | 'router'>;
 type Wait = (done: () => void) => void;
 
 export class ShutdownDrain {
@@ -37,6 +39,34 @@ export class ShutdownDrain {
         resolve();
       });
     });
+  }
+
+  /**
+   * Lets a short program reach the friends whom it has just begun to dial: waits for those dials, and then for the
+   * friends' subscriptions. `undefined` if there is nothing to wait for.
+   */
+  awaitReaders(apps: ReadonlyMap<string, RunningApp>, network: Network): Promise<void> | undefined {
+    const waits = [...apps.values()].flatMap(({ name, status }) => {
+      const rumors = status === undefined ? undefined : this.#host.rumors(name);
+      const isUnconfirmed =
+        (status?.unconfirmed ?? 0) > 0 || this.#host.agent(name)?.runner.hasQueuedPublication === true;
+      if (rumors === undefined || (!isUnconfirmed && rumors.exchange.fates.newest === 0)) return [];
+      return this.#subscriptionsOf(rumors.absentReaders, isUnconfirmed, network) ?? [];
+    });
+    return waits.length === 0 ? undefined : this.atMost((done) => void Promise.all(waits).then(done));
+  }
+
+  /** @param withRedials a friend who has failed to answer is worth a wait only if nobody has the messages */
+  #subscriptionsOf(pals: readonly PeerId[], withRedials: boolean, network: Network): Promise<unknown> | undefined {
+    const linked = (): readonly PeerId[] => network.peers.filter((peer) => pals.includes(peer));
+    const answered = (peer: PeerId): Promise<void> =>
+      new Promise((done) => this.#host.barrier(() => network.router.barrier(peer, () => done())));
+    const dials = network.dialsEnded(pals, withRedials);
+    if (dials === undefined && linked().length === 0) return undefined;
+    // A link may bring the address of a further friend.
+    return Promise.resolve(dials)
+      .then(() => Promise.all(linked().map(answered)))
+      .then(() => network.dialsEnded(pals, withRedials)?.then(() => Promise.all(linked().map(answered))));
   }
 
   /** Flushes all apps. Each reports its unacknowledged rumors as `undelivered`. */

@@ -16,6 +16,7 @@ import { seededRandom } from '../../src/base/random.ts';
 import { openStore } from '../../src/store/open-store.ts';
 import type { Store } from '../../src/store/store.ts';
 import { ManualClock } from './clock.ts';
+import { NO_FRIENDS } from './no-friends.ts';
 
 export class LinkedHost {
   readonly id: PeerId;
@@ -46,6 +47,7 @@ export class LinkedHost {
       sign: () => new Uint8Array(64),
       isAdmin: (peer) => peer === id,
       lost: () => undefined,
+      friends: NO_FRIENDS,
       pals: () => ({ isPal: () => true, isNear: () => false, known: new Map() }),
       report: (agent, report) => this.reports.push({ agent, report }),
     });

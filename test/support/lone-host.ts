@@ -14,6 +14,7 @@ import type { AnyLevel } from '../../src/store/database/abstract-level-operation
 import { openStore } from '../../src/store/open-store.ts';
 import type { Store } from '../../src/store/store.ts';
 import { ManualClock } from './clock.ts';
+import { NO_FRIENDS } from './no-friends.ts';
 
 export const OUR = '0'.repeat(64) as PeerId;
 export const STRANGER = 'f'.repeat(64) as PeerId;
@@ -67,6 +68,7 @@ export async function loneHost(
     sign: () => new Uint8Array(64),
     isAdmin: (peer) => peer === OUR || peer === ADMIN,
     lost: () => undefined,
+    friends: NO_FRIENDS,
     pals: () => ({ isPal: (peer) => peer === FRIEND, isNear: () => false, known: new Map() }),
     report: (agent, report) => {
       if (report.type === 'event') events.push({ agent, ...report.event });

@@ -18,7 +18,7 @@ function withOwn(our: PeerId, own: OwnAgents, peers: RemoteAgents): RemoteAgents
   return {
     watch: (peer, topic, path, watcher) => {
       if (peer !== our) return peers.watch(peer, topic, path, watcher);
-      const end = own.watch(MEMBERS, path, {
+      const end = own.watch(MEMBERS, typeof path === 'string' ? path : path(), {
         acked: (refused) => watcher.acked(refused),
         fact: (mark, data) => watcher.fact(mark, encodePayload(data, Infinity)),
         kicked: (reason) => watcher.kicked(reason),

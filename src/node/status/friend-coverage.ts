@@ -46,12 +46,6 @@ export class FriendCoverage {
     };
   }
 
-  /** An object's calls are not lost, since its first answers bring them. */
-  published(app: string): void {
-    if (this.#port.host.agent(app)?.rumors?.objectExchange?.log !== undefined) return;
-    for (const peer of this.#leftOutBy(app)) this.#port.events.count({ type: 'dropped', peer, reason: 'unanswered' });
-  }
-
   /** Only an outbox promises to reach friends who are offline. */
   #leftOutBy(app: string): readonly PeerId[] {
     const agent = this.#port.host.agent(app);

@@ -102,10 +102,6 @@ export class AppView implements AppOutbox {
     return !this.#isServed || reader.isBusy || reader.hasFailed || position?.held !== undefined;
   }
 
-  inheritedStart(pal: PeerId): number {
-    return this.#app.cursor.untakenFor(this.#port.audiences.siblingsOf(pal));
-  }
-
   /** Reading has come to rest, or a relay has come or gone. */
   refresh(): void {
     this.#toMeet = this.#heard().filter(([, { needsMeeting }]) => needsMeeting === true);

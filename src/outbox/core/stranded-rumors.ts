@@ -6,7 +6,7 @@ import type { PeerId } from '../../base/ids.ts';
 import { VERSION_SUFFIX } from '../../marks/keyed-marks.ts';
 import { TOMBSTONE_RUMOR } from '../../wrapper/items/format/item-names.ts';
 import { parseRumor } from '../../marks/rumor-format.ts';
-import { entriesIn } from '../format/entries.ts';
+import { entriesIn, type Entry } from '../format/entries.ts';
 import type { OwnChain } from './own-chain.ts';
 
 export function isPlain(body: Uint8Array): boolean {
@@ -23,7 +23,12 @@ export function strandedFor(chain: OwnChain, device: PeerId, heirs: readonly Pee
     readers.includes(device) && !heirs.some((heir) => readers.includes(heir));
   return [...chain.envelopes]
     .filter((envelope) => isStranded(chain.readersOf(envelope)))
-    .map(({ content }) => entriesIn(content))
-    .flatMap((entries) => (entries.some(({ type }) => type === 'greeted') ? [] : entries))
-    .filter((entry) => (entry.type === 'rumor' ? isPlain(entry.body) : entry.type === 'reference' && !hasItems)).length;
+    .reduce((sum, { content }) => sum + countPlain(entriesIn(content), hasItems), 0);
+}
+
+/** @param hasItems leave out the references, which may be versions */
+export function countPlain(envelope: readonly Entry[], hasItems: boolean): number {
+  if (envelope.some(({ type }) => type === 'greeted')) return 0;
+  return envelope.filter((one) => (one.type === 'rumor' ? isPlain(one.body) : one.type === 'reference' && !hasItems))
+    .length;
 }

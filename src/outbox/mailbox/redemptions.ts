@@ -24,7 +24,6 @@ export interface RedemptionsPort extends Pick<
   readonly rings: Rings;
   /** `false` if no relay serves outboxes, so that no answer can come. */
   mayBeServed(): boolean;
-  holdApps(until: Promise<void>): void;
 }
 
 interface Waiting {
@@ -81,8 +80,7 @@ export class Redemptions {
     // Only a warning, since the inviter may have moved, or may know an own relay by another URL.
     if (relays.length > 0 && !hasCommonRelay) this.#port.events.emit({ type: 'invite-elsewhere', peer: inviter });
     this.#port.host.palChanged(inviter);
-    // Otherwise a message that follows the call at once would precede the inviter's backlog.
-    if (!this.#isAdded(waiting)) this.#port.holdApps(this.#addInviter(waiting));
+    if (!this.#isAdded(waiting)) void this.#addInviter(waiting);
     return {
       isPosted: () => this.#isAdded(waiting) && this.#port.mayBeServed(),
       isDropped: isNew && this.#isAdded(waiting),
@@ -132,7 +130,7 @@ export class Redemptions {
     return isAccepted || hasCommonRelay || contacts.of(inviter).hadCommonRelay === true || contacts.isReader(inviter);
   }
 
-  /** At once, and whether a relay is there or not, since the inviter's backlog begins with it. */
+  /** At once, and whether a relay is there or not, since the outbox takes messages only for a target. */
   async #addInviter(waiting: Waiting): Promise<void> {
     const { contacts, host } = this.#port;
     const { inviter, hash, isNew } = waiting;

@@ -3,8 +3,8 @@ import type { PeerId } from '../../base/ids.ts';
 
 /** Access to the agents and broadcasts of other nodes. `topic` is always the hashed name that is used on the wire. */
 export interface RemoteAgents {
-  /** Subscribes to a path at a peer. */
-  watch(peer: PeerId, topic: string, path: string, watcher: Watcher): RemoteWatch;
+  /** Subscribes to a path at a peer. A function is asked for the path on each link. */
+  watch(peer: PeerId, topic: string, path: string | (() => string), watcher: Watcher): RemoteWatch;
   /** Closes the link to a peer that exhausts a shared resource. */
   disconnect(peer: PeerId, reason: string): void;
   /** Asks a peer to confirm all earlier messages, which also makes it send its Acks at once. */

@@ -15,7 +15,7 @@
  *     4  u32  the length in bytes of the variable data at the end of the entry
  *     8  Rumor and Offer: 16 bytes of the rumor's id, then its body
  *        Cursor: the position as an f64, then the pal's peer id
- *        Number: the sequence number as an f64, then the rumor's arrival time
+ *        Number: the sequence number as an f64, then the rumor's arrival time: u32 seconds and u16 milliseconds
  *
  * A checkpoint, a snapshot of the rumor table (checkpoint.ts), is saved as the body of an Offer entry for the id 0,
  * with the flag {@link IS_CHECKPOINT} in place of the hops. No rumor has that id, so a release that does not know
@@ -45,7 +45,9 @@ export const CHECKPOINT_HEAD: number = OFFER | (IS_CHECKPOINT << 8);
 /** The fixed start of a Number or Cursor entry: an 8-byte header and one f64. */
 export const ENTRY_BYTES = 16;
 const NUMBER_AT = 8;
+/** Releases up to 0.9 write only the second, and skip the milliseconds after it. */
 const SECOND_BYTES = 4;
+const TIME_BYTES = SECOND_BYTES + 2;
 
 /** Write buffers start small for quiet topics, and double up to a size that holds a thousand small rumors. */
 const FIRST_BUFFER_BYTES = 4 * 1024;
@@ -112,9 +114,10 @@ export class JournalEntries {
   }
 
   /** Appends a Number entry, which gives the next rumor this number. */
-  number(number: number, second: number, isPublic: boolean): void {
-    const at = this.#entry(NUMBER, Number(isPublic), number, SECOND_BYTES);
+  number(number: number, second: number, isPublic: boolean, millis: number): void {
+    const at = this.#entry(NUMBER, Number(isPublic), number, TIME_BYTES);
     this.#view.setUint32(at + ENTRY_BYTES, second, true);
+    this.#view.setUint16(at + ENTRY_BYTES + SECOND_BYTES, millis, true);
   }
 
   cursor(peer: string, column: number, number: number): void {
@@ -211,7 +214,7 @@ export interface EntryReader {
   /** A rumor was withdrawn; its number stays empty. */
   skipped(): void;
   /** A Number entry: the next rumor's number and arrival time, and whether `tell` was `anybody` then. */
-  number(number: number, second: number, isPublic: boolean): void;
+  number(number: number, second: number, isPublic: boolean, millis: number | undefined): void;
   /** Reports that the remaining hops of a rumor from an earlier journal entry were raised to `reach`. */
   extended(record: Uint8Array, reach: number): void;
   cursor(peer: string, column: number, number: number): void;
@@ -241,6 +244,7 @@ export function readEntries(part: Uint8Array, reader: EntryReader): void {
         view.getFloat64(at + NUMBER_AT, true),
         view.getUint32(at + ENTRY_BYTES, true),
         view.getUint16(at + SOURCE_AT, true) === 1,
+        length < TIME_BYTES ? undefined : view.getUint16(at + ENTRY_BYTES + SECOND_BYTES, true),
       );
     else
       reader.cursor(

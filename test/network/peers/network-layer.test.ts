@@ -10,6 +10,7 @@ import { createIdentity } from '../../../src/transport/identity.ts';
 import { MemoryNetwork } from '../../../src/transport/memory-transport.ts';
 import { ManualClock } from '../../support/clock.ts';
 import { HostilePeer } from '../../support/hostile-peer.ts';
+import { NO_FRIENDS } from '../../support/no-friends.ts';
 
 const closing: (() => Promise<void>)[] = [];
 afterEach(async () => {
@@ -57,6 +58,7 @@ async function assemble(name = 'ann', memory = new MemoryNetwork(), discover = t
     sign: () => new Uint8Array(64),
     isAdmin: () => false,
     lost: () => undefined,
+    friends: NO_FRIENDS,
     pals: () => ({ isPal: () => false, isNear: () => false, known: new Map() }),
     report: () => undefined,
   });

@@ -33,3 +33,18 @@ test('a restart gives the rumors after a withdrawn one the numbers that they had
   ann.restart();
   expect(ann.exchange.last).toBe(2);
 });
+
+test.each([
+  ['the millisecond', false, [0, 1, 1, 2]],
+  ['the end of the first second of the hour, under proxy passing', true, [2, 2, 2, 2]],
+])('a restart knows when a rumor came to %s', (_, isDiscreet, expected) => {
+  const ann = new TestPeer('ann');
+  ann.exchange.isDiscreet = isDiscreet;
+  for (const nowMs of [5_200, 5_400]) {
+    ann.nowMs = nowMs;
+    ann.publish(`at ${nowMs}`);
+    ann.turn();
+  }
+  ann.restart();
+  expect([5_199, 5_200, 5_399, 5_400].map((atMs) => ann.exchange.parts.log.rumors.lastUntil(atMs))).toEqual(expected);
+});

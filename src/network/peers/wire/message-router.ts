@@ -14,7 +14,7 @@ import type { NodeLimits } from '../../../base/limits.ts';
 import { FlushBarriers } from './flush-barriers.ts';
 import { FactWriter, type LinkSender } from './fact-writer.ts';
 import { decodeMessage, encodeMessage, UNKNOWN_TYPE, type NodeMessage } from './messages.ts';
-import { PeerOpenRequests, type OutgoingPoke, type WatchMessage } from './peer-open-requests.ts';
+import { PeerOpenRequests, type OutgoingPoke, type OutgoingWatch, type WatchMessage } from './peer-open-requests.ts';
 import type { TopicNames } from './topic-names.ts';
 
 export interface MessageRouterPort {
@@ -71,7 +71,7 @@ export class MessageRouter {
   }
 
   /** Subscribes to a path of a peer's agent, now or as soon as there is a link. */
-  watch(peer: PeerId, topic: string, path: string, watcher: Watcher): RemoteWatch {
+  watch(peer: PeerId, topic: string, path: OutgoingWatch['path'], watcher: Watcher): RemoteWatch {
     if (this.#closed) return { receipts: () => undefined, end: () => undefined };
     const session = this.#session(peer);
     const sub = session.number();
@@ -230,7 +230,7 @@ export class MessageRouter {
   #received(peer: PeerId, session: PeerOpenRequests, message: NodeMessage): void {
     switch (message.type) {
       case 'Watch':
-        return this.#onWatch(peer, session, message);
+        return this.#onWatch(peer, session, { ...message, atMs: this.#port.clock.now() });
       case 'WatchAck':
         return this.#onWatchAck(peer, session, message.sub, message.refused);
       case 'Fact':
@@ -290,6 +290,7 @@ export class MessageRouter {
       new FactWriter(peer, sub, this.#port.links, () => this.#closed),
       session.backlog,
     );
+    subscriber.askedMs = watch.atMs;
     session.subscribers.set(sub, subscriber);
     session.watchesServed += 1;
     let open = 2;
@@ -372,7 +373,8 @@ export class MessageRouter {
     this.#tidy(peer, session);
   }
 
-  #sendWatch(peer: PeerId, sub: number, topic: string, path: string): void {
+  #sendWatch(peer: PeerId, sub: number, topic: string, given: OutgoingWatch['path']): void {
+    const path = typeof given === 'string' ? given : given();
     this.#send(peer, { type: 'Watch', sub, topic: this.#port.names.of(peer, topic), path });
   }
 

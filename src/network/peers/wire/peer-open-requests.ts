@@ -5,12 +5,13 @@ import type { Subscriber } from '../../../runtime/host/subscriptions/incoming-su
 import type { Watcher } from '../../../runtime/broadcast/remote-agent-interfaces.ts';
 import type { NodeMessage } from './messages.ts';
 
-export type WatchMessage = Extract<NodeMessage, { type: 'Watch' }>;
+/** A peer's watch, with the time at which it arrived. */
+export type WatchMessage = Extract<NodeMessage, { type: 'Watch' }> & { readonly atMs: number };
 
 /** A watch that this node has on the peer. */
 export interface OutgoingWatch {
   readonly topic: string;
-  readonly path: string;
+  readonly path: string | (() => string);
   readonly watcher: Watcher;
   /** Whether the peer has answered the watch on the current link. */
   answered: boolean;

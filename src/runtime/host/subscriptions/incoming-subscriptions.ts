@@ -44,6 +44,8 @@ export class Subscriber {
    * differs, and its `onLeave` is not called.
    */
   acceptedBy: object | undefined;
+  /** When a peer's watch arrived, in ms since 1970. A refused one may be served again much later. */
+  askedMs = 0;
   /** Receives the subscriber's frames of Acks and Wants. */
   receipts: (frame: Uint8Array) => void = () => undefined;
   /** Called when the link has room again. */

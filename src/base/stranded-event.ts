@@ -1,0 +1,39 @@
+/** The event `stranded`, which counts own messages that have not reached, or will not reach, their readers. */
+import type { AgentEvent } from './agent.ts';
+import type { PeerId } from './ids.ts';
+
+/** A node without a logger prints these. Each reason continues "3 messages". */
+const LOUD = {
+  'no-reader': 'reached nobody, since `tell` admitted no friend or neighbour',
+  evicted: 'reached nobody, and left the full log',
+  excluded: 'will not go to a friend whom `tell` now excludes',
+  parted: 'will not go to a former friend, or to an inviter who has not accepted',
+  unexplained: 'will not go to a friend, for a reason that hearsay cannot name. Please report this',
+  'closed-unheard': 'had not left at the close. Wait for `status.unconfirmed` to be 0, or start the app again',
+} as const;
+
+/** Correct programs cause these, too. */
+const QUIET = {
+  closed: 'had reached nobody at the close',
+  overdue: 'reached nobody for seven days, and can now be pushed out of the log',
+  unacknowledged: 'may not have arrived, and will not be sent again',
+  blocked: 'will not go to a blocked friend',
+  skipped: 'will not go to a friend who has skipped the backlog',
+  'not-mutual': 'will not go to a friend who has dropped this user',
+  'many-friends': 'will not go to an absent friend, since the node has too many friends to keep a backlog for each',
+  alone: 'reached nobody, since the user had no friend',
+  'not-durable': 'reached nobody, since no peer was connected and `durable` is false',
+  'on-watch': 'will arrive only if `onWatch` offers them',
+} as const;
+
+/** The `value` of the event `stranded`. */
+export type StrandedCode = keyof typeof LOUD | keyof typeof QUIET;
+
+export function strandedEvent(value: StrandedCode, count: number, peer?: PeerId): AgentEvent {
+  return { name: 'stranded', value, count, reason: { ...LOUD, ...QUIET }[value], ...(peer !== undefined && { peer }) };
+}
+
+/** Whether this is a `stranded` that needs no warning. */
+export function isQuietStranded({ name, value }: Pick<AgentEvent, 'name' | 'value'>): boolean {
+  return name === 'stranded' && Object.hasOwn(QUIET, String(value));
+}

@@ -1,0 +1,81 @@
+/** Answers the host's questions on the user's friends: whom a message is owed, and who may be reached. */
+import type { Trust } from '../base/agent.ts';
+import type { PeerId } from '../base/ids.ts';
+import type { NetworkLayer } from '../network/peers/network-layer.ts';
+import type { PalRecord } from '../pals/core/types.ts';
+import type { FriendsLookup, Standing } from '../runtime/host/host-port.ts';
+import type { GossipConfig } from '../wrapper/config.ts';
+import { HearTellPeerPolicy } from '../wrapper/core/hear-tell-peer-policy.ts';
+
+export interface FriendStandingsPort {
+  readonly our: PeerId;
+  readonly trust: Trust;
+  network(): Pick<NetworkLayer, 'awaited' | 'hasBackedOff'>;
+  /** The peers whose invites the user is redeeming. */
+  inviters(): readonly PeerId[];
+  recordOf(peer: PeerId): PalRecord;
+  devicesOf(peer: PeerId): readonly PeerId[];
+}
+
+export class FriendStandings implements FriendsLookup {
+  readonly #port: FriendStandingsPort;
+
+  constructor(port: FriendStandingsPort) {
+    this.#port = port;
+  }
+
+  get inviters(): readonly PeerId[] {
+    return this.#port.inviters();
+  }
+
+  /** A friend who has not answered yet is absent, and not excluded. Nothing is sent before `tell` admits it. */
+  standingsUnder(config: unknown): (peer: PeerId) => Standing {
+    const { inviters } = this;
+    const policy = HearTellPeerPolicy.current(this.#port.our, this.#port.trust);
+    for (const inviter of inviters) policy.apply('meet', inviter);
+    return (peer) => {
+      const refusal = policy.refusal((config as GossipConfig).tell, peer);
+      if (refusal === 'not-mutual') return !inviters.includes(peer) && this.#hasLeft(peer) ? 'left' : 'owed';
+      if (refusal === undefined) return 'owed';
+      return refusal === 'not-a-pal' ? 'parted' : 'excluded';
+    };
+  }
+
+  isAlone(): boolean {
+    const friends = [...(this.#port.trust.listed?.('targets') ?? []), ...this.inviters];
+    return friends.every((peer) => this.isBlocked(peer) || this.isOwn(peer));
+  }
+
+  isBlocked(peer: PeerId): boolean {
+    return this.#port.trust.isBlocked(peer);
+  }
+
+  isOwn(peer: PeerId): boolean {
+    const { our, trust } = this.#port;
+    if (trust.isRemoved?.(peer) === true) return trust.successorsOf?.(peer) === undefined;
+    const person = trust.personOf?.(peer);
+    return person !== undefined && person === trust.personOf?.(our);
+  }
+
+  devicesOf(peer: PeerId): readonly PeerId[] {
+    return this.#port.trust.successorsOf?.(peer) ?? this.#port.devicesOf(peer);
+  }
+
+  hasOtherDevices(peer: PeerId): boolean {
+    return this.#port.devicesOf(peer).length > 1 || (this.#port.trust.personOf?.(peer) ?? peer) !== peer;
+  }
+
+  awaited(peers: readonly PeerId[]): void {
+    this.#port.network().awaited(peers);
+  }
+
+  hasBackedOff(): boolean {
+    return this.#port.network().hasBackedOff;
+  }
+
+  /** A `bye` from before the user's `meet` has ended an earlier friendship, and is no answer. */
+  #hasLeft(peer: PeerId): boolean {
+    const { mine, theirs } = this.#port.recordOf(peer);
+    return theirs?.kind === 'bye' && theirs.seq >= (mine?.seq ?? 0);
+  }
+}

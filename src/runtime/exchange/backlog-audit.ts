@@ -1,0 +1,173 @@
+/**
+ * Checks that each friend gets each own rumor to which the user's trust entitles it. An account shadows the friend's
+ * cursor, and passes a rumor only by evidence or with a count. Trust opens and closes the accounts, and backlogs do
+ * not, so a backlog that is missing is found like a cursor that has jumped. Sans-I/O.
+ */
+import type { Peer } from './peer.ts';
+import { Hold, type RumorTable } from './rumor-table.ts';
+import { FRIEND, type TopicPeers } from './topic-peers.ts';
+
+export type BacklogEnd = 'excluded' | 'parted' | 'skipped' | 'many-friends';
+/** Why a friend has no backlog, although the user has not excluded it. */
+export type Lapse = 'not-mutual' | 'many-friends' | 'unexplained';
+
+export interface BacklogAuditPort {
+  devicesOf(id: string): readonly string[];
+  /** Whether the rumor is an own one that no peer has. Under proxy passing, the log does not say which are own. */
+  isOpen(number: number): boolean;
+  count(number: number, fate: BacklogEnd | Lapse | 'unacknowledged', peer: string): void;
+}
+
+interface Account {
+  auditedTo: number;
+  /** The reason for the rumors that the friend misses while it has no backlog. */
+  lapse: BacklogEnd | Lapse;
+  /** A lapse that describes a lasting state is counted once. */
+  isTold: boolean;
+}
+
+export class BacklogAudit {
+  readonly #rumors: RumorTable<unknown>;
+  readonly #peers: TopicPeers;
+  readonly #port: BacklogAuditPort;
+  /** By device. There is at most one for each pal. */
+  readonly #accounts = new Map<string, Account>();
+  /** No later rumor is an own one. */
+  #newestOwn = 0;
+  /** Whether every account has passed that rumor. */
+  #isSettled = true;
+
+  constructor(rumors: RumorTable<unknown>, peers: TopicPeers, port: BacklogAuditPort) {
+    this.#rumors = rumors;
+    this.#peers = peers;
+    this.#port = port;
+  }
+
+  published(number: number): void {
+    this.#newestOwn = number;
+    this.#isSettled = false;
+  }
+
+  /** The friend is entitled to the own rumors after this number. An account that is open only gets the new lapse. */
+  open(id: string, after: number, lapse: Lapse): void {
+    const known = this.#accounts.get(id);
+    if (known?.lapse === lapse) return;
+    if (known !== undefined) this.#audit(id, known);
+    this.#accounts.set(id, { auditedTo: Math.min(after, known?.auditedTo ?? after), lapse, isTold: false });
+    this.#isSettled = false;
+  }
+
+  close(id: string): void {
+    this.#accounts.delete(id);
+  }
+
+  /** The devices that are entitled to new rumors, and have no subscription. */
+  get absent(): readonly string[] {
+    const absent: string[] = [];
+    for (const [id, { lapse }] of this.#accounts)
+      if (lapse !== 'not-mutual' && this.#peers.get(id)?.isSubscriber !== true) absent.push(id);
+    return absent;
+  }
+
+  audit(): void {
+    if (this.#isSettled) return;
+    this.#isSettled = true;
+    for (const [id, account] of this.#accounts) {
+      if (account.auditedTo < this.#newestOwn) this.#audit(id, account);
+      this.#isSettled &&= account.auditedTo >= this.#newestOwn;
+    }
+  }
+
+  /** The pal's backlog is about to end, up to the rumor with the number `last`. */
+  ending(pal: Peer, why: BacklogEnd, last: number): void {
+    const account = this.#accounts.get(pal.id);
+    if (account === undefined) return;
+    this.#audit(pal.id, account);
+    const siblings = this.#siblingsOf(pal.id);
+    for (const slot of this.#ownAfter(account.auditedTo, last)) {
+      if (this.#peers.has(pal, slot) || !this.#peers.isFor(pal, slot)) continue;
+      if (this.#mayHave(pal, slot)) this.#port.count(this.#numberOf(slot), 'unacknowledged', pal.id);
+      else if (!this.#reachesAny(siblings, slot)) this.#count(slot, why, pal.id);
+    }
+    account.auditedTo = Math.max(account.auditedTo, last);
+    if (why !== 'skipped') account.lapse = why;
+    // The person's other devices outlast this one's evidence.
+    const settledTo = Math.max(pal.cursor, pal.sentTo);
+    for (const { id } of siblings) {
+      const other = this.#accounts.get(id);
+      if (other !== undefined && other.auditedTo >= pal.since) other.auditedTo = Math.max(other.auditedTo, settledTo);
+    }
+  }
+
+  #audit(id: string, account: Account): void {
+    const pal = this.#peers.get(id);
+    const hasBacklog = pal?.isDurable === true;
+    const to = hasBacklog ? pal.cursor : this.#rumors.last;
+    if (to <= account.auditedTo) return;
+    const rumors = this.#rumors;
+    const last = account.isTold ? 0 : Math.min(to, this.#newestOwn);
+    for (let number = rumors.from(account.auditedTo + 1); number <= last; number = rumors.from(number + 1)) {
+      const slot = rumors.slotOf(number);
+      if (!this.#isOwn(slot) || (pal !== undefined && this.#isExplained(pal, slot))) continue;
+      const isInBacklog = hasBacklog && number > pal.since;
+      if (isInBacklog) this.#count(slot, 'unexplained', id);
+      else if (this.#isKnownOwn(slot) && !this.#reachesAny(this.#siblingsOf(id), slot)) this.#lapsed(id, account, slot);
+    }
+    account.auditedTo = to;
+  }
+
+  #lapsed(id: string, account: Account, slot: number): void {
+    const number = this.#numberOf(slot);
+    // One device of a person stands for all.
+    const isLapsed = (device: string): boolean => this.#accounts.has(device) && !this.#peers.get(device)?.isDurable;
+    if (!this.#port.devicesOf(id).some((other) => other < id && isLapsed(other)))
+      this.#port.count(number, account.lapse, id);
+    account.isTold = account.lapse === 'not-mutual' || account.lapse === 'many-friends';
+  }
+
+  /** A cursor passes a rumor that has left the journal if the pal finds it in the outbox. */
+  #isExplained(pal: Peer, slot: number): boolean {
+    return this.#peers.has(pal, slot) || this.#isAtRelay(pal, slot);
+  }
+
+  /** The writer of an outbox cannot know which envelopes a reader has fetched. */
+  #mayHave(pal: Peer, slot: number): boolean {
+    return this.#numberOf(slot) <= pal.sentTo || this.#isAtRelay(pal, slot);
+  }
+
+  #isAtRelay(pal: Peer, slot: number): boolean {
+    return this.#peers.isInOutboxFor(pal, slot) && this.#peers.readsOutbox(pal.id);
+  }
+
+  #reachesAny(devices: readonly Peer[], slot: number): boolean {
+    return devices.some((device) => this.#peers.has(device, slot) || this.#peers.lacks(device, slot));
+  }
+
+  #siblingsOf(id: string): readonly Peer[] {
+    return this.#port.devicesOf(id).flatMap((other) => (other === id ? [] : (this.#peers.get(other) ?? [])));
+  }
+
+  *#ownAfter(after: number, last: number): Generator<number> {
+    const rumors = this.#rumors;
+    for (let number = rumors.from(after + 1); number <= last; number = rumors.from(number + 1))
+      if (this.#isOwn(rumors.slotOf(number))) yield rumors.slotOf(number);
+  }
+
+  /** Whether the rumor is meant to travel, and may be an own one. */
+  #isOwn(slot: number): boolean {
+    const { source, hold, reach } = this.#rumors;
+    return (source[slot] === 0 || source[slot] === FRIEND) && hold[slot] !== Hold.stays && reach[slot] !== 0;
+  }
+
+  #isKnownOwn(slot: number): boolean {
+    return this.#rumors.source[slot] === 0 || this.#port.isOpen(this.#numberOf(slot));
+  }
+
+  #count(slot: number, fate: BacklogEnd | Lapse, peer: string): void {
+    this.#port.count(this.#numberOf(slot), this.#isKnownOwn(slot) ? fate : 'unacknowledged', peer);
+  }
+
+  #numberOf(slot: number): number {
+    return this.#rumors.numbers[slot] ?? 0;
+  }
+}

@@ -1,0 +1,221 @@
+/**
+ * The conservation law of own rumors: each waits, is confirmed by evidence, is retracted, or is counted as stranded.
+ * The audit reads the log and the cursors, so code that strands a rumor need not know that it does. This file follows
+ * each rumor until one peer has it, and backlog-audit.ts follows each friend. Sans-I/O.
+ */
+import { BacklogAudit, type BacklogEnd, type Lapse } from './backlog-audit.ts';
+import type { Peer } from './peer.ts';
+import type { RumorLog } from './rumor-log.ts';
+import { RECENT_SECONDS } from './rumor-sender.ts';
+import { Hold } from './rumor-table.ts';
+import { OUTBOX, RETENTION_SECONDS, type TopicPeers } from './topic-peers.ts';
+
+/** A rumor that is `unacknowledged` may have arrived, and one that is `overdue` still can. */
+export type Fate = BacklogEnd | Lapse | 'no-reader' | 'evicted' | 'unacknowledged' | 'overdue';
+
+export interface Stranded {
+  readonly fate: Fate;
+  /** Set if the rumors miss one friend. Otherwise they have reached nobody. */
+  readonly peer: string | undefined;
+  readonly count: number;
+}
+
+export interface FatesPort {
+  /** Whether the app itself offers the rumor to a later subscriber, as it does an item or a logged call. */
+  catchesUp?(id: Uint8Array): boolean;
+  /** The present devices of the person who owns or owned this one. */
+  devicesOf?(id: string): readonly string[];
+}
+
+export class OwnFates {
+  /** The number of the newest rumor that this run has published; 0 if there is none. */
+  newest = 0;
+  readonly friends: BacklogAudit;
+  readonly #log: RumorLog<unknown>;
+  readonly #peers: TopicPeers;
+  readonly #port: FatesPort;
+  /** The rumors that no peer has, by ascending number, each with whether the end of a backlog has counted it. */
+  readonly #open = new Map<number, boolean>();
+  readonly #counts = new Map<string, Stranded>();
+  /** No later rumor was sent to a subscriber that has left. */
+  #sentTo = 0;
+  /** An audit has seen the rumors up to this number. */
+  #seenTo = 0;
+  #overdueTo = 0;
+  #firstOfRun = Infinity;
+  #isRunHeard = false;
+
+  constructor(log: RumorLog<unknown>, peers: TopicPeers, port: FatesPort) {
+    this.#log = log;
+    this.#peers = peers;
+    this.#port = port;
+    this.friends = new BacklogAudit(log.rumors, peers, {
+      devicesOf: (id) => port.devicesOf?.(id) ?? [],
+      isOpen: (number) => this.#open.has(number),
+      count: (number, fate, peer) => {
+        this.#count(number, fate, peer);
+        // A former friend is no excuse for a rumor that reaches nobody.
+        if (fate !== 'not-mutual' && this.#open.has(number)) this.#open.set(number, true);
+      },
+    });
+  }
+
+  /** The number of rumors that no peer has, and that the app would not offer again. */
+  get unheardCount(): number {
+    return [...this.#open.keys()].filter((number) => this.isUnheard(number)).length;
+  }
+
+  /** Whether this run has published rumors, and none of them has left the node. */
+  get isRunUnsent(): boolean {
+    const sentTo = Math.max(this.#sentTo, ...this.#peers.devices().map((peer) => peer.sentTo));
+    return this.newest > 0 && sentTo < this.#firstOfRun && !this.#isRunHeard;
+  }
+
+  /** Whether the rumor is an own one that no peer has, and that no count includes. */
+  isUnheard(number: number): boolean {
+    return this.#open.get(number) === false && this.#stateOf(number) !== 'confirmed' && !this.#catchesUp(number);
+  }
+
+  published(number: number): void {
+    this.#open.set(number, false);
+    this.#firstOfRun = Math.min(this.#firstOfRun, number);
+    this.newest = number;
+    this.friends.published(number);
+  }
+
+  /** The publication has failed, and its caller knows. */
+  withdrawn(number: number): void {
+    this.#open.delete(number);
+  }
+
+  /** Ends recovery. Earlier runs have judged all rumors that are in no backlog. */
+  restored(): void {
+    const { rumors } = this.#log;
+    const pals = this.#peers.devices();
+    const first = Math.min(...pals.map(({ cursor }) => cursor)) + 1;
+    for (let number = rumors.from(first); number <= rumors.last; number = rumors.from(number + 1))
+      if (rumors.source[rumors.slotOf(number)] === 0) this.#open.set(number, false);
+    this.friends.published(rumors.last);
+    for (const { id, cursor } of pals) this.friends.open(id, cursor, 'unexplained');
+  }
+
+  /**
+   * @param last a new pal may still get the rumors after this number
+   * @returns when the next audit is due, in ms since 1970
+   */
+  audit(last: number, nowMs: number): number {
+    this.friends.audit();
+    const judgedTo = Math.min(last, this.#log.written);
+    const first = Math.max(this.#seenTo + 1, this.#firstOfRun);
+    this.#seenTo = Math.max(this.#seenTo, judgedTo);
+    for (let number = first; number <= judgedTo && this.#open.size > 0; number += 1) this.#judge(number, nowMs);
+    // Backlogs are served in order, so this can end at the first rumor that waits.
+    for (const number of this.#open.keys()) {
+      if (number > judgedTo) break;
+      if (!this.#judge(number, nowMs)) return Math.min(this.#offeredUntilMs(number, nowMs), this.#countOverdue(nowMs));
+    }
+    return Infinity;
+  }
+
+  /** The log is about to evict this rumor. */
+  evicting(number: number): void {
+    if (this.isUnheard(number)) {
+      const isSent = number <= this.#sentTo || this.#peers.devices().some(({ sentTo }) => number <= sentTo);
+      this.#count(number, isSent ? 'unacknowledged' : 'evicted');
+    }
+    this.#open.delete(number);
+  }
+
+  /** The peer's Acks are about to be forgotten. */
+  leaving(peer: Peer): void {
+    const { rumors } = this.#log;
+    this.#sentTo = Math.max(this.#sentTo, peer.sentTo);
+    for (const number of this.#open.keys()) {
+      const slot = rumors.slotOf(number);
+      if (slot >= 0 && this.#isConfirmedBy(peer, slot)) this.#confirm(number);
+    }
+  }
+
+  /** Returns the counts since the last call. */
+  take(): readonly Stranded[] {
+    if (this.#counts.size === 0) return [];
+    const counts = [...this.#counts.values()];
+    this.#counts.clear();
+    return counts;
+  }
+
+  /** @returns whether the rumor's fate is decided */
+  #judge(number: number, nowMs: number): boolean {
+    if (!this.#open.has(number)) return true;
+    const state = this.#stateOf(number);
+    if (state === 'waiting' || (state === 'stranded' && this.#offeredUntilMs(number, nowMs) < Infinity)) return false;
+    if (state === 'confirmed') this.#confirm(number);
+    else if (state === 'gone') this.#count(number, 'unexplained');
+    else if (this.#open.get(number) === false)
+      this.#count(number, number <= this.#sentTo ? 'unacknowledged' : 'no-reader');
+    this.#open.delete(number);
+    return true;
+  }
+
+  #confirm(number: number): void {
+    this.#open.delete(number);
+    this.#isRunHeard ||= number >= this.#firstOfRun;
+  }
+
+  #stateOf(number: number): 'confirmed' | 'waiting' | 'stranded' | 'gone' {
+    const { rumors } = this.#log;
+    const slot = rumors.slotOf(number);
+    if (slot < 0) return 'gone';
+    if (rumors.hold[slot] === Hold.stays) return 'confirmed';
+    let isWaiting = false;
+    for (const peer of this.#peers.all()) {
+      if (this.#isConfirmedBy(peer, slot)) return 'confirmed';
+      isWaiting ||= peer.id !== OUTBOX && number > peer.cursor && this.#peers.isFor(peer, slot);
+    }
+    return isWaiting ? 'waiting' : 'stranded';
+  }
+
+  /** The outbox's cursor also passes rumors without readers, so it is no evidence by itself. */
+  #isConfirmedBy(peer: Peer, slot: number): boolean {
+    return peer.id !== OUTBOX && (this.#peers.has(peer, slot) || this.#peers.isInOutboxFor(peer, slot));
+  }
+
+  /** Until when any new subscriber of a public topic gets the rumor; `Infinity` if none does. */
+  #offeredUntilMs(number: number, nowMs: number): number {
+    const { isPublic, privateTo } = this.#log;
+    const untilMs = this.#afterMs(number, RECENT_SECONDS);
+    return isPublic && number > privateTo && nowMs < untilMs ? untilMs : Infinity;
+  }
+
+  /** Counts the waiting rumors whose retention has ended. @returns when that of the next one ends */
+  #countOverdue(nowMs: number): number {
+    const { rumors } = this.#log;
+    for (let number = rumors.from(this.#overdueTo + 1); number <= rumors.last; number = rumors.from(number + 1)) {
+      if (this.#open.has(number)) {
+        const endMs = this.#afterMs(number, RETENTION_SECONDS);
+        if (nowMs < endMs) return endMs;
+        if (this.isUnheard(number)) this.#count(number, 'overdue');
+      }
+      this.#overdueTo = number;
+    }
+    return Infinity;
+  }
+
+  /** The first time at which the rumor is older than this. */
+  #afterMs(number: number, ageSeconds: number): number {
+    const { rumors } = this.#log;
+    return 1_000 * ((rumors.seconds[rumors.slotOf(number)] ?? 0) + ageSeconds + 1);
+  }
+
+  #catchesUp(number: number): boolean {
+    const { rumors } = this.#log;
+    const slot = rumors.slotOf(number);
+    return slot >= 0 && this.#port.catchesUp?.(rumors.idOf(slot)) === true;
+  }
+
+  #count(number: number, fate: Fate, peer?: string): void {
+    if (this.#catchesUp(number)) return;
+    const key = `${fate} ${peer}`;
+    this.#counts.set(key, { fate, peer, count: (this.#counts.get(key)?.count ?? 0) + 1 });
+  }
+}

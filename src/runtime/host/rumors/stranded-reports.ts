@@ -1,0 +1,61 @@
+/** Runs the audit of an agent's own rumors, and turns its counts into the event `stranded`. I/O adapter. */
+import type { Fate, Stranded } from '../../exchange/own-fates.ts';
+import type { PeerId } from '../../../base/ids.ts';
+import { strandedEvent, type StrandedCode } from '../../../base/stranded-event.ts';
+import type { AgentRumorsPort, ExchangeIoAdapter } from './exchange-io-adapter.ts';
+
+/** These describe a state of the app, so a run has one event for each. `explain` still counts all. */
+const STATES: ReadonlySet<StrandedCode> = new Set(['alone', 'not-durable', 'on-watch']);
+/** Neither `durable: false` nor `onWatch` is the cause of these. */
+const UNCONDITIONAL: ReadonlySet<Fate> = new Set(['unacknowledged', 'unexplained', 'overdue', 'not-mutual']);
+
+export class StrandedReports {
+  readonly #port: AgentRumorsPort;
+  readonly #io: ExchangeIoAdapter;
+  readonly #toldStates = new Set<StrandedCode>();
+
+  constructor(port: AgentRumorsPort, io: ExchangeIoAdapter) {
+    this.#port = port;
+    this.#io = io;
+  }
+
+  /** Reports the counts since the last call. */
+  flush(): void {
+    const { fates, losses } = this.#io.exchange;
+    // The log has lost the ids of these rumors, and some may have been versions of items.
+    if (losses.unheard > 0 && !this.#io.catchesUpAll) {
+      const fate = this.#io.offers.view === undefined ? 'evicted' : 'unacknowledged';
+      this.#report({ fate, peer: undefined, count: losses.unheard });
+    }
+    losses.unheard = 0;
+    for (const stranded of fates.take()) this.#report(stranded);
+  }
+
+  /** Reports the rumors that no friend and no relay has at the app's close. */
+  closing(): void {
+    const { exchange, outbox, catchesUpAll } = this.#io;
+    const count = catchesUpAll ? 0 : exchange.fates.unheardCount + (outbox?.unconfirmed ?? 0);
+    if (count === 0) return;
+    const { keepsRumors, friends } = this.#port;
+    const isHasty = exchange.fates.isRunUnsent && keepsRumors && !friends.isAlone() && !friends.hasBackedOff();
+    this.#port.report({ type: 'event', event: strandedEvent(isHasty ? 'closed-unheard' : 'closed', count) });
+  }
+
+  #report(stranded: Stranded): void {
+    const peer = stranded.peer as PeerId | undefined;
+    const code = this.#codeOf(stranded.fate, peer);
+    const isRepeated = peer === undefined && this.#toldStates.has(code);
+    if (peer === undefined && STATES.has(code)) this.#toldStates.add(code);
+    const event = strandedEvent(code, stranded.count, peer);
+    this.#port.report({ type: 'event', event, ...(isRepeated && { only: 'problems' }) });
+  }
+
+  #codeOf(fate: Fate, peer: PeerId | undefined): StrandedCode {
+    const { friends, keepsRumors, runner } = this.#port;
+    if (peer !== undefined && friends.isBlocked(peer)) return 'blocked';
+    if (UNCONDITIONAL.has(fate)) return fate;
+    if (!keepsRumors) return 'not-durable';
+    if (fate === 'no-reader' && !this.#io.exchange.parts.log.isPublic && friends.isAlone()) return 'alone';
+    return runner.traits.answersWatches ? 'on-watch' : fate;
+  }
+}
