@@ -78,6 +78,16 @@ describe('messages', () => {
     await end(ann);
   });
 
+  test('with --stdin a line that nobody gets ends the command with 1', async () => {
+    const ann = await up('--topic', 'other');
+    const bob = await up('--stdin', '-c', ann.address);
+    bob.write('unheard');
+    bob.hangUp();
+    expect(await bob.ended).toEqual({ code: 1, signal: null });
+    expect(bob.errors).toMatch(/^Not delivered: nobody has confirmed 1 message\.$/m);
+    await end(ann);
+  });
+
   test('control characters in a message do not reach the terminal', async () => {
     const ann = hearsay('up', '-P', '0', '-d', newDir());
     await complains(ann, /Saving to/);

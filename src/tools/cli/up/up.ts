@@ -91,6 +91,7 @@ class UpSession {
   readonly #shutdown: Shutdown;
   readonly #listeners$ = new ReplaySubject<void>(1);
   #sentAll = true;
+  #hasSentInput = false;
 
   constructor(
     node: HearsayNode,
@@ -148,8 +149,13 @@ class UpSession {
     );
     // The gossip config saved by an earlier run applies, except for the fields that this run's flags set.
     if (Object.keys(chosen).length > 0) await app.poke('gossip-config', chosen);
-    app.events$.subscribe(({ name, peer = '', count = 0 }) => {
-      if (name !== 'undelivered') return;
+    app.events$.subscribe(({ name, peer, count = 0, value }) => {
+      const reachesNobody = name === 'stranded' && peer === undefined && value !== 'overdue';
+      if (reachesNobody && this.#hasSentInput) {
+        this.#sentAll = false;
+        this.#output.warn(`Not delivered: nobody has confirmed ${count} ${count === 1 ? 'message' : 'messages'}.`);
+      }
+      if (name !== 'undelivered' || peer === undefined) return;
       this.#sentAll &&= this.#given.stdin !== true;
       this.#output.undelivered(peer, count);
     });
@@ -226,7 +232,9 @@ class UpSession {
     for await (const text of lines) {
       if (this.#given.outbox !== true) await (firstListener ??= this.#waitForListener());
       if (this.#shutdown.isRequested) return;
-      if (text !== '') await this.#send(app, text);
+      if (text === '') continue;
+      this.#hasSentInput = true;
+      await this.#send(app, text);
     }
   }
 
