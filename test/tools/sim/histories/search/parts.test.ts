@@ -64,7 +64,15 @@ test('a printed history can be read again', () => {
 async function shrunk(failing: History, fails: (history: History) => boolean): Promise<History> {
   async function run(history: History): Promise<Outcome> {
     const violation = { promise: fails(history) ? 'order' : 'once', text: '' } as const;
-    return { history, violation, stepsTaken: history.steps.length, features: [], duties: {}, lines: [] };
+    return {
+      history,
+      violation,
+      stepsTaken: history.steps.length,
+      features: [],
+      duties: {},
+      falseAlarms: [],
+      lines: [],
+    };
   }
   return (await shrink(await run(failing), run)).history;
 }

@@ -2,6 +2,7 @@
 import type { History } from './history.ts';
 import type { Violation } from './model/ledger.ts';
 import { checkArrivals } from './model/safety.ts';
+import { falseAlarms } from './model/stranded.ts';
 import { BOUNDS } from './tables/bounds.ts';
 import { begin } from './world/beginning.ts';
 import { end } from './world/ending.ts';
@@ -17,6 +18,8 @@ export interface Outcome {
   readonly features: readonly string[];
   /** The number of duties that were kept, broken, or excused under each name. */
   readonly duties: Readonly<Record<string, number>>;
+  /** See `falseAlarms`. */
+  readonly falseAlarms: readonly string[];
   readonly lines: readonly string[];
 }
 
@@ -50,5 +53,14 @@ export async function run(history: History, isLogged: boolean = false): Promise<
   await world.until(() => false, 1);
   const settings = Object.keys(history.settings).filter((name) => !(name in BOUNDS) || PROBES.reached.has(name));
   const features = [...settings, ...world.used];
-  return { history, violation: ledger.violation, stepsTaken, features, duties, lines: world.lines };
+  const alarms = ledger.violation === undefined ? falseAlarms(ledger) : [];
+  return {
+    history,
+    violation: ledger.violation,
+    stepsTaken,
+    features,
+    duties,
+    falseAlarms: alarms,
+    lines: world.lines,
+  };
 }

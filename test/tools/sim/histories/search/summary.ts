@@ -6,6 +6,7 @@ import { canMeet, FEATURES } from './tables/features.ts';
 import type { Result } from './worker.ts';
 
 const MAX_NAMED_PAIRS = 40;
+const MAX_NAMED_SEEDS = 10;
 
 const pairsOf = (names: readonly string[]): readonly string[] =>
   names.flatMap((a) => names.flatMap((b) => (a < b && canMeet(a, b) ? `${a}+${b}` : [])));
@@ -14,14 +15,17 @@ export class Summary {
   readonly failed: number[] = [];
   /** Of seeds for a feature or a pair, and of duties for a verdict. */
   readonly #counts = new Map<string, number>();
+  /** By code, the seed of each device that has printed a loss of lines which all arrived. */
+  readonly #falseAlarms = new Map<string, number[]>();
   #seeds = 0;
   #duties = 0;
   #cpuMs = 0;
 
-  add({ history, violation, features, duties, cpuMs }: Result): void {
+  add({ history, violation, features, duties, falseAlarms, cpuMs }: Result): void {
     this.#seeds += 1;
     this.#cpuMs += cpuMs;
     if (violation !== undefined) this.failed.push(history.seed);
+    for (const code of falseAlarms) this.#falseAlarms.set(code, [...(this.#falseAlarms.get(code) ?? []), history.seed]);
     for (const name of [...features, ...pairsOf(features)]) this.#counts.set(name, this.count(name) + 1);
     for (const [name, count] of Object.entries(duties)) {
       this.#counts.set(name, this.count(name) + count);
@@ -42,6 +46,9 @@ export class Summary {
     const counted = (names: readonly string[]): string => names.map((name) => `${name} ${this.count(name)}`).join(', ');
     const possible = pairsOf(FEATURES);
     const unmet = possible.filter((pair) => this.count(pair) === 0);
+    const alarms = [...this.#falseAlarms].map(
+      ([code, seeds]) => `${code} ${seeds.length} (seeds ${seeds.slice(0, MAX_NAMED_SEEDS).join(' ')})`,
+    );
     return [
       `Seeds that reached a bound: ${counted(Object.keys(BOUNDS))}`,
       `Pairs of features that met: ${possible.length - unmet.length} of ${possible.length}`,
@@ -49,6 +56,7 @@ export class Summary {
       `Duties: ${this.#duties}, ${counted(['kept', 'broken'])}`,
       `Excused, and somebody was told: ${counted(excuses(true))}`,
       `Excused, and nobody was told (${(100 * this.silentShare).toFixed(1)} %): ${counted(excuses(false))}`,
+      `Devices that printed a loss of lines which all arrived: ${alarms.join(', ') || 'none'}`,
       `${this.failed.length} of ${this.#seeds} histories fail, with ${Math.round(this.#cpuMs / this.#seeds)} ms of CPU each.`,
     ].join('\n');
   }

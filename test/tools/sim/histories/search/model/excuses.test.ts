@@ -123,6 +123,25 @@ const CASES: Readonly<Record<string, Case>> = {
     meet(bob, cat);
     yield lacks(cat, write(bob, 'line'));
   },
+  *barred({ ledger, ann, bob, cat, write, tell, lacks }) {
+    const line = write(bob, 'line');
+    bob.sees(ledger.tick(), { ...bob.policy, tell: 'family' });
+    tell(bob, 'stranded', { peer: cat, code: 'excluded' });
+    yield* [lacks(cat, line), lacks(ann, line)];
+  },
+  *'not-yet-mutual'({ ledger, ann, bob, cat, write, tell, lacks }) {
+    for (const friend of [ann, cat]) ledger.choose(friend, 'friends', 'Bob', true);
+    const line = write(bob, 'line');
+    tell(bob, 'stranded', { peer: cat, code: 'not-mutual' });
+    yield* [lacks(cat, line), lacks(ann, line)];
+  },
+  *unblocked({ ledger, ann, bob, cat, write, tell, lacks }) {
+    for (const friend of [ann, cat])
+      for (const blocked of [[bob], []]) friend.sees(ledger.tick(), { ...friend.policy, blocked });
+    const line = write(bob, 'line');
+    tell(cat, 'missed', { peer: bob, code: 'unblocked' });
+    yield* [lacks(cat, line), lacks(ann, line)];
+  },
   'long-device-list': namesOneFriend,
   unanswered(scene) {
     scene.restore(scene.ann);

@@ -6,7 +6,7 @@ import { Phone, type List } from './phone.ts';
 export type PromiseName =
   | ('arrives' | 'closing' | 'no-needless-loss' | 'audience' | 'once' | 'no-echo' | 'order' | 'refused-stays')
   | ('no-stale' | 'stays-withdrawn' | 'can-withdraw' | 'choice-holds')
-  | ('adds-up' | 'closes' | 'says-why' | 'explains' | 'streams' | 'confirmed')
+  | ('accounted' | 'adds-up' | 'closes' | 'says-why' | 'explains' | 'streams' | 'confirmed')
   | ('links' | 'rests' | 'call-works' | 'no-crash');
 
 export interface Violation {

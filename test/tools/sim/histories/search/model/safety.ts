@@ -133,8 +133,9 @@ export function checkScreen(ledger: Ledger, reader: Phone): void {
   }
 }
 
-/** Telling the user does not justify a loss far from any bound. */
-export function checkReport(ledger: Ledger, phone: Phone, { name, reason }: Report): void {
+/** Telling the user does not justify a loss that has no cause, or that is far from any bound. */
+export function checkReport(ledger: Ledger, phone: Phone, { name, reason, code, peer }: Report): void {
+  if (code === 'unexplained') ledger.broke('accounted', `${phone.name} cannot explain a loss for ${peer?.name}`);
   const { quotaBytes, MAX_CHAIN_BYTES, MAX_RUMORS, maxPayloadWindowBytes } = ledger.settings;
   const size = MAX_CHAIN_BYTES ?? MAX_RUMORS ?? maxPayloadWindowBytes;
   if (name === 'outbox-trimmed' && ((reason === 'quota' && !quotaBytes) || (reason === 'size' && !size)))

@@ -1,0 +1,43 @@
+/** Holds the event `stranded` to its word: it counts what an author's device gives up, and prints no false alarm. */
+import { isQuietStranded } from '../../../../../../src/base/stranded-event.ts';
+import type { Duty } from './gaps.ts';
+import type { Ledger, Message } from './ledger.ts';
+import type { Phone, Report } from './phone.ts';
+import { admits, type Way } from './reach.ts';
+
+/** The audit sees no stem, and a device can report only while it has its disk. */
+export const isAudited = ({ ledger, message: { by, tick } }: Duty): boolean =>
+  !ledger.settings.pass && !by.isLost && by.rolledBackAt < tick;
+
+/** Whether the author's device has barred the first friend on the way, who never got the line, without an event. */
+export function lacksCount(duty: Duty, way: Way): boolean {
+  const { message } = duty;
+  const [, friend] = way;
+  if (message.kind !== 'line' || friend === undefined || !isAudited(duty)) return false;
+  if (isStranded(duty, way, message.tick)) return false;
+  const hasArrived = [...message.holders.keys()].some(({ person }) => person === friend);
+  return !hasArrived && message.by.policies(message.tick).some((policy) => !admits(policy, 'tell', friend, message));
+}
+
+/** Whether the author's device has counted messages that miss the first friend on the way. */
+export const isStranded = ({ message }: Duty, [, friend]: Way, after: number): boolean =>
+  message.by.reports.some(({ name, tick, peer }) => name === 'stranded' && tick > after && peer?.person === friend);
+
+/** The codes that were printed although all their lines have arrived, once for each device. */
+export function falseAlarms(ledger: Ledger): readonly string[] {
+  return ledger.phones.flatMap((phone) => {
+    const printed = phone.reports.filter(
+      ({ name, code }) => name === 'stranded' && !isQuietStranded({ name, value: code }),
+    );
+    return [...new Set(printed.filter((report) => haveArrived(ledger, phone, report)).map(({ code = '' }) => code))];
+  });
+}
+
+function haveArrived(ledger: Ledger, author: Phone, { tick, peer }: Report): boolean {
+  const isDue = (line: Message): boolean =>
+    peer === undefined || author.policies(line.tick, line.tick).some((one) => admits(one, 'tell', peer.person, line));
+  const isReader = (phone: Phone): boolean => (peer === undefined ? phone !== author : phone.person === peer.person);
+  return ledger.messages
+    .filter((one) => one.kind === 'line' && one.by === author && one.state !== 'refused' && one.tick < tick)
+    .every((line) => !isDue(line) || [...line.holders.keys()].some(isReader));
+}
