@@ -73,7 +73,7 @@ const RUNS = {
     },
   },
   delivery: {
-    options: { seed: FAULTS.seed, build: { type: 'string', default: root } },
+    options: { seed: FAULTS.seed, part: { type: 'string' }, build: { type: 'string', default: root } },
     async run(values) {
       const { runDelivery } = await import('./delivery.js');
       return runDelivery({ ...values, progress: console.error });
