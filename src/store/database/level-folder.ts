@@ -248,11 +248,11 @@ async function withStoreErrors<T>(dir: string, work: () => Promise<T>): Promise<
       throw failed(dir, `The file system of ${dir} cannot lock files, and a node needs that. Use another disk.`, error);
     const advice =
       message === HELD_HERE
-        ? 'It runs in this process. If a module was reloaded, keep the node and replace the app: see docs/guides/servers.md#reloads in the package.'
-        : `\`hearsay status --dir "${dir}"\` shows its process id.`;
+        ? ' That is this process. If a module was reloaded, keep the node and replace the app: see docs/guides/servers.md#reloads in the package.'
+        : '';
     throw new HearsayError('HEARSAY_LOCKED', {
       field: 'dir',
-      message: `Another node is using the directory ${dir}. ${advice}`,
+      message: `Another node is using the directory ${dir}. \`hearsay status --dir "${dir}"\` shows its process id.${advice}`,
       value: dir,
       cause: error,
     });
