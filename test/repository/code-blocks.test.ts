@@ -58,7 +58,7 @@ const CONTEXT = `
   })
     .flatMap(([type, names]) => names.split(' ').map((name) => `declare const ${name}: ${type};`))
     .join('\n')}
-  ${['@blocknote/*', '@tiptap/*', 'codemirror', 'express', 'quill*', 'svelte/store', 'y-*', 'react-dom/client', '*.jsx', '*/store.js', '*/share.js'].map((name) => `declare module '${name}';`).join('\n')}
+  ${['@blocknote/*', '@tiptap/*', 'codemirror', 'express', 'quill*', 'svelte/store', 'y-*', 'react-dom/client', '*.jsx', '*/store.js', '*/share.js', '*/service.mjs', '*/gossip.mjs'].map((name) => `declare module '${name}';`).join('\n')}
 `;
 const JAVASCRIPT_OPTIONS = {
   allowJs: true,
