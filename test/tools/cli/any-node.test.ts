@@ -33,8 +33,6 @@ test('the command shows and changes a node that an app started', async () => {
   await app.poke('say', 'hi');
 
   expect((await run(['pals', 'list', '-d', dir])).output).toEqual([`${bob.id}  mutual  connected`]);
-  await ann.pals.meet(bob.id, ['a\u001b[2J\nb']);
-  expect((await run(['pals', 'list', '-d', dir])).output).toEqual([`${bob.id}  mutual  connected  [a·[2J·b]`]);
   expect((await run(['config', 'set', 'hops', '3', '-d', dir])).output).toEqual(['hops 3']);
   expect(app.peek('/x/~/gossip/config')).toMatchObject({ hops: 3 });
   const { output } = await run(['status', '-d', dir]);
@@ -49,6 +47,8 @@ test('the command shows and changes a node that an app started', async () => {
   expect((await run(['status', '-d', other])).output).toContainEqual(
     expect.stringMatching(new RegExp(`^link +${ann.id}, .* at ws://127\\.0\\.0\\.1:\\d+$`)),
   );
+  await ann.pals.meet(bob.id, ['a\u001b[2J\nb']);
+  expect((await run(['pals', 'list', '-d', dir])).output).toEqual([`${bob.id}  mutual  connected  [a·[2J·b]`]);
 });
 
 /** Starts a node with an admin and a pal that is no admin. Each `ask` runs `hearsay config` for its app `notes`. */
