@@ -3,6 +3,7 @@
  * clocks that differ by two days. A start, or a jump of the system's clock, ends the confirmation.
  */
 import { isVirtual, processClock, systemClock, type Clock } from './clock.ts';
+import { DELETION_LAG_MS, type ConfirmedTime } from './confirmed-time.ts';
 
 /** A smaller step ahead, such as one by NTP, deletes little before its time (our choice). */
 const JUMP_MS = 3_600_000;
@@ -49,14 +50,18 @@ export function isConfirmed(clock: Clock | undefined): boolean {
   return !(clock instanceof ConfirmedClock) || clock.doubtMs === 0;
 }
 
-/** The time by which data may be deleted, in ms since 1970. It is 0 until the first handshake. */
-export function confirmedNow(clock: Clock): number {
-  return Math.max(0, clock.now() - (clock instanceof ConfirmedClock ? clock.doubtMs : 0));
+/** The time by which data may be deleted. */
+export function confirmedNow(clock: Clock): ConfirmedTime {
+  return Math.max(0, clock.now() - lagOf(clock)) as ConfirmedTime;
 }
 
 /** The local time at which {@link confirmedNow} reaches this one, unless a handshake comes first. */
 export function localTimeOf(clock: Clock, confirmedMs: number): number {
-  return confirmedMs + (clock instanceof ConfirmedClock ? clock.doubtMs : 0);
+  return confirmedMs + lagOf(clock);
+}
+
+function lagOf(clock: Clock): number {
+  return clock instanceof ConfirmedClock ? clock.doubtMs + DELETION_LAG_MS : 0;
 }
 
 /** Calls back whenever a handshake ends a doubt. @returns a function that stops that */

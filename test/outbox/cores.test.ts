@@ -1,5 +1,6 @@
 /** The pure parts of the outbox: the own chain, its mirror at a relay, a reader's position, contacts and references. */
 import { describe, expect, test } from '@jest/globals';
+import type { ConfirmedTime } from '../../src/base/confirmed-time.ts';
 import fc from 'fast-check';
 import type { PeerId } from '../../src/base/ids.ts';
 import { BodyReferences, MAX_FOREIGN } from '../../src/outbox/core/body-references.ts';
@@ -61,7 +62,11 @@ describe('the own chain', () => {
     const chain = newChain();
     chain.add(draft([ann, bob], 10), 0);
     chain.add(draft([bob], 20), 0);
-    expect([chain.expired(9), chain.delete(chain.expired(10)), chain.expiresMs]).toEqual([[], [ann], 20]);
+    expect([
+      chain.expired(9 as ConfirmedTime),
+      chain.delete(chain.expired(10 as ConfirmedTime)),
+      chain.expiresMs,
+    ]).toEqual([[], [ann], 20]);
   });
 
   test('sheds only confirmed envelopes that are on no subject', () => {
@@ -276,7 +281,7 @@ describe('contacts', () => {
 
   test('hold the secrets of few strangers, follow them last, and push out no pal', () => {
     const contacts = newContacts();
-    contacts.review(new Set([ann]), 0);
+    contacts.review(new Set([ann]), 0, 0 as ConfirmedTime);
     contacts.received(ann, hello, []);
     for (let at = 0; at <= MAX_STRANGERS; at += 1) contacts.received(`${at}` as PeerId, hello, []);
     expect([contacts.all.size, [...contacts.followed(() => false).keys()].slice(0, 2)]).toEqual([
@@ -288,9 +293,9 @@ describe('contacts', () => {
   test('follow a former pal for as long as its pokes last', () => {
     const contacts = newContacts();
     contacts.received(ann, hello, []);
-    contacts.review(new Set([ann]), 0);
+    contacts.review(new Set([ann]), 0, 0 as ConfirmedTime);
     const isFollowed = [5, 5 + STANDING_MS, 6 + STANDING_MS].map((nowMs) => {
-      contacts.review(new Set(), nowMs);
+      contacts.review(new Set(), nowMs, nowMs as ConfirmedTime);
       return contacts.followed(() => false).has(ann);
     });
     expect(isFollowed).toEqual([true, true, false]);
@@ -312,7 +317,7 @@ describe('references to bodies', () => {
   test('never forget an own upload to make room', () => {
     const references = new BodyReferences([['own', { key: first, untilMs: 1, upload: 'stored' }]], () => undefined);
     for (let at = 0; at <= MAX_FOREIGN; at += 1) references.learn(`${at}`, first, false, 0);
-    expect([references.ids.length, references.of('0'), references.expire(1)]).toEqual([
+    expect([references.ids.length, references.of('0'), references.expire(1 as ConfirmedTime)]).toEqual([
       MAX_FOREIGN + 1,
       undefined,
       ['own'],

@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals';
+import type { ConfirmedTime } from '../../src/base/confirmed-time.ts';
 import type { PeerId } from '../../src/base/ids.ts';
 import { MailLedger, MAX_SENDERS, TICKET_LIFE_MS } from '../../src/outbox/mailbox/mail-ledger.ts';
 
@@ -30,8 +31,8 @@ test('tickets are bounded by sender, by the number of strangers and by age', () 
   const mail = newLedger();
   for (let at = 0; at < 200; at += 1) mail.received(ANN, { pokes: [ticket(at)] }, 0);
   for (let at = 0; at <= MAX_SENDERS; at += 1) mail.received(`${at}` as PeerId, { pokes: [ticket(1)] }, at + 1);
-  mail.trim(0, (peer) => peer === ANN);
+  mail.trim(0 as ConfirmedTime, (peer) => peer === ANN);
   expect([mail.unread(ANN).length, mail.all.has('0' as PeerId), mail.all.size]).toEqual([96, false, MAX_SENDERS + 1]);
-  mail.trim(2 * TICKET_LIFE_MS, () => true);
+  mail.trim((2 * TICKET_LIFE_MS) as ConfirmedTime, () => true);
   expect(mail.all.size).toBe(0);
 });

@@ -1,4 +1,5 @@
 /** The references by which one app lists bodies: its own uploads, and those that friends have listed. Sans-I/O. */
+import type { ConfirmedTime } from '../../base/confirmed-time.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { RUMOR_LIFE_MS } from './read-position.ts';
 
@@ -101,7 +102,7 @@ export class BodyReferences {
   }
 
   /** Forgets the old references to the uploads of others. @returns the ids of the own ones that are over */
-  expire(nowMs: number): readonly string[] {
+  expire(nowMs: ConfirmedTime): readonly string[] {
     if (nowMs < this.#expiresMs) return [];
     for (const [id, { untilMs }] of [...this.#foreign]) if (untilMs <= nowMs) this.set(id, undefined);
     const all = [...this.#own.values(), ...this.#foreign.values()];

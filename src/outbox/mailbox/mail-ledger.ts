@@ -2,6 +2,7 @@
  * The mailed pokes to and from each device. A sender lists a ticket until it has the receipt, and a recipient answers a
  * repeated list, so any box and any record of a recipient may be lost. Sans-I/O.
  */
+import type { ConfirmedTime } from '../../base/confirmed-time.ts';
 import type { PeerId } from '../../base/ids.ts';
 import { DAY_MS } from '../core/read-position.ts';
 import { MAX_MAILED, type MailFields } from '../format/introduction.ts';
@@ -159,7 +160,7 @@ export class MailLedger {
   }
 
   /** Forgets old tickets, and beyond the bound those of the strangers who wrote first. */
-  trim(nowMs: number, isPal: (peer: PeerId) => boolean): void {
+  trim(nowMs: ConfirmedTime, isPal: (peer: PeerId) => boolean): void {
     const senders = [...this.#records].filter(([, { received }]) => received.length > 0);
     const strangers = senders.length > MAX_SENDERS ? senders.filter(([peer]) => !isPal(peer)) : [];
     const surplus = strangers.sort(([, a], [, b]) => b.receivedMs - a.receivedMs).slice(MAX_SENDERS);

@@ -1,6 +1,7 @@
 /** Stores and erases the bodies of mailed pokes, and says whose introductions must list them. I/O adapter. */
 import type { Clock } from '../../base/clock.ts';
 import { confirmedNow } from '../../base/confirmed-clock.ts';
+import { hasPassed } from '../../base/confirmed-time.ts';
 import { primitives } from '../../base/crypto/index.ts';
 import { HALF_ID_BYTES, type PeerId } from '../../base/ids.ts';
 import type { Outcome } from '../writing/app-writer.ts';
@@ -70,7 +71,7 @@ export class MailWriter {
     this.#wanted = new Map(this.#port.apps().map((app) => [app, new Map(app.mailed.map((poke) => [poke.id, poke]))]));
     const byTopic = new Map([...this.#wanted].map(([{ topic }, pokes]) => [topic, pokes]));
     const isOver = ({ topic, id, untilMs }: SentPoke, to: PeerId): boolean =>
-      byTopic.get(topic)?.has(id) === false || untilMs <= confirmedNow(clock) || audiences.isShutOut(to);
+      byTopic.get(topic)?.has(id) === false || hasPassed(untilMs, confirmedNow(clock)) || audiences.isShutOut(to);
     for (const { topic, body } of records.mail.removeSent(isOver)) this.#port.uploadsOf(topic).retract(body, false);
     this.#checked.clear();
   }
@@ -122,7 +123,11 @@ export class MailWriter {
   /** Beyond a full list, pokes wait for the recipient's receipts. */
   #admit(topic: string, { to, id, untilMs }: MailedPoke): SentPoke | undefined {
     const { records, audiences, clock } = this.#port;
-    if (untilMs <= confirmedNow(clock) || audiences.isShutOut(to) || records.mail.unanswered(to).length >= MAX_MAILED)
+    if (
+      hasPassed(untilMs, confirmedNow(clock)) ||
+      audiences.isShutOut(to) ||
+      records.mail.unanswered(to).length >= MAX_MAILED
+    )
       return undefined;
     const sent = { topic, id, untilMs, body: hexOf(primitives().randomBytes(HALF_ID_BYTES)), at: [] };
     records.mail.add(to, sent);

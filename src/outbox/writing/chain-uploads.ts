@@ -1,6 +1,7 @@
 /** Seals the envelopes of the own chains, and makes each relay's outbox equal to them. I/O adapter. */
 import type { Clock } from '../../base/clock.ts';
 import { confirmedNow } from '../../base/confirmed-clock.ts';
+import { hasPassed } from '../../base/confirmed-time.ts';
 import { primitives } from '../../base/crypto/index.ts';
 import type { PeerId } from '../../base/ids.ts';
 import type { Outcome } from './app-writer.ts';
@@ -70,7 +71,7 @@ export class ChainUploads {
   async deleteUnknown(session: KeeperSession): Promise<void> {
     const known = new Set([...this.#records.chains.keys()].map((context) => this.#nameOf(context)));
     for (const chain of session.chainNames)
-      if (!known.has(chain) && session.chain(chain).last + RUMOR_LIFE_MS < confirmedNow(this.#clock))
+      if (!known.has(chain) && hasPassed(session.chain(chain).last + RUMOR_LIFE_MS, confirmedNow(this.#clock)))
         await session.write({ ...this.#store, chain, after: null, mark: '', items: [] });
   }
 

@@ -2,6 +2,7 @@
  * One topic's part in a truncation of the journal: the rumors to copy forward, and whether the truncation must wait
  * for the outbox or the app. Running and closed apps follow the same plan. Sans-I/O.
  */
+import type { ConfirmedTime } from '../../base/confirmed-time.ts';
 import type { Exchange, RelayTerms } from './exchange.ts';
 import { OUTBOX } from './topic-peers.ts';
 
@@ -11,7 +12,7 @@ export interface TruncationTerms {
   /** `limits.maxPayloadWindowBytes` */
   readonly windowBytes: number;
   readonly maxCopiedBytes: number;
-  readonly nowMs: number;
+  readonly nowMs: ConfirmedTime;
   readonly isRunning: boolean;
   /** The outbox keeps no copy of a body that a full relay has refused, so such a rumor counts as not taken. */
   awaitsUpload(id: Uint8Array): boolean;

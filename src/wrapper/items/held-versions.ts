@@ -1,4 +1,5 @@
 /** Finds the versions of items that have ended while proxy passing held them. */
+import { confirmedTimeAt } from '../../base/confirmed-time.ts';
 import type { RumorId } from '../../base/ids.ts';
 import type { ItemCore } from './core/item-core.ts';
 import type { Parsed } from './item-codec.ts';
@@ -27,7 +28,7 @@ export function endedAmong(held: readonly HeldItem[], { store, context }: ItemCo
     if (parsed.type !== 'version') return false;
     const { version } = parsed.candidate;
     return (
-      store.isOver(version, mayExpire ? context.nowMs : 0) ||
+      store.isOver(version, confirmedTimeAt(context.nowMs, mayExpire)) ||
       version.head.version < (newest.get(version.head.address) ?? 0)
     );
   };

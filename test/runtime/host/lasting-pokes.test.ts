@@ -88,7 +88,7 @@ test('a block ends the pokes that wait, and the agent learns why a poke cannot g
   const { ann, bob } = await friends();
   await bob.close();
   const atAnn = await run(ann);
-  await atAnn.send(bob.id, 'late', Date.now() - 1);
+  await atAnn.send(bob.id, 'late', Date.now() - 3 * 86_400_000);
   await atAnn.send(bob.id, 'x'.repeat(20_000));
   await atAnn.send(bob.id, 'waits');
   await ann.pals.block(bob.id);

@@ -49,9 +49,9 @@ test('expired replies wait for 30 days from the end of the latest version that t
   expect(listedBy(node).size).toBe(2);
 });
 
-test('without a renewal, nothing of a reply is saved after 30 more days', () => {
+test('without a renewal, nothing of a reply is saved after 30 more days and the lag of deletion', () => {
   const { node, question, answer } = conversation();
-  node.core.advance(day(60));
+  node.core.advance(day(62));
   node.take();
   expect([...node.saved.keys()].filter((key) => key.includes(question) || key.includes(answer))).toEqual([]);
 });

@@ -43,14 +43,14 @@ export class LoneCore {
 
   restart(): void {
     this.take();
-    this.core = this.#start();
+    this.core = this.#start(this.core.context.nowMs);
   }
 
   receive(candidate: Candidate, from = BOB): void {
     this.core.received(candidate, { from, reach: 1, epoch: this.core.audience.epoch });
   }
 
-  #start(): ItemCore {
+  #start(nowMs = NOW): ItemCore {
     const isOwn = (peer: PeerId | undefined): boolean => peer === OUR || peer === PHONE;
     const core = new ItemCore({
       our: OUR,
@@ -89,7 +89,7 @@ export class LoneCore {
         encode: (_, bytes) => rumorOf(bytes),
       },
     });
-    core.advance(NOW);
+    core.advance(nowMs);
     core.started();
     return core;
   }

@@ -45,6 +45,19 @@ test('an item that waits for a proxy still leaves', async () => {
   await town.visit(bob, () => expect(bob.shown).toContain('bike'));
 });
 
+test('a handshake with a clock that is hours ahead deletes neither an item nor a waiting reply', async () => {
+  const { town, ann, cat } = await Correspondents.meet();
+  await town.skipDays(29.5);
+  await town.says(cat, 'Friday?');
+  const { setup } = cat;
+  const clock = { now: () => town.clock.now() + (20 / 24) * DAY_MS, after: town.clock.after.bind(town.clock) };
+  cat.setup = { ...setup, node: { ...setup.node, clock } };
+  await town.visit(cat, () => expect([cat.shown, cat.node.links().length > 0]).toEqual([[], true]));
+  cat.setup = setup;
+  await town.visit(cat, () => expect(cat.shown).toEqual(['tent']));
+  expect(await town.visit(ann)).toBe('Friday?');
+});
+
 test('the seen-set outlasts many such starts', async () => {
   const { town, bob } = await Correspondents.meet();
   bob.setup = { ...bob.setup, node: { ...bob.setup.node, limits: { seenRetentionMs: DAY_MS / 4 } } };
@@ -54,9 +67,9 @@ test('the seen-set outlasts many such starts', async () => {
 
 test('an expiry that a handshake has confirmed is for good', async () => {
   const { town, bob } = await Correspondents.meet();
-  await town.skipDays(31);
+  await town.skipDays(33);
   await town.visit(bob);
-  expect(await visitAt(town, bob, -30)).toEqual([]);
+  expect(await visitAt(town, bob, -32)).toEqual([]);
 });
 
 test("a jump of the system's clock counts only after the next handshake", () => {
@@ -71,8 +84,8 @@ test("a jump of the system's clock counts only after the next handshake", () => 
   wall.mockRestore();
   expect(states).toEqual([
     [false, 0],
-    [true, 100],
-    [false, 100],
-    [true, 500],
+    [true, 98],
+    [false, 98],
+    [true, 498],
   ]);
 });
