@@ -141,6 +141,11 @@ export class InPlaceReplica implements Replica<Snapshot> {
     return method && this.#callOf(method, Object(call![1]) as CallData, this.#port.me());
   }
 
+  handBack(changes: readonly (readonly LogCall[])[]): void {
+    for (const { method, args } of changes.flatMap((calls) => this.changeOf(calls) ?? []))
+      this.#port.report({ name: 'call-rejected', reason: 'revoked', method: method.name, args: argumentsIn(args) });
+  }
+
   update(): void {
     // Replaying each method's first call exposes most methods that are not deterministic, without any peer.
     if (this.#isTrialDue) this.#follower.invalidate();
