@@ -60,8 +60,10 @@ export class GroupContext {
   readonly people$: Observable<readonly Person[]> = this.peopleList.people$.asObservable();
   /** The member devices that are online. */
   readonly online$: Observable<ReadonlySet<PeerId>> = this.peopleList.online$.asObservable();
+  /** The keepers, whose `hasAll` leaves held edits aside. */
   readonly keeperList$: BehaviorSubject<readonly Keeper[]> = new BehaviorSubject<readonly Keeper[]>([]);
-  readonly keepers$: Observable<readonly Keeper[]> = this.keeperList$.asObservable();
+  readonly #keepers = new BehaviorSubject<readonly Keeper[]>([]);
+  readonly keepers$: Observable<readonly Keeper[]> = this.#keepers.asObservable();
   readonly #events = new Subject<GroupEvent>();
   /** Events that came while `events$` had no subscriber. The next subscriber gets them. */
   readonly #bufferedEvents: GroupEvent[] = [];
@@ -71,6 +73,7 @@ export class GroupContext {
     this.name = name;
     this.port = port;
     this.reported = new MemberAndSyncState(port.our);
+    this.keeperList$.subscribe({ next: () => this.reviewKeepers(), complete: () => this.#keepers.complete() });
   }
 
   /** An upgrade or a merge of groups replaces it. */
@@ -88,7 +91,19 @@ export class GroupContext {
   }
 
   get keepers(): readonly Keeper[] {
-    return this.keeperList$.value;
+    return this.#keepers.value;
+  }
+
+  /** Call it when held edits may have begun or ended. No keeper has those. */
+  reviewKeepers(): void {
+    const hasHeldEdits = [...this.companions.values()].some(({ held }) => held?.hasUnlogged);
+    const keepers = this.keeperList$.value.map((keeper) => ({ ...keeper, hasAll: keeper.hasAll && !hasHeldEdits }));
+    if (JSON.stringify(keepers) !== JSON.stringify(this.keepers)) this.#keepers.next(keepers);
+  }
+
+  /** Has the apps write their held edits to the log. Call it before a step that covers only what the log has. */
+  async logHeldEdits(): Promise<void> {
+    for (const { held } of [...this.companions.values()]) if (held?.hasUnlogged === true) await held.logNow();
   }
 
   /** Whether this device's user has the role `reader`, and so may not write to the group. */
