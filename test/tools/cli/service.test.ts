@@ -111,3 +111,20 @@ test('the end of a piped chat is reported as a failure if a friend goes offline 
   bob.hangUp();
   expect([(await bob.ended).code, bob.errors]).toEqual([1, expect.stringMatching(/^Not confirmed by Ann\./m)]);
 });
+
+test.each(['demotion', 'removal'])('a piped chat fails if a %s that it had missed voids its line', async (cut) => {
+  await using ann = await createNode({ dir: newDir(), listen: 'ws://127.0.0.1:0' });
+  const team = await ann.group('team');
+  const dir = newDir();
+  const pipe = async (target: string, line: string) => {
+    const job = hearsay('chat', target, '--name', 'Job', '-d', dir, '-a', 'localhost');
+    job.write(line);
+    job.hangUp();
+    return [(await job.ended).code, /^Not sent: /m.test(job.errors)];
+  };
+  expect(await pipe(await team.invite(), 'one')).toEqual([0, false]);
+  const { id } = team.people.find(({ me }) => !me)!;
+  await (cut === 'demotion' ? team.setRole(id, 'reader') : team.remove(id));
+  expect(await pipe('team', 'two')).toEqual([1, true]);
+  expect(team.history.map(({ data }) => data)).toEqual(['one']);
+});

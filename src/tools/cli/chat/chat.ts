@@ -130,6 +130,9 @@ class ChatSession {
   #lastMs = Infinity;
   #isOk = true;
   #hasSent = false;
+  /** The user's person id. It outlasts a removal, after which `people` lacks it. */
+  #ourPerson: Person['id'] | undefined;
+  #hasLostMessages = false;
 
   /** @param waitMs how long the first line of a pipe waits for a friend to come online */
   constructor(
@@ -183,6 +186,11 @@ class ChatSession {
   /** Waits for receipts, because the node ends with the pipe and would deliver the rest only at its next start. */
   async #awaitReceipts(): Promise<void> {
     await this.#until(this.#unconfirmed$, (names) => names.length === 0, RECEIPTS_MS);
+    // A line that a removal or a demotion has voided needs no receipt.
+    if (this.#hasLostMessages && !this.#people$.value.some(({ me, role }) => me && role !== 'reader')) {
+      this.#isOk = false;
+      return this.#note(`Not sent: you may no longer write in "${this.#group.name}".`, 'yellow');
+    }
     const names = this.#unconfirmed$.value;
     if (names.length === 0 || this.#shutdown.isRequested) return;
     this.#isOk = false;
@@ -315,6 +323,9 @@ class ChatSession {
   }
 
   #warn(event: GroupEvent): void {
+    // A removed device gets no `revoked` for its own messages.
+    this.#hasLostMessages ||=
+      event.name === 'removed' || (event.name === 'revoked' && event.person === this.#ourPerson);
     // These two events have no everyday text, but mean that data is missing on this device.
     const isLoss = event.name === 'not-saved' || event.name === 'stopped';
     const text = eventText(event, this.#people$.value) ?? (isLoss ? event.reason : undefined);
@@ -348,6 +359,7 @@ class ChatSession {
         this.#note(`${person.name} is ${isOtherOnline(person) ? 'here' : 'gone'}`);
     this.#people$.next(people);
     const me = people.find((person) => person.me);
+    this.#ourPerson = me?.id ?? this.#ourPerson;
     if (me !== undefined) this.#editor?.setPrompt(promptOf(me.name));
   }
 
