@@ -85,6 +85,7 @@ export class UpdateDispatcher<T> {
     personal.save();
     // The app may import `hearsay/yjs` after it has opened the group.
     if (!this.#hasDocuments) this.#shareStored();
+    this.#fetchPinned();
     group.shell.tickEarlier();
     presence.listPeople();
     await ticked;
@@ -126,6 +127,7 @@ export class UpdateDispatcher<T> {
       case 'apps':
         return mergeDocuments(group, update.added);
       case 'keepers':
+        return this.#fetchPinned();
       case 'progress':
       case 'map':
       case 'voids':
@@ -163,6 +165,11 @@ export class UpdateDispatcher<T> {
     this.#hasDocuments = documentLibrary.shareStored !== undefined;
     documentLibrary.shareStored?.(this.#group);
     mergeDocuments(this.#group);
+  }
+
+  /** Only a device with pins can bring a document from the store of an earlier key to the current one. */
+  #fetchPinned(): void {
+    documentLibrary.fetch?.(this.#group, this.#group.shell.core.documents.pinned);
   }
 
   #onEphemeral(ephemeral: EphemeralMessage): void {

@@ -220,6 +220,7 @@ export class DocumentOnDisk {
     const commit = (note?: (files: SharedFiles) => void): Promise<void> =>
       this.#group.command((core) => {
         core.save(values);
+        core.documents.hold([this.#name]);
         if (own > 0) core.unconfirmedData.documents.add(this.#name, true);
         note?.(core.unconfirmedData.sharedFiles);
       });

@@ -96,7 +96,10 @@ export class DocumentReplica implements Companion {
   /** Lets the group sync each document that it stores, except those that a disconnected provider is changing. */
   static shareStored(group: DocumentGroup): void {
     const drafts = new Set(draftsOf(group).map(({ draftOf }) => draftOf));
-    for (const [name, summary] of documentsOnDisk(group)) {
+    const onDisk = documentsOnDisk(group);
+    // If this fails, the group's next start lists them.
+    if (onDisk.size > 0) group.command((core) => core.documents.hold([...onDisk.keys()])).catch(() => undefined);
+    for (const [name, summary] of onDisk) {
       const stored = StoredDocument.in(group, name);
       if (group.companions.has(name) || drafts.has(name) || (!stored && group.replicas.all.has(name))) continue;
       try {
@@ -106,6 +109,14 @@ export class DocumentReplica implements Companion {
       } catch (error) {
         group.warn({ name: 'not-saved', reason: `${name} cannot be read on this device: ${(error as Error).message}` });
       }
+    }
+  }
+
+  /** Syncs documents that this device lacks. Each is loaded only when its content arrives. */
+  static fetch(group: DocumentGroup, names: readonly string[]): void {
+    for (const name of names) {
+      const isKnown = group.replicas.all.has(name) || group.companions.has(name) || draftsOf(group, name).length > 0;
+      if (!isKnown && !group.isEnding) DocumentReplica.#share(group, name, summaryOf(emptyCopy(importedYjs, true)));
     }
   }
 
@@ -180,6 +191,7 @@ export class DocumentReplica implements Companion {
       }
       await this.#group.replicas.whenShared();
       await this.#caughtUp();
+      this.#warnIfMissing();
       if (attached.origins.has(origin)) doc.emit('sync', [true, doc]);
     });
   }
@@ -265,6 +277,12 @@ export class DocumentReplica implements Companion {
       parts = this.#parts;
       await this.#group.barrier.caughtUp(SYNC_MS);
     } while (parts !== this.#parts && this.#isOpen && performance.now() < endMs);
+  }
+
+  #warnIfMissing(): void {
+    if (!this.#isEmpty || !this.#group.shell.core.documents.missing.includes(this.#name)) return;
+    const reason = `${this.#name} is empty here, and no member or keeper that is online has it. It arrives with one that does`;
+    this.#group.warn({ name: 'incomplete', reason });
   }
 
   /** Merges a newly attached document with the stored state and the other attached documents. */
@@ -493,8 +511,9 @@ export class DocumentReplica implements Companion {
     const stored = this.#stored;
     if (stored === undefined) return;
     stored.state = this.#currentSummary;
+    const isUnneeded = this.#isEmpty && !this.#group.shell.core.documents.pinned.includes(this.#name);
     // Loading it again would share the edits of a disconnected provider.
-    if (this.#isEmpty || draftsOf(this.#group, this.#name).length > 0) stored.shared?.();
+    if (isUnneeded || draftsOf(this.#group, this.#name).length > 0) stored.shared?.();
     else void this.#saveSummary();
   }
 
@@ -509,6 +528,7 @@ export class DocumentReplica implements Companion {
 
 // Importing this module is what lets a node's groups sync the documents that the app has not opened.
 documentLibrary.shareStored = (group: DocumentGroup) => DocumentReplica.shareStored(group);
+documentLibrary.fetch = (group: DocumentGroup, names) => DocumentReplica.fetch(group, names);
 documentLibrary.merge = (group, name, update) => DocumentReplica.merge(group as DocumentGroup, name, update);
 
 function summaryOf({ doc, yjs }: Pick<Attached, 'doc' | 'yjs'>): Summary {

@@ -2,7 +2,7 @@
  * Lets a device download a shared document, such as a Yjs document, that a key rotation left behind in a keeper's old
  * store. Only a device whose app has the document open can copy it to the new store. So when a device unsubscribes from
  * the old store, it saves a "pin" for the chain of each document that is not open: the hash of the chain's last item.
- * It downloads the chain once the app opens the document. A removed member knows the old store's keys and could forge
+ * It downloads the chain once the group lists the document, or the app opens it. A removed member knows the old store's keys and could forge
  * items, so the device merges only the item with the saved hash and the earlier items that are hash-linked to it.
  * Sans-I/O.
  */
@@ -100,16 +100,16 @@ export function verifiedItems(store: RemoteStore, chain: RemoteChain, item: Chai
   return tip === store.pins?.get(chain.sealed.id) ? held.items.splice(0) : [];
 }
 
-/** Deletes the pins of the chains that this device has read intact. @returns whether there were any */
-export function unpinFinished({ retired }: KeeperSyncPort, store: RemoteStore): boolean {
+/** Deletes the pins of the chains that this device has read intact. @returns the names of their replicas */
+export function unpinFinished({ retired }: KeeperSyncPort, store: RemoteStore): readonly string[] {
   const { pins, chains, states } = store;
-  if (!pins || !states) return false;
+  if (!pins || !states) return [];
   const finished = [...chains.values()].filter((chain) => isFinished(store, chain) && chain.againMs === Infinity);
-  if (finished.length === 0) return false;
+  if (finished.length === 0) return [];
   for (const { name, sealed } of finished) {
     pins.delete(sealed.id);
     chains.delete(name);
   }
   retired?.pin(store.sealed.id, [...pins]);
-  return true;
+  return finished.map(({ name }) => name);
 }
