@@ -1,4 +1,5 @@
 /** Small notes of `share` in the browser's storage, which may be blocked or full. */
+import type { SavedChange } from './saved-change.ts';
 
 /** The part that all tabs share. */
 export interface Remembered {
@@ -9,6 +10,10 @@ export interface Remembered {
   /** Whether anybody else is in `group`, or was invited. */
   readonly isShared?: boolean;
   readonly isNamed?: boolean;
+  /** The changes of the members that the user has asked for, and that are not signed yet, oldest first. */
+  readonly memberChanges?: readonly SavedChange[];
+  /** Whether a later page could not carry one of them out, until the user dismisses the note. */
+  readonly hasGivenUpChange?: boolean;
   /** Whether the relay may lack a change of the members that the bar has made. */
   readonly owesMembers?: boolean;
   /** Whether that holds for the groups that have moved to `group`, too. */
