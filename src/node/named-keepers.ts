@@ -32,5 +32,11 @@ export async function followNamedKeepers(
     store.writeMeta(KEY, encodePayload([...peers.set(event.address, event.peer)]));
     offer();
   });
+  const urls = addresses.map((address) => parseAddress(address).url);
+  events.stream.subscribe((event) => {
+    if (event.type === 'link-up') registry.hasClockSkew = false;
+    if (event.type === 'dial-failed' && event.error.code === 'HEARSAY_CLOCK_SKEW')
+      registry.hasClockSkew ||= urls.includes(parseAddress(event.address).url);
+  });
   registry.refused = (peer, reason) => events.emit({ type: 'keeper-refused', peer, reason });
 }

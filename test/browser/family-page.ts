@@ -31,7 +31,7 @@ const script = (relay: string): string => `
     const store = createStore(loadsItself ? load : persist(() => ({ list: [] }), { name: 'list' }));
     if (loadsItself) store.subscribe((state) => localStorage.setItem('own', JSON.stringify(state)));
     window.page = share({ ...options, store, state: zustandState(['list']) });
-    window.list = { get: () => store.getState().list, add: (id) => store.setState({ list: [...list.get(), { id }] }) };
+    window.list = { get: () => store.getState().list, add: (id, title) => store.setState({ list: [...list.get(), title ? { id, title } : { id }] }) };
     store.subscribe(draw);
     draw();
   }`;

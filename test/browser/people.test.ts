@@ -6,6 +6,7 @@ import { findChromium, type Tab } from './chromium.ts';
 import {
   add,
   founder,
+  ids,
   join,
   linkFor,
   openFamilySite,
@@ -20,6 +21,7 @@ import { enter, expectUsable, find, press, type Site } from './shared-page.ts';
 import { pause, until } from '../support/until.ts';
 
 declare const page: SharedPage;
+declare const list: { add(id: string, title: string): void };
 declare const location: { href: string };
 
 const GRAN = 'Grandmother Wilhelmina Featherstone of Aberystwyth';
@@ -194,6 +196,38 @@ async function expectDead(link: string): Promise<void> {
     await expectDead(link);
     expect(await roles(tablet)).toEqual(['Mum: owner']);
     await Promise.all([phone, laptop, tablet].map((tab) => tab.close()));
+  });
+
+  test('a phone that is signed out with an unsent item shows its text', async () => {
+    const phone = await founder(site);
+    await underPeople(phone, 'My link');
+    const laptop = await join(site, await shownLink(phone));
+    await goTo(laptop, '/font.css');
+    await site.withoutRelay(async () => {
+      await phone.run(() => (list.add('1', 'Plumber on Friday'), page.app.saved()));
+      await goTo(phone, '/font.css');
+      await find(phone, 'pre');
+    });
+    await goTo(laptop, '/');
+    await underPeople(laptop, 'Mum (you)', 'Sign out my other devices', 'Sign out my other devices');
+    await shownLink(laptop);
+    await goTo(phone, '/');
+    await find(phone, '.summary', 'You were signed out from another device');
+    await find(phone, '.note blockquote', 'Plumber on Friday');
+    expect(await ids(phone)).toEqual(['milk']);
+    await Promise.all([phone, laptop].map((tab) => tab.close()));
+  });
+
+  test('a clock that the relay refuses is named, until it is right again', async () => {
+    const mum = await founder(site);
+    await linkFor(mum, 'Kim');
+    await site.withoutRelay(() => mum.load('{ const { now } = Date; Date.now = () => now() + 10 * 86_400_000; }'));
+    await settled(mum, 'No connection: check the date');
+    await find(mum, '.note', 'The clock of this device seems to be wrong');
+    await mum.reload();
+    await settled(mum, 'Nobody else is online');
+    expect(await mum.run(() => page.app.status)).not.toHaveProperty('hasClockSkew');
+    await mum.close();
   });
 
   test('a double click removes nobody, and a selection that ends on the backdrop closes no dialog', async () => {

@@ -63,6 +63,7 @@ describe('the bar', () => {
     ['Nobody else is online', {}],
     ['Only on this device / Were you invited? Open your link.', { isShared: false, isEmpty: true }],
     ['No connection / This may be out of date.', { isCutOff: true }],
+    ['No connection: check the date / This may be out of date.', { status: { ...status, hasClockSkew: true } }],
     [
       'No connection / 1 change only on this device',
       { isCutOff: true, isLate: true, status: { ...status, unconfirmed: 1 } },
@@ -84,6 +85,14 @@ describe('the bar', () => {
   ])('says "%s"', (expected, change) => {
     const { text, detail } = barStatus(say, { ...calm, ...change });
     expect(detail === undefined ? text : `${text} / ${detail}`).toBe(expected);
+  });
+
+  test.each([
+    ['full', 'noRoomForFiles'],
+    ['too-large', 'filesTooLarge'],
+    ['not-here', 'filesNotKept'],
+  ] as const)('explains a file that the relay lacks for the reason `%s` by the note %s', (reason, note) => {
+    expect(statusNotes({ ...status, notKept: [{}] as never, notKeptReasons: [reason] }, false)).toEqual([note]);
   });
 
   test('takes a name as it is, also if it looks like a placeholder', () => {

@@ -34,6 +34,8 @@ export class KeeperRegistry {
   refused: (keeper: PeerId, reason: 'forbidden' | 'full') => void = () => undefined;
   /** The addresses in the option `keepers` at which this device has not met a peer yet, as after a restore. */
   unmet: readonly string[] = [];
+  /** Whether a named keeper has refused a link for the difference of the clocks, and no link has come up since. */
+  hasClockSkew = false;
   #named: ReadonlyMap<PeerId, string> = new Map();
   readonly #friends = new Set<PeerId>();
   readonly #listeners = new Set<() => void>();

@@ -59,6 +59,7 @@ export function barStatus(say: Say, situation: Situation): BarStatus {
   if (isOffline) return { tone: 'warn', text: say('offline'), detail: isShared ? detail : undefined };
   if (!isShared && names === '')
     return { tone: 'quiet', text: say('alone'), detail: situation.isEmpty ? say('wereYouInvited') : undefined };
+  if (status.hasClockSkew) return { tone: 'warn', text: say('wrongClock'), detail: detail ?? say('mayBeStale') };
   if (situation.isCutOff) return { tone: 'warn', text: say('noConnection'), detail: detail ?? say('mayBeStale') };
   if (status.isIncomplete) return { tone: 'warn', text: say('incomplete'), detail };
   return presence(say, situation);

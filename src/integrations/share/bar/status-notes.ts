@@ -25,6 +25,7 @@ export function statusNotes(status: TabStatus, hasRefusedChange: boolean, awaits
   const isMoved = status.movedBy !== undefined;
   const notes: (TextKey | false | undefined)[] = [
     storageText(status),
+    status.hasClockSkew && 'wrongClockBody',
     status.isReadOnly && 'readOnly',
     awaitsUpdate ? 'updateToSwitch' : status.isOutdated && 'outdated',
     status.isIncomplete && 'incompleteBody',
@@ -42,7 +43,9 @@ function historyNote(status: TabStatus): TextKey | undefined {
 }
 
 function filesNote(status: TabStatus): TextKey | undefined {
-  if (status.notKept !== undefined) return 'noRoomForFiles';
+  if (status.notKeptReasons?.includes('full')) return 'noRoomForFiles';
+  if (status.notKeptReasons?.includes('too-large')) return 'filesTooLarge';
+  if (status.notKept !== undefined) return 'filesNotKept';
   if (status.isFileQuotaFull) return 'filesFull';
   return status.isFileQuotaNearlyFull && 'filesNearlyFull';
 }
