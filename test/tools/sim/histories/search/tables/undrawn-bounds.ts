@@ -31,7 +31,7 @@ export const UNDRAWN_BOUNDS: Readonly<Record<string, readonly string[]>> = {
     'pasted-invite-parser MAX_LINKS MAX_LINK_LENGTH MAX_TEXT_LENGTH',
     'payload-cbor-constants MAX_DEPTH',
     'payload-cbor-encoder MAX_UINT64',
-    'readers MAX_READERS',
+    'audience MAX_READERS',
     'reply-format MAX_REPLY_PAYLOAD_BYTES',
     'reserved-paths MAX_PATH_BYTES',
     'roving-node MAX_TICKS',

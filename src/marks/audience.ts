@@ -1,0 +1,75 @@
+/** Calls a mark's option `audience`, and gives its result a canonical form. Sans-I/O. */
+import type { Mark } from '../base/agent.ts';
+import { HearsayError, threw } from '../base/errors.ts';
+import { isPeerId, type PeerId } from '../base/ids.ts';
+import { MAX_HOPS } from '../base/limits.ts';
+import type { ItemAudience } from './mark-schemas.ts';
+import { isName } from './name-validation.ts';
+import { isPlain, kindOf } from './payload-cbor-encoder.ts';
+
+export type Readers = NonNullable<ItemAudience['to']>;
+export type Reader = Readers[number];
+
+/** With these, an item's secret still fits a lasting poke. */
+export const MAX_READERS = 64;
+
+/** @throws HearsayError `HEARSAY_AGENT_FAILED` if `choose` throws, and `HEARSAY_BAD_DATA` for any unknown result */
+export function chooseAudience(
+  mark: Mark,
+  choose: (data: never) => unknown,
+  data: unknown,
+): { readonly audience: ItemAudience; readonly hasUndefinedTo: boolean } {
+  let given: unknown;
+  try {
+    given = choose(data as never);
+  } catch (error) {
+    throw threw(`${mark}.audience`, error);
+  }
+  const audience = parseAudience(given);
+  if (audience !== undefined) return { audience, hasUndefinedTo: audience.to === undefined && 'to' in Object(given) };
+  // Nobody awaits it, and its rejection would end the process.
+  if (given instanceof Promise) given.catch(() => undefined);
+  const rule = `of \`${mark}\` to return { to?, hops? }, with at most ${MAX_READERS} of { label } or { person } in \`to\`, and 1 to 15 hops`;
+  throw new HearsayError('HEARSAY_BAD_DATA', { field: 'audience', rule, value: kindOf(given) });
+}
+
+/**
+ * A copy in which equal audiences look alike. `undefined` for anything unknown, since a misspelt `to`
+ * would mean everybody.
+ */
+export function parseAudience(value: unknown): ItemAudience | undefined {
+  if (typeof value !== 'object' || value === null || !isPlain(value)) return undefined;
+  const { to, hops, ...rest } = value as Readonly<Record<string, unknown>>;
+  if (Object.keys(rest).length > 0 || (hops !== undefined && !isHops(hops))) return undefined;
+  if (to === undefined) return hops === undefined ? {} : { hops };
+  const readers = parseReaders(to);
+  return readers && { to: readers, hops: hops ?? 1 };
+}
+
+export function peopleIn({ to = [] }: ItemAudience = {}): readonly PeerId[] {
+  return to.flatMap((reader) => ('person' in reader ? (reader.person as PeerId) : []));
+}
+
+export function canonical(readers: Readers): Readers {
+  if (readers.length < 2) return readers;
+  const byName = new Map(readers.map((reader) => [JSON.stringify(reader), reader]));
+  return [...byName].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, reader]) => reader);
+}
+
+function parseReaders(to: unknown): Readers | undefined {
+  if (!Array.isArray(to) || to.length > MAX_READERS) return undefined;
+  const readers = Array.from(to, parseReader);
+  return readers.every((reader) => reader !== undefined) ? canonical(readers) : undefined;
+}
+
+function parseReader(value: unknown): Reader | undefined {
+  const fields = Object(value) as Readonly<Record<string, unknown>>;
+  const { label, person } = fields;
+  if (Object.keys(fields).length !== 1) return undefined;
+  if (isName(label)) return { label };
+  return isPeerId(person) ? { person } : undefined;
+}
+
+function isHops(value: unknown): value is number {
+  return typeof value === 'number' && Number.isInteger(value) && value >= 1 && value <= MAX_HOPS;
+}
